@@ -68,14 +68,15 @@ export class ObjectStoreDuties {
 
   /** Throws when the server stops. */
   async #standBy({ url, storage, backups }: ConfiguredStore): Promise<never> {
-    const { replica, clock, timers, times } = this.#options;
+    const { replica, clock, timers, times, nodeId } = this.#options;
     const ability = backups.recipients.length > 0 ? "backups" : "copies";
     for (;;) {
       await sleep(timers, times.pollMillis, this.#stopped.signal);
       if (!this.#mayBeNeeded(ability)) this.#ability = "none";
       else if (clock.monotonicMillis() >= this.#testAtMillis) {
         const candidates = candidateLocations(this.#options, url, replica.view.clusterId);
-        this.#ability = (await succeeds(chooseLocation(storage, candidates))) ? ability : "none";
+        const works = await succeeds(chooseLocation(storage, candidates, nodeId));
+        this.#ability = works ? ability : "none";
         this.#testAtMillis = clock.monotonicMillis() + times.checkMillis / 3;
       }
     }

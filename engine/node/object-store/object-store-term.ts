@@ -163,11 +163,11 @@ export class ObjectStoreTerm {
 
   /** Only a location that works is recorded, so a wrong setting leaves nothing to undo. */
   async #claim({ url, storage }: ConfiguredStore): Promise<Choice> {
-    const { replica, random } = this.#options;
+    const { replica, random, nodeId } = this.#options;
     // Random, because a restored cluster has the id of the one that may still run.
     const newName = `${replica.view.clusterId}-${randomText(random, 8)}`;
     const candidates = candidateLocations(this.#options, url, newName);
-    const choice = await chooseLocation(storage, candidates);
+    const choice = await chooseLocation(storage, candidates, nodeId);
     const { location, settingError } = choice;
     if (location === objectStoreOf(replica.view)?.location) {
       await this.#update({ settingError });
@@ -181,7 +181,7 @@ export class ObjectStoreTerm {
 
   /** Returns when an audit or a move is due, and throws when the service fails. */
   async #watch(store: ConfiguredStore, choice: Choice, signal: AbortSignal): Promise<void> {
-    const { clock, timers, times, blobSettings } = this.#options;
+    const { clock, timers, times, blobSettings, nodeId } = this.#options;
     const { url, storage } = store;
     const auditAtMillis = clock.monotonicMillis() + blobSettings.auditMillis;
     let checkAtMillis = clock.monotonicMillis() + times.checkMillis;
@@ -192,7 +192,7 @@ export class ObjectStoreTerm {
       if (!this.#hasError && clock.monotonicMillis() < checkAtMillis) continue;
       const test = this.#hasError ? probe : checkReads;
       this.#hasError = false;
-      await test(storage, choice.location);
+      await test(storage, choice.location, nodeId);
       if (await this.#canMove(storage, choice, best)) return;
       checkAtMillis = clock.monotonicMillis() + times.checkMillis;
     }
@@ -206,7 +206,7 @@ export class ObjectStoreTerm {
   }
 
   async #canMove(storage: ObjectStorage, { location }: Choice, best: string): Promise<boolean> {
-    return best !== location && succeeds(probe(storage, best));
+    return best !== location && succeeds(probe(storage, best, this.#options.nodeId));
   }
 
   async #canRead(storage: ObjectStorage): Promise<boolean> {

@@ -2,11 +2,14 @@ import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Api } from "../../api/pipeline/api.ts";
 import type { Result } from "../../lib/result.ts";
+import { READ_BYTES_MAX } from "../../model/blobs/store-limits.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { backupDirectory, backupName } from "../../model/node/object-store-settings.ts";
 import { createEncrypter, writeBackupFile } from "../../offline/backup-file.ts";
 import { fileChunks } from "../../offline/chunk-reader.ts";
+import type { ObjectStorage } from "../../platform/blob-store.ts";
 import type { BackupOrder } from "./object-store-term.ts";
+import { endsWith } from "./store-locations.ts";
 
 type Options = BackupOrder & {
   readonly api: Pick<Api, "saveTimedBackup">;
@@ -31,16 +34,27 @@ export async function saveTimedBackup(options: Options): Promise<string> {
     const file = { chunks: chunks(), encrypter, mayReplace: true };
     const { manifest, snapshot } = orThrow(await writeBackupFile(path, file));
     const name = backupName(snapshot.index, new Date(now).toISOString());
-    await storage.write(
-      `${backupDirectory(location)}/${name}`,
-      fileChunks(path),
-      Bun.file(path).size,
-    );
+    await storeBackup(storage, `${backupDirectory(location)}/${name}`, path);
     const missing = manifest.missingUploads.length;
     return missing === 0 ? "" : `the newest lacks uploads that no server has: ${missing}`;
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
+}
+
+/** Throws unless the last chunk was read back, as a restore would read it. */
+export async function storeBackup(
+  storage: ObjectStorage,
+  url: string,
+  path: string,
+): Promise<void> {
+  const file = Bun.file(path);
+  await storage.write(url, fileChunks(path), file.size);
+  const offset = Math.floor((file.size - 1) / READ_BYTES_MAX) * READ_BYTES_MAX;
+  if (await endsWith(storage, url, { offset, data: await file.slice(offset).bytes() })) return;
+  // A restore would choose it as the newest, and `backup-keep` would delete a good one for it.
+  await storage.remove(url);
+  throw new Error(`cannot read back ${url}: the service does not return what was written`);
 }
 
 function orThrow<T>(result: Result<T, NlError>): T {

@@ -6,6 +6,8 @@ import { errorText, otherServers, type StoreContext } from "./store-context.ts";
 /** `settingError`: why the location of the server's own setting was passed over. */
 export type Choice = { readonly location: string; readonly settingError: string };
 
+const PROBE_CONTENT = new TextEncoder().encode("nl reads back this text\n");
+
 /**
  * The locations that a server with the setting `url` may write to, best first. The cluster moves
  * only if more servers specify the new URL than the current one, so leader changes do not move it
@@ -28,11 +30,12 @@ export function candidateLocations(
 export async function chooseLocation(
   storage: ObjectStorage,
   candidates: readonly string[],
+  nodeId: string,
 ): Promise<Choice> {
   let settingError = "";
   for (const location of candidates) {
     try {
-      await probe(storage, location);
+      await probe(storage, location, nodeId);
       return { location, settingError };
     } catch (error) {
       settingError ||= errorText(error);
@@ -58,14 +61,38 @@ export async function formerLocationsAfterMove(
   return [...new Set([...copies, ...earlier])].filter((one) => one !== location);
 }
 
-/** Throws unless objects can be written, deleted and listed. */
-export async function probe(storage: ObjectStorage, location: string): Promise<void> {
+/**
+ * Throws unless objects can be written, read in ranges, deleted and listed. Each server has an
+ * object of its own, because several may test one location at the same time.
+ */
+export async function probe(
+  storage: ObjectStorage,
+  location: string,
+  nodeId: string,
+): Promise<void> {
+  const url = `${probeUrl(location)}-${nodeId}`;
   const chunks = async function* () {
-    yield new TextEncoder().encode("nl\n");
+    yield PROBE_CONTENT;
   };
-  await storage.write(probeUrl(location), chunks(), 0);
-  await storage.remove(probeUrl(location));
+  await storage.write(url, chunks(), PROBE_CONTENT.length);
+  try {
+    const offset = PROBE_CONTENT.length / 2;
+    if (!(await endsWith(storage, url, { offset, data: PROBE_CONTENT.subarray(offset) })))
+      throw new Error(`cannot read back ${url}: the service does not return what was written`);
+  } finally {
+    await storage.remove(url);
+  }
   await hasObjects(storage, location);
+}
+
+/** Whether the object has `data` at `offset`, and ends there. Throws if the service fails. */
+export async function endsWith(
+  storage: ObjectStorage,
+  url: string,
+  { offset, data }: { readonly offset: number; readonly data: Uint8Array },
+): Promise<boolean> {
+  const slice = await storage.read(url, { offset, length: data.length });
+  return slice?.sizeBytes === offset + data.length && Buffer.compare(slice.data, data) === 0;
 }
 
 /** Throws unless reads are answered. */

@@ -54,6 +54,21 @@ test.each([500, 503, 429])("repeats a read and a listing after HTTP %d", async (
   expect(await Array.fromAsync(connect().list("s3://bucket/a"))).toEqual([]);
 });
 
+test.each([200, 206])("takes the size from Content-Range with HTTP %d", async (status) => {
+  const range = (start: number) => () =>
+    new Response("hello", {
+      status,
+      headers: { "content-range": `bytes ${start}-${start + 4}/99` },
+    });
+  const read = (offset: number) => connect().read("s3://bucket/a", { offset, length: 5 });
+
+  for (const offset of [0, 10]) {
+    respond = range(offset);
+    expect((await read(offset))?.sizeBytes).toBe(99);
+  }
+  expect(await read(20).catch(String)).toContain("the service ignores ranges");
+});
+
 test("a response that keeps arriving outlasts the timeout", async () => {
   const slowly = async function* (): AsyncGenerator<string> {
     for (let count = 0; count < 30; count++) yield await Bun.sleep(50).then(() => "x");

@@ -47,10 +47,12 @@ export class S3Storage implements ObjectStorage {
     if (response === null) return null;
     const { status, body } = response;
     const data = new Uint8Array(body.buffer, body.byteOffset, Math.min(body.length, length));
-    const sizeBytes = Number(response.headers.get("content-range")?.split("/")[1]);
-    if (status === 206 && sizeBytes > 0) return { sizeBytes, data };
+    // The header decides, because some services send a range with the status 200.
+    const range = response.headers.get("content-range");
+    const [, start, size] = /(\d+)-\d+\/(\d+)$/.exec(range ?? "") ?? [];
+    if (Number(start) === offset) return { sizeBytes: Number(size), data };
     // A service may answer a range that covers the whole object with the object.
-    if (status === 200 && offset === 0) return { sizeBytes: body.length, data };
+    if (status === 200 && range === null && offset === 0) return { sizeBytes: body.length, data };
     throw new S3Error(`cannot ${action}: the service ignores ranges`, status);
   }
 

@@ -1,5 +1,5 @@
 import { READ_BYTES_MAX } from "../../../engine/model/blobs/store-limits.ts";
-import { parentUrl } from "../../../engine/model/node/object-store-settings.ts";
+import { objectName, parentUrl } from "../../../engine/model/node/object-store-settings.ts";
 import type { ObjectStorage } from "../../../engine/platform/blob-store.ts";
 import type { Timers } from "../../../engine/platform/timers.ts";
 import type { SimRandom } from "../world/sim-random.ts";
@@ -30,6 +30,8 @@ export class SimObjectService {
   /** The objects that a fault has deleted since they were last written. */
   readonly lost = new Set<string>();
   errorChance = 0;
+  /** Only the objects of probes have content. */
+  readonly #probes = new Map<string, Uint8Array>();
   readonly #options: Options;
 
   constructor(options: Options) {
@@ -53,6 +55,7 @@ export class SimObjectService {
   connect(timers: Timers): ObjectStorage {
     const { onWrite, onRemove } = this.#options;
     const { objects, lost } = this;
+    const probes = this.#probes;
     const request = <T>(url: string, serve: () => T) => this.#request(timers, url, serve);
     const page = (directory: string, after: string) =>
       request(directory, () =>
@@ -63,11 +66,17 @@ export class SimObjectService {
       );
     return {
       read: (url, range) =>
-        request(url, () => (objects.has(url) ? zeroSlice(objects.get(url) ?? 0, range) : null)),
+        request(url, () => {
+          const sizeBytes = objects.get(url);
+          if (sizeBytes === undefined) return null;
+          const data = probes.get(url)?.subarray(range.offset, range.offset + range.length);
+          return data === undefined ? zeroSlice(sizeBytes, range) : { sizeBytes, data };
+        }),
       async write(url, chunks) {
-        let sizeBytes = 0;
-        for await (const { length } of chunks) sizeBytes += length;
+        const content = await Array.fromAsync(chunks);
+        const sizeBytes = content.reduce((sum, { length }) => sum + length, 0);
         await request(url, () => {
+          if (objectName(url).startsWith("probe")) probes.set(url, Buffer.concat(content));
           objects.set(url, sizeBytes);
           lost.delete(url);
           onWrite(url);
