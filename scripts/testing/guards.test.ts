@@ -17,7 +17,7 @@ const { sources, importers } = moduleGraph(ROOT);
 const SIMULATORS = ["simulator-long", "simulator-sqlite", "mutants"];
 const OF_REAL_NODES = [
   ...["fault-seeds", "fault-upgrades", "systems", "soak", "soak-small"],
-  ...["vm-added-nodes", "vm-apparmor", "vm-one-machine", "vm-rolling-reboot"],
+  ...["vm-added-nodes", "vm-apparmor", "vm-one-machine", "vm-quotas", "vm-rolling-reboot"],
   ...["year-one-node", "year-three-nodes"],
 ];
 

@@ -9,6 +9,8 @@ export type MemoryGuest = {
   readonly release: string;
   readonly machine: keyof typeof MACHINES;
   readonly extraPackages?: readonly string[];
+  /** Loaded in alphabetical order. */
+  readonly extraModules?: readonly string[];
 };
 
 const MACHINES = {
@@ -25,10 +27,13 @@ const PACKAGES = [
   ...["iproute2", "libc-bin", "mount", "perl-base", "sed", "util-linux"],
 ];
 
-/** Runs in the unpacked tree. Of the kernel's modules, only a bridge network needs any. */
+/** Those that a bridge network needs. */
+const MODULES = ["tun", "veth"];
+
+/** Runs in the unpacked tree. Its arguments are the kernel's modules to keep. */
 const TRIM = `
 mv boot/vmlinuz-* ../kernel
-find . -name 'tun.ko*' -o -name 'veth.ko*' | xargs cp -t boot
+for module; do find . -name "$module.ko*" | xargs cp -t boot; done
 find boot -name '*.xz' | xargs -r unxz
 find usr/share -mindepth 1 -maxdepth 1 ! -name 'apparmor*' | xargs rm -r
 rm -rf lib/modules usr/lib/*/gconv usr/lib/linux-image-*
@@ -84,11 +89,14 @@ export async function runInGuest(
   }
 }
 
-async function baseOf({ release, machine, extraPackages = [] }: MemoryGuest): Promise<string> {
+async function baseOf(guest: MemoryGuest): Promise<string> {
+  const { release, machine, extraPackages = [], extraModules = [] } = guest;
+  const modules = [...MODULES, ...extraModules];
   const extras = release === "bullseye" ? [] : ["passt", "bubblewrap", "runc"];
   const kernel = `linux-image-cloud-${machine}`;
   const packages = [...PACKAGES, ...extras, ...extraPackages, kernel].join(",");
-  const recipe = Bun.hash(JSON.stringify([release, packages, TRIM, Bun.version])).toString(36);
+  const contents = [release, packages, modules, TRIM, Bun.version];
+  const recipe = Bun.hash(JSON.stringify(contents)).toString(36);
   const directory = join(TOOL_CACHE, `memory-guest-${recipe}`);
   if (existsSync(directory)) return directory;
   console.error(`building ${directory} (first run only) …`);
@@ -99,7 +107,7 @@ async function baseOf({ release, machine, extraPackages = [] }: MemoryGuest): Pr
   const options = ["--quiet", "--variant=extract", `--arch=${machine}`, `--include=${packages}`];
   await $`unshare --mount mmdebstrap ${options} ${release} ${tree} ${await debianMirror()}`;
   await $`${import.meta.dir}/../../scripts/fetch-bun ${MACHINES[machine].bun} ${tree}/usr/bin/bun`;
-  await $`sh -ec ${`${TRIM}\n${PACK} >../initrd`}`.cwd(tree);
+  await $`sh -ec ${`${TRIM}\n${PACK} >../initrd`} sh ${modules}`.cwd(tree);
   rmSync(tree, { recursive: true });
   renameSync(partial, directory);
   return directory;

@@ -118,8 +118,21 @@ describe("free space", () => {
     });
   });
 
-  test("is the rest of a user's soft quota, unless the disk has less", () => {
-    const quota = parseUserQuota([400 * 1024, 300 * 1024, 100 * MIB, 900, 0, 200]);
+  test.each([
+    ["before its grace time has passed", 400, 999, 50, 700],
+    ["once its grace time has passed", 400, 1_000, 0, 700],
+    ["once that of the inodes has passed too", 400, 2_000, 0, 0],
+    ["without a hard limit", 0, 999, Infinity, 700],
+  ])("beyond a soft quota, %s", (_, hardMib, nowSeconds, freeMib, freeInodes) => {
+    const fields = [hardMib * 1024, 300 * 1024, 350 * MIB, 900, 100, 200, 1_000, 2_000];
+
+    const { bytes, inodes } = parseUserQuota(fields, nowSeconds);
+
+    expect([bytes.free / MIB, inodes.free]).toEqual([freeMib, freeInodes]);
+  });
+
+  test("is the rest of a user's hard quota, unless the disk has less", () => {
+    const quota = parseUserQuota([300 * 1024, 200 * 1024, 100 * MIB, 900, 500, 200, 0, 0], 1);
 
     expect(spaceOf(COUNTS, quota)).toEqual({
       sizeBytes: 300 * MIB,

@@ -16,6 +16,10 @@ const SYMBOLS = {
 const QUOTACTL_FD = 443;
 /** QCMD(Q_GETQUOTA, USRQUOTA) */
 const GET_USER_QUOTA = 0x80000700;
+/** QCMD(Q_XGETQSTAT, USRQUOTA). Despite its name, it is not limited to XFS. */
+const GET_QUOTA_STATE = 0x580500;
+/** FS_QUOTA_UDQ_ENFD */
+const ENFORCES_USER_QUOTA = 0x2;
 
 let loaded: ReturnType<typeof load> | undefined;
 
@@ -40,6 +44,13 @@ export function getUserQuota(fd: number, uid: number): readonly number[] | null 
   const fields = new BigUint64Array(9);
   const status = libc()?.syscall(QUOTACTL_FD, fd, GET_USER_QUOTA, uid, fields);
   return status === 0 ? Array.from(fields, Number) : null;
+}
+
+/** A mount can count usage, and store limits, without enforcing them. Null if that is unknown. */
+export function enforcesUserQuota(fd: number): boolean | null {
+  const state = Buffer.alloc(256);
+  const status = libc()?.syscall(QUOTACTL_FD, fd, GET_QUOTA_STATE, 0, state);
+  return status === 0 ? (state.readUInt16LE(2) & ENFORCES_USER_QUOTA) !== 0 : null;
 }
 
 function libc(): ReturnType<typeof load> {

@@ -1,7 +1,7 @@
 import { closeSync, openSync, statfsSync, statSync } from "node:fs";
 import { orNull } from "../../lib/result.ts";
 import { tryReadFile } from "../small-files/try-read-file.ts";
-import { getUserQuota, ioctl } from "./disk-calls.ts";
+import { enforcesUserQuota, getUserQuota, ioctl } from "./disk-calls.ts";
 
 /** An amount of bytes or inodes. Both figures are infinite if there is no limit. */
 export type Allowance = { readonly total: number; readonly free: number };
@@ -49,13 +49,16 @@ export function refreshQuota(directory: string): void {
   if (readQuota(directory) !== NO_QUOTA && isBtrfs(directory)) commit(directory);
 }
 
-/** A soft limit counts, because writes fail once its grace period has passed. */
-export function parseUserQuota(fields: readonly number[]): Quota {
+/** The kernel allows writes beyond a soft limit until its grace time has passed. */
+export function parseUserQuota(fields: readonly number[], nowSeconds: number): Quota {
   const [hardBlocks = 0, softBlocks = 0, usedBytes = 0] = fields;
   const [hardInodes = 0, softInodes = 0, usedInodes = 0] = fields.slice(3);
+  const [blockGraceEnd = 0, inodeGraceEnd = 0] = fields.slice(6);
+  const limit = (hard: number, soft: number, graceEnd: number): number =>
+    soft > 0 && graceEnd > 0 && nowSeconds >= graceEnd ? soft : hard;
   return {
-    bytes: allowance((softBlocks || hardBlocks) * QUOTA_BLOCK_BYTES, usedBytes),
-    inodes: allowance(softInodes || hardInodes, usedInodes),
+    bytes: allowance(limit(hardBlocks, softBlocks, blockGraceEnd) * QUOTA_BLOCK_BYTES, usedBytes),
+    inodes: allowance(limit(hardInodes, softInodes, inodeGraceEnd), usedInodes),
   };
 }
 
@@ -65,7 +68,8 @@ function readUserQuota(fd: number): Quota | null {
   const uid = process.geteuid?.() ?? 0;
   // The kernel does not hold root to a quota, and XFS stores its default limits under that id.
   const fields = uid === 0 ? null : getUserQuota(fd, uid);
-  return fields === null ? null : parseUserQuota(fields);
+  if (fields === null || enforcesUserQuota(fd) === false) return null;
+  return parseUserQuota(fields, Date.now() / 1000);
 }
 
 function readSubvolumeQuota(fd: number, directory: string): Quota | null {
