@@ -48,6 +48,7 @@ export const CLUSTER_AREAS = areasIn("tests/cluster", {
 });
 
 export const INTEGRATION_AREAS = areasIn("tests/integrations", {
+  "container-owners": DOCKER,
   "docker-users": DOCKER,
   "first-machine": "cmd/nodes/ cmd/cluster/add/ engine/leader/blobs/",
   "gnu-parallel": "cmd/map/ engine/leader/arrays/ engine/task-host/drivers/warm/",

@@ -6,10 +6,11 @@ import { until } from "../cluster/harness/until.ts";
 import { toolPath } from "../support/requirements.ts";
 
 /** How nl gets to a Docker daemon. */
-export type DockerSetting = "root" | "group" | "rootless" | "remapped";
+export type DockerSetting = "root" | "group" | "rootless" | "remapped" | "podman";
 
-const ANN = 61_235;
-const SUBORDINATE_IDS = "ann:2140000:65536\n";
+export const ANN = 61_235;
+/** Ranges, as in /etc/subuid. */
+const SUBORDINATE_IDS = ["2140000:65536"];
 const SYSTEM_SOCKET = (process.env["DOCKER_HOST"] ?? "unix:///var/run/docker.sock").slice(7);
 
 const ROOTLESS_DAEMON = `rm -rf /run/docker /run/containerd /run/xtables.lock
@@ -19,6 +20,12 @@ const ROOTLESS_DAEMON = `rm -rf /run/docker /run/containerd /run/xtables.lock
 const REMAPPED_DAEMON = `mount -t tmpfs tmpfs /run; echo {} >daemon.json
   exec dockerd --config-file daemon.json --data-root "$PWD/data" --group ann --userns-remap ann \\
     --host "unix://$1" --iptables=false --bridge=none --storage-driver=vfs >dockerd.log 2>&1`;
+
+const PODMAN = `exec podman --cgroup-manager cgroupfs --events-backend file --runtime runc \\
+  --storage-driver vfs system service --time 0 "$DOCKER_HOST" >podman.log 2>&1`;
+
+/** Podman searches the package database whenever it is asked for its version, which is slow. */
+const WITHOUT_DPKG = "for one in dpkg dpkg-query; do mount --bind /bin/false /usr/bin/$one; done";
 
 /** An account with a Docker daemon. Its network, its mounts and the account `ann` are its own. */
 export class DockerMachine {
@@ -36,17 +43,22 @@ export class DockerMachine {
     this.#pid = pid;
   }
 
-  static async start(lab: Lab, setting: DockerSetting): Promise<DockerMachine> {
+  static async start(
+    lab: Lab,
+    setting: DockerSetting,
+    ranges = SUBORDINATE_IDS,
+  ): Promise<DockerMachine> {
     const [home, etc] = [lab.path(setting), lab.path(`${setting}-etc`)];
     for (const path of [join(home, "run"), etc]) mkdirSync(path, { recursive: true });
     const account = `ann:x:${ANN}:${ANN}::${home}:/bin/sh\n`;
     writeFileSync(join(etc, "passwd"), readFileSync("/etc/passwd", "utf8") + account);
     writeFileSync(join(etc, "group"), `${readFileSync("/etc/group", "utf8")}ann:x:${ANN}:\n`);
-    writeFileSync(join(etc, "ids"), SUBORDINATE_IDS);
+    writeFileSync(join(etc, "ids"), ranges.map((range) => `ann:${range}\n`).join(""));
     const boot = `${toolPath("ip")} link set lo up
       mount --bind passwd /etc/passwd; mount --bind ids /etc/subuid; mount --bind ids /etc/subgid
       mount --bind group /etc/group
       ${setting === "root" ? "" : `chown -R ann:${ANN} ${home}`}
+      ${setting === "podman" ? WITHOUT_DPKG : ""}
       touch ready; exec sleep infinity`;
     const init = Bun.spawn(["unshare", "--mount", "--net", "sh", "-ec", boot], {
       cwd: etc,
@@ -57,6 +69,7 @@ export class DockerMachine {
     const machine = new DockerMachine(lab, setting, init.pid);
     if (setting === "rootless") await machine.#startDaemon();
     if (setting === "remapped") await machine.#startRemappedDaemon(etc);
+    if (setting === "podman") await machine.#startPodman();
     return machine;
   }
 
@@ -80,6 +93,11 @@ export class DockerMachine {
     await until("rootless Docker responds", async () => (await this.run("docker info")).code === 0);
   }
 
+  async #startPodman(): Promise<void> {
+    Bun.spawn(this.#command(PODMAN), { env: this.#lab.env }).unref();
+    await until("Podman responds", async () => (await this.run("docker images")).code === 0);
+  }
+
   async #startRemappedDaemon(directory: string): Promise<void> {
     const enter = ["nsenter", "--target", `${this.#pid}`, "--mount", "--net"];
     const script = [
@@ -97,7 +115,7 @@ export class DockerMachine {
 
   #command(script: string): string[] {
     const { home, uid } = this;
-    const hasOwnDaemon = this.#setting === "rootless" || this.#setting === "remapped";
+    const hasOwnDaemon = this.#setting !== "root" && this.#setting !== "group";
     const socket = hasOwnDaemon ? join(home, "run/docker.sock") : SYSTEM_SOCKET;
     const groups =
       this.#setting === "group" ? `--groups=${statSync(socket).gid}` : "--clear-groups";

@@ -6,11 +6,11 @@ import { Lab } from "../cluster/harness/lab.ts";
 import { installBinary } from "../cluster/harness/program.ts";
 import { until } from "../cluster/harness/until.ts";
 import { isMissing } from "../support/requirements.ts";
-import { DockerMachine, type DockerSetting } from "./docker-machine.ts";
+import { DockerMachine } from "./docker-machine.ts";
 
 /** Every way to reach Docker, with every kind of user that an image can have. */
 
-const SETTINGS: readonly DockerSetting[] = ["root", "group", "rootless", "remapped"];
+const SETTINGS = ["root", "group", "rootless", "remapped"] as const;
 const IMAGE_USERS = { none: "", numeric: "4321", named: "app" } as const;
 const NOBODY = 65_534;
 const ATTEMPTS = ".local/share/nl/dev/n1/*/tasks";

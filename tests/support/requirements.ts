@@ -20,6 +20,7 @@ export type MissingRequirements = Readonly<Record<string, string>>;
 export const TOOLS = {
   docker: debian("docker", "docker.io", "busybox-static"),
   rootlesskit: debian("rootlesskit", "rootlesskit", "uidmap"),
+  podman: debian("podman", "podman", "runc", "uidmap", "catatonit"),
   registry: debian("docker-registry", "docker-registry"),
   bubblewrap: debian("bwrap", "bubblewrap"),
   pasta: debian("pasta", "passt"),

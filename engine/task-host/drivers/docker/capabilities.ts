@@ -1,4 +1,3 @@
-import type { Ids } from "../../files/job-directory.ts";
 import { SET_UID_RULES } from "../seccomp/seccomp-rules.ts";
 import { dockerSeccompProfile } from "./seccomp.ts";
 
@@ -19,8 +18,8 @@ export type DaemonCapabilities = {
   readonly hostsFile: string | null;
   /** nl's own init. Null if containers cannot run it, and get the daemon's. */
   readonly initFile: string | null;
-  /** Under `userns-remap`, the IDs on the node of a container's user and group 0. */
-  readonly remappedRoot: Ids | null;
+  /** Under `userns-remap`, the IDs on the node of a container's users and groups. */
+  readonly remappedIds: IdMap | null;
   /** Whether SELinux confines containers, which then cannot use the node's files. */
   readonly hasSelinux: boolean;
   /** User 0 of a container is then nl's own account, and no other ID is an account of the node. */
@@ -29,21 +28,23 @@ export type DaemonCapabilities = {
   readonly maskedPaths: readonly string[] | null;
 };
 
+/** A line of `uid_map` or `gid_map` (user_namespaces(7)). */
+export type IdRange = { readonly inside: number; readonly outside: number; readonly count: number };
+
+export type IdMap = { readonly uids: readonly IdRange[]; readonly gids: readonly IdRange[] };
+
 export type Limit = "memory" | "cpu" | "pids";
 
 /** Part of the daemon's description of itself. */
 export type DaemonInfo = {
   readonly SecurityOptions?: readonly string[] | null;
   readonly CgroupDriver?: string;
-  readonly DockerRootDir?: string;
 };
 
 const LOG_BYTES = "1m";
 
 export const hasSecurityOption = (info: DaemonInfo, name: string): boolean =>
   (info.SecurityOptions ?? []).some((option) => option.includes(`name=${name}`));
-
-export const isRootless = (info: DaemonInfo): boolean => hasSecurityOption(info, "rootless");
 
 /** The capabilities of Docker Engine. */
 export function dockerCapabilities(hostsFile: string | null): DaemonCapabilities {
@@ -59,7 +60,7 @@ export function dockerCapabilities(hostsFile: string | null): DaemonCapabilities
     isRootless: false,
     maskedPaths: null,
     initFile: null,
-    remappedRoot: null,
+    remappedIds: null,
     hostsFile,
   };
 }

@@ -19,6 +19,7 @@ import type {
   TaskLaunch,
 } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
+import { findIdMapping } from "./access/id-mapping.ts";
 import { TaskFiles } from "./access/task-files.ts";
 import { dockerAddress } from "./address.ts";
 import { adoptContainer } from "./adoption.ts";
@@ -30,7 +31,7 @@ import { CONFLICT, httpStatus, missingImage, noAnswer, startFailure } from "./fa
 import { emptyImage, findImage, prepareImage } from "./image.ts";
 import { writeProgram } from "./init/init-program.ts";
 import { withProbeProgram } from "./init/probe-program.ts";
-import { anyImage, guessCapabilities, probeDaemon, wasProbed } from "./probe.ts";
+import { anyImage, guessCapabilities, probeDaemon, trialLabels, wasProbed } from "./probe.ts";
 import type { Daemon } from "./reuse/open-container.ts";
 import { killWarmContainers, WarmContainers } from "./reuse/warm-containers.ts";
 import { aborted, type Starting, startContainer } from "./start.ts";
@@ -309,6 +310,7 @@ export class DockerDriver implements TaskDriver {
     signal: AbortSignal,
   ): Promise<string> {
     if (imageId === null && this.#unseenFiles() !== "") return UNSEEN_FILES;
+    await this.#findIdMapping(docker, imageId, signal);
     // The image that `#tryBest` borrowed may have been the cause.
     const image = await probeImage(imageId, () => emptyImage(docker).catch(() => anyImage(docker)));
     const first = await this.#probeWith("own init", image, signal);
@@ -318,6 +320,21 @@ export class DockerDriver implements TaskDriver {
     // With neither a shell nor nl's program, only the start of a container with the mount is known.
     if (outcome.kind === "passed" || outcome.kind === "no-programs") return "";
     return this.#unseenFiles() || outcome.detail;
+  }
+
+  /** `#tryBest` assumes that a container's IDs are those of the node. */
+  async #findIdMapping(
+    docker: Dockerode,
+    imageId: string | null,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const proof = this.#proof;
+    if (proof === null) return;
+    const { log } = proof.capabilities;
+    const labels = trialLabels(this.#host);
+    const mapping = await findIdMapping({ docker, labels, log, imageId, signal });
+    if (this.#proof?.life !== proof.life) return;
+    this.#proof = { ...this.#proof, capabilities: { ...this.#proof.capabilities, ...mapping } };
   }
 
   /** Jobs get the init that was tried last. nl's is a mount, which a runtime may not execute. */

@@ -26,8 +26,8 @@ const EMPTY_TAR = Buffer.alloc(1024);
 /** The name of an image without files. It is created if the daemon lacks it. */
 export async function emptyImage(docker: Dockerode): Promise<string> {
   if ((await findImage(docker, EMPTY_IMAGE, new AbortController().signal)) === null) {
-    const [repo, tag] = EMPTY_IMAGE.split(":");
-    const answer = await docker.importImage(Readable.from([EMPTY_TAR]), { repo, tag });
+    // Podman 4.3 ignores a separate tag.
+    const answer = await docker.importImage(Readable.from([EMPTY_TAR]), { repo: EMPTY_IMAGE });
     for await (const _ of answer);
   }
   return EMPTY_IMAGE;

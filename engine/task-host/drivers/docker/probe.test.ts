@@ -3,10 +3,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server, type ServerResponse } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ContainerCreateOptions } from "dockerode";
+import Dockerode, { type ContainerCreateOptions } from "dockerode";
 import { plainSpec } from "../../../documents/jobs/plain-spec.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import { EMPTY_SANDBOX, type Mount } from "../task-driver.ts";
+import { findIdMapping, nodeId } from "./access/id-mapping.ts";
+import { dockerCapabilities } from "./capabilities.ts";
 import { DockerDriver } from "./docker-driver.ts";
 
 const NAME_IN_USE = "the container name is already in use";
@@ -26,14 +28,20 @@ let attached: ServerResponse | null = null;
 let prunes: string[] = [];
 let isRemoved = false;
 let hasDefaultImage = false;
+/** The lines of a container's `uid_map` and `gid_map`. */
+let idMap: (options: ContainerCreateOptions) => readonly string[];
 let images: readonly string[] = [];
 const { DOCKER_HOST: hostBefore } = process.env;
+
+const NODE_IDS = "0 0 4294967295";
+const OWN = process.getuid?.() ?? 0;
 
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), "nl-trial-"));
   [engine, securityOptions, startCount, rejection] = ["Engine", [], 0, () => ""];
   images = ["sha256:1"];
   cgroupDriver = "systemd";
+  idMap = () => [NODE_IDS];
   [hasDefaultImage, mayWrite, prunes] = [false, true, []];
   const answers: Readonly<Record<string, (body: string) => readonly [number, unknown]>> = {
     "/_ping": () => [200, "OK"],
@@ -70,6 +78,12 @@ beforeEach(async () => {
       return [204, ""];
     },
     "/containers/one/wait": () => [200, { StatusCode: 42 }],
+    "/containers/one/logs": () => [
+      200,
+      ["uid", "gid"]
+        .flatMap((kind) => idMap(made).map((line) => `/proc/self/${kind}_map: ${line}`))
+        .join("\n"),
+    ],
     "/images/sha256:1/json": () => [200, { Id: "sha256:1", Config: {} }],
   };
   daemon = createServer(async (request, response) => {
@@ -189,6 +203,23 @@ test.each([true, false])(
     expect(status.detail).toStartWith("a test job could not write to /work");
   },
 );
+
+test.each([
+  ["without a user namespace", [NODE_IDS], [NODE_IDS], false, [1, 2000]],
+  ["that is rootless", [`0 ${OWN} 1`, "1 9000 65536"], null, true, [1, 2000]],
+  ["with userns-remap", ["0 9000 1000", "1000 50000 9000"], [NODE_IDS], false, [9001, 51_000]],
+  ["that remaps user 0 to nl", [`0 ${OWN} 1`, "1 9000 9000"], [NODE_IDS], false, [9000, 10_999]],
+])("a container shows the IDs of a daemon %s", async (_, map, ofDaemon, isRootless, owners) => {
+  idMap = ({ HostConfig: host }) => (host?.UsernsMode === "host" ? (ofDaemon ?? map) : map);
+  const docker = new Dockerode({ socketPath: join(directory, "docker.sock") });
+  const { log } = dockerCapabilities(null);
+  const signal = new AbortController().signal;
+
+  const found = await findIdMapping({ docker, labels: {}, log, imageId: "sha256:1", signal });
+
+  expect(found?.isRootless).toBe(isRootless);
+  expect([1, 2000].map((id) => nodeId(found?.remappedIds?.uids ?? [], id))).toEqual(owners);
+});
 
 test("a daemon that cannot run nl's init runs jobs with its own, and reports that", async () => {
   hasDefaultImage = true;

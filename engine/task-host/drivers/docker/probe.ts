@@ -8,13 +8,11 @@ import { nodeKeyOf } from "../../server/host-key.ts";
 import { SET_UID_RULES } from "../seccomp/seccomp-rules.ts";
 import { EMPTY_SANDBOX, INIT_MEMORY_FILES, type TaskLaunch } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
-import { remappedRootOf } from "./access/remapped-ids.ts";
 import {
   type DaemonCapabilities,
   type DaemonInfo,
   dockerCapabilities,
   hasSecurityOption,
-  isRootless,
   podmanCapabilities,
 } from "./capabilities.ts";
 import { containerOptions } from "./container.ts";
@@ -139,13 +137,7 @@ async function engineCapabilities(
 function withSecurityOptions(best: DaemonCapabilities, info: DaemonInfo): DaemonCapabilities {
   const hasSelinux = hasSecurityOption(info, "selinux");
   const hostsFile = hasSelinux ? null : best.hostsFile;
-  return {
-    ...best,
-    hasSelinux,
-    hostsFile,
-    isRootless: isRootless(info),
-    remappedRoot: remappedRootOf(info),
-  };
+  return { ...best, hasSelinux, hostsFile };
 }
 
 /** Any image works, because nothing in it is run. A daemon without images gets an empty one. */
@@ -197,9 +189,13 @@ function trialOptions({ host, image, capabilities }: Trial): TrialOptions {
     image: defaults,
     capabilities,
   });
-  const labels = { "nl.trial": host.hostKey, "nl.node": nodeKeyOf(host.directory) };
-  return { ...options, name: `nl-trial-${host.hostKey}`, Labels: labels };
+  return { ...options, name: `nl-trial-${host.hostKey}`, Labels: trialLabels(host) };
 }
+
+export const trialLabels = (host: Host): Record<string, string> => ({
+  "nl.trial": host.hostKey,
+  "nl.node": nodeKeyOf(host.directory),
+});
 
 function withTrial<T>(
   trial: Trial,

@@ -1,10 +1,9 @@
-import { existsSync, realpathSync } from "node:fs";
 import type Dockerode from "dockerode";
 import type { Ids } from "../../../files/job-directory.ts";
 import { unlessAborted } from "../../unless-aborted.ts";
-import { createContainer, discardQuietly } from "../create.ts";
 import { emptyImage } from "../image.ts";
-import { beforeStart, despitePruning } from "../pruned.ts";
+import { despitePruning } from "../pruned.ts";
+import { bind, HELPER_PATH, helperOptions, runHelper } from "./helper-container.ts";
 
 export type OwnerChange = {
   readonly docker: Dockerode;
@@ -13,83 +12,51 @@ export type OwnerChange = {
   readonly labels: Record<string, string>;
   /** No process of the task may be running in them. */
   readonly directories: readonly string[];
-  /** As the helper container sees them. */
-  readonly owner: Ids;
-  /** The daemon has `userns-remap`, under which the helper could not change nl's files. */
-  readonly isRemapped: boolean;
+  /** The IDs as the daemon sees them, or the path of a directory that has this owner. */
+  readonly owner: Ids | string;
   readonly signal: AbortSignal;
 };
 
-const PATH = "/usr/bin:/bin";
-/** What `chown` and its libraries need. A job's image could replace either, so it is not used. */
-const SYSTEM_DIRECTORIES = ["/usr", "/bin", "/lib", "/lib64"];
+/** BusyBox's `chown` has no `--reference`. */
+const CHOWN_LIKE = 'owner=$(stat -c %u:%g "$0") && exec chown -hRP "$owner" "$@"';
 
 /**
  * Gives directories with all their contents to another user, and follows no link. Only root can do
- * that, so any other account has the daemon run this machine's `chown` in an empty image. Returns
- * false if an entry kept its owner. Throws if the daemon rejects a request.
+ * that, so any other account has the daemon run this machine's `chown` in an empty image: a job's
+ * image could replace the program. Returns false if an entry kept its owner. Throws if the daemon
+ * rejects a request.
  */
 export async function changeOwner(change: OwnerChange): Promise<boolean> {
   if (process.getuid?.() !== 0)
     return despitePruning(change.signal, () => changeInContainer(change));
   const { directories, owner, signal } = change;
-  const options = { env: { PATH }, stdout: "ignore", stderr: "ignore", signal } as const;
+  const env = { PATH: HELPER_PATH };
+  const options = { env, stdout: "ignore", stderr: "ignore", signal } as const;
   return (await Bun.spawn(chownCommand(owner, directories), options).exited) === 0;
 }
 
 /** With `-h` and `-P`, a link itself changes its owner, and its target does not. */
-function chownCommand({ uid, gid }: Ids, paths: readonly string[]): string[] {
-  return ["chown", "-hRP", `${uid}:${gid}`, ...paths];
-}
+const chownCommand = (owner: Ids | string, paths: readonly string[]): string[] =>
+  typeof owner === "string"
+    ? ["sh", "-c", CHOWN_LIKE, owner, ...paths]
+    : ["chown", "-hRP", `${owner.uid}:${owner.gid}`, ...paths];
 
 async function changeInContainer(change: OwnerChange): Promise<boolean> {
-  const { docker, name, signal: abortSignal } = change;
-  const container = docker.getContainer(name);
-  const options = helperOptions(change, await unlessAborted(abortSignal, emptyImage(docker)));
-  try {
-    await createContainer(docker, options, abortSignal);
-    // Unlike a job, `chown` may run again if its container is pruned before the exit code is read.
-    const running = container.start({ abortSignal }).then(() => container.wait({ abortSignal }));
-    const exit: { StatusCode: number } = await beforeStart(container, running, abortSignal);
-    return exit.StatusCode === 0;
-  } finally {
-    await discardQuietly(container);
-  }
-}
-
-function helperOptions(
-  { name, labels, directories, owner, isRemapped }: OwnerChange,
-  image: string,
-): Dockerode.ContainerCreateOptions {
-  const own = directories.map((source, number) => bind(source, `/files/${number}`));
-  const system = SYSTEM_DIRECTORIES.filter(existsSync).map((path) => ({
-    ...bind(realpathSync(path), path),
-    ReadOnly: true,
-  }));
-  return {
+  const { docker, name, labels, directories, owner, signal } = change;
+  const files = directories.map((source, number) => bind(source, `/files/${number}`));
+  const reference = typeof owner === "string" ? [{ ...bind(owner, "/owner"), ReadOnly: true }] : [];
+  const options = helperOptions({
     name,
-    Image: image,
-    Labels: labels,
-    Cmd: chownCommand(
-      owner,
-      own.map(({ Target: target }) => target),
+    labels,
+    image: await unlessAborted(signal, emptyImage(docker)),
+    command: chownCommand(
+      typeof owner === "string" ? "/owner" : owner,
+      files.map(({ Target: target }) => target),
     ),
-    Env: [`PATH=${PATH}`],
-    User: "0:0",
-    NetworkDisabled: true,
-    HostConfig: {
-      NetworkMode: "none",
-      ...(isRemapped && { UsernsMode: "host" }),
-      ReadonlyRootfs: true,
-      CapDrop: ["ALL"],
-      CapAdd: ["CHOWN", "DAC_OVERRIDE"],
-      SecurityOpt: ["no-new-privileges", "label=disable"],
-      Mounts: [...system, ...own],
-      LogConfig: { Type: "none", Config: {} },
-    },
-  };
-}
-
-function bind(source: string, target: string): Dockerode.MountSettings {
-  return { Type: "bind", Source: source, Target: target };
+    hasNodePrograms: true,
+    hasDaemonIds: true,
+    capabilities: ["CHOWN", "DAC_OVERRIDE"],
+    mounts: [...files, ...reference],
+  });
+  return runHelper({ docker, options, signal }, (_, exitCode) => exitCode === 0);
 }

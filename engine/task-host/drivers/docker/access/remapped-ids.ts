@@ -1,7 +1,8 @@
 import { plainPath } from "../../../../model/plain-path.ts";
 import type { Ids } from "../../../files/job-directory.ts";
 import type { TaskLaunch } from "../../task-driver.ts";
-import { type DaemonCapabilities, type DaemonInfo, hasSecurityOption } from "../capabilities.ts";
+import type { DaemonCapabilities } from "../capabilities.ts";
+import { nodeId } from "./id-mapping.ts";
 
 /**
  * Users under a daemon with `userns-remap` (ADR-0122).
@@ -13,22 +14,15 @@ import { type DaemonCapabilities, type DaemonInfo, hasSecurityOption } from "../
  * that also mounts the owner's ~/data runs as 1000 on the node, and its upload belongs to 1000.
  */
 
-/** The daemon names its data directory after these IDs. The probe job confirms them. */
-export function remappedRootOf(info: DaemonInfo): Ids | null {
-  const [, uid, gid] = /\/(\d+)\.(\d+)$/.exec(info.DockerRootDir ?? "") ?? [];
-  if (!hasSecurityOption(info, "userns") || uid === undefined) return null;
-  return { uid: Number(uid), gid: Number(gid) };
-}
-
 /** Whether the task's container is exempt from the remapping. */
 export function keepsNodeIds({ spec, mounts }: TaskLaunch, daemon: DaemonCapabilities): boolean {
-  if (daemon.remappedRoot === null) return false;
+  if (daemon.remappedIds === null) return false;
   const volumes = new Set(spec.volumes.map(({ target }) => plainPath(target)));
   return mounts.some(({ target, isShared }) => volumes.has(target) && isShared !== true);
 }
 
 /** The owner that files need for `user` of the task's container to own them. */
 export function fileOwnerOf(user: Ids, launch: TaskLaunch, daemon: DaemonCapabilities): Ids {
-  const root = keepsNodeIds(launch, daemon) ? null : daemon.remappedRoot;
-  return root === null ? user : { uid: root.uid + user.uid, gid: root.gid + user.gid };
+  const map = keepsNodeIds(launch, daemon) ? null : daemon.remappedIds;
+  return map === null ? user : { uid: nodeId(map.uids, user.uid), gid: nodeId(map.gids, user.gid) };
 }

@@ -3,11 +3,10 @@ import type Dockerode from "dockerode";
 import { workDirectories } from "../../../artifacts/artifact-directories.ts";
 import { type Ids, JobDirectory } from "../../../files/job-directory.ts";
 import type { TaskLaunch } from "../../task-driver.ts";
-import { type DaemonCapabilities, isRootless } from "../capabilities.ts";
+import type { DaemonCapabilities } from "../capabilities.ts";
 import { containerName, labelsOf } from "../container.ts";
 import { errorText, httpStatus } from "../failure.ts";
 import { changeOwner, type OwnerChange } from "./change-owner.ts";
-import { remappedRootOf } from "./remapped-ids.ts";
 
 const RETRY_MILLIS = 1000;
 const NEVER: AbortSignal = new AbortController().signal;
@@ -33,8 +32,7 @@ export class TaskFiles {
       user.uid === (daemon.isRootless ? 0 : statSync(path).uid);
     const directories = this.#directories().filter((path) => !belongsToUser(path) && !isOpen(path));
     if (directories.length === 0) return;
-    const isRemapped = daemon.remappedRoot !== null;
-    const problem = await this.#change({ directories, owner: user, isRemapped, signal }).then(
+    const problem = await this.#change({ directories, owner: user, signal }).then(
       (isChanged) => (isChanged ? null : "chown failed"),
       errorText,
     );
@@ -44,15 +42,13 @@ export class TaskFiles {
 
   /** Returns false if the daemon did not respond. What it cannot change is reported when it is read. */
   async takeBack(): Promise<boolean> {
-    const own = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-    if (own.uid === 0) return true;
+    const own = process.getuid?.() ?? 0;
+    if (own === 0) return true;
     const directories = this.#directories();
-    if (!(await hasOtherOwner(directories, own.uid).catch(() => true))) return true;
+    if (!(await hasOtherOwner(directories, own).catch(() => true))) return true;
     try {
-      const info = await this.#docker.info();
-      const isRemapped = remappedRootOf(info) !== null;
-      const owner = isRootless(info) ? { uid: 0, gid: 0 } : own;
-      await this.#change({ directories, owner, isRemapped, signal: NEVER });
+      // The task's directory is always nl's. An adopted task may end before the daemon is probed.
+      await this.#change({ directories, owner: this.#launch.directory, signal: NEVER });
       return true;
     } catch (error) {
       return httpStatus(error) !== null;
