@@ -89,6 +89,8 @@ function typeOf({ name, link }: TarEntry): string {
 
 const padded = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
 
+export const GZIP_MAGIC_BYTES = 3;
+
 /** Detects gzip from the first bytes of an upload. */
 export const isGzip = (start: Uint8Array): boolean =>
   start[0] === 0x1f && start[1] === 0x8b && start[2] === 0x08;

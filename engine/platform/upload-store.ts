@@ -40,6 +40,8 @@ export interface UploadStore {
   put(chunk: UploadChunk, uploader?: Uploader): Promise<Result<UploadTaken, NlError>>;
   /** Whether it is here, and this user has sent all of it. */
   has(hash: string, user: string): Promise<boolean>;
+  /** Its size without compression, or some size above the limit. Null if it is not here. */
+  unpackedBytes(hash: string): Promise<number | null>;
   /** Null when the upload is missing or incomplete. */
   read(
     hash: string,

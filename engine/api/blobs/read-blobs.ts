@@ -97,7 +97,7 @@ function areInputs(context: ApiContext, job: Job, { ranges, recentOutputs }: Wan
 }
 
 /** Adds the error of each holder that does not respond to `failures`. */
-async function readElsewhere(
+export async function readElsewhere(
   context: ApiContext,
   range: BlobRange,
   failures: NlError[],

@@ -48,6 +48,7 @@ const NO_UPLOADS: ApiContext["uploads"] = {
   put: async () => err(nlError("low_disk", "no disk")),
   limitBytes: 0,
   has: async () => false,
+  unpackedBytes: async () => 0,
   read: async () => null,
 };
 

@@ -9,11 +9,16 @@ const HASH = "a".repeat(64);
 const PLAN = { totalBytes: 10, matchesDefinitions: true, matchesJobs: false, wholeHash: "" };
 
 /** A server to which the caller has sent the archive. */
-function serverAt(featureLevel: number) {
+function serverAt(featureLevel: number, unpackedBytes = 10) {
   const node = new FakeNode();
   node.register(node.cluster.leader(), featureLevel);
   node.apply({ kind: "raise-feature-level", featureLevel });
-  const uploads = { ...node.context.uploads, limitBytes: 10, has: async () => true };
+  const uploads = {
+    ...node.context.uploads,
+    limitBytes: 10,
+    has: async () => true,
+    unpackedBytes: async () => unpackedBytes,
+  };
   const context = { ...node.context, uploads };
   const plan = async () => planUpload(context, node.caller, PLAN);
   const put = async () => putUploadList(context, node.caller, { archives: [HASH] });
@@ -39,4 +44,12 @@ test("a list is not accepted while an archive that was sent again is recorded as
 
   expect(early).toMatchObject({ error: { code: "unreachable" } });
   expect(await put()).toMatchObject({ ok: true });
+});
+
+test("a list is not accepted if its archives unpack to more than the limit", async () => {
+  const { node, put } = serverAt(DIVIDED_UPLOADS_LEVEL, 11);
+  const uploads = [{ id: uploadBlob(HASH), sizeBytes: 1 }];
+  node.apply({ kind: "record-blobs", ...noChanges(node.context.nodeId), uploads });
+
+  expect(await put()).toMatchObject({ error: { message: expect.stringContaining("unpacks") } });
 });

@@ -1,8 +1,9 @@
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { err, ok } from "../../lib/result.ts";
+import { GZIP_MAGIC_BYTES, isGzip } from "../../lib/tar-header.ts";
 import { type BlobId, isBlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
-import { ARCHIVES_MAX, uploadTooLarge } from "../../model/blobs/divided-upload.ts";
-import { failWith, type NlError, nlError } from "../../model/error-code.ts";
+import { ARCHIVES_MAX, unpacksTooLarge, uploadTooLarge } from "../../model/blobs/divided-upload.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
 import { LIMITS } from "../../model/limits.ts";
 import { holdersOf } from "../../scheduler/inputs/blob-holders.ts";
 import { listHash } from "../../security/list-hash.ts";
@@ -14,17 +15,27 @@ import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { blobsOf, blobsOfRecord, templateUploads } from "../../state/uploads/pinned-uploads.ts";
 import { UPLOAD_LIST, uploadList } from "../../state/uploads/upload-list.ts";
 import { needsLevel } from "../access/errors.ts";
+import { readElsewhere } from "../blobs/read-blobs.ts";
 import { type Handler, withView } from "../operations/handler.ts";
 import { actorOf, authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { foreignUploads } from "./upload-access.ts";
+import { fetchUpload } from "./uploads.ts";
 
 /** The rest of a user's limit is for uploads that must keep their hash. */
 const ORDINARY_SHARE = 0.9;
 /** How long a server may take to report an archive that it has received. */
 const RECORD_MILLIS = 3_000;
 const POLL_MILLIS = 50;
+/** Archives that are measured at the same time, each perhaps on another server. */
+const MEASURED_MAX = 16;
+
+const PART_MISSING = nlError(
+  "unreachable",
+  "no server has reported a part of the upload",
+  "send it again",
+);
 
 /** Decides between one archive and several. */
 export const planUpload = withView<"planUpload">(({ context, caller, view, request }) => {
@@ -75,11 +86,11 @@ export const putUploadList: Handler<"putUploadList"> = async (context, caller, {
   if (unusable !== undefined) return err(notYourUpload(unusable));
   const ids = archives.map(uploadBlob);
   const totalBytes = await totalBytesOf(context, ids);
-  if (totalBytes === null) {
-    return failWith("unreachable", "no server has reported a part of the upload", "send it again");
-  }
+  if (totalBytes === null) return err(PART_MISSING);
   const { limitBytes } = context.uploads;
   if (totalBytes > limitBytes) return err(uploadTooLarge(totalBytes, limitBytes));
+  const oversized = await rejectUnpackedSize(context, archives);
+  if (oversized !== null) return err(oversized);
   const hash = listHash(archives);
   const body = { kind: "record-upload-list", id: uploadBlob(hash), archives: ids } as const;
   const recorded = await proposeOne(context, caller, { body, subject: "the upload" });
@@ -111,4 +122,33 @@ async function totalBytesOf(context: ApiContext, ids: readonly BlobId[]): Promis
     await new Promise<void>((resolve) => platform.timers.after(POLL_MILLIS, resolve));
   }
   return null;
+}
+
+/** Each archive is within the limit, but compressed ones can exceed it together. */
+async function rejectUnpackedSize(
+  context: ApiContext,
+  archives: readonly string[],
+): Promise<NlError | null> {
+  const { limitBytes } = context.uploads;
+  let totalBytes = 0;
+  for (let at = 0; at < archives.length; at += MEASURED_MAX) {
+    const some = archives.slice(at, at + MEASURED_MAX);
+    for (const bytes of await Promise.all(some.map((hash) => unpackedBytesOf(context, hash)))) {
+      if (bytes === null) return PART_MISSING;
+      totalBytes += bytes;
+    }
+    if (totalBytes > limitBytes) return unpacksTooLarge(limitBytes);
+  }
+  return null;
+}
+
+/** An archive on another server is fetched only if it is compressed. Null if none has it. */
+async function unpackedBytesOf(context: ApiContext, hash: string): Promise<number | null> {
+  const local = await context.uploads.unpackedBytes(hash);
+  if (local !== null) return local;
+  const range = { id: uploadBlob(hash), offset: 0, length: GZIP_MAGIC_BYTES };
+  const start = await readElsewhere(context, range, []);
+  if (start !== null && !isGzip(start.data)) return start.sizeBytes;
+  await fetchUpload(context, hash);
+  return context.uploads.unpackedBytes(hash);
 }

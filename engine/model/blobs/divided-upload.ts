@@ -10,3 +10,11 @@ export const uploadTooLarge = (totalBytes: number, limitBytes: number): NlError 
     `an upload of ${formatBytes(totalBytes)} exceeds the limit of ${formatBytes(limitBytes)} (upload-limit)`,
     "add files that the job does not need to a .gitignore, or raise upload-limit on the servers",
   );
+
+/** Decompression stops at the limit, so the whole size is not known. */
+export const unpacksTooLarge = (limitBytes: number): NlError =>
+  nlError(
+    "invalid_argument",
+    `the upload unpacks to more than the limit of ${formatBytes(limitBytes)} (upload-limit)`,
+    "leave out files that the job does not need, or raise upload-limit on the servers",
+  );

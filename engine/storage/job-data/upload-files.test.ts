@@ -8,7 +8,8 @@ import * as directories from "../small-files/sync-directory.ts";
 import { chargedBytes } from "./upload-directory.ts";
 import { UploadFiles } from "./upload-files.ts";
 
-const hashOf = (text: string): string => new Bun.CryptoHasher("sha256").update(text).digest("hex");
+const hashOf = (text: string | Buffer): string =>
+  new Bun.CryptoHasher("sha256").update(text).digest("hex");
 
 let directory: string;
 
@@ -42,6 +43,40 @@ test("an interrupted upload is removed after ten minutes, without another upload
   } finally {
     jest.useRealTimers();
   }
+});
+
+test.each([
+  ["at the limit", [4096], 1000, true],
+  ["over the limit", [4097], 1000, false],
+  ["over the limit, sent byte by byte", [4097], 1, false],
+  ["whose members exceed the limit together", [4096, 1], 1000, false],
+])("counts the unpacked bytes of a compressed archive %s", async (_, sizes, chunkBytes, fits) => {
+  const options = { limitBytes: () => 4096 };
+  const uploads = new UploadFiles(directory, undefined, options);
+  const archive = Buffer.concat(sizes.map((size) => Bun.gzipSync(new Uint8Array(size))));
+  const whole = { hash: hashOf(archive), totalBytes: archive.length };
+  const errors: string[] = [];
+
+  for (let offset = 0; offset < archive.length; offset += chunkBytes) {
+    const data = archive.subarray(offset, offset + chunkBytes);
+    const taken = await uploads.put({ ...whole, offset, data }, uploader("alice"));
+    if (!taken.ok) errors.push(taken.error.message);
+  }
+
+  const restarted = new UploadFiles(directory, undefined, options);
+  expect(errors).toEqual(fits ? [] : [expect.stringContaining("unpacks to more than the limit")]);
+  for (const store of [uploads, restarted])
+    expect(await store.unpackedBytes(whole.hash)).toBe(fits ? 4096 : null);
+  expect(readdirSync(directory).filter((name) => name.endsWith(".part"))).toEqual([]);
+});
+
+test("accepts invalid gzip data, which its job reports", async () => {
+  const data = Buffer.from([0x1f, 0x8b, 8, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff]);
+  const chunk = { hash: hashOf(data), totalBytes: data.length, offset: 0, data };
+
+  const taken = await new UploadFiles(directory).put(chunk, uploader("alice"));
+
+  expect(taken).toEqual(ok({ offset: data.length, complete: true }));
 });
 
 test("a user owns an upload only after sending all of it, also after a restart", async () => {

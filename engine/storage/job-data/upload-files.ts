@@ -1,7 +1,7 @@
 import { mkdir, open, rename, rm, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { uploadTooLarge } from "../../model/blobs/divided-upload.ts";
+import { ARCHIVES_MAX, unpacksTooLarge, uploadTooLarge } from "../../model/blobs/divided-upload.ts";
 import {
   LARGE_BYTES,
   lackOfSpace,
@@ -21,6 +21,7 @@ import { noteFailedWrite } from "../disk/failed-writes.ts";
 import { syncDirectory } from "../small-files/sync-directory.ts";
 import { applyPatch, patchedBytes } from "./apply-patch.ts";
 import { ChunkOrder } from "./chunk-order.ts";
+import { UnpackedSize, unpackedFileBytes } from "./unpacked-size.ts";
 import { chargedBytes, UploadDirectory } from "./upload-directory.ts";
 import { WriteBack } from "./write-back.ts";
 
@@ -30,6 +31,9 @@ const UNFINISHED_MAX = 32;
 const ABANDONED_MILLIS = 10 * 60_000;
 
 const SWEEP_MILLIS = 60_000;
+
+/** The oldest is forgotten, and measured again when it is needed. */
+const UNPACKED_SIZES_MAX = 8 * ARCHIVES_MAX;
 
 const HASH = /^[0-9a-f]{64}$/;
 
@@ -44,6 +48,7 @@ type Unfinished = {
   /** Never reused, so that a writer that was dropped cannot touch the bytes of another. */
   readonly path: string;
   readonly hasher: Bun.CryptoHasher;
+  readonly unpacked: UnpackedSize;
   readonly order: ChunkOrder;
   readonly writeBack: WriteBack;
   bytes: number;
@@ -75,6 +80,8 @@ export class UploadFiles implements UploadStore {
   readonly #directory: UploadDirectory;
   readonly #options: Options;
   readonly #unfinished = new Map<string, Unfinished>();
+  /** By hash, so that each edit of a divided upload does not open all its archives again. */
+  readonly #unpackedBytes = new Map<string, number>();
   #beginning: Promise<unknown> = Promise.resolve();
   #sweepTimer: Timer | undefined;
 
@@ -194,6 +201,17 @@ export class UploadFiles implements UploadStore {
     return isOwner && touch(this.#directory.archive(hash));
   }
 
+  async unpackedBytes(hash: string): Promise<number | null> {
+    const known = this.#unpackedBytes.get(hash);
+    if (known !== undefined) return known;
+    const { limitBytes } = this;
+    const bytes = await unpackedFileBytes(this.#directory.archive(hash), limitBytes).catch(
+      () => null,
+    );
+    if (bytes !== null && bytes <= limitBytes) this.#noteUnpacked(hash, bytes);
+    return bytes;
+  }
+
   /** Call it before an upload is removed. False if a user has just sent it, or asked for it. */
   release(hash: string): boolean {
     try {
@@ -250,6 +268,7 @@ export class UploadFiles implements UploadStore {
       totalBytes,
       path,
       hasher: new Bun.CryptoHasher("sha256"),
+      unpacked: new UnpackedSize(this.limitBytes),
       order: new ChunkOrder(),
       writeBack: new WriteBack(path),
       bytes: 0,
@@ -302,6 +321,8 @@ export class UploadFiles implements UploadStore {
       const writing = file.write(data, 0, data.length, bytes);
       unfinished.hasher.update(data);
       if ((await writing).bytesWritten < data.length) throw new Error("the disk is full");
+      if (!(await this.#isWithinLimit(unfinished, data)))
+        return await this.#abandon(key, err(unpacksTooLarge(this.limitBytes)));
       await unfinished.writeBack.onWritten(end);
       unfinished.bytes = end;
       unfinished.order.advance(end);
@@ -319,6 +340,21 @@ export class UploadFiles implements UploadStore {
     return await this.#finish(unfinished, hash);
   }
 
+  /** What a restore brings back has been accepted before. */
+  async #isWithinLimit(unfinished: Unfinished, data: Uint8Array): Promise<boolean> {
+    const { unpacked, user, bytes, totalBytes } = unfinished;
+    if (user === THIS_NODE.user) return true;
+    await unpacked.add(data);
+    if (bytes + data.length >= totalBytes) await unpacked.end();
+    return !unpacked.exceedsLimit;
+  }
+
+  #noteUnpacked(hash: string, bytes: number): void {
+    const [oldest = ""] = this.#unpackedBytes.keys();
+    if (this.#unpackedBytes.size >= UNPACKED_SIZES_MAX) this.#unpackedBytes.delete(oldest);
+    this.#unpackedBytes.set(hash, bytes);
+  }
+
   async #finish(unfinished: Unfinished, hash: string): Taking {
     const { key, user, path, totalBytes } = unfinished;
     const isIntact = unfinished.hasher.digest("hex") === hash;
@@ -326,6 +362,7 @@ export class UploadFiles implements UploadStore {
     if (isIntact && user !== THIS_NODE.user) await writeFile(this.#directory.claim(hash, user), "");
     await (isIntact ? rename(path, this.#directory.archive(hash)) : rm(path, { force: true }));
     await syncDirectory(this.#path);
+    if (isIntact && user !== THIS_NODE.user) this.#noteUnpacked(hash, unfinished.unpacked.bytes);
     if (isIntact) this.#options.onStored(hash, totalBytes);
     this.#unfinished.delete(key);
     return isIntact
