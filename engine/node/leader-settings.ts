@@ -1,8 +1,8 @@
 import { LEADER_DEFAULTS, type LeaderSettings } from "../leader/settings.ts";
-import { LIMITS } from "../model/limits.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { longestKeepMillis } from "../model/node/server-settings.ts";
 import type { Replica } from "../replica/replica.ts";
+import { retentionSettings } from "../state/retention/retention-rule.ts";
 
 type HasView = Pick<Replica, "view">;
 
@@ -17,7 +17,7 @@ export const leaderSettings = (config: NodeConfig, replica: HasView): LeaderSett
   lostMillis: config.lostMillis,
   leaseMillis: config.leaseMillis,
   get keepsLastRuns() {
-    return keptMillis(config, replica) >= LIMITS.jobsKeptMillis;
+    return retentionSettings(keptMillis(config, replica)).keepsLastRuns;
   },
   get jobsKeptMillis() {
     return keptMillis(config, replica);

@@ -5,7 +5,7 @@ const RUN_RESULT = "engine/state/runs/run-result.ts";
 const CONCLUDE = "engine/state/runs/conclude-run.ts";
 const EMPTY_FLOW = "engine/state/runs/empty-flow.ts";
 const HELD_ALERT = "engine/state/alerts/held-alert.ts";
-const LAST_RUNS = "engine/leader/retention/last-runs.ts";
+const LAST_RUNS = "engine/state/retention/last-runs.ts";
 const DEADLINE = "engine/state/alerts/deadline-alert.ts";
 
 /** The tests for what the random histories cannot see, or seldom reach. */

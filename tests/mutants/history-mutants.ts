@@ -52,9 +52,9 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
     replace: "",
   }),
   mutant("H9", "the last runs of a schedule expire like other jobs", {
-    file: "engine/leader/retention/retention-rule.ts",
-    find: "settings.keepsLastRuns ? source : null",
-    replace: "null",
+    file: "engine/state/retention/retention-rule.ts",
+    find: "settings.keepsLastRuns ? schedule : undefined",
+    replace: "undefined",
   }),
   mutant("H10", "a restore drops the records", {
     file: `${RUNS}/scheduled-run.ts`,

@@ -1,18 +1,19 @@
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { hasKeep, newestMemberTest } from "../../state/retention/last-runs.ts";
 import { isOfEmptyRun, lastSuccess } from "../../state/runs/read-runs.ts";
 import { historyKey, presentSchedule } from "../../state/runs/run-history.ts";
 
 /**
- * The schedule whose `keep` covers a job, or whose last success it belongs to. A run beyond `keep`
- * counts too, because the leader deletes it within minutes.
+ * The schedule whose `keep` covers a job, or whose last success or newest files it belongs to. A run
+ * beyond `keep` counts too, because the leader deletes it within minutes.
  */
 export function keptBy(view: ClusterView, job: Job): string | undefined {
   const schedule = job.scheduled && presentSchedule(view, historyKey(job.scheduled));
   if (!schedule) return undefined;
-  const isKept =
-    (schedule.keepRuns ?? schedule.keepMillis) === undefined
-      ? lastSuccess(view, schedule)?.at === job.scheduled?.at
-      : !isOfEmptyRun(view, job) || specOf(job.spec).artifacts.length > 0;
+  const isKept = hasKeep(schedule)
+    ? !isOfEmptyRun(view, job) || specOf(job.spec).artifacts.length > 0
+    : lastSuccess(view, schedule)?.at === job.scheduled?.at ||
+      newestMemberTest(view, schedule)(job);
   return isKept ? schedule.id : undefined;
 }

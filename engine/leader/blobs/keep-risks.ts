@@ -7,7 +7,7 @@ import type { KeepNote } from "../../state/alerts/keep-alert.ts";
 import { healthOf } from "../../state/alerts/schedule-health.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { runDates } from "../retention/keep-notes.ts";
+import { newestFiles, runDates } from "../retention/keep-notes.ts";
 import { jobOfBlob } from "./holdings.ts";
 import { readStore, type StoreInput } from "./read-store.ts";
 
@@ -53,9 +53,10 @@ export function notesOnTrimming(
   return [...bySchedule].map(([schedule, blobs]) => {
     const files = blobs.filter(({ content }) => content === "files");
     const [what, named] = files.length > 0 ? ["the files", files] : ["output", blobs];
-    const dates = runDates(named.flatMap((blob) => jobOfBlob(view, blob) ?? []));
-    const detail = `keep was not met: ${holder} deleted ${what} of ${dates}; ${remedy(followsDisk)}`;
-    return { schedule, detail, lostIds: blobs.map(({ id }) => id) };
+    const jobs = named.flatMap((blob) => jobOfBlob(view, blob) ?? []);
+    const { clause, ...urgency } = newestFiles(view, files.length > 0 ? jobs : []);
+    const detail = `keep was not met: ${holder} deleted ${what} of ${runDates(jobs)}${clause}; ${remedy(followsDisk)}`;
+    return { schedule, detail, lostIds: blobs.map(({ id }) => id), ...urgency };
   });
 }
 

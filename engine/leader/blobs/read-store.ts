@@ -6,15 +6,16 @@ import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
 import { otherCopies } from "../../state/blobs/other-copies.ts";
 import { finishTime } from "../../state/lineage/retention.ts";
-import { lastSuccess } from "../../state/runs/read-runs.ts";
-import { evictionOrder } from "../retention/eviction-order.ts";
 import {
   isUnsuccessfulTime,
   keepingSchedule,
   lastSuccessWithOwnValues,
   ownValuesTest,
-} from "../retention/last-runs.ts";
-import { keptTest, type RetentionInput } from "../retention/retention-rule.ts";
+} from "../../state/retention/last-runs.ts";
+import { newestMembers } from "../../state/retention/newest-members.ts";
+import { keptTest, type RetentionInput } from "../../state/retention/retention-rule.ts";
+import { lastSuccess } from "../../state/runs/read-runs.ts";
+import { evictionOrder } from "../retention/eviction-order.ts";
 import { createdAt } from "./blobs-by-age.ts";
 import {
   type Holdings,
@@ -106,7 +107,7 @@ class StoreReader {
         at: run.at,
         isUnsuccessful: isUnsuccessfulTime(view, schedule, run.at),
         endedAt: finishTime(job),
-        isLastSuccess: run.at === successAt,
+        isLastSuccess: run.at === successAt || newestMembers(view, schedule).has(run.at),
         hasOwnValues: hasOwnValues(run.at),
         items: () => [...run.blobs.values()].sort((a, b) => rank(a) - rank(b)).map(this.#item),
       };

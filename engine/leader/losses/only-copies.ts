@@ -2,12 +2,12 @@ import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { keptTest, type RetentionInput } from "../../state/retention/retention-rule.ts";
 import { sourceName, sourceOf } from "../../state/schedules/job-source.ts";
 import { TEMPLATE } from "../../state/templates/template.ts";
 import { uploadsOfTemplate } from "../../state/uploads/pinned-uploads.ts";
 import { archivesOf } from "../../state/uploads/upload-list.ts";
 import { jobOfBlob } from "../blobs/holdings.ts";
-import { keptTest, type RetentionInput } from "../retention/retention-rule.ts";
 import type { Machine, Machines } from "./machines.ts";
 
 /** The names of the schedules or templates that depend on each machine. */

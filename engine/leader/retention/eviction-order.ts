@@ -1,7 +1,13 @@
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import {
+  emptyTest,
+  hasKeep,
+  keepingSchedule,
+  lastRunsTest,
+  unfinishedTimes,
+} from "../../state/retention/last-runs.ts";
 import { hasEmptyRuns, timeBefore } from "../../state/runs/read-runs.ts";
 import type { JobSource } from "../../state/schedules/job-source.ts";
-import { emptyTest, hasKeep, keepingSchedule, lastRunsTest, unfinishedTimes } from "./last-runs.ts";
 
 /** Jobs or their data, grouped by source. All sizes have the same unit. */
 type Evictable<T> = {
@@ -69,7 +75,7 @@ function* scheduledOrder<T>(view: ClusterView, { groups, jobOf }: Evictable<T>):
     else yield item;
   }
   for (const { source, items } of schedules) {
-    const isOfLastRuns = lastRunsTest(view, source);
+    const isOfLastRuns = lastRunsTest(view, keepingSchedule(view, source));
     const unfinished = unfinishedTimes(view, source);
     for (const item of emptyRunsFirst(view, source, { items: items(), jobOf })) {
       const job = jobOf(item);

@@ -4,8 +4,8 @@ import type { Job } from "../../state/cluster-state.ts";
 import { FLOW } from "../../state/flows/flow.ts";
 import type { CollectJobs } from "../../state/jobs/collect-jobs.ts";
 import { hasStoredJob } from "../../state/lineage/flow-lifetime.ts";
+import { type RetentionInput, retentionRule } from "../../state/retention/retention-rule.ts";
 import type { JobSource } from "../../state/schedules/job-source.ts";
-import { type RetentionInput, retentionRule } from "./retention-rule.ts";
 
 /** Jobs that ended after the log index `endedBy` are too new to delete. */
 type Input = RetentionInput & { readonly endedBy: Index };

@@ -1,10 +1,13 @@
 import { localDate } from "../../lib/local-time.ts";
-import { KEEP_ALERT_LEVEL } from "../../model/feature-level.ts";
+import { KEEP_ALERT_LEVEL, NEWEST_FILES_LEVEL } from "../../model/feature-level.ts";
 import type { KeepNote } from "../../state/alerts/keep-alert.ts";
-import type { Job } from "../../state/cluster-state.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
 import { summarize } from "../../state/log-command.ts";
+import { hasKeep, keepingSchedule } from "../../state/retention/last-runs.ts";
+import { hasNewestFiles } from "../../state/retention/newest-members.ts";
+import { keptTest, type RetentionInput } from "../../state/retention/retention-rule.ts";
 import { sourceName, sourceOf } from "../../state/schedules/job-source.ts";
-import { keptTest, type RetentionInput } from "./retention-rule.ts";
 
 /** The dates of the runs of these jobs. Apply cannot name them, because it has no time zones. */
 export function runDates(jobs: readonly Job[]): string {
@@ -15,6 +18,17 @@ export function runDates(jobs: readonly Job[]): string {
   return summarize([...new Set(dates)].sort(), String);
 }
 
+/** Names the newest files of series among those of one schedule's jobs. Their loss is always reported. */
+export function newestFiles(view: ClusterView, jobs: readonly Job[]) {
+  const schedule = jobs[0] && keepingSchedule(view, sourceOf(jobs[0]));
+  const lost = schedule ? jobs.filter((job) => hasNewestFiles(view, schedule, job)) : [];
+  if (schedule === undefined || lost.length === 0) return { clause: "" };
+  const steps = [...Map.groupBy(lost, ({ spec }) => specOf(spec).name)];
+  const names = summarize(steps, ([step, own]) => `${step} (${runDates(own)})`);
+  const isUrgent = hasKeep(schedule) && view.featureLevel >= NEWEST_FILES_LEVEL;
+  return { clause: `, with the newest files of ${names}`, ...(isUrgent && { isUrgent }) };
+}
+
 /** For the schedules that lose kept runs when these jobs are deleted at the limit on jobs. */
 export function notesOnEviction(input: RetentionInput, jobs: readonly Job[]): readonly KeepNote[] {
   if (input.view.featureLevel < KEEP_ALERT_LEVEL) return [];
@@ -23,9 +37,10 @@ export function notesOnEviction(input: RetentionInput, jobs: readonly Job[]): re
     const source = own[0] === undefined ? null : sourceOf(own[0]);
     const kept = own.filter(keptTest(input, source));
     if (source === null || kept.length === 0) return [];
+    const { clause, ...urgency } = newestFiles(input.view, kept);
     const detail =
-      `keep was not met: the cluster reached its limit on jobs and deleted those of ${runDates(kept)}; ` +
+      `keep was not met: the cluster reached its limit on jobs and deleted those of ${runDates(kept)}${clause}; ` +
       "lower keep or keep-jobs";
-    return { schedule: source.id, detail, lostIds: kept.map(({ id }) => id) };
+    return { schedule: source.id, detail, lostIds: kept.map(({ id }) => id), ...urgency };
   });
 }

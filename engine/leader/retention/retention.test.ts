@@ -5,13 +5,16 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { healthOf } from "../../state/alerts/schedule-health.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { FLOW } from "../../state/flows/flow.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { NOTIFICATION } from "../../state/notifications/notification.ts";
 import { SCHEDULE, type Schedule, type ScheduleSpec } from "../../state/schedules/schedule.ts";
 import { blobId, MIB, StoredData } from "../../state/testing/stored-data.ts";
-import { job, node, nodeInfo } from "../../state/testing/test-cluster.ts";
+import { job, node, nodeInfo, specWith } from "../../state/testing/test-cluster.ts";
 import { submitSteps } from "../../state/testing/test-flow.ts";
 import { putNightly } from "../../state/testing/test-schedule.ts";
 import { chooseTrimmed } from "../blobs/choose-trimmed.ts";
 import { Holdings, jobOfBlob } from "../blobs/holdings.ts";
+import { notesOnTrimming } from "../blobs/keep-risks.ts";
 import { CollectJobs } from "../collect-jobs.ts";
 import type { Leadership } from "../leadership.ts";
 import { LEADER_DEFAULTS, type LeaderSettings } from "../settings.ts";
@@ -103,6 +106,21 @@ function monthly(change: Partial<ScheduleSpec> = {}): Runs {
   return runs;
 }
 
+/** Only runs 1 and 2 have a dump. Runs 3 to 7 have completed too. */
+function monthlyDumps(change: Partial<ScheduleSpec>): Runs {
+  const runs = new Runs();
+  const jobsWith = (artifacts: readonly string[]) => {
+    const notify = [{ to: "command", when: "failure", secret: "" }] as const;
+    const spec = encodeSpec(specWith({ name: "dump", artifacts, notify }));
+    return putNightly({}).order.jobs.map((one) => ({ ...one, spec }));
+  };
+  runs.put("monthly", { ...change, jobs: jobsWith(["dump"]) });
+  runs.runEvery(30 * DAY, "monthly", [1, 2]);
+  runs.put("monthly", { ...change, jobs: jobsWith([]) });
+  runs.runEvery(30 * DAY, "monthly", range(3, 7));
+  return runs;
+}
+
 describe("a schedule", () => {
   test.each([
     [{}, {}, [2, 5, 6, 7]],
@@ -124,6 +142,11 @@ describe("a schedule", () => {
     runs.fire("monthly", 8);
 
     expect(runs.kept(OPERATOR)).toEqual([2, 7, 8]);
+  });
+
+  test("with a period, keeps its newest files even if the operator has shortened the cluster's", () => {
+    expect(monthlyDumps({ keepMillis: DAY }).kept(OPERATOR)).toEqual([2, 7]);
+    expect(monthlyDumps({}).kept(OPERATOR)).toEqual([7]);
   });
 
   test("keeps the repair of an older run until enough runs have followed it", () => {
@@ -224,6 +247,21 @@ describe("the most frequent schedule loses its runs first", () => {
     );
     expect(keepAlert(runs, "monthly")).toBeUndefined();
   });
+
+  test("and the loss of its newest files sends a message, however recent the last one is", () => {
+    const runs = monthlyDumps({ keepRuns: 9 });
+    const sent = () => runs.state.records(NOTIFICATION).size;
+
+    runs.kept({ finishedMax: 5 });
+    const [first, afterFirst] = [keepAlert(runs, "monthly"), sent()];
+    runs.kept({ finishedMax: 4 });
+    const afterSecond = sent();
+    runs.kept({ finishedMax: 3 });
+
+    expect(first).not.toContain("newest");
+    expect([afterSecond, sent()]).toEqual([afterFirst, afterFirst + 1]);
+    expect(keepAlert(runs, "monthly")).toMatch(/with the newest files of \S+ \(\d{4}-\d\d-\d\d\)/);
+  });
 });
 
 test("a quota does not limit the jobs that keep retains", () => {
@@ -248,23 +286,16 @@ test.each([
   expect(runs.kept()).toEqual(expected);
 });
 
-test("a full store gives up ordinary data, and then the failed runs of the largest schedule", () => {
-  const runs = monthly({ keepRuns: 9 });
-  runs.put("poll", { keepRuns: 4 });
-  runs.runEvery(MINUTE, "poll", range(11, 15));
-  runs.store(20, MIB, { user: "bob" });
-  runs.wait(DAY);
-  const { state: view, now } = runs;
-
-  const { trimmed, kept } = chooseTrimmed({
+function trim({ state: view, now }: Runs, limitBytes: number, excessBytes: number) {
+  return chooseTrimmed({
     view,
     now,
     settings: LEADER_DEFAULTS,
     suspects: new Set(),
     holdings: new Holdings(view, node(1)),
-    limitBytes: 8 * MIB,
+    limitBytes,
     followsDisk: false,
-    excessBytes: 5 * MIB,
+    excessBytes,
     lackingDiskBytes: 0,
     isCopyDue: () => false,
     isSafe: () => false,
@@ -272,13 +303,37 @@ test("a full store gives up ordinary data, and then the failed runs of the large
     moving: new Set(),
     mayMove: () => true,
   });
+}
+
+test("a full store gives up ordinary data, and then the failed runs of the largest schedule", () => {
+  const runs = monthly({ keepRuns: 9 });
+  runs.put("poll", { keepRuns: 4 });
+  runs.runEvery(MINUTE, "poll", range(11, 15));
+  runs.store(20, MIB, { user: "bob" });
+  runs.wait(DAY);
+
+  const { trimmed, kept } = trim(runs, 8 * MIB, 5 * MIB);
 
   const numbers = [trimmed, kept].map((blobs) =>
-    blobs.map((blob) => Number(jobOfBlob(view, blob)?.id)),
+    blobs.map((blob) => Number(jobOfBlob(runs.state, blob)?.id)),
   );
   expect(numbers).toEqual([
     [11, 20, 3, 4, 5],
     [3, 4, 5],
+  ]);
+});
+
+test("a full store gives up the newest files of a series last, and names them", () => {
+  const runs = monthlyDumps({ keepRuns: 9 });
+  const trimmedAt = (limitBytes: number) => trim(runs, limitBytes, 7 * MIB - limitBytes).kept;
+  const holder = { holder: node(1), followsDisk: false };
+
+  const [some, most] = [trimmedAt(3 * MIB), trimmedAt(MIB)];
+
+  expect(some.map((blob) => Number(jobOfBlob(runs.state, blob)?.id))).toEqual([1, 3, 4, 5]);
+  expect(notesOnTrimming(runs.state, holder, some)[0]?.isUrgent).toBeUndefined();
+  expect(notesOnTrimming(runs.state, holder, most)).toMatchObject([
+    { isUrgent: true, detail: expect.stringContaining("with the newest files of dump (") },
   ]);
 });
 

@@ -26,6 +26,7 @@ export type KeptRun<Item> = {
   readonly endedAt: number;
   /** It failed, was cancelled or was empty. */
   readonly isUnsuccessful: boolean;
+  /** The last success, or the newest member of a series of files. */
   readonly isLastSuccess: boolean;
   /** It was started with its own parameter values, so it must not displace a regular run. */
   readonly hasOwnValues: boolean;

@@ -1,4 +1,4 @@
-import { KEEP_ALERT_LEVEL } from "../../model/feature-level.ts";
+import { KEEP_ALERT_LEVEL, NEWEST_FILES_LEVEL } from "../../model/feature-level.ts";
 import type { Applying } from "../applying.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { changeAlert } from "./review-alerts.ts";
@@ -10,6 +10,8 @@ export type KeepNote = {
   readonly detail: string;
   /** The kept blobs or jobs that the entry is to delete. Without any, the runs are only at risk. */
   readonly lostIds: readonly string[];
+  /** They include the newest files of a series, so it sends a message however recent the last one is. */
+  readonly isUrgent?: boolean | undefined;
 };
 
 /** Deletions within this time of a reported one send no message. Each nightly run still sends one. */
@@ -41,7 +43,8 @@ function applyKeepNote(applying: Applying, schedule: Schedule, note: KeepNote): 
   const isLoss = note.lostIds.length > 0;
   const { keepLostAt = -Infinity } = health;
   const hadLoss = active !== undefined && keepLostAt >= active.since;
-  const reportsLoss = isLoss && (!hadLoss || at - keepLostAt >= LOSS_MESSAGE_MILLIS);
+  const isUrgent = note.isUrgent === true && state.featureLevel >= NEWEST_FILES_LEVEL;
+  const reportsLoss = isLoss && (!hadLoss || isUrgent || at - keepLostAt >= LOSS_MESSAGE_MILLIS);
   const alert = { kind: "keep", since: active?.since ?? at, detail } as const;
   const isCurrent = isLoss || !hadLoss;
   applying.put(SCHEDULE_HEALTH, {

@@ -27,6 +27,12 @@ export class BlobIndex {
   readonly #keptJobs = new Map<BlobId, number>();
   readonly #unfinishedJobs = new Map<BlobId, number>();
   readonly #uploadOwners = new Map<BlobId, string>();
+  readonly #onFiles: (attemptId: AttemptId, isStored: boolean) => void;
+
+  /** `onFiles` is called when the record of an attempt's artifacts is added or deleted. */
+  constructor(onFiles: (attemptId: AttemptId, isStored: boolean) => void) {
+    this.#onFiles = onFiles;
+  }
 
   of(attemptId: AttemptId, content: SealedContent): BlobRecord | undefined {
     return this.#sealed[content].get(attemptId);
@@ -64,6 +70,9 @@ export class BlobIndex {
     if (after !== null) this.#countCopies(after, 1);
     if (after !== null) this.#tableOf(after).set(after.attemptId || after.id, after);
     else if (before !== null) this.#tableOf(before).delete(before.attemptId || before.id);
+    const blob = before === null ? after : after === null && before;
+    if (blob && blob.content === "files")
+      this.#onFiles(blob.attemptId as AttemptId, after !== null);
   }
 
   noteJob(before: StoredJob | null, after: StoredJob | null): void {

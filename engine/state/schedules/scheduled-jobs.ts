@@ -1,7 +1,14 @@
-import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
-import type { Job } from "../cluster-state.ts";
+import {
+  type AttemptId,
+  type Index,
+  type JobId,
+  parseAttemptId,
+  type UnixMillis,
+} from "../../model/ids.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { SPEC_FIELD, wireFields } from "../jobs/spec-wire-fields.ts";
+import { SeriesIndex } from "../retention/series-index.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import type { Schedule } from "./schedule.ts";
 import { TRIAL_RUN_INDEX } from "./schedule-link.ts";
@@ -13,6 +20,7 @@ export type JobsOfSchedule = {
   readonly times: Pick<SortedChunks<UnixMillis, number>, "before" | "after">;
   /** The times at which a job with artifacts has completed. It may be deleted, so apply must not read it. */
   readonly withFiles: JobsOfSchedule["times"];
+  readonly series: Pick<SeriesIndex, "read">;
   readonly unfinished: ReadonlySet<JobId>;
   /** May include those of deleted jobs, so apply must not read it. */
   readonly timezones: ReadonlySet<string>;
@@ -25,6 +33,7 @@ type Entry = {
   readonly byTime: Map<UnixMillis, Set<JobId>>;
   readonly times: SortedChunks<UnixMillis, number>;
   readonly withFiles: SortedChunks<UnixMillis, number>;
+  readonly series: SeriesIndex;
   readonly unfinished: Set<JobId>;
   readonly timezones: Set<string>;
 };
@@ -33,6 +42,7 @@ const createEntry = (): Entry => ({
   byTime: new Map(),
   times: new SortedChunks((a, b) => a - b),
   withFiles: new SortedChunks((a, b) => a - b),
+  series: new SeriesIndex(),
   unfinished: new Set(),
   timezones: new Set(),
 });
@@ -75,18 +85,37 @@ export class ScheduledJobs {
     entry.timezones.add(scheduled.timezone);
     if (!entry.byTime.has(at)) entry.times.insert(at);
     entry.byTime.set(at, (entry.byTime.get(at) ?? new Set<JobId>()).add(id));
-    if (hasFiles(job)) entry.withFiles.insert(at);
+    if (hasFiles(job)) {
+      entry.withFiles.insert(at);
+      entry.series.noteChange(at);
+    }
     if (isJobFinished(job)) entry.unfinished.delete(id);
     else entry.unfinished.add(id);
   }
 
-  remove({ id, scheduled }: Job): void {
+  /** The store has gained or lost the files of an attempt. */
+  noteFiles({ jobs }: Pick<ClusterView, "jobs">, id: AttemptId, isStored: boolean): void {
+    const task = jobs.get(parseAttemptId(id).jobId);
+    const array = task?.links?.array;
+    // Deleting an array takes many entries, and each would have all its elements read again.
+    const job = array ? isStored && jobs.get(array) : task;
+    if (!job || job.scheduled === null || !hasFiles(job)) return;
+    const { schedule, createdIndex, at } = job.scheduled;
+    const entry = this.#entries.get(schedule)?.get(createdIndex);
+    if (entry?.byTime.has(at)) entry.series.noteChange(at);
+  }
+
+  remove(job: Job): void {
+    const { id, scheduled } = job;
     if (scheduled === null) return;
     const { schedule, createdIndex, at } = scheduled;
     const named = this.#entries.get(schedule);
-    const { byTime, times, withFiles } = named?.get(createdIndex) ?? {};
+    const { byTime, times, withFiles, series } = named?.get(createdIndex) ?? {};
     const ids = byTime?.get(at);
-    if (!ids?.delete(id) || ids.size > 0) return;
+    if (!ids?.delete(id)) return;
+    if (hasFiles(job)) series?.noteChange(at);
+    if (ids.size > 0) return;
+    series?.remove(at);
     byTime?.delete(at);
     times?.remove(at);
     withFiles?.remove(at);

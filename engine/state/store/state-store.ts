@@ -85,7 +85,7 @@ export class StateStore implements ClusterView {
   readonly owners = new JobOwners();
   readonly slotQueues = new SlotQueues();
   readonly waits = new JobWaits();
-  readonly blobs = new BlobIndex();
+  readonly blobs = new BlobIndex((id, is) => this.relations.scheduled.noteFiles(this, id, is));
   readonly #specs = new SpecTable();
   readonly #words = new SharedWords();
   readonly #hash = new StateHash();

@@ -16,7 +16,7 @@ test.each([
   [{ keep: 12 }, { keep: 3 }, ["expiring load 01T02 02T02"]],
   [{ keep: "90d" }, { keep: "4d" }, ["expiring load 01T02"]],
   [{}, { keep: 4 }, ["expiring load 01T02"]],
-  [{ keep: 12 }, {}, ["expiring load 01T02 02T02 03T02 04T02 05T02"]],
+  [{ keep: 12 }, {}, ["expiring load 01T02 02T02"]],
   [{ keep: 12 }, { keep: "90d" }, []],
   [{ keep: 2 }, { keep: 3 }, []],
   [{ keep: 2 }, { keep: 2, description: "new" }, []],

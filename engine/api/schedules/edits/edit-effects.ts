@@ -10,7 +10,7 @@ import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
 import { exceptedMonths, shortKeep } from "./calendar-warnings.ts";
 import { remainingValue, returningValue, unrevertedValue } from "./carry-effects.ts";
 import { dependentEffects, strandedByRemoval } from "./dependent-effects.ts";
-import { keepEffects } from "./keep-effects.ts";
+import { keepEffects, keepEffectsOfRemoval } from "./keep-effects.ts";
 import { outcomeEffects } from "./outcome-effects.ts";
 import { ownerEffects } from "./owner-effects.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
@@ -53,6 +53,8 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
     return { dropped: [], effects: [...warnings, ...carried, ...ofOwner, ...unplaceable] };
   }
   const edit = { view, now, before, after: scheduleAfter(view, before, request) };
+  const { keepRuns, keepMillis } = body.order;
+  const kept = { ...edit.after, keepRuns, keepMillis };
   const times = timeEffects([edit, ...heirEdits(edit, planned)]);
   const ofTimes = times.flatMap(({ effects }) => effects);
   const dropped = ofTimes.flatMap(({ kind, instants }) => (kind === "dropped" ? instants : []));
@@ -61,12 +63,12 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
     effects: [
       ...ofTimes,
       ...exceptedMonths(edit, dropped),
-      ...shortKeep({ ...edit, after: { ...edit.after, keepMillis: body.order.keepMillis } }),
+      ...shortKeep({ ...edit, after: kept }),
       ...waitingEffects(edit),
       ...dependentEffects(edit),
       ...leftRunning(edit),
       ...strandedRun(edit),
-      ...keepEffects(view, before, { keep: body.order, now }),
+      ...keepEffects({ ...edit, after: kept }),
       ...(before.paused && body.paused === null ? [staysPaused(before)] : []),
       ...outcomes,
       ...carried,
@@ -87,7 +89,7 @@ export function removalEffects(view: ClusterView, of: Schedule): RunEffect[] {
       "running",
       "will keep running, and can overlap runs under another name",
     ),
-    ...keepEffects(view, of, { keep: null, now: view.appliedAt }),
+    ...keepEffectsOfRemoval(view, of),
     ...remainingValue(view, of),
     ...strandedByRemoval(view, of),
   ];

@@ -29,7 +29,8 @@ export type EffectKind =
   | "replaced"
   | "carried"
   | "serial"
-  | "expiring";
+  | "expiring"
+  | "kept";
 
 const NAMED_MAX = 3;
 

@@ -75,6 +75,8 @@ export interface KeepNote {
   detail: string;
   /** The kept blobs or jobs that the entry is to delete. Without any, the runs are only at risk. */
   lostIds: string[];
+  /** They include the newest files of a series; since feature level 12. */
+  isUrgent?: boolean | undefined;
 }
 
 /** The archives of a divided upload; since feature level 11. */
@@ -686,7 +688,7 @@ export const TrimBlobs: MessageFns<TrimBlobs> = {
 };
 
 function createBaseKeepNote(): KeepNote {
-  return { schedule: "", detail: "", lostIds: [] };
+  return { schedule: "", detail: "", lostIds: [], isUrgent: undefined };
 }
 
 export const KeepNote: MessageFns<KeepNote> = {
@@ -699,6 +701,9 @@ export const KeepNote: MessageFns<KeepNote> = {
     }
     for (const v of message.lostIds) {
       writer.uint32(26).string(v!);
+    }
+    if (message.isUrgent !== undefined) {
+      writer.uint32(32).bool(message.isUrgent);
     }
     return writer;
   },
@@ -740,6 +745,14 @@ export const KeepNote: MessageFns<KeepNote> = {
             message.lostIds.push(reader.string());
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isUrgent = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -760,6 +773,7 @@ export const KeepNote: MessageFns<KeepNote> = {
     message.schedule = object.schedule ?? "";
     message.detail = object.detail ?? "";
     message.lostIds = object.lostIds?.map((e) => e) || [];
+    message.isUrgent = object.isUrgent ?? undefined;
     return message;
   },
 };

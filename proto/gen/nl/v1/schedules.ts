@@ -177,7 +177,7 @@ export interface PutScheduleResponse {
 export interface RunEffect {
   /**
    * "dropped", "owed", "repeated", "released", "held", "stale", "running", "paused", "unplaceable",
-   * "expiring", "unreported", "carried", "shared", "volume", "machine"
+   * "expiring", "kept", "unreported", "carried", "shared", "volume", "machine"
    */
   kind: string;
   /** The schedule of the runs, which may be one that needs the changed one. */

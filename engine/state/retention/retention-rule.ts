@@ -1,25 +1,29 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import { LIMITS } from "../../model/limits.ts";
-import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { finishTime, mayExpire } from "../../state/lineage/retention.ts";
-import { hasEmptyRuns } from "../../state/runs/read-runs.ts";
-import { historyOf } from "../../state/runs/run-history.ts";
-import type { JobSource } from "../../state/schedules/job-source.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
-import type { LeaderSettings } from "../settings.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { finishTime, mayExpire } from "../lineage/retention.ts";
+import { hasEmptyRuns } from "../runs/read-runs.ts";
+import { historyOf } from "../runs/run-history.ts";
+import type { JobSource } from "../schedules/job-source.ts";
+import type { Schedule } from "../schedules/schedule.ts";
 import {
   hasKeep,
   idleTest,
   keepingSchedule,
   lastRunsTest,
+  newestMemberTest,
   startOfKeptRuns,
   unfinishedTimes,
 } from "./last-runs.ts";
 
+type RetentionSettings = { readonly jobsKeptMillis: number; readonly keepsLastRuns: boolean };
+
 export type RetentionInput = {
   readonly view: ClusterView;
   readonly now: number;
-  readonly settings: Pick<LeaderSettings, "jobsKeptMillis" | "keepsLastRuns">;
+  readonly settings: RetentionSettings;
+  /** For a preview: it replaces the stored definition of the source. */
+  readonly edited?: Schedule;
 };
 
 /** Which finished jobs of one source have expired. Valid until the state changes. */
@@ -29,6 +33,15 @@ export type RetentionRule = {
   readonly hasExpired: (job: Job) => boolean;
 };
 
+/** An operator who shortens the cluster's period wants it to apply to the last runs too. */
+export const retentionSettings = (jobsKeptMillis: number): RetentionSettings => ({
+  jobsKeptMillis,
+  keepsLastRuns: jobsKeptMillis >= LIMITS.jobsKeptMillis,
+});
+
+const scheduleOf = ({ view, edited }: RetentionInput, source: JobSource): Schedule | undefined =>
+  keepingSchedule(view, source) && (edited ?? keepingSchedule(view, source));
+
 /** The rule for jobs without `keep`. */
 function clusterRule(input: RetentionInput, source: JobSource): RetentionRule {
   return ageRule(input, source, input.settings.jobsKeptMillis);
@@ -37,7 +50,7 @@ function clusterRule(input: RetentionInput, source: JobSource): RetentionRule {
 /** With `keep`, nothing is deleted from a run that has not finished. */
 export function retentionRule(input: RetentionInput, source: JobSource): RetentionRule {
   if (isJustRemoved(input, source)) return { before: -Infinity, hasExpired: () => false };
-  const schedule = keepingSchedule(input.view, source);
+  const schedule = scheduleOf(input, source);
   if (schedule === undefined || !hasKeep(schedule)) return clusterRule(input, source);
   const { keepRuns, keepMillis = 0 } = schedule;
   const kept =
@@ -66,15 +79,15 @@ function withEmptyRuns(
 
 /** Tests for the jobs of the runs that `keep` retains, and of the last and unfinished runs. */
 export function keptTest(input: RetentionInput, source: JobSource): (job: Job) => boolean {
-  const schedule = keepingSchedule(input.view, source);
+  const schedule = scheduleOf(input, source);
   if (schedule === undefined) return () => false;
-  const isOfLastRuns = lastRunsTest(input.view, source);
+  const isOfLastRuns = lastRunsTest(input.view, schedule);
   const unfinished = unfinishedTimes(input.view, source);
   const rule = hasKeep(schedule) ? retentionRule(input, source) : null;
   const isIdle = idleTest(input.view, schedule);
   return (job) =>
-    !isIdle(timeOf(job)) &&
-    (rule?.hasExpired(job) === false || isOfLastRuns(job) || unfinished.has(timeOf(job)));
+    isOfLastRuns(job) ||
+    (!isIdle(timeOf(job)) && (rule?.hasExpired(job) === false || unfinished.has(timeOf(job))));
 }
 
 /** A removal or a rename can be a mistake, and the schedule may have kept runs for years. */
@@ -83,17 +96,20 @@ function isJustRemoved({ view, now, settings }: RetentionInput, source: JobSourc
   return now - removedAt < Math.min(LIMITS.removedJobsMillis, settings.jobsKeptMillis);
 }
 
-function ageRule(
-  { view, now, settings }: RetentionInput,
-  source: JobSource,
-  millis: number,
-): RetentionRule {
+function ageRule(input: RetentionInput, source: JobSource, millis: number): RetentionRule {
+  const { view, now, settings } = input;
+  const schedule = scheduleOf(input, source);
   const before = now - millis;
-  const isOfLastRuns = lastRunsTest(view, settings.keepsLastRuns ? source : null);
+  const isOfLastRuns = lastRunsTest(view, settings.keepsLastRuns ? schedule : undefined);
+  // With `keep`, the newest files stay whatever the cluster's period is.
+  const isNewest = schedule && hasKeep(schedule) ? newestMemberTest(view, schedule) : () => false;
   return {
     before,
     hasExpired: (job) =>
-      finishTime(job) < before && !isOfLastRuns(job) && mayExpire(view, job, before),
+      finishTime(job) < before &&
+      !isOfLastRuns(job) &&
+      !isNewest(job) &&
+      mayExpire(view, job, before),
   };
 }
 

@@ -1,13 +1,13 @@
 import { KEEP_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { hasFailed } from "../../state/runs/polling.ts";
-import { hasEmptyRuns, lastSuccess, runAt } from "../../state/runs/read-runs.ts";
-import { EARLIER_SUCCESS, SCHEDULED_RUN } from "../../state/runs/scheduled-run.ts";
-import type { JobSource } from "../../state/schedules/job-source.ts";
-import { timesOfLastArtifacts } from "../../state/schedules/last-artifacts.ts";
-import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
-import type { JobsOfSchedule } from "../../state/schedules/scheduled-jobs.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { hasFailed } from "../runs/polling.ts";
+import { hasEmptyRuns, lastSuccess, runAt } from "../runs/read-runs.ts";
+import { EARLIER_SUCCESS, SCHEDULED_RUN } from "../runs/scheduled-run.ts";
+import type { JobSource } from "../schedules/job-source.ts";
+import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import type { JobsOfSchedule } from "../schedules/scheduled-jobs.ts";
+import { newestMembers, successFinder, timesKeptForFiles } from "./newest-members.ts";
 
 /**
  * Which runs of a schedule are its last ones. A run displaces only runs that are worth no more than
@@ -29,19 +29,30 @@ export function keepingSchedule(view: ClusterView, source: JobSource): Schedule 
 export const hasKeep = ({ keepRuns, keepMillis }: Schedule): boolean =>
   (keepRuns ?? keepMillis) !== undefined;
 
-/** Tests for the jobs of the last three runs, or fewer if `keep` says so, and of the last success. */
-export function lastRunsTest(view: ClusterView, source: JobSource): (job: Job) => boolean {
-  const schedule = keepingSchedule(view, source);
+/**
+ * Tests for the jobs of the last three runs, or fewer if `keep` says so, of the last success, and of
+ * the newest member of each series.
+ */
+export function lastRunsTest(
+  view: ClusterView,
+  schedule: Schedule | undefined,
+): (job: Job) => boolean {
   if (schedule === undefined) return () => false;
   const count = Math.min(schedule.keepRuns ?? LAST_RUNS, LAST_RUNS);
   const startFor = startOfLastRuns(view, schedule, count);
   const successes = [lastSuccess(view, schedule)?.at, lastSuccessWithOwnValues(view, schedule)];
   const isIdle = idleTest(view, schedule);
-  return ({ scheduled }) =>
-    scheduled !== null &&
-    !isIdle(scheduled.at) &&
-    (scheduled.at >= startFor(scheduled.at) || successes.includes(scheduled.at));
+  const isLast = (at: UnixMillis): boolean => at >= startFor(at) || successes.includes(at);
+  const isNewestMember = newestMemberTest(view, schedule);
+  return (job) =>
+    job.scheduled !== null &&
+    ((!isIdle(job.scheduled.at) && isLast(job.scheduled.at)) || isNewestMember(job));
 }
+
+export const newestMemberTest =
+  (view: ClusterView, schedule: Schedule) =>
+  ({ scheduled }: Job): boolean =>
+    scheduled !== null && newestMembers(view, schedule).has(scheduled.at);
 
 /**
  * For the time of a run, the earliest of the last `count` finished runs of its kind that have jobs.
@@ -68,23 +79,20 @@ export function startOfLastRuns(
   return (at) => (isEmpty(at) ? empty() : isOwn(at) ? own : regular);
 }
 
-/** Like `startOfLastRuns`, but only successes displace a success, and each step keeps its artifacts. */
+/** Like `startOfLastRuns`, but only successes displace a success, and each series keeps its members. */
 export function startOfKeptRuns(
   view: ClusterView,
   schedule: Schedule,
   count: number,
 ): (at: UnixMillis) => UnixMillis {
   const startFor = startOfLastRuns(view, schedule, count);
-  const { succeeded } = view.index(SCHEDULED_RUN).of(schedule);
-  const reopened = view.index(EARLIER_SUCCESS).of(schedule).succeeded;
-  const before = (at: number): UnixMillis | undefined =>
-    (Math.max(succeeded.before(at) ?? 0, reopened.before(at) ?? 0) as UnixMillis) || undefined;
+  const before = successFinder(view, schedule);
   const start = startFinder(view, schedule, count)({ before }, () => true);
   let withArtifacts: ReadonlySet<UnixMillis> | undefined;
   return (at) => {
     const first = before(at + 1) === at && start < startFor(at) ? start : startFor(at);
     if (at >= first) return first;
-    withArtifacts ??= timesOfLastArtifacts(view, schedule, count);
+    withArtifacts ??= timesKeptForFiles(view, schedule, count);
     return withArtifacts.has(at) ? at : first;
   };
 }
