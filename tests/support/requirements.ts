@@ -34,6 +34,7 @@ export const TOOLS = {
   lintian: debian("lintian", "lintian"),
   groff: debian("groff", "groff-base"),
   make: debian("make", "make"),
+  rsync: debian("rsync", "rsync"),
   parallel: debian("parallel", "parallel"),
   node: debian("node", "nodejs"),
   python: debian("python3", "python3"),
