@@ -903,6 +903,33 @@ export type Attempt = {
   readonly memoryBytes: number | null;
   /** The ids of the GPUs (gpu) and named units that a live attempt holds */
   readonly reserved: { readonly [key: string]: ReadonlyArray<string> };
+  /** What became of the matches of `artifacts` */
+  readonly files?: {
+    readonly patterns: ReadonlyArray<{
+      readonly pattern: string;
+      /** The written files, and the leftovers that were passed on */
+      readonly storedCount: number;
+      readonly storedBytes: number;
+      readonly writtenCount: number;
+      readonly writtenBytes: number;
+      readonly leftoverCount: number;
+      readonly leftoverBytes: number;
+      readonly unchangedCount: number;
+      readonly unchangedBytes: number;
+      /** The files that nl could not keep */
+      readonly skippedCount: number;
+      readonly skippedBytes: number;
+      /** The links to directories that nl did not follow */
+      readonly linkCount: number;
+    }>;
+    readonly notWritten: ReadonlyArray<{
+      /** Stored: resumed. Left out: unchanged, link, omitted (leftovers), earlier (of another run), touched (possibly rewritten) */
+      readonly kind: string;
+      readonly count: number;
+      /** The first few, if the caller may list the job's files */
+      readonly names: ReadonlyArray<string>;
+    }>;
+  };
 };
 
 export type Flow = {

@@ -5496,6 +5496,80 @@ components:
             items:
               type: string
           description: The ids of the GPUs (gpu) and named units that a live attempt holds
+        files:
+          description: "What became of the matches of `artifacts`"
+          type: object
+          properties:
+            patterns:
+              type: array
+              items:
+                type: object
+                properties:
+                  pattern:
+                    type: string
+                  storedCount:
+                    type: number
+                    description: "The written files, and the leftovers that were passed on"
+                  storedBytes:
+                    type: number
+                  writtenCount:
+                    type: number
+                  writtenBytes:
+                    type: number
+                  leftoverCount:
+                    type: number
+                  leftoverBytes:
+                    type: number
+                  unchangedCount:
+                    type: number
+                  unchangedBytes:
+                    type: number
+                  skippedCount:
+                    type: number
+                    description: The files that nl could not keep
+                  skippedBytes:
+                    type: number
+                  linkCount:
+                    type: number
+                    description: The links to directories that nl did not follow
+                required:
+                  - pattern
+                  - storedCount
+                  - storedBytes
+                  - writtenCount
+                  - writtenBytes
+                  - leftoverCount
+                  - leftoverBytes
+                  - unchangedCount
+                  - unchangedBytes
+                  - skippedCount
+                  - skippedBytes
+                  - linkCount
+                additionalProperties: {}
+            notWritten:
+              type: array
+              items:
+                type: object
+                properties:
+                  kind:
+                    type: string
+                    description: "Stored: resumed. Left out: unchanged, link, omitted (leftovers), earlier (of another run), touched (possibly rewritten)"
+                  count:
+                    type: number
+                  names:
+                    type: array
+                    items:
+                      type: string
+                    description: "The first few, if the caller may list the job's files"
+                required:
+                  - kind
+                  - count
+                  - names
+                additionalProperties: {}
+          required:
+            - patterns
+            - notWritten
+          additionalProperties: {}
       required:
         - id
         - number

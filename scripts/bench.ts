@@ -29,10 +29,11 @@ import { benchUp } from "./bench/startup.ts";
 import { benchSubmit } from "./bench/submit.ts";
 import { benchTop } from "./bench/top.ts";
 import { benchTransfers } from "./bench/transfers.ts";
+import { benchWatch } from "./bench/watch.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|edits|transfers|large-file|disk-guard|nodes|workers|personal|measuring|memory|burst|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|edits|transfers|large-file|disk-guard|watch|nodes|workers|personal|measuring|memory|burst|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -48,6 +49,7 @@ const BENCHES = new Map([
   ["transfers", benchTransfers],
   ["large-file", benchLargeFile],
   ["disk-guard", benchDiskGuard],
+  ["watch", benchWatch],
   ["nodes", benchNodes],
   ["workers", benchWorkers],
   ["personal", benchPersonal],

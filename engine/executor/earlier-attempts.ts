@@ -3,18 +3,29 @@ import type { AttemptPeriod } from "../platform/task-host.ts";
 import type { Attempt, ClusterView, Job } from "../state/cluster-state.ts";
 import { memberOf } from "../state/lineage/find-lineage.ts";
 
-/** The files of attempts before these are named as older. */
+/** Attempts before these count as one. */
 const PERIODS_MAX = 256;
 /** A task runs before its host notes the start, and the clock of a file system lags by a tick. */
-const [LEAD_MILLIS_MIN, LEAD_MILLIS_MAX] = [20, 5_000];
+export const LEAD_MILLIS_MIN = 20;
+const LEAD_MILLIS_MAX = 5_000;
 
 /** When the job, and the unsuccessful jobs that it repeats, have run so far. Newest first. */
 export const earlierAttempts = (view: ClusterView, job: Job): readonly AttemptPeriod[] =>
-  unsuccessfulJobs(view, job)
-    .flatMap(({ id }) => view.attemptsOf(id).toReversed())
-    .flatMap((attempt) => periodOf(attempt, job))
-    .take(PERIODS_MAX)
-    .toArray();
+  withinLimit(
+    unsuccessfulJobs(view, job)
+      .flatMap(({ id }) => view.attemptsOf(id).toReversed())
+      .flatMap((attempt) => periodOf(attempt, job))
+      .toArray(),
+  );
+
+/** `periods` are newest first. */
+export function withinLimit(periods: readonly AttemptPeriod[]): readonly AttemptPeriod[] {
+  if (periods.length <= PERIODS_MAX) return periods;
+  const oldest = periods
+    .slice(PERIODS_MAX - 1)
+    .reduce((a, b) => ({ from: Math.min(a.from, b.from), to: Math.max(a.to, b.to) }));
+  return [...periods.slice(0, PERIODS_MAX - 1), oldest];
+}
 
 function* unsuccessfulJobs(view: ClusterView, job: Job): Generator<Job> {
   yield job;
@@ -32,12 +43,13 @@ function* unsuccessfulJobs(view: ClusterView, job: Job): Generator<Job> {
   }
 }
 
-function periodOf(attempt: Attempt, { links }: Job): readonly AttemptPeriod[] {
-  const { assignedAt, startedAt, finishedAt: to } = attempt;
+export function periodOf(attempt: Attempt, { links }: Job): readonly AttemptPeriod[] {
+  const { assignedAt, startedAt, finishedAt: to, fileReport } = attempt;
   if (to === null || wasDeclined(attempt)) return [];
   if (startedAt === null) return attempt.state === "lost" ? [{ from: assignedAt, to }] : [];
   // An element that was assigned ahead has waited for another one, which has the same patterns.
   const followsElement = attempt.ahead !== "" && Boolean(links?.array);
   const leadMillis = followsElement ? 0 : Math.min(startedAt - assignedAt, LEAD_MILLIS_MAX);
-  return [{ from: startedAt - Math.max(leadMillis, LEAD_MILLIS_MIN), to }];
+  const traces = fileReport && { trace: fileReport.trace, movedIn: fileReport.movedIn };
+  return [{ from: startedAt - Math.max(leadMillis, LEAD_MILLIS_MIN), to, ...traces }];
 }

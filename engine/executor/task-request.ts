@@ -1,3 +1,4 @@
+import { FILE_REPORT_LEVEL } from "../model/feature-level.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { teamUser } from "../model/users/team-name.ts";
 import { failingRequest, type TaskRequest } from "../platform/task-host.ts";
@@ -5,6 +6,7 @@ import type { Attempt, ClusterView, Job, SpecRecord } from "../state/cluster-sta
 import { slotKeyOf } from "../state/jobs/attempts/assigned-ahead.ts";
 import { elementError, taskSpec } from "../state/jobs/task-spec.ts";
 import { earlierAttempts } from "./earlier-attempts.ts";
+import { earlierRuns } from "./earlier-runs.ts";
 
 type Cluster = { readonly clusterId: string; readonly specOf: (record: SpecRecord) => JobSpec };
 
@@ -27,9 +29,11 @@ export function taskRequest(
     const cause = elementError(job, spec);
     if (cause !== null) return failingRequest(request, cause);
     const sharing = isInBacklog(view, job, attempt) && { backlog: principal };
-    const task = { ...request, ...sharing, spec: taskSpec(view, job, spec) };
-    const mayResume = spec.here !== "" && spec.artifacts.length > 0;
-    return mayResume ? { ...task, earlierAttempts: earlierAttempts(view, job) } : task;
+    const reportsFiles = view.featureLevel >= FILE_REPORT_LEVEL;
+    const task = { ...request, ...sharing, spec: taskSpec(view, job, spec), reportsFiles };
+    if (spec.here === "" || spec.artifacts.length === 0) return task;
+    const runs = reportsFiles && earlierRuns(view, job);
+    return { ...task, ...runs, earlierAttempts: earlierAttempts(view, job) };
   } catch (error) {
     // The job is in the log, so an exception would stop each server in turn, at every restart.
     return failingRequest(request, `cannot build the task: ${String(error)}`);

@@ -2,8 +2,8 @@ import { clip } from "../lib/clean-text.ts";
 import { localDate } from "../lib/local-time.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { JobId } from "../model/ids.ts";
+import { withoutFileNames } from "../model/legacy/without-file-names.ts";
 import { remarkText } from "../model/notes/run-remarks.ts";
-import { withoutFileNames } from "../model/notes/without-file-names.ts";
 import type { EndedJob, Subject } from "../model/notifications/notification-subject.ts";
 import { TO_COMMAND, urlSecretOf } from "../model/notifications/receiver.ts";
 import type {

@@ -13,9 +13,14 @@ export type FileReport = {
   readonly detailNames: readonly string[];
   /** Whether its `here` directory had a matching file before the attempt. */
   readonly hadMatches: boolean;
-  /** Private: hashes of the written files whose times are older than the attempt, as after `mv`. */
+  /**
+   * How a later attempt recognizes the files that this one wrote. `change-time`: it changed no others.
+   * `listed`: their modification or birth time is in the attempt, or they are in `movedIn`. Empty:
+   * only some can be recognized.
+   */
+  readonly trace: string;
+  /** Private: hashes of the paths of written files that have older times, as after `mv`. */
   readonly movedIn: readonly number[];
-  readonly hasMoreMovedIn: boolean;
 };
 
 /**
@@ -67,8 +72,8 @@ export const EMPTY_REPORT: FileReport = {
   groups: [],
   detailNames: [],
   hadMatches: false,
+  trace: "",
   movedIn: [],
-  hasMoreMovedIn: false,
 };
 
 export const GROUP_NAMES_MAX = 4;
@@ -78,6 +83,10 @@ const PATTERNS_MAX = 65;
 const LISTS_MAX = 16;
 const NAMES_LENGTH_MAX = 300;
 const NAME_LENGTH_MAX = 64;
+
+export function listedNames({ names, count }: Omit<FileGroup, "kind">): string {
+  return `${names.join(", ")}${count > names.length ? ` and ${count - names.length} more` : ""}`;
+}
 
 /** Limits a report's size in the log, also if a personal worker has sent it. */
 export const boundedReport = (report: FileReport): FileReport => ({
@@ -89,6 +98,7 @@ export const boundedReport = (report: FileReport): FileReport => ({
     names: names.slice(0, GROUP_NAMES_MAX).map((name) => cut(name, NAME_LENGTH_MAX)),
   })),
   detailNames: report.detailNames.slice(0, LISTS_MAX).map((names) => cut(names, NAMES_LENGTH_MAX)),
+  trace: cut(report.trace, NAME_LENGTH_MAX),
   movedIn: report.movedIn.slice(0, MOVED_IN_MAX),
 });
 

@@ -68,8 +68,9 @@ export const jobDetail = (job: Job): JobDetail => ({
 const jobDisplayName = ({ spec }: Job): string =>
   spec === undefined || spec.name === "" ? (spec?.command ?? []).join(" ") : spec.name;
 
-const attemptRecord = ({ receivedInput: _, ...attempt }: Attempt): AttemptRecord => ({
+const attemptRecord = ({ receivedInput: _, files, ...attempt }: Attempt): AttemptRecord => ({
   ...attempt,
+  ...(files && { files: filesRecord(files) }),
   ...usedRecord(attempt),
   memoryBytes: attempt.memoryBytes ?? null,
   imageDigest: attempt.imageDigest ?? null,
@@ -78,6 +79,11 @@ const attemptRecord = ({ receivedInput: _, ...attempt }: Attempt): AttemptRecord
   assignedAt: timeOrNull(attempt.assignedAt),
   startedAt: timeOrNull(attempt.startedAt),
   finishedAt: timeOrNull(attempt.finishedAt),
+});
+
+const filesRecord = ({ patterns, counts, notWritten }: NonNullable<Attempt["files"]>) => ({
+  patterns: counts.map((one, position) => ({ pattern: patterns[position] ?? "", ...one })),
+  notWritten,
 });
 
 const usedRecord = (used: MeasuredUse) => ({

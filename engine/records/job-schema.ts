@@ -28,6 +28,34 @@ const used = z.strictObject({
   throttledMillis: measured,
 } satisfies ShapeOf<MeasuredUse>);
 
+const files = z.strictObject({
+  patterns: z.array(
+    z.strictObject({
+      pattern: text,
+      storedCount: number.describe("The written files, and the leftovers that were passed on"),
+      storedBytes: number,
+      writtenCount: number,
+      writtenBytes: number,
+      leftoverCount: number,
+      leftoverBytes: number,
+      unchangedCount: number,
+      unchangedBytes: number,
+      skippedCount: number.describe("The files that nl could not keep"),
+      skippedBytes: number,
+      linkCount: number.describe("The links to directories that nl did not follow"),
+    }),
+  ),
+  notWritten: z.array(
+    z.strictObject({
+      kind: text.describe(
+        "Stored: resumed. Left out: unchanged, link, omitted (leftovers), earlier (of another run), touched (possibly rewritten)",
+      ),
+      count: number,
+      names: z.array(text).describe("The first few, if the caller may list the job's files"),
+    }),
+  ),
+});
+
 const attempt = z
   .strictObject({
     id: text,
@@ -53,6 +81,7 @@ const attempt = z
     reserved: z
       .record(text, z.array(text))
       .describe("The ids of the GPUs (gpu) and named units that a live attempt holds"),
+    files: files.optional().describe("What became of the matches of `artifacts`"),
   } satisfies ShapeOf<Omit<Attempt, "receivedInput">>)
   .meta({ id: "Attempt" });
 

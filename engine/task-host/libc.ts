@@ -5,7 +5,7 @@ import { assert } from "../lib/assert.ts";
 /**
  * What Bun does not offer: real pipes (its own are sockets, so `echo x >/dev/stderr` would fail
  * in a task), a file lock that the kernel drops when its holder dies, files without a name, ACLs,
- * and the parent of a namespace.
+ * the parent of a namespace, and inotify events that another process reads.
  */
 type Libc = {
   pipe2(ends: ReturnType<typeof ptr>, flags: number): number;
@@ -16,6 +16,8 @@ type Libc = {
   fcntl(fd: number, command: number, value: number): number;
   ioctl(fd: number, request: number, argument: BigUint64Array | null): number;
   lgetxattr(path: Uint8Array, name: Uint8Array, value: null, size: number): number | bigint;
+  inotify_init1(flags: number): number;
+  inotify_add_watch(fd: number, path: Uint8Array, mask: number): number;
   strerror(errno: number): unknown;
 };
 
@@ -29,10 +31,13 @@ const SYMBOLS = {
   fcntl: { args: [FFIType.i32, FFIType.i32, FFIType.i32], returns: FFIType.i32 },
   ioctl: { args: [FFIType.i32, FFIType.u64, FFIType.ptr], returns: FFIType.i32 },
   lgetxattr: { args: [FFIType.ptr, FFIType.ptr, FFIType.ptr, FFIType.u64], returns: FFIType.i64 },
+  inotify_init1: { args: [FFIType.i32], returns: FFIType.i32 },
+  inotify_add_watch: { args: [FFIType.i32, FFIType.ptr, FFIType.u32], returns: FFIType.i32 },
   strerror: { args: [FFIType.i32], returns: FFIType.cstring },
 } as const;
 
 const O_CLOEXEC = 0o2000000;
+const O_NONBLOCK = 0o4000;
 const AF_UNIX = 1;
 const SOCK_STREAM = 1;
 const MFD_CLOEXEC = 1;
@@ -134,6 +139,16 @@ export function cloneRange(
   const range = [source.fd, source.position, source.length, position].map(BigInt);
   return libc().ioctl(fd, FICLONERANGE, new BigUint64Array(range)) === 0;
 }
+
+/** An inotify instance whose reads do not block. Null at the account's limit. */
+export function createInotify(): number | null {
+  const fd = libc().inotify_init1(O_CLOEXEC | O_NONBLOCK);
+  return fd < 0 ? null : fd;
+}
+
+/** Returns the id of the watch, which is negative after an error. */
+export const addInotifyWatch = (fd: number, path: Uint8Array, mask: number): number =>
+  libc().inotify_add_watch(fd, Buffer.concat([path, Buffer.of(0)]), mask);
 
 function libc(): Libc {
   loaded ??= open();

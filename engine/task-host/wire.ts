@@ -34,7 +34,7 @@ export function encodeRequest(
   opened: readonly TaskSecret[] = [],
 ): StartTaskRequest {
   const { attemptId, fence, clusterId, spec, principal, missing = "", array = "" } = request;
-  const { inputs = "", archives = [], earlierAttempts = [], backlog = "" } = request;
+  const { inputs = "", archives = [], backlog = "", reportsFiles = false } = request;
   const attemptNumber = parseAttemptId(attemptId).number;
   const secrets = opened.map((one) =>
     one.kind === "open"
@@ -47,10 +47,21 @@ export function encodeRequest(
     inputs,
     archives: [...archives],
     hasManifest: true,
-    earlierAttempts: [...earlierAttempts],
+    reportsFiles,
+    earlierAttempts: encodePeriods(request.earlierAttempts),
+    failedRuns: encodePeriods(request.failedRuns),
+    ignoredRuns: encodePeriods(request.ignoredRuns),
   };
   return { ...ids, ...files, spec: message, principal, secrets, missing, array, backlog };
 }
+
+const encodePeriods = (periods: TaskRequest["earlierAttempts"] = []) =>
+  periods.map(({ from, to, trace = "", movedIn = [] }) => ({
+    from,
+    to,
+    trace,
+    movedIn: [...movedIn],
+  }));
 
 export const decodeSecrets = ({ secrets }: StartTaskRequest): readonly TaskSecret[] =>
   secrets.map(({ name, value, refusal }) =>
@@ -69,6 +80,9 @@ export function decodeRequest(wire: StartTaskRequest): TaskRequest | null {
     ...(wire.archives.length > 0 && { archives: wire.archives }),
     ...(wire.hasManifest ? {} : { hasManifest: false }),
     ...(wire.earlierAttempts.length > 0 && { earlierAttempts: wire.earlierAttempts }),
+    ...(wire.failedRuns.length > 0 && { failedRuns: wire.failedRuns }),
+    ...(wire.ignoredRuns.length > 0 && { ignoredRuns: wire.ignoredRuns }),
+    ...(wire.reportsFiles && { reportsFiles: true }),
   };
   const ids = { attemptId, fence, clusterId, principal };
   const sharing = { array, ...(wire.backlog !== "" && { backlog: wire.backlog }) };

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { chmodSync, existsSync, mkdirSync, readdirSync, statfsSync, writeFileSync } from "node:fs";
 import { succeeds } from "../../engine/lib/result.ts";
+import type { JobDetail } from "../../engine/records/job-schema.ts";
 import { copyChanges } from "../../engine/task-host/here/copy-changes.ts";
 import { isMissing, processDriver } from "../support/requirements.ts";
 import { mountSmallDisk } from "../support/small-disk.ts";
@@ -70,8 +71,10 @@ async function run({ cwd, keep, run: script, context = [] }: Job) {
   mkdirSync(copy);
   await nl("cp", `${id}:`, `${copy}/`);
   const kept = await Bun.$`find . -mindepth 1 -printf '%P %y\n' | sort`.cwd(copy).text();
-  const detail = /"detail": ?"(.*)"/.exec((await nl("inspect", id, "-o", "json")).stdout)?.[1];
-  return { code, copy, kept: kept.split("\n").filter(Boolean), detail };
+  const { detail, attempts }: JobDetail = JSON.parse(
+    (await nl("inspect", id, "-o", "json")).stdout,
+  );
+  return { code, copy, kept: kept.split("\n").filter(Boolean), detail, files: attempts[0]?.files };
 }
 
 const listing = (cwd: string): Promise<string> =>
@@ -133,7 +136,14 @@ for (const [account, context] of Object.entries(as)) {
       expect(await Bun.file(`${job.copy}/out/a`).text()).toBe("new\n");
       expect(job.code).toBe(0);
       expect(job.detail).toContain("did not write dump");
-      expect(job.detail).toContain("older than the job: out/b, out/c");
+      expect(job.files).toMatchObject({
+        patterns: [
+          { pattern: "out", storedCount: 3, storedBytes: 8, unchangedCount: 2 },
+          { pattern: "dump", storedCount: 0, unchangedCount: 1, unchangedBytes: 4 },
+          { pattern: "linked/x", storedCount: 1, writtenCount: 1 },
+        ],
+        notWritten: [{ kind: "unchanged", count: 3, names: ["dump", "out/b", "out/c"] }],
+      });
       expect(await listing(cwd)).toBe(await Bun.file(`${cwd}.listing`).text());
     });
   });
@@ -213,7 +223,8 @@ test.skipIf(!isRoot)("a disk that fills during the copy leaves no part of a file
   const gaps = await copyChanges({
     ...{ here, patterns: ["large"], sealed: [], target: `${disk}/copy` },
     ...{ limitBytes: 8 * MIB, minFreeBytes: 0 },
-    before: { versions: new Map(), unsearched: new Set() },
+    before: { at: 0, versions: new Map(), unsearched: new Set(), watches: new Map() },
+    watch: null,
     onProgress: (bytes) => bytes === MIB && fill(),
   });
 

@@ -8,7 +8,7 @@ import { assert } from "../../lib/assert.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { FEATURE_LEVEL, SHARING_LEVEL } from "../../model/feature-level.ts";
-import { hereNote } from "../../model/notes/here-notes.ts";
+import { hereNote } from "../../model/legacy/names-in-note.ts";
 import { isRestricted } from "../../model/restricted.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import type { Role } from "../../security/identity.ts";
@@ -89,7 +89,9 @@ test.each([[["load"]], [["load", "report"]]])(
     value(await cluster.call(world.as("ann"), SchedulesService.backfillSchedule, backfill));
     world.advanceBackfill();
     const kinds = ["touched", "older", "link", "resumed"] as const;
-    world.work(() => {}, 0, kinds.map((kind) => hereNote(kind, ["salary: a.pdf"], 1)).join("; "));
+    world.work(() => {}, 0, {
+      detail: kinds.map((kind) => hereNote(kind, ["salary: a.pdf"], 1)).join("; "),
+    });
     const showsNames = async (name: string) => {
       const caller = world.as(name, "submitter");
       const run = value(await cluster.call(caller, SchedulesService.getRun, { name: NAME }));

@@ -84,7 +84,7 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
     };
     return {
       name,
-      job: redactJob(caller, job, message),
+      job: redactJob({ caller, view }, job, message),
       after,
       isFinally,
       allowFailure,

@@ -98,7 +98,7 @@ export function* getOverview(
     const latest = latestRow(view, current);
     const row = { ...jobSummaryMessage(current, view), ...latest, waitingFor };
     const cause = wasStoppedByTimeout(view, current) && { detail: "the flow timed out" };
-    return redactJob(caller, job, { ...row, ...cause });
+    return redactJob({ caller, view }, job, { ...row, ...cause });
   });
   return ok(answer);
 }

@@ -131,7 +131,11 @@ function answer({ context, caller }: CallContext, job: Job, reading: Reading): G
   const why = whyWaiting(context);
   const waiting = why.of(job.id);
   return {
-    job: redactJob(caller, job, jobMessage(job, reading.view, why.inWords(job.id))),
+    job: redactJob(
+      { caller, view: reading.view },
+      job,
+      jobMessage(job, reading.view, why.inWords(job.id)),
+    ),
     remedy: waiting?.remedy,
     nodeChange: changeMessage(waiting?.nodeChange),
     index: reading.view.appliedIndex,

@@ -4,7 +4,7 @@ import type {
   Job as JobMessage,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
-import { withoutFileNames } from "../../model/notes/without-file-names.ts";
+import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
 import { parseReceiver, TO_NONE } from "../../model/notifications/receiver.ts";
 import { REDACTED, redactDetail } from "../../model/redacted.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
@@ -41,7 +41,7 @@ function specMessage(spec: SpecRecord): SpecMessage {
 export function jobMessage(job: Job, view: ClusterView, waitingFor = ""): JobMessage {
   return {
     ...row(view, job, specMessage(job.spec)),
-    attempts: view.attemptsOf(job.id).map((attempt) => attemptMessage(attempt, view)),
+    attempts: view.attemptsOf(job.id).map((attempt) => attemptMessage(attempt, view, job)),
     used: usedBy(job, view),
     data: dataLocations(job, view),
     waitingFor,
@@ -182,7 +182,7 @@ function cut(command: readonly string[]): string[] {
   return words;
 }
 
-function attemptMessage(attempt: Attempt, view: ClusterView): AttemptMessage {
+function attemptMessage(attempt: Attempt, view: ClusterView, job: Job): AttemptMessage {
   return {
     id: attempt.id,
     number: attempt.number,
@@ -208,5 +208,16 @@ function attemptMessage(attempt: Attempt, view: ClusterView): AttemptMessage {
     cpuTimeMillis: attempt.cpuTimeMillis ?? undefined,
     throttledMillis: attempt.throttledMillis ?? undefined,
     memoryBytes: attempt.memoryBytes ?? undefined,
+    files: attemptFiles(attempt, specMessage(job.spec)),
+  };
+}
+
+/** Without names, which `redactJob` adds. */
+function attemptFiles({ fileReport }: Attempt, spec: SpecMessage): AttemptMessage["files"] {
+  if (!fileReport?.patterns.length) return undefined;
+  return {
+    patterns: [...spec.artifacts, spec.result].slice(0, fileReport.patterns.length),
+    counts: [...fileReport.patterns],
+    notWritten: fileReport.groups.map((group) => ({ ...group, names: [] })),
   };
 }

@@ -64,7 +64,7 @@ export const listJobs: Handler<"listJobs"> = async (context, caller, request) =>
     return then === null ? message : { ...message, stateThen: then.state, nodeThen: then.nodeId };
   };
   return ok({
-    jobs: page.jobs.map((job) => redactJob(caller, job, row(job))),
+    jobs: page.jobs.map((job) => redactJob({ caller, view }, job, row(job))),
     nextCursor: page.nextCursor,
     total: isAll ? page.jobs.length : countOf(view, request),
     index: view.appliedIndex,

@@ -1,5 +1,8 @@
 import { type Job as JobMessage, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { fileReportToWire } from "../../model/file-report.ts";
+import type { AttemptId } from "../../model/ids.ts";
 import { attemptNotes } from "../../model/notes/job-notes.ts";
+import { HIDDEN_NAME, withNames } from "../../model/notes/private-names.ts";
 import type { Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
@@ -19,8 +22,30 @@ export function valuesSince(caller: Caller, schedule: Schedule): number {
   return maySeeValues(caller, schedule) ? (schedule.ownedSince ?? 0) : Number.POSITIVE_INFINITY;
 }
 
-export const redactJob = (caller: Caller, job: Job, message: JobMessage): JobMessage =>
-  maySeeValues(caller, job) ? message : withoutSecrets(message);
+/** The job as the caller may see it: with the names of its files, or without its secrets. */
+export const redactJob = (
+  { caller, view }: { readonly caller: Caller; readonly view: ClusterView },
+  job: Job,
+  message: JobMessage,
+): JobMessage =>
+  maySeeValues(caller, job) ? withFileNames(view, job, message) : withoutSecrets(message);
+
+function withFileNames(view: ClusterView, job: Job, message: JobMessage): JobMessage {
+  if (message.attempts.length === 0 && !message.detail.includes(HIDDEN_NAME)) return message;
+  const stored = view.attemptsOf(job.id);
+  const source = stored.findLast(({ detail }) => detail === message.detail);
+  const attempts = message.attempts.map((attempt) => {
+    const report = view.attempt(attempt.id as AttemptId)?.fileReport;
+    if (report === undefined) return attempt;
+    const files = attempt.files && {
+      ...attempt.files,
+      notWritten: fileReportToWire(report).groups,
+    };
+    return { ...attempt, files, detail: withNames(attempt.detail, report.detailNames) };
+  });
+  const detail = withNames(message.detail, source?.fileReport?.detailNames ?? []);
+  return { ...message, attempts, detail };
+}
 
 /** A job's state, outcome and notes, without its spec and attempts. */
 export function briefJob(caller: Caller, job: Job, view: ClusterView): JobMessage {
@@ -28,5 +53,9 @@ export function briefJob(caller: Caller, job: Job, view: ClusterView): JobMessag
   const attempts = view.attemptsOf(job.id);
   const notes = [...driverNotes(job, view), ...attemptNotes({ ...summary, attempts })];
   const brief = { ...summary, spec: undefined };
-  return redactJob(caller, job, notes.length === 0 ? brief : { ...brief, attemptNotes: { notes } });
+  return redactJob(
+    { caller, view },
+    job,
+    notes.length === 0 ? brief : { ...brief, attemptNotes: { notes } },
+  );
 }

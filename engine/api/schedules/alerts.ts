@@ -2,7 +2,7 @@ import type {
   ScheduleAlert,
   Schedule as ScheduleMessage,
 } from "../../../proto/gen/nl/v1/schedules.ts";
-import { withoutFileNames } from "../../model/notes/without-file-names.ts";
+import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
 import { detailWithWorker } from "../../scheduler/awaited-worker.ts";
 import {
   healthOf,

@@ -139,7 +139,7 @@ const wholeJob = (view: ClusterView, [job]: readonly Job[]): string =>
 
 function stepMessage(view: ClusterView, caller: Caller, job: Job): FlowStep {
   const merged = { ...jobMessage(job, view), ...mergedProgress(ownRuns(view, job), job) };
-  const message = redactJob(caller, job, merged);
+  const message = redactJob({ caller, view }, job, merged);
   const name = message.spec?.name || (job.scheduled?.schedule ?? "");
   return { name, job: message, after: [], isFinally: false, allowFailure: false };
 }

@@ -1,6 +1,6 @@
 import type { FlowInfo } from "../../../proto/gen/nl/v1/flows.ts";
+import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
 import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
-import { withoutFileNames } from "../../model/notes/without-file-names.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { runForJob } from "../../state/runs/read-runs.ts";

@@ -4,6 +4,7 @@ import { type Draw, seeded } from "../../../tests/support/seeded.ts";
 import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
+import type { RunFacts } from "../../model/run-facts.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { Role } from "../../security/identity.ts";
 import type { Job } from "../../state/cluster-state.ts";
@@ -134,7 +135,7 @@ export class SharingWorld {
   }
 
   /** Runs jobs until none is queued, and ends the backfill. `onStart` sees each job first. */
-  work(onStart: (one: Job) => void, failingPercent = 25, detail = ""): void {
+  work(onStart: (one: Job) => void, failingPercent = 25, facts: Partial<RunFacts> = {}): void {
     const { machine } = this.cluster;
     const next = () => this.jobs.find((one) => one.reason === "queued" && !isArray(one));
     for (let one = next(); one !== undefined; one = next()) {
@@ -149,7 +150,7 @@ export class SharingWorld {
       const end = {
         end: "exited",
         exitCode: Number(this.draw(100) < failingPercent),
-        detail,
+        ...facts,
       } as const;
       const reports = machine.state.attemptsOf(one.id).map((attempt) => reportOf(attempt, end));
       machine.run({ kind: "report-attempts", reports });

@@ -1,4 +1,5 @@
 import type { NodeId } from "../../model/ids.ts";
+import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
 import type { FailureReport } from "../../model/node/node-status.ts";
 import { redactDetail } from "../../model/redacted.ts";
 import { ABANDONED_ENDS, type AttemptEnd } from "../../model/run-facts.ts";
@@ -161,4 +162,4 @@ export class NodeFailures {
 
 /** Every user can read a node's status, so it has no more than they can read of the job. */
 const startDetail = ({ detail, end }: Attempt): string =>
-  redactDetail(detail).slice(0, DETAIL_LENGTH_MAX).toWellFormed() || String(end);
+  withoutFileNames(redactDetail(detail)).slice(0, DETAIL_LENGTH_MAX).toWellFormed() || String(end);

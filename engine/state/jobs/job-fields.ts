@@ -138,8 +138,8 @@ const fileReport = group<FileReport>({
   groups: list(group<FileGroup>({ kind: word(), count: number(), names: list(text()) })),
   detailNames: list(text()),
   hadMatches: flag(),
+  trace: word(),
   movedIn: list(number()),
-  hasMoreMovedIn: flag(),
 });
 
 export const JOB_FIELDS = new LaterFields<JobFields>({

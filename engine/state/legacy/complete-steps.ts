@@ -1,5 +1,5 @@
 import { attemptId, type UnixMillis } from "../../model/ids.ts";
-import { type HereNoteKind, namesInNote } from "../../model/notes/here-notes.ts";
+import { type HereNoteKind, namesInNote } from "../../model/legacy/names-in-note.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { tasksOf } from "../runs/run-attempts.ts";

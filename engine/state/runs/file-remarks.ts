@@ -1,5 +1,5 @@
 import { utcTime } from "../../lib/local-time.ts";
-import { type HereNoteKind, namesInNote } from "../../model/notes/here-notes.ts";
+import { type HereNoteKind, namesInNote } from "../../model/legacy/names-in-note.ts";
 import { type Remark, remark } from "../../model/notes/run-remarks.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { retriesOf } from "../jobs/run-times.ts";

@@ -17,7 +17,9 @@ import {
 import { skippedNote, unsavedNote } from "../../model/blobs/omitted-artifacts.ts";
 import { defaultSizeLimit, lackOfSpace } from "../../model/blobs/store-limits.ts";
 import { describeWriteError } from "../../model/disk/low-disk-messages.ts";
+import { EMPTY_REPORT, type FileReport, NO_FILES } from "../../model/file-report.ts";
 import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../../model/job-spec.ts";
+import { privateName } from "../../model/notes/private-names.ts";
 import {
   markedFailure,
   noteFailedWrite,
@@ -30,6 +32,7 @@ import { type FoundEntry, JobDirectory } from "../files/job-directory.ts";
 import type { HostSettings } from "../server/host-settings.ts";
 import { artifactDirectories } from "./artifact-directories.ts";
 import { ARTIFACTS_INDEX, type ArtifactFile, ENTRIES_INDEX } from "./artifact-index.ts";
+import { countFile, type FileTally, type Match } from "./file-tally.ts";
 import { unpackedTime } from "./unpacked-time.ts";
 
 export const FILES_MAX = 10_000;
@@ -42,11 +45,12 @@ const NAME_LENGTH_MAX = 100;
 
 export type ArtifactLimits = Pick<HostSettings, "artifactLimitBytes" | "minFreeBytes">;
 
-/** Fills the task's artifact directory from its `here` directory. Throws if that fails. */
-export type CopyArtifacts = (limits: {
-  readonly limitBytes: number;
-  readonly minFreeBytes: number;
-}) => Promise<Gaps>;
+export type CopyArtifacts = {
+  /** Fills the task's artifact directory from its `here` directory. Throws if that fails. */
+  copy(limits: { readonly limitBytes: number; readonly minFreeBytes: number }): Promise<Gaps>;
+  /** Stops watching that directory. Call it when the task has ended, even if it never started. */
+  close(): void;
+};
 
 type FinishedTask = {
   readonly copyArtifacts?: CopyArtifacts | undefined;
@@ -67,12 +71,13 @@ type FinishedTask = {
 };
 
 export type Collected = {
-  /** A message about missing artifacts, or empty. The jobs that need them fail. */
+  /** A message about missing artifacts, or empty. The jobs that need them fail. Its names are marked. */
   readonly note: string;
   /** Why the job itself fails. Only `unsaved` may be different in another attempt. */
   readonly failure: "limit" | "unsaved" | null;
   /** An upper bound of the size of their pack. Absent if there is none. */
   readonly artifactBytes?: number | undefined;
+  readonly fileReport?: FileReport | undefined;
 };
 
 /**
@@ -127,13 +132,7 @@ async function collect(
   const kept: Kept = { files: [], others: [], bytes: 0, allocatedBytes: 0, limitBytes };
   if (printedResult !== null) kept.files.push(await writeResult(target, printedResult));
   const gaps = await copyIfNeeded(spec, task, limitBytes);
-  const unpackedAt = unpackedTime(spec, task.directory);
-  const omitsUpload = unpackedAt !== null && !(await fitsWhole(spec, task, kept));
-  for await (const { entry, name } of readableMatches(spec, task, gaps)) {
-    const isOmitted = omitsUpload && entry.stats.ctimeMs < unpackedAt;
-    const cause = isOmitted ? "unchanged" : await keep(kept, { entry, name }, task);
-    if (cause !== null) gaps.leftOut.getOrInsert(cause, { count: 0, name }).count += 1;
-  }
+  await keepMatches(spec, task, { kept, gaps });
   if (kept.others.length > 0) writeIndex(join(target, ENTRIES_INDEX), kept.others);
   writeIndex(join(target, ARTIFACTS_INDEX), kept.files);
   if (hasFailed) Object.assign(gaps, { unused: new Set(), notes: [] });
@@ -143,12 +142,43 @@ async function collect(
     ...gaps.notes,
     ...largeResult(spec, kept.files),
   ];
-  return { note: notes.join("; "), failure: failureOf(gaps), artifactBytes: packedBytes(kept) };
+  const patterns = spec.artifacts.map((glob) => gaps.tally.get(glob) ?? NO_FILES);
+  return {
+    note: notes.join("; "),
+    failure: failureOf(gaps),
+    artifactBytes: packedBytes(kept),
+    fileReport: patterns.length > 0 ? { ...EMPTY_REPORT, ...gaps.report, patterns } : undefined,
+  };
+}
+
+async function keepMatches(
+  spec: JobSpec,
+  task: FinishedTask,
+  { kept, gaps }: { readonly kept: Kept; readonly gaps: Gaps },
+): Promise<void> {
+  const unpackedAt = unpackedTime(spec, task.directory);
+  const omitsUpload = unpackedAt !== null && !(await fitsWhole(spec, task, kept));
+  for await (const match of readableMatches(spec, task, gaps)) {
+    const isOmitted = omitsUpload && match.entry.stats.ctimeMs < unpackedAt;
+    const cause = isOmitted ? "unchanged" : await keep(kept, match, task);
+    countMatch(gaps.tally, match, { cause, isCopy: task.copyArtifacts !== undefined });
+    if (cause !== null) gaps.leftOut.getOrInsert(cause, { count: 0, name: match.name }).count += 1;
+  }
+}
+
+/** The copier has counted the origins of its files. */
+function countMatch(
+  tally: FileTally,
+  match: Match,
+  { cause, isCopy }: { readonly cause: Cause | null; readonly isCopy: boolean },
+): void {
+  if (!isCopy) countFile(tally, match, cause === "unchanged" ? "unchanged" : "written");
+  if (cause !== "unchanged") countFile(tally, match, cause === null ? "stored" : "skipped");
 }
 
 async function copyIfNeeded(spec: JobSpec, task: FinishedTask, limitBytes: number): Promise<Gaps> {
   const minFreeBytes = task.limits?.minFreeBytes ?? 0;
-  return (await task.copyArtifacts?.({ limitBytes, minFreeBytes })) ?? noGaps(spec.artifacts);
+  return (await task.copyArtifacts?.copy({ limitBytes, minFreeBytes })) ?? noGaps(spec.artifacts);
 }
 
 function packedBytes({ files, others }: Kept): number | undefined {
@@ -201,7 +231,9 @@ export type Gaps = {
   readonly leftOut: Map<Cause, { count: number; readonly name: string }>;
   unsearched: number;
   /** On the matches in a `here` directory that this attempt has not written. */
-  readonly notes: string[];
+  readonly notes: readonly string[];
+  readonly tally: FileTally;
+  readonly report?: Partial<FileReport>;
 };
 
 export const noGaps = (patterns: readonly string[]): Gaps => ({
@@ -211,9 +243,10 @@ export const noGaps = (patterns: readonly string[]): Gaps => ({
   leftOut: new Map(),
   unsearched: 0,
   notes: [],
+  tally: new Map(),
 });
 
-type Match = { readonly entry: Extract<FoundEntry, { stats: unknown }>; readonly name: string };
+type NamedMatch = Match & { readonly name: string };
 
 /** A directory does not count: a dump that went wrong leaves one, and `keep` must see that. */
 export function markUsed(
@@ -230,26 +263,23 @@ async function* readableMatches(
   spec: JobSpec,
   { directory, ownerId }: FinishedTask,
   gaps: Gaps,
-): AsyncGenerator<Match> {
-  const globs = spec.artifacts.map((glob) => ({ glob, ...matcherOf(glob, spec) }));
+): AsyncGenerator<NamedMatch> {
+  const globs = [...new Set(spec.artifacts)].map((glob) => ({ glob, ...matcherOf(glob, spec) }));
   const mayContain = ({ kind }: FoundEntry, path: string): boolean =>
     kind !== "file" && globs.some(({ mayMatchBelow }) => mayMatchBelow(path));
   for await (const { entry, path } of entriesIn(spec, directory)) {
-    const matching = globs.filter(({ matches }) => matches(path));
+    const patterns = globs.filter(({ matches }) => matches(path)).map(({ glob }) => glob);
     const mayContainMatches = mayContain(entry, path);
-    const isMatch = matching.length > 0;
+    const isMatch = patterns.length > 0;
     const name = artifactName(path, spec.workdir);
     if (!("stats" in entry)) {
       noteUnsearched(gaps, { name, isMatch, mayContainMatches });
       continue;
     }
-    markUsed(
-      gaps.unused,
-      entry,
-      matching.map(({ glob }) => glob),
-    );
-    if ((isMatch || mayContainMatches) && !isReadable(entry)) gaps.unreadable.push(name);
-    else if (isMatch) yield* unlessForeign({ entry, name }, ownerId, gaps);
+    markUsed(gaps.unused, entry, patterns);
+    const match = { entry, name, patterns };
+    if ((isMatch || mayContainMatches) && !isReadable(entry)) skip(match, gaps.unreadable, gaps);
+    else if (isMatch) yield* unlessForeign(match, ownerId, gaps);
   }
 }
 
@@ -263,9 +293,15 @@ function noteUnsearched(
   else gaps.unsearched += Number(mayContainMatches);
 }
 
-function* unlessForeign(match: Match, ownerId: number | undefined, gaps: Gaps): Generator<Match> {
+function* unlessForeign(match: NamedMatch, ownerId: number | undefined, gaps: Gaps) {
   if (ownerId === undefined || match.entry.stats.uid === ownerId) yield match;
-  else gaps.foreign.push(match.name);
+  else skip(match, gaps.foreign, gaps);
+}
+
+function skip(match: NamedMatch, names: string[], { tally }: Gaps): void {
+  names.push(match.name);
+  countFile(tally, match, "written");
+  countFile(tally, match, "skipped");
 }
 
 const isReadable = (entry: Match["entry"]): boolean =>
@@ -274,7 +310,12 @@ const isReadable = (entry: Match["entry"]): boolean =>
 function unreadableNote(names: readonly string[], remedy: string): readonly string[] {
   if (names.length === 0) return [];
   const listed = names.length > NAMES_MAX ? [...names.slice(0, NAMES_MAX), "…"] : names;
-  return [skippedNote(names.length, `nl cannot read ${cleanLine(listed.join(", "))}: ${remedy}`)];
+  return [
+    skippedNote(
+      names.length,
+      `nl cannot read ${privateName(cleanLine(listed.join(", ")))}: ${remedy}`,
+    ),
+  ];
 }
 
 type Kept = {
@@ -296,7 +337,7 @@ async function writeResult(target: string, json: string): Promise<ArtifactFile> 
 /** Returns why the entry is left out, or null. A link is kept as a link, and never followed. */
 async function keep(
   kept: Kept,
-  { entry, name: path }: Match,
+  { entry, name: path }: NamedMatch,
   task: FinishedTask,
 ): Promise<Cause | null> {
   const { size, blocks, mode, mtimeMs } = entry.stats;
@@ -363,7 +404,7 @@ function leftOutNotes({ leftOut }: Gaps, { limitBytes }: Kept): readonly string[
   return [...leftOut].map(([cause, { count, name }]) =>
     skippedNote(
       count,
-      `${cleanLine(name).slice(-NAME_LENGTH_MAX).toWellFormed()}${count > 1 ? ", …" : ""}: ${reasons[cause]}`,
+      `${privateName(cleanLine(name).slice(-NAME_LENGTH_MAX).toWellFormed())}${count > 1 ? ", …" : ""}: ${reasons[cause]}`,
     ),
   );
 }

@@ -23,6 +23,7 @@ import {
 import { copyFile, readdir, rename, rmdir, unlink } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
 import { orNull, succeeds } from "../../lib/result.ts";
+import { privateName } from "../../model/notes/private-names.ts";
 
 /** A path or an archive that the job supplied is invalid, so a retry would also fail. */
 export class JobPathError extends Error {}
@@ -177,7 +178,9 @@ export class JobDirectory {
     const source = parent.pathOf(names.at(-1) ?? ".");
     const found = lstatSync(source, { throwIfNoEntry: false });
     if (found === undefined || found.isDirectory()) {
-      throw new JobPathError(`it is a hard link to ${existing}, which is not a file here`);
+      throw new JobPathError(
+        `it is a hard link to ${privateName(`${existing}`)}, which is not a file here`,
+      );
     }
     this.#replace(path, creation, (entry) => linkSync(source, entry));
   }
@@ -306,7 +309,7 @@ export class JobDirectory {
     // This check only improves the message. `O_NOFOLLOW` is what protects against a running job.
     if (found !== undefined && !found.isDirectory()) {
       const kind = found.isSymbolicLink() ? "a symbolic link" : "not a directory";
-      throw new JobPathError(`${pathBytes(name)} is ${kind}`);
+      throw new JobPathError(`${privateName(`${pathBytes(name)}`)} is ${kind}`);
     }
     if (found !== undefined || creation === null) return new JobDirectory(entry);
     mkdirSync(entry, 0o700);

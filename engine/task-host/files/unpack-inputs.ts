@@ -8,6 +8,7 @@ import { err, type Result } from "../../lib/result.ts";
 import { type BlobId, blobHash } from "../../model/blobs/blob-id.ts";
 import type { StagedInputs, StagedPart } from "../../model/blobs/manifest.ts";
 import { blobPath } from "../../model/node/host-directories.ts";
+import { privateName } from "../../model/notes/private-names.ts";
 import type { Member } from "./cached-input.ts";
 import { type Creation, JobDirectory, JobPathError, pathError } from "./job-directory.ts";
 import {
@@ -75,7 +76,7 @@ function rejectLink(
   const depth = path.split("/").filter((name) => name !== "" && name !== ".").length - 1;
   return linkStaysInside(target, depth)
     ? null
-    : `the link ${JSON.stringify(path)} leads out of $NL_INPUTS: keep the file itself as the artifact, or run this job without here`;
+    : `the link ${privateName(JSON.stringify(path))} leads out of $NL_INPUTS: keep the file itself as the artifact, or run this job without here`;
 }
 
 async function tryUnpack(part: Part, file: Member<PackedFile>): Promise<string | null> {
@@ -85,7 +86,7 @@ async function tryUnpack(part: Part, file: Member<PackedFile>): Promise<string |
   } catch (error) {
     const why = pathError(error);
     if (why === null) throw error;
-    return `cannot unpack ${JSON.stringify(file.path)}: ${why}: rename the file or the job`;
+    return `cannot unpack ${privateName(JSON.stringify(file.path))}: ${why}: rename the file or the job`;
   }
 }
 

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { withoutMarks } from "../../model/notes/private-names.ts";
 import { unpackUpload } from "./unpack-upload.ts";
 
 let root = "";
@@ -30,7 +31,7 @@ async function unpack(archive: Uint8Array, hasCapacity = true, stored = archive)
     hasFreeSpace: () => hasCapacity,
     signal: new AbortController().signal,
   });
-  return unpacked.ok ? "" : unpacked.error;
+  return unpacked.ok ? "" : withoutMarks(unpacked.error);
 }
 
 const unpacked = (path = ""): string => join(root, "task/upload", path);

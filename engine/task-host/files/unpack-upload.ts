@@ -17,6 +17,7 @@ import { unreachable } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isGzip, isZlibError } from "../../lib/tar-header.ts";
 import type { TreeSize } from "../../model/disk/plan-kept-work.ts";
+import { privateName } from "../../model/notes/private-names.ts";
 import { UNDATED_MILLIS } from "../../model/undated-files.ts";
 import type { KeptWork } from "../kept-work/kept-work.ts";
 import type { WorkReuse } from "../kept-work/work-reuse.ts";
@@ -254,7 +255,7 @@ async function visitAll<One extends Header>(
   let subject = "the archive";
   try {
     for await (const member of members) {
-      subject = JSON.stringify(member.name.toString().slice(0, NAME_QUOTED_MAX));
+      subject = privateName(JSON.stringify(member.name.toString().slice(0, NAME_QUOTED_MAX)));
       await visit(member);
       subject = "the archive";
     }

@@ -8,6 +8,8 @@ import type { CopierRequest } from "./run-copier.ts";
 type Call = {
   /** The command line that calls `runCopier`. */
   readonly copier: readonly string[];
+  /** The inotify instance, if there is one. */
+  readonly inotify: number | null;
   readonly signal?: AbortSignal;
   readonly onProgress?: ((bytes: number) => void) | undefined;
 };
@@ -15,17 +17,20 @@ type Call = {
 /** A file server that has stopped must not hold the job's slot forever. */
 const SILENCE_MINUTES_MAX = 5;
 
-/** Runs the copier, and returns its answer, which is empty for a listing. Throws if it fails. */
-export async function callCopier(request: CopierRequest, call: Call): Promise<Buffer> {
-  const { copier, signal, onProgress } = call;
+/** Runs the copier, and returns its answer. Throws if it fails. */
+export async function callCopier(
+  request: Omit<CopierRequest, "hasWatch">,
+  call: Call,
+): Promise<Buffer> {
+  const { copier, inotify, signal, onProgress } = call;
+  const input = Buffer.from(JSON.stringify({ ...request, hasWatch: inotify !== null }));
   signal?.throwIfAborted();
   const [program = "", ...words] = copier;
   // The build that has replaced this one on disk may expect another request.
   const child = Bun.spawn([program === EXECUTABLE_PATH ? ownExecutable() : program, ...words], {
     cwd: "/",
     env: {},
-    stdin: Buffer.from(JSON.stringify(request)),
-    stderr: "pipe",
+    stdio: [input, "pipe", "pipe", inotify ?? "ignore"],
     detached: true,
   });
   const failure = Promise.withResolvers<never>();

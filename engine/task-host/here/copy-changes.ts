@@ -2,8 +2,6 @@ import { isUtf8 } from "node:buffer";
 import { closeSync, fstatSync, futimesSync, readSync, unlinkSync, writeFileSync } from "node:fs";
 import { succeeds } from "../../lib/result.ts";
 import { lackOfSpace } from "../../model/blobs/store-limits.ts";
-import { HERE_NAMES_MAX, type HereNoteKind, hereNote } from "../../model/notes/here-notes.ts";
-import type { AttemptPeriod } from "../../platform/task-host.ts";
 import { measureFreeBytes } from "../../storage/disk/free-space.ts";
 import {
   type Cause,
@@ -12,36 +10,31 @@ import {
   markUsed,
   noGaps,
 } from "../artifacts/collect-artifacts.ts";
+import { countFile, countsFor, type Match } from "../artifacts/file-tally.ts";
 import { type Creation, errorCode, JobDirectory } from "../files/job-directory.ts";
 import { syncInSteps } from "../files/sync-in-steps.ts";
-import { type Listed, originOf, versionOf } from "./file-origin.ts";
+import { versionOf } from "./file-origin.ts";
 import { type Entry, type Found, findMatches, type Search } from "./find-matches.ts";
+import { hereNotes } from "./here-notes.ts";
+import { keyOf, SortedMatches, type Sorting } from "./sort-matches.ts";
 
-/** The matches before the attempt, by the bytes of their paths. */
-export type Listing = {
-  readonly versions: ReadonlyMap<string, Listed>;
-  /** Nothing is known about the files below these directories. */
-  readonly unsearched: ReadonlySet<string>;
-};
-
-export type Copying = Search & {
-  readonly before: Listing;
-  readonly earlierAttempts?: readonly AttemptPeriod[] | undefined;
-  /** An empty directory that only this process can reach. */
-  readonly target: string;
-  readonly limitBytes: number;
-  readonly minFreeBytes: number;
-  /** Called often, with the bytes copied so far. */
-  readonly onProgress: (bytes: number) => void;
-};
+export type Copying = Search &
+  Sorting & {
+    readonly reportsFiles?: boolean | undefined;
+    /** An empty directory that only this process can reach. */
+    readonly target: string;
+    readonly limitBytes: number;
+    readonly minFreeBytes: number;
+    /** Called often, with the bytes copied so far. */
+    readonly onProgress: (bytes: number) => void;
+  };
 
 type Omission = Cause | "unreadable";
 
 type Copy = Copying & {
   readonly directory: JobDirectory;
   readonly chunk: Buffer;
-  /** The first names for each note. */
-  readonly named: Map<HereNoteKind, { readonly names: string[]; count: number }>;
+  readonly sorted: SortedMatches;
   readonly total: { bytes: number; files: number; others: number };
 };
 
@@ -50,24 +43,13 @@ const DISK_FULL: readonly string[] = ["ENOSPC", "EDQUOT"];
 /** The owner applies only to an account that is root. */
 const CREATION: Creation = { owner: { uid: 0, gid: 0 }, directoryMode: 0o755 };
 
-export async function listMatches(search: Search, onEntry: () => void): Promise<Listing> {
-  const [versions, unsearched] = [new Map<string, Listed>(), new Set<string>()];
-  for await (const found of findMatches(search, onEntry)) {
-    if (found.kind === "match") {
-      const { stats } = found.entry;
-      versions.set(keyOf(found.entry), { version: versionOf(stats), changedAt: stats.ctimeMs });
-    } else if (found.kind === "unsearched") unsearched.add(keyOf(found));
-  }
-  return { versions, unsearched };
-}
-
 /** Copies the matches that are the job's work. Returns what the copy lacks. */
 export async function copyChanges(copying: Copying): Promise<Gaps> {
   const { patterns, onProgress } = copying;
   using directory = JobDirectory.open(copying.target);
   const total = { bytes: 0, files: 0, others: 0 };
   const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-  const copy: Copy = { ...copying, directory, total, chunk, named: new Map() };
+  const copy: Copy = { ...copying, directory, total, chunk, sorted: new SortedMatches(copying) };
   const gaps = noGaps(patterns);
   const unwritten = new Set(patterns);
   const directories: Entry[] = [];
@@ -79,56 +61,42 @@ export async function copyChanges(copying: Copying): Promise<Gaps> {
     const { entry } = found;
     markUsed(gaps.unused, entry, found.patterns);
     if (entry.kind === "directory") directories.push(entry);
-    if (!isOwnWork(copy, entry)) continue;
+    if (!isOwnWork(copy, found, gaps)) continue;
     markUsed(unwritten, entry, found.patterns);
-    noteOmission(`${entry.path}`, await copyEntry(copy, entry).catch(causeOfFullDisk), gaps);
+    const omission = await copyEntry(copy, entry).catch(causeOfFullDisk);
+    if (omission !== null) countFile(gaps.tally, found, "skipped");
+    noteOmission(`${entry.path}`, omission, gaps);
   }
   // Last, because creating an entry needs a writable directory. Unchanged ones may have no copy.
   for (const { path, stats } of directories.toReversed()) {
     succeeds(() => directory.finishDirectory(path, stats.mode, stats.mtimeMs));
   }
   const stale = [...unwritten.difference(gaps.unused)];
-  gaps.notes.push(...notesOn(copy, stale));
-  return gaps;
+  const { report } = copy.sorted;
+  return { ...gaps, report, notes: hereNotes(report.groups, stale, copying) };
 }
 
 function noteObstacle(found: Exclude<Found, { kind: "match" }>, copy: Copy, gaps: Gaps): void {
   if (found.kind === "unsearched") {
     // The job has written nothing to a directory that is closed to it, such as lost+found.
     if (found.isWritable || !copy.before.unsearched.has(keyOf(found))) gaps.unsearched += 1;
-  } else if (found.kind === "link") addName(copy.named, "link", found.path);
-  else noteOmission(`${found.path}`, "link", gaps);
+  } else if (found.kind === "link") {
+    copy.sorted.name("link", found.path);
+    for (const pattern of found.patterns) countsFor(gaps.tally, pattern).linkCount += 1;
+  } else noteOmission(`${found.path}`, "link", gaps);
 }
 
-/** Also names the entry, unless this attempt has written it. */
-function isOwnWork({ before, earlierAttempts = [], named }: Copy, entry: Entry): boolean {
-  const origin = originOf(entry.stats, before.versions.get(keyOf(entry)), earlierAttempts);
-  if (origin === "written") return true;
-  if (entry.kind !== "directory") addName(named, origin, entry.path);
-  return origin === "resumed";
-}
-
-function addName(named: Copy["named"], kind: HereNoteKind, path: Buffer): void {
-  const files = named.getOrInsert(kind, { names: [], count: 0 });
-  files.count += 1;
-  if (files.count <= HERE_NAMES_MAX) files.names.push(`${path}`);
-}
-
-function notesOn({ named }: Copy, unwritten: readonly string[]): readonly string[] {
-  const notes = [...named]
-    // A pattern that is a file's name has named that file already.
-    .filter(([, { names, count }]) => count > names.filter((one) => unwritten.includes(one)).length)
-    .map(([kind, { names, count }]) => hereNote(kind, names.sort(), count));
-  if (unwritten.length > 0) notes.unshift(hereNote("unwritten", unwritten, unwritten.length));
-  return notes;
+/** Also counts the match for the report. */
+function isOwnWork({ sorted }: Copy, match: Match, { tally }: Gaps): boolean {
+  const origin = sorted.add(match.entry);
+  countFile(tally, match, origin === "written" || origin === "unchanged" ? origin : "leftover");
+  return origin === "written" || origin === "resumed";
 }
 
 function noteOmission(name: string, cause: Omission | null, gaps: Gaps): void {
   if (cause === "unreadable") gaps.unreadable.push(name);
   else if (cause !== null) gaps.leftOut.getOrInsert(cause, { count: 0, name }).count += 1;
 }
-
-const keyOf = ({ path }: { readonly path: Buffer }): string => path.toString("latin1");
 
 function causeOfFullDisk(error: unknown): Cause {
   if (DISK_FULL.includes(errorCode(error))) return "space";

@@ -1,38 +1,57 @@
 import type { Stats } from "node:fs";
-import type { AttemptPeriod } from "../../platform/task-host.ts";
+import type { AttemptPeriod, EarlierWork } from "../../platform/task-host.ts";
 
 /**
- * Decides whether a file in a job's own directory is the job's work (ADR-0120).
+ * Decides which work has left a match that the attempt did not write (ADR-0133).
  *
- * - A file is the attempt's if it differs from the listing before the attempt. That needs no clock.
- * - Otherwise it is kept only if it was last written during an unsuccessful attempt of the same work.
- * - Every file that is not the attempt's own is reported, so a wrong clock causes no silent error.
+ * A leftover is a match that last changed during an earlier attempt. `chmod` also changes a file, so
+ * if that attempt changed files that it did not write, its own must show in their times or its report.
  *
- * For example, attempt 1 runs from 02:00 to 02:05, writes `1.csv`, and fails. Attempt 2 writes `2.csv`,
- * and copies yesterday's `3.csv` again with `cp -p`. They are `resumed`, `written` and `touched`.
- * The last is not kept, because `chmod` leaves the same trace.
+ * For example, an attempt writes `1.csv`, runs `chmod -R`, and fails. For its retry, `1.csv` is a
+ * leftover, and yesterday's `0.csv` is not.
  */
-export type Origin = "written" | "resumed" | "touched" | "older";
+export type Leftover = {
+  readonly of: keyof EarlierWork;
+  /** False if the attempt may have changed only the file's mode or links. */
+  readonly isCertain: boolean;
+};
 
 /** A match before the attempt. */
 export type Listed = { readonly version: string; readonly changedAt: number };
+
+type Match = { readonly path: Buffer; readonly stats: Pick<Stats, "mtimeMs" | "birthtimeMs"> };
+
+const NEAREST_FIRST = ["earlierAttempts", "failedRuns", "ignoredRuns"] as const;
 
 /** Without the change time: a new mode, or a backup's hard link, does not make a file today's. */
 export const versionOf = (stats: Stats): string =>
   stats.isDirectory() ? "directory" : `${stats.birthtimeMs} ${stats.mtimeMs} ${stats.size}`;
 
-export function originOf(
-  stats: Stats,
-  listed: Listed | undefined,
-  earlierAttempts: readonly AttemptPeriod[],
-): Origin {
-  if (listed?.version !== versionOf(stats)) return "written";
+export const pathHash = (path: Buffer): number => Bun.hash.crc32(path);
+
+export function leftoverOf(match: Match, changedAt: number, work: EarlierWork): Leftover | null {
+  const find = (test: (period: AttemptPeriod) => boolean) =>
+    NEAREST_FIRST.find((key) => work[key]?.some(test));
+  const hasChanged = (period: AttemptPeriod): boolean => isIn(period, changedAt);
+  if (find(hasChanged) === undefined) return null;
+  const hash = pathHash(match.path);
+  const writer = find(
+    (period) =>
+      isDatedIn(period, match) ||
+      period.movedIn?.includes(hash) === true ||
+      (period.trace === "change-time" && hasChanged(period)),
+  );
+  if (writer !== undefined) return { of: writer, isCertain: true };
+  const possible = find((period) => period.trace !== "listed" && hasChanged(period));
+  return possible === undefined ? null : { of: possible, isCertain: false };
+}
+
+/** A download can have the modification time of its source. */
+export const isDatedIn = (period: AttemptPeriod, { stats }: Match): boolean =>
+  isIn(period, stats.mtimeMs) || isIn(period, stats.birthtimeMs);
+
+function isIn({ from, to }: AttemptPeriod, millis: number): boolean {
   // Some file systems round their times down to whole seconds.
-  const lagMillis = listed.changedAt % 1_000 === 0 ? 999 : 0;
-  const isInAttempt = (millis: number): boolean =>
-    earlierAttempts.some(({ from, to }) => from <= millis + lagMillis && Math.floor(millis) <= to);
-  const wasChanged = isInAttempt(listed.changedAt);
-  // A download can have the modification time of its source.
-  if (wasChanged && [stats.mtimeMs, stats.birthtimeMs].some(isInAttempt)) return "resumed";
-  return wasChanged || stats.ctimeMs !== listed.changedAt ? "touched" : "older";
+  const lagMillis = millis % 1_000 === 0 ? 999 : 0;
+  return from <= millis + lagMillis && Math.floor(millis) <= to;
 }

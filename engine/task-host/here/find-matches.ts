@@ -3,6 +3,7 @@ import { basename, dirname, join } from "node:path";
 import { orNull, succeeds } from "../../lib/result.ts";
 import { artifactPattern, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
 import { matcherOf, SCANNED_MAX } from "../artifacts/collect-artifacts.ts";
+import type { Match } from "../artifacts/file-tally.ts";
 import { errorCode, type FoundEntry, JobDirectory } from "../files/job-directory.ts";
 
 /**
@@ -27,11 +28,13 @@ export type Search = {
 export type Entry = Extract<FoundEntry, { stats: unknown }>;
 
 export type Found =
-  | { readonly kind: "match"; readonly entry: Entry; readonly patterns: readonly string[] }
+  | (Match & { readonly kind: "match"; readonly isBehindLink: boolean })
   /** A directory that may hold matches, and was not read to its end. */
   | { readonly kind: "unsearched"; readonly path: Buffer; readonly isWritable: boolean }
-  /** `link` leads to a directory that only a wildcard matches. `closed-link` cannot be followed. */
-  | { readonly kind: "link" | "closed-link"; readonly path: Buffer };
+  /** A link to a directory that only a wildcard of these patterns matches. */
+  | { readonly kind: "link"; readonly path: Buffer; readonly patterns: readonly string[] }
+  /** A link that cannot be followed. */
+  | { readonly kind: "closed-link"; readonly path: Buffer };
 
 type Link = Extract<Entry, { kind: "link" }>;
 
@@ -42,7 +45,7 @@ type Walk = Search & {
 
 /** Reads only the directories that can hold a match. */
 export function findMatches(search: Search, onEntry: () => void): AsyncGenerator<Found> {
-  const walk = { ...search, globs: search.patterns.map(globOf), onEntry };
+  const walk = { ...search, globs: [...new Set(search.patterns)].map(globOf), onEntry };
   const real = orNull(() => realpathSync(search.here));
   return findBelow(walk, Buffer.alloc(0), real);
 }
@@ -85,13 +88,14 @@ async function* examine(walk: Walk, entry: FoundEntry): AsyncGenerator<Found> {
   if (entry.kind !== "link" || isAlias(walk, entry)) return yield* ifMatch(walk, entry);
   if (walk.globs.some(({ spellsOut }) => spellsOut(path))) return yield* follow(walk, entry);
   yield* ifMatch(walk, entry);
-  const mayHideMatches = walk.globs.some(({ leadsTo }) => leadsTo(path));
-  if (mayHideMatches && orNull(() => statSync(whole))?.isDirectory()) yield { kind: "link", path };
+  const patterns = walk.globs.filter(({ leadsTo }) => leadsTo(path)).map(({ glob }) => glob);
+  if (patterns.length > 0 && orNull(() => statSync(whole))?.isDirectory())
+    yield { kind: "link", path, patterns };
 }
 
-function* ifMatch({ globs }: Walk, entry: Entry): Generator<Found> {
+function* ifMatch({ globs }: Walk, entry: Entry, isBehindLink = false): Generator<Found> {
   const patterns = globs.filter(({ has }) => has(entry.path)).map(({ glob }) => glob);
-  if (patterns.length > 0) yield { kind: "match", entry, patterns };
+  if (patterns.length > 0) yield { kind: "match", entry, patterns, isBehindLink };
 }
 
 /** An artifact that links to another one stays a link, as it does in a sandbox. */
@@ -116,6 +120,6 @@ async function* follow(walk: Walk, link: Link): AsyncGenerator<Found> {
   if (parent === null) return yield closed;
   // The target has no entry if it is a device or a pipe.
   const entry = (await parent.find(basename(real))) ?? link;
-  if ("stats" in entry) yield* ifMatch(walk, { ...entry, path });
+  if ("stats" in entry) yield* ifMatch(walk, { ...entry, path }, true);
   if (entry.kind === "directory") yield* findBelow(walk, path, real);
 }

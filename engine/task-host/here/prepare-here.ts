@@ -1,4 +1,4 @@
-import { chmodSync, chownSync, mkdirSync, realpathSync } from "node:fs";
+import { chmodSync, chownSync, close, mkdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { deserialize } from "node:v8";
 import { assert } from "../../lib/assert.ts";
@@ -13,6 +13,7 @@ import { prepareExternal } from "../files/prepare-plain.ts";
 import { type PreparedSandbox, type Preparing, prepareSandbox } from "../files/prepare-sandbox.ts";
 import { createWorkDirectory } from "../files/unpack-upload.ts";
 import { unpackWork } from "../files/unpack-work.ts";
+import { createInotify } from "../libc.ts";
 import { callCopier } from "./call-copier.ts";
 
 type Prepared = Result<PreparedSandbox, StartFailure>;
@@ -37,7 +38,13 @@ export async function prepareHere(
   const prepared = { ...checked.value, copyArtifacts: copyArtifacts.value };
   if (spec.after.length === 0 && !preparing.request.inputs) return ok(prepared);
   const unpack = (where: Preparing): Promise<Prepared> => withInputs(where, prepared);
-  return isOwn(account) ? unpack(preparing) : prepareExternal(preparing, unpack);
+  let unpacked: Prepared | undefined;
+  try {
+    unpacked = await (isOwn(account) ? unpack(preparing) : prepareExternal(preparing, unpack));
+    return unpacked;
+  } finally {
+    if (!unpacked?.ok) copyArtifacts.value?.close();
+  }
 }
 
 const isOwn = ({ uid }: Account): boolean => uid === process.getuid?.();
@@ -45,7 +52,7 @@ const isOwn = ({ uid }: Account): boolean => uid === process.getuid?.();
 /** Lists the files that are already there. Returns undefined if the job has no artifacts. */
 async function prepareCopy(
   {
-    request: { spec, earlierAttempts },
+    request: { spec, earlierAttempts, failedRuns, ignoredRuns, reportsFiles },
     directory,
     hostDirectory,
     permissions,
@@ -70,16 +77,32 @@ async function prepareCopy(
     user,
     listingFile: join(directory, LISTING_FILE),
   };
-  await callCopier({ ...request, copy: null }, { copier, signal });
-  // A task that was stopped keeps its artifacts too, so the copy ignores the signal.
-  return ok(async (limits) =>
-    deserialize(
-      await callCopier(
-        { ...request, copy: { target, earlierAttempts, ...limits } },
-        { copier, onProgress: onCopied },
-      ),
-    ),
-  );
+  const rules = { earlierAttempts, failedRuns, ignoredRuns, reportsFiles, resumes: spec.resumes };
+  let inotify = createInotify();
+  const closeWatch = (): void => {
+    // The kernel takes milliseconds to remove watches, so another thread waits for that.
+    if (inotify !== null) close(inotify, () => undefined);
+    inotify = null;
+  };
+  let watchCount = 0;
+  try {
+    watchCount = deserialize(
+      await callCopier({ ...request, copy: null }, { copier, inotify, signal }),
+    );
+  } finally {
+    // An account has only 128 instances by default.
+    if (watchCount === 0) closeWatch();
+  }
+  return ok({
+    close: closeWatch,
+    // A task that was stopped keeps its artifacts too, so the copy ignores the signal.
+    async copy(limits) {
+      const copy = { target, ...rules, ...limits };
+      return deserialize(
+        await callCopier({ ...request, copy }, { copier, inotify, onProgress: onCopied }),
+      );
+    },
+  });
 }
 
 /** The directory exists even without inputs, so that a path below the variable is never in /. */

@@ -2,12 +2,14 @@ import { unreachable } from "../../lib/assert.ts";
 import { OVER_LIMIT_DETAIL } from "../../model/blobs/omitted-artifacts.ts";
 import { describeWriteError } from "../../model/disk/low-disk-messages.ts";
 import { EXIT_KILLED } from "../../model/failure-exit-code.ts";
+import { EMPTY_REPORT } from "../../model/file-report.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { SHUTDOWN_DETAIL } from "../../model/node/shutdown.ts";
 import { backgroundNote } from "../../model/notes/background-note.ts";
+import { splitNames, withoutMarks } from "../../model/notes/private-names.ts";
 import { type MeasuredUse, measuredUseOf, NOT_MEASURED } from "../../model/usage/measured-use.ts";
-import type { StopReason, TaskStatus } from "../../platform/task-host.ts";
+import type { StopReason, TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import type { Collected } from "../artifacts/collect-artifacts.ts";
 import { readCarriedResult } from "../artifacts/read-carried-result.ts";
 import type { StartFailure, TaskExit } from "../drivers/task-driver.ts";
@@ -20,7 +22,13 @@ export type Ending = { readonly end: End; readonly detail: string };
 /** The outcome of an attempt, as reported to the cluster. */
 export type Outcome = Pick<
   TaskStatus,
-  "exitCode" | "signal" | "detail" | "artifactBytes" | "carriedResult" | "isOverruled"
+  | "exitCode"
+  | "signal"
+  | "detail"
+  | "artifactBytes"
+  | "carriedResult"
+  | "isOverruled"
+  | "fileReport"
 > &
   MeasuredUse & {
     readonly end: End;
@@ -92,11 +100,22 @@ export function withUnsavedOutput(outcome: Outcome, cause: string): Outcome {
 }
 
 /** A command that succeeded fails if nl cannot keep one of its artifacts. */
-export function withArtifacts(outcome: Outcome, { failure, artifactBytes }: Collected): Outcome {
+export function withArtifacts(exit: Outcome, collected: Collected): Outcome {
+  const { failure, artifactBytes, fileReport } = collected;
+  const outcome = { ...exit, ...(fileReport && { fileReport }) };
   if (outcome.end !== "exited" || outcome.exitCode !== 0) return outcome;
   if (failure === null) return { ...outcome, artifactBytes };
   const detail = failure === "limit" ? OVER_LIMIT_DETAIL : "the command exited with 0";
   return overruled(outcome, detail);
+}
+
+/** Moves the names of files from the detail to the report, if the cluster records one. */
+export function withPrivateNames(marked: Outcome, { reportsFiles }: TaskRequest): Outcome {
+  const { fileReport = EMPTY_REPORT, ...outcome } = marked;
+  if (!reportsFiles) return { ...outcome, detail: withoutMarks(marked.detail) };
+  const { detail, names } = splitNames(marked.detail);
+  if (names.length === 0) return marked;
+  return { ...outcome, detail, fileReport: { ...fileReport, detailNames: names } };
 }
 
 /** Reports the processes that were killed without deciding the outcome. */

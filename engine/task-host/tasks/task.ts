@@ -55,6 +55,7 @@ import {
   withArtifacts,
   withCarriedResult,
   withoutResult,
+  withPrivateNames,
   withUnsavedOutput,
 } from "./task-end.ts";
 import { TaskInput } from "./task-input.ts";
@@ -463,7 +464,9 @@ export class Task {
     await JobDirectory.remove(path).catch(() => undefined);
   }
 
-  async #end(outcome: Outcome): Promise<void> {
+  async #end(marked: Outcome): Promise<void> {
+    const outcome = withPrivateNames(marked, this.request);
+    this.#copyArtifacts?.close();
     this.input?.close();
     this.output.complete();
     const finishedAt = this.#world.now();
@@ -488,10 +491,5 @@ export class Task {
 }
 
 function firstStatus({ attemptId, fence }: TaskRequest): TaskStatus {
-  return {
-    attemptId,
-    fence,
-    phase: "preparing",
-    ...NOTHING_RAN,
-  };
+  return { attemptId, fence, phase: "preparing", ...NOTHING_RAN };
 }

@@ -3,7 +3,7 @@ import { overview } from "../../../engine/api/history/overview.ts";
 import { scheduleSummaries } from "../../../engine/api/history/schedule-summaries.ts";
 import type { Sliced } from "../../../engine/api/history/slices.ts";
 import { buildMessage } from "../../../engine/leader/notification-message.ts";
-import { hereNote } from "../../../engine/model/notes/here-notes.ts";
+import { hereNote } from "../../../engine/model/legacy/names-in-note.ts";
 import type { NotificationContent } from "../../../engine/state/notifications/notification.ts";
 import { runNotes } from "../../../engine/ui/view/schedule-text.ts";
 import { DAY } from "../weeks/definition.ts";

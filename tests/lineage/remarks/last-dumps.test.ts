@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { noChanges } from "../../../engine/model/blobs/blob-sync.ts";
 import type { AttemptId } from "../../../engine/model/ids.ts";
-import { hereNote } from "../../../engine/model/notes/here-notes.ts";
+import { hereNote } from "../../../engine/model/legacy/names-in-note.ts";
 import { blobId, MIB } from "../../../engine/state/testing/stored-data.ts";
 import { node } from "../../../engine/state/testing/test-cluster.ts";
 import { runNotes } from "../../../engine/ui/view/schedule-text.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
-import { type HereNoteKind, hereNote } from "../../../engine/model/notes/here-notes.ts";
+import { type HereNoteKind, hereNote } from "../../../engine/model/legacy/names-in-note.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { ALICE } from "../api-cluster.ts";
 import { successOf } from "../loads/load-cluster.ts";

@@ -18,7 +18,7 @@ export interface FileReport {
   detailNames: string[];
   hadMatches: boolean;
   movedIn: number[];
-  hasMoreMovedIn: boolean;
+  trace: string;
 }
 
 /** The matches of one pattern. Directories do not count. */
@@ -48,8 +48,16 @@ export interface FileGroup {
   names: string[];
 }
 
+/** The part of a report that clients get. */
+export interface AttemptFiles {
+  patterns: string[];
+  /** One for each pattern. */
+  counts: PatternFiles[];
+  notWritten: FileGroup[];
+}
+
 function createBaseFileReport(): FileReport {
-  return { patterns: [], groups: [], detailNames: [], hadMatches: false, movedIn: [], hasMoreMovedIn: false };
+  return { patterns: [], groups: [], detailNames: [], hadMatches: false, movedIn: [], trace: "" };
 }
 
 export const FileReport: MessageFns<FileReport> = {
@@ -73,8 +81,8 @@ export const FileReport: MessageFns<FileReport> = {
       }
       writer.join();
     }
-    if (message.hasMoreMovedIn !== false) {
-      writer.uint32(48).bool(message.hasMoreMovedIn);
+    if (message.trace !== "") {
+      writer.uint32(50).string(message.trace);
     }
     return writer;
   },
@@ -143,11 +151,11 @@ export const FileReport: MessageFns<FileReport> = {
             break;
           }
           case 6: {
-            if (tag !== 48) {
+            if (tag !== 50) {
               break;
             }
 
-            message.hasMoreMovedIn = reader.bool();
+            message.trace = reader.string();
             continue;
           }
         }
@@ -172,7 +180,7 @@ export const FileReport: MessageFns<FileReport> = {
     message.detailNames = object.detailNames?.map((e) => e) || [];
     message.hadMatches = object.hadMatches ?? false;
     message.movedIn = object.movedIn?.map((e) => e) || [];
-    message.hasMoreMovedIn = object.hasMoreMovedIn ?? false;
+    message.trace = object.trace ?? "";
     return message;
   },
 };
@@ -439,6 +447,85 @@ export const FileGroup: MessageFns<FileGroup> = {
     message.kind = object.kind ?? "";
     message.count = object.count ?? 0;
     message.names = object.names?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseAttemptFiles(): AttemptFiles {
+  return { patterns: [], counts: [], notWritten: [] };
+}
+
+export const AttemptFiles: MessageFns<AttemptFiles> = {
+  encode(message: AttemptFiles, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.patterns) {
+      writer.uint32(10).string(v!);
+    }
+    for (const v of message.counts) {
+      PatternFiles.encode(v!, writer.uint32(18).fork()).join();
+    }
+    for (const v of message.notWritten) {
+      FileGroup.encode(v!, writer.uint32(26).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AttemptFiles {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAttemptFiles();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.patterns.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.counts.push(PatternFiles.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.notWritten.push(FileGroup.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<AttemptFiles>): AttemptFiles {
+    return AttemptFiles.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<AttemptFiles>): AttemptFiles {
+    const message = createBaseAttemptFiles();
+    message.patterns = object.patterns?.map((e) => e) || [];
+    message.counts = object.counts?.map((e) => PatternFiles.fromPartial(e)) || [];
+    message.notWritten = object.notWritten?.map((e) => FileGroup.fromPartial(e)) || [];
     return message;
   },
 };

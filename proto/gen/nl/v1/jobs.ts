@@ -22,6 +22,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
+import { AttemptFiles } from "./file_report.ts";
 import { ReservedUnits } from "./shares.ts";
 import { JobSpec } from "./spec.ts";
 
@@ -420,7 +421,11 @@ export interface Attempt {
    * The streamed input that the task received, as BYTES:CRC32C:whole or BYTES:CRC32C:part in decimal.
    * Absent = none, not recorded, or hidden from the caller.
    */
-  receivedInput?: string | undefined;
+  receivedInput?:
+    | string
+    | undefined;
+  /** Absent without artifacts, below feature level 12, and for an attempt on an earlier release. */
+  files?: AttemptFiles | undefined;
 }
 
 export interface ListJobsRequest {
@@ -3814,6 +3819,7 @@ function createBaseAttempt(): Attempt {
     reserved: undefined,
     imageDigest: undefined,
     receivedInput: undefined,
+    files: undefined,
   };
 }
 
@@ -3890,6 +3896,9 @@ export const Attempt: MessageFns<Attempt> = {
     }
     if (message.receivedInput !== undefined) {
       writer.uint32(1018).string(message.receivedInput);
+    }
+    if (message.files !== undefined) {
+      AttemptFiles.encode(message.files, writer.uint32(1026).fork()).join();
     }
     return writer;
   },
@@ -4099,6 +4108,14 @@ export const Attempt: MessageFns<Attempt> = {
             message.receivedInput = reader.string();
             continue;
           }
+          case 128: {
+            if (tag !== 1026) {
+              break;
+            }
+
+            message.files = AttemptFiles.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4142,6 +4159,9 @@ export const Attempt: MessageFns<Attempt> = {
       : undefined;
     message.imageDigest = object.imageDigest ?? undefined;
     message.receivedInput = object.receivedInput ?? undefined;
+    message.files = (object.files !== undefined && object.files !== null)
+      ? AttemptFiles.fromPartial(object.files)
+      : undefined;
     return message;
   },
 };

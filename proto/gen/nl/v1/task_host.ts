@@ -79,12 +79,19 @@ export interface StartTaskRequest {
   archives: string[];
   /** The owner, if this separate job may share a process sandbox. Since host protocol 10. */
   backlog: string;
+  /** The following fields exist since host protocol 11: see TaskRequest in engine/platform. */
+  reportsFiles: boolean;
+  failedRuns: AttemptPeriod[];
+  ignoredRuns: AttemptPeriod[];
 }
 
 /** In Unix milliseconds, inclusive. */
 export interface AttemptPeriod {
   from: number;
   to: number;
+  /** From the attempt's FileReport. Since host protocol 11. */
+  trace: string;
+  movedIn: number[];
 }
 
 export interface TaskSecret {
@@ -530,6 +537,9 @@ function createBaseStartTaskRequest(): StartTaskRequest {
     earlierAttempts: [],
     archives: [],
     backlog: "",
+    reportsFiles: false,
+    failedRuns: [],
+    ignoredRuns: [],
   };
 }
 
@@ -576,6 +586,15 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
     }
     if (message.backlog !== "") {
       writer.uint32(1202).string(message.backlog);
+    }
+    if (message.reportsFiles !== false) {
+      writer.uint32(1208).bool(message.reportsFiles);
+    }
+    for (const v of message.failedRuns) {
+      AttemptPeriod.encode(v!, writer.uint32(1218).fork()).join();
+    }
+    for (const v of message.ignoredRuns) {
+      AttemptPeriod.encode(v!, writer.uint32(1226).fork()).join();
     }
     return writer;
   },
@@ -705,6 +724,30 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
             message.backlog = reader.string();
             continue;
           }
+          case 151: {
+            if (tag !== 1208) {
+              break;
+            }
+
+            message.reportsFiles = reader.bool();
+            continue;
+          }
+          case 152: {
+            if (tag !== 1218) {
+              break;
+            }
+
+            message.failedRuns.push(AttemptPeriod.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 153: {
+            if (tag !== 1226) {
+              break;
+            }
+
+            message.ignoredRuns.push(AttemptPeriod.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -736,12 +779,15 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
     message.earlierAttempts = object.earlierAttempts?.map((e) => AttemptPeriod.fromPartial(e)) || [];
     message.archives = object.archives?.map((e) => e) || [];
     message.backlog = object.backlog ?? "";
+    message.reportsFiles = object.reportsFiles ?? false;
+    message.failedRuns = object.failedRuns?.map((e) => AttemptPeriod.fromPartial(e)) || [];
+    message.ignoredRuns = object.ignoredRuns?.map((e) => AttemptPeriod.fromPartial(e)) || [];
     return message;
   },
 };
 
 function createBaseAttemptPeriod(): AttemptPeriod {
-  return { from: 0, to: 0 };
+  return { from: 0, to: 0, trace: "", movedIn: [] };
 }
 
 export const AttemptPeriod: MessageFns<AttemptPeriod> = {
@@ -751,6 +797,16 @@ export const AttemptPeriod: MessageFns<AttemptPeriod> = {
     }
     if (message.to !== 0) {
       writer.uint32(16).uint64(message.to);
+    }
+    if (message.trace !== "") {
+      writer.uint32(26).string(message.trace);
+    }
+    if (message.movedIn.length !== 0) {
+      writer.uint32(34).fork();
+      for (const v of message.movedIn) {
+        writer.fixed32(v);
+      }
+      writer.join();
     }
     return writer;
   },
@@ -784,6 +840,32 @@ export const AttemptPeriod: MessageFns<AttemptPeriod> = {
             message.to = longToNumber(reader.uint64());
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.trace = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag === 37) {
+              message.movedIn.push(reader.fixed32());
+
+              continue;
+            }
+
+            if (tag === 34) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.movedIn.push(reader.fixed32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -803,6 +885,8 @@ export const AttemptPeriod: MessageFns<AttemptPeriod> = {
     const message = createBaseAttemptPeriod();
     message.from = object.from ?? 0;
     message.to = object.to ?? 0;
+    message.trace = object.trace ?? "";
+    message.movedIn = object.movedIn?.map((e) => e) || [];
     return message;
   },
 };

@@ -1,6 +1,6 @@
 import { assert } from "../../../../engine/lib/assert.ts";
+import { hereNote } from "../../../../engine/model/legacy/names-in-note.ts";
 import { backgroundNote } from "../../../../engine/model/notes/background-note.ts";
-import { hereNote } from "../../../../engine/model/notes/here-notes.ts";
 import { NOTIFICATION } from "../../../../engine/state/notifications/notification.ts";
 import { node, specWith } from "../../../../engine/state/testing/test-cluster.ts";
 import {

@@ -1,0 +1,67 @@
+import { readSync, statfsSync } from "node:fs";
+import { orNull } from "../../lib/result.ts";
+import { addInotifyWatch } from "../libc.ts";
+
+/**
+ * Finds the files that were written again with the same size and times, as by `cp -p`. Their change
+ * time alone does not show that, because `chmod` moves it too.
+ *
+ * The task host holds an inotify instance while the attempt runs. The copier adds the watches before
+ * the attempt, and reads the events after it.
+ */
+
+/** `isComplete` is false if another machine can write there, which causes no event. */
+export type Watch = { readonly id: number; readonly isComplete: boolean };
+
+/** Whether a name was written. Undefined if a write may have been missed. */
+export type WasWritten = (watch: Watch | undefined, name: string) => boolean | undefined;
+
+/** All programs of an account share the kernel's limit, which can be as low as 8,192. */
+export const WATCHES_MAX = 1_024;
+
+/** IN_CLOSE_WRITE, IN_MOVED_TO and IN_CREATE. */
+const WRITES = 0x8 | 0x80 | 0x100;
+const [IN_Q_OVERFLOW, IN_IGNORED] = [0x4000, 0x8000];
+const EVENT_BYTES = 16;
+/** The types of ext4, XFS, Btrfs, ZFS, F2FS, tmpfs and overlayfs. */
+const LOCAL_FILE_SYSTEMS = [
+  0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010, 0x01021994, 0x794c7630,
+];
+
+/** Watches a directory or a file, also behind a link. Undefined at the kernel's limit. */
+export function addWatch(instance: number, path: Buffer): Watch | undefined {
+  const id = addInotifyWatch(instance, path, WRITES);
+  if (id < 0) return undefined;
+  const type = orNull(() => statfsSync(path).type >>> 0) ?? 0;
+  return { id, isComplete: LOCAL_FILE_SYSTEMS.includes(type) };
+}
+
+/** Names are in Latin-1, and empty for the watch of a file. */
+export function readWrites(instance: number | null): WasWritten {
+  const [written, removed] = [new Set<string>(), new Set<number>()];
+  let hasOverflowed = false;
+  for (const { id, mask, name } of instance === null ? [] : queuedEvents(instance)) {
+    if (mask & IN_Q_OVERFLOW) hasOverflowed = true;
+    else if (mask & IN_IGNORED) removed.add(id);
+    else written.add(`${id}/${name}`);
+  }
+  return (watch, name) => {
+    if (watch === undefined) return undefined;
+    if (written.has(`${watch.id}/${name}`)) return true;
+    return watch.isComplete && !hasOverflowed && !removed.has(watch.id) ? false : undefined;
+  };
+}
+
+function* queuedEvents(instance: number) {
+  const events = Buffer.allocUnsafe(64 * 1024);
+  // The instance does not block, so a read fails once the queue is empty.
+  const read = (): number => orNull(() => readSync(instance, events)) ?? 0;
+  for (let size = read(); size > 0; size = read()) {
+    for (let at = 0; at < size; ) {
+      const end = at + EVENT_BYTES + events.readUInt32LE(at + 12);
+      const [name = ""] = events.toString("latin1", at + EVENT_BYTES, end).split("\0", 1);
+      yield { id: events.readInt32LE(at), mask: events.readUInt32LE(at + 4), name };
+      at = end;
+    }
+  }
+}
