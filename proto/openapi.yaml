@@ -3107,6 +3107,12 @@ paths:
           schema:
             default: ""
             type: string
+        - name: state
+          in: query
+          required: false
+          description: "only schedules in this state, or any; orders and counts them by state"
+          schema:
+            type: string
       responses:
         2XX:
           description: done
@@ -7932,6 +7938,12 @@ components:
               - since
               - detail
             additionalProperties: {}
+        state:
+          type: string
+          description: "One of failed, alerting, running, waiting, paused, held, completed, empty, skipped, new"
+        stateReason:
+          type: string
+          description: "Such as the failed step, or the names of the alerts"
         waiting:
           type: array
           items:
@@ -8416,6 +8428,12 @@ components:
               - since
               - detail
             additionalProperties: {}
+        state:
+          type: string
+          description: "One of failed, alerting, running, waiting, paused, held, completed, empty, skipped, new"
+        stateReason:
+          type: string
+          description: "Such as the failed step, or the names of the alerts"
         waiting:
           type: array
           items:

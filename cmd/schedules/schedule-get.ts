@@ -6,6 +6,7 @@ import {
   backfillText,
   lastRun,
   outcomeText,
+  scheduleStateText,
   sharedText,
 } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
@@ -31,6 +32,7 @@ export const scheduleGet = command({
     const fields = [
       ["name", name],
       ...(description ? [["description", description.trim()] as const] : []),
+      ["state", scheduleStateText(schedule)],
       ["when", `${whenText(schedule)} (${timezone})`],
       ...(except.length > 0 ? [["except", except.join(", ")] as const] : []),
       ...(await webhookFields(client, schedule)),
@@ -82,7 +84,7 @@ function carriedFields({ carried, definition }: Schedule): readonly (readonly [s
 }
 
 const remarkFields = (last: ScheduleFiring | undefined) =>
-  remarkSentences(last ?? {}).map((text) => ["remark", text] as const);
+  remarkSentences(last ?? {}).map((text) => ["note", text] as const);
 
 const acceptFields = (accept: string | undefined) =>
   accept ? [["accept", accept.replaceAll(",", ", ")] as const] : [];

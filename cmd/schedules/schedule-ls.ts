@@ -1,6 +1,11 @@
 import type { Schedule } from "../../engine/client/client.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
-import { alertKinds, firingText, lastRun } from "../../engine/ui/view/schedule-text.ts";
+import {
+  alertKinds,
+  lastRun,
+  outcomeText,
+  scheduleStateText,
+} from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingScheduleClient } from "../connection/with-schedule-client.ts";
@@ -10,7 +15,7 @@ import { lastSuccessText, whenText } from "./schedule-text.ts";
 
 export const scheduleLs = command({
   name: "ls",
-  summary: "List schedules with their next run and last result",
+  summary: "List schedules with their next run and state",
   operation: "Schedules.ListSchedules",
   examples: ["nl schedule ls", "nl schedule ls -o json"],
   run: usingScheduleClient(async (client, { invocation, world }) => {
@@ -34,7 +39,7 @@ function nextText({ definition, nextAt }: Schedule): string {
 function lastText({ history, blockedRuns = 0 }: Schedule): string {
   const last = lastRun(history);
   const earlier = blockedRuns - Number(last?.outcome === "waiting");
-  const text = last === undefined ? "-" : firingText(last);
+  const text = last === undefined ? "-" : outcomeText(last);
   return earlier > 0 ? `${earlier} earlier waiting; ${text}` : text;
 }
 
@@ -43,16 +48,13 @@ const PRINTING: Printing<Schedule> = {
     { title: "NAME", value: ({ definition }) => definition?.name ?? "" },
     { title: "WHEN", value: whenText },
     { title: "NEXT", value: nextText },
-    {
-      title: "LAST",
-      value: lastText,
-      shrinks: true,
-    },
+    { title: "STATE", value: scheduleStateText, shrinks: true },
+    { title: "LAST", value: lastText, isWide: true },
     { title: "LAST SUCCESS", value: lastSuccessText, isWide: true },
     { title: "MISSED", value: ({ missedRuns }) => `${missedRuns}`, isWide: true },
     { title: "ZONE", value: ({ definition }) => definition?.timezone ?? "", isWide: true },
     { title: "BY", value: ({ principal }) => principal.replace("user/", "") },
-    { title: "ALERT", value: ({ alerts }) => alertKinds(alerts) || "-" },
+    { title: "ALERT", value: ({ alerts }) => alertKinds(alerts) || "-", isWide: true },
   ],
   data: scheduleRecord,
   name: ({ definition }) => definition?.name ?? "",

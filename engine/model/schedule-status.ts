@@ -1,4 +1,4 @@
-/** The one word that describes a schedule, in the order in which lists show them. */
+/** The values of the released field `status`, in the order of its lists. Users see `SCHEDULE_STATES`. */
 export const SCHEDULE_STATUSES = [
   "failed",
   "late",
@@ -18,7 +18,7 @@ export const SCHEDULE_STATUSES = [
 
 export type ScheduleStatus = (typeof SCHEDULE_STATUSES)[number];
 
-/** The statuses that the overview lists with their reason, next to the failed jobs. */
+/** The statuses of the list `late`. */
 export const isLateOrAlerting = (status: string): boolean =>
   status === "late" || status === "missed" || status === "alert";
 

@@ -1,6 +1,4 @@
 import { clip } from "../lib/clean-text.ts";
-import { killedInNote } from "../model/notes/background-note.ts";
-import { isAboutKilled } from "../model/notes/run-remarks.ts";
 import { type Topic, topicOfAlert, topicOfJob } from "../model/notifications/topic.ts";
 import type { Message, ReportedAlert, ReportedJob } from "../platform/notifier.ts";
 import { alertState, alertsOf, dayOf, runQualifier } from "./report.ts";
@@ -100,12 +98,9 @@ const flowClauses = (jobs: readonly ReportedJob[]): readonly Clause[] =>
     .map((state) => ({ severity: state, text: `flow ${state}` }));
 
 const runClauses = (jobs: readonly ReportedJob[]): readonly Clause[] =>
-  [...new Set(jobs.flatMap((job) => [runQualifier(job), killedClause(job)]))]
+  [...new Set(jobs.map(runQualifier))]
     .filter(Boolean)
     .map((text) => ({ severity: "completed", text }));
-
-const killedClause = ({ detail, run }: ReportedJob): string =>
-  killedInNote(detail) || run?.remarks.some(isAboutKilled) ? "background processes killed" : "";
 
 /** An alert that has begun is always named. Its end is named only if it has not begun again. */
 function alertClauses(alerts: readonly ReportedAlert[]): readonly Clause[] {

@@ -47,7 +47,7 @@ test.each<[string, Partial<Message>]>([
     { jobs: [{ ...HELD, run: { empty: true, cursorHeld: false, remarks: [] } }] },
   ],
   [
-    "a completed; background processes killed",
+    "a completed",
     { jobs: [{ ...HELD, run: { empty: false, cursorHeld: false, remarks: [KILLED] } }] },
   ],
   ["load failed: exit code 1", { jobs: [step("load")] }],

@@ -3,6 +3,7 @@ import { type Change, changeText } from "../model/notes/change-text.ts";
 import { rejectionText } from "../model/notes/rejection-text.ts";
 import { REPLACED_TEXT, withVersions } from "../model/notes/run-changes.ts";
 import { topicOfAlert, topicOfJob } from "../model/notifications/topic.ts";
+import { qualifier } from "../model/schedule-state.ts";
 import type { FailedElement, Message, ReportedAlert, ReportedJob } from "../platform/notifier.ts";
 
 /** A message with what only the sending node can add. */
@@ -157,7 +158,9 @@ export function contextLines(steps: readonly ReportedJob[]): readonly string[] {
 
 /** What the state `completed` of a job's run does not show; empty if there is nothing. */
 export const runQualifier = ({ run }: ReportedJob): string =>
-  run?.empty ? "empty run" : run?.cursorHeld ? "cursor held" : "";
+  QUALIFIERS[qualifier(run ?? {}) ?? "completed"];
+
+const QUALIFIERS = { empty: "empty run", held: "cursor held", completed: "" };
 
 function remarkLines(job: ReportedJob): readonly string[] {
   const remarks = (job.run?.remarks ?? []).map(({ message, remedy }) =>

@@ -47,6 +47,8 @@ export function scheduleRecord(schedule: Schedule): ScheduleRecord {
       since: new Date(since).toISOString(),
       detail,
     })),
+    ...(schedule.state && { state: schedule.state }),
+    ...(schedule.stateReason && { stateReason: schedule.stateReason }),
     waiting: schedule.waiting.map(timeOrNull),
     ...runFields(schedule),
   };

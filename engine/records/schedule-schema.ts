@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { OPTION_ROWS, type OptionRow } from "../model/schedule-options.ts";
+import { SCHEDULE_STATES } from "../model/schedule-state.ts";
 import type { OptionsRecord } from "./schedule-options.ts";
 import { boolean, number, RUN_NOTES_SHAPE, runCause, text, time } from "./schema-parts.ts";
 import { spec } from "./spec-schema.ts";
@@ -116,6 +117,8 @@ const scheduleFields = z.strictObject({
   lastSuccessAt: time.nullable(),
   missedRuns: number.describe("Runs that were missed, refused, or skipped behind a waiting run"),
   alerts: z.array(z.strictObject({ kind: text, since: time, detail: text })),
+  state: text.describe(`One of ${SCHEDULE_STATES.join(", ")}`).exactOptional(),
+  stateReason: text.describe("Such as the failed step, or the names of the alerts").exactOptional(),
   waiting: z.array(time.nullable()).describe("Runs that are queued behind an unfinished run"),
   parameters: z.array(parameter).describe("The parameters that a run can set"),
   jobs: z.array(z.strictObject({ name: text, spec: spec.nullable() })),
@@ -140,6 +143,8 @@ export const scheduleSettings = z.object(
     lastSuccessAt: true,
     missedRuns: true,
     alerts: true,
+    state: true,
+    stateReason: true,
     waiting: true,
     definition: true,
     history: true,

@@ -215,7 +215,7 @@ function firstMonth(): void {
     await terminal.untilShows(/n1/);
     await terminal.type("3");
     // The header names the next run before the list has loaded.
-    await terminal.untilShows(/RECENT RUNS.*deploy.*p pause/s);
+    await terminal.untilShows(/LAST RUNS.*deploy.*p pause/s);
     await terminal.type("p");
     await until("nl top has paused the schedule", isPaused);
     await page.goto(signIn);

@@ -90,10 +90,10 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
     expect(rows).toHaveLength(30);
     expect(boxes.filter((box) => box === null || box.y + box.height > LAPTOP.height)).toEqual([]);
     expect(await statusRows("failed")).toEqual(["zz-broken"]);
-    expect(await statusRows("late")).toEqual(["zz-silent"]);
-    expect(await statusRows("repaired")).toEqual(["zz-fixed"]);
+    expect(await statusRows("alerting")).toEqual(["zz-silent"]);
+    expect(await statusRows("completed")).toEqual(["zz-dump", "zz-fixed"]);
     expect(await statusRows("empty")).toEqual(["poll"]);
-    expect(await statusRows("pending")).toEqual(["release"]);
+    expect(await statusRows("waiting")).toEqual(["release"]);
     expect(await region("Approval of ship").textContent()).toStartWith("release › ship");
     expect(await region("Next").getByRole("link").first().textContent()).toBe("zz-first");
     expect(await page.getByText("Raft").count()).toBe(0);
@@ -130,14 +130,14 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
     expect((await names.allTextContents()).slice(0, 3)).toEqual([
       "zz-broken",
       "zz-silent",
-      "zz-fixed",
+      "release",
     ]);
     expect((await names.first().boundingBox())?.height).toBeLessThan(36);
     expect(await accessibilityViolations(page, "Schedules")).toEqual([]);
 
     await page.getByLabel("Filter").fill("ZZ !first");
     await page.getByRole("link", { name: "4 in all" }).waitFor();
-    await page.getByRole("link", { name: "1 late" }).click();
+    await page.getByRole("link", { name: "1 alerting" }).click();
     await page.reload();
     await names.first().waitFor();
     expect(await names.allTextContents()).toEqual(["zz-silent"]);

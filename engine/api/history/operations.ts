@@ -122,6 +122,10 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
         .default("")
         .describe("words in the name, owner, team or description"),
       status: text.describe("only schedules with this status, such as failed"),
+      state: z
+        .string()
+        .optional()
+        .describe("only schedules in this state, or any; orders and counts them by state"),
     }),
     request: ({ query }) => query,
     response: scheduleSummaries,

@@ -12,6 +12,7 @@ import type {
 } from "../../../proto/gen/nl/v1/history.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
+import { ANY_STATE, isScheduleState, SCHEDULE_STATES } from "../../model/schedule-state.ts";
 import { SCHEDULE_STATUSES } from "../../model/schedule-status.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
@@ -120,6 +121,11 @@ export function* listScheduleSummaries(
   if (!["", ...SCHEDULE_STATUSES].includes(request.status)) {
     const hint = `use one of ${SCHEDULE_STATUSES.join(", ")}`;
     return failWith("invalid_argument", "unknown status of a schedule", hint);
+  }
+  const { state = ANY_STATE } = request;
+  if (state !== ANY_STATE && !isScheduleState(state)) {
+    const hint = `use ${ANY_STATE}, or one of ${SCHEDULE_STATES.join(", ")}`;
+    return failWith("invalid_argument", "unknown state of a schedule", hint);
   }
   return ok(yield* scheduleSummaries(view, { ...request, now }));
 }

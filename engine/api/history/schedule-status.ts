@@ -1,14 +1,20 @@
 import { formatDuration } from "../../lib/format-duration.ts";
-import { awaitsApproval } from "../../model/approval.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
 import { isAboutTime, type ScheduleStatus } from "../../model/schedule-status.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { lastSuccess, runAt, runsBefore } from "../../state/runs/read-runs.ts";
+import { lastSuccess } from "../../state/runs/read-runs.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { healthMessage } from "../schedules/alerts.ts";
-import { AWAITED_RESUME, awaitsResume } from "../schedules/queued-run.ts";
+import { awaitsResume } from "../schedules/queued-run.ts";
+import {
+  activity,
+  isRegular,
+  regularRuns,
+  unfinishedRuns,
+  waitOf,
+} from "../schedules/schedule-state.ts";
 import { spansOf, waitingSince } from "./job-times.ts";
 import { isLongRun, isLongWait, overdueTime, USUAL_RUNS } from "./lateness.ts";
 import { median } from "./median.ts";
@@ -19,7 +25,7 @@ export type Finding = {
   readonly status: ScheduleStatus;
   readonly at: number;
   readonly detail: string;
-  readonly run?: ScheduledRun;
+  readonly run?: ScheduledRun | undefined;
 };
 
 export type ScheduleFacts = {
@@ -30,14 +36,11 @@ export type ScheduleFacts = {
   readonly now: number;
 };
 
-/** Limit on the records that are searched for the latest result, and on the unfinished jobs. */
-const RECORDS_MAX = 200;
-
-/** The most urgent thing that is true of a schedule. Runs with own parameter values do not count. */
+/** The released field `status`, for programs. Users see `scheduleState`. */
 export function scheduleStatus(facts: ScheduleFacts): Finding {
   const { view, schedule } = facts;
   const day = facts.day.filter(isRegular);
-  const records = () => runsBefore(view, schedule).take(RECORDS_MAX).filter(isRegular);
+  const records = () => regularRuns(view, schedule);
   const decisive = day.find(isDecisive) ?? records().find(isDecisive);
   if (decisive?.state === "failed") return about(decisive, "failed", failure(decisive));
   const result = day.find(hasResult) ?? records().find(hasResult);
@@ -48,42 +51,14 @@ export function scheduleStatus(facts: ScheduleFacts): Finding {
     (schedule.paused ? undefined : missedRun(latest)) ??
     alertOf(facts, () => true, "alert") ??
     earlierFailure(view, day) ??
-    activity(facts, unfinished) ??
+    activeStatus(facts) ??
     idleStatus(schedule, latest?.state === "skipped" ? latest : result, day)
   );
 }
 
-/** Oldest first. They can be far back, because each time that they have blocked has a record. */
-function unfinishedRuns(view: ClusterView, schedule: Schedule): readonly ScheduledRun[] {
-  const { waiting, blocked = [] } = schedule;
-  const started = view
-    .scheduledJobs(schedule)
-    .unfinished.values()
-    .take(RECORDS_MAX)
-    .flatMap((id) => [view.jobs.get(id)?.scheduled?.at].filter((at) => at !== undefined));
-  return [...new Set([...started, ...waiting, ...blocked.map(({ at }) => at)])]
-    .sort((a, b) => a - b)
-    .flatMap((at) => runAt(view, schedule, at) ?? [])
-    .filter((run) => isRegular(run) && isActive(run));
-}
-
-function activity(
-  { view, schedule }: ScheduleFacts,
-  unfinished: readonly ScheduledRun[],
-): Finding | undefined {
-  const running = unfinished.findLast((run) => waitOf(view, run) === "");
-  const run = running ?? unfinished[0];
-  if (run && awaitsResume(view, schedule, run.at))
-    return about(run, "pending", `waiting for ${AWAITED_RESUME}`);
-  return run && about(run, running ? "running" : "pending", waitOf(view, run));
-}
-
-/** What an unfinished run waits for; empty if one of its jobs is running. */
-function waitOf(view: ClusterView, run: ScheduledRun): string {
-  if (run.state === "waiting") return `waiting for ${run.detail || "an earlier run"}`;
-  const jobs = jobsOfRun(view, run);
-  if (jobs.some(({ state }) => state === "running" || state === "assigned")) return "";
-  return jobs.some(awaitsApproval) ? "waiting for approval" : "waiting to start a job";
+function activeStatus({ view, schedule }: ScheduleFacts): Finding | undefined {
+  const { run, reason } = activity(view, schedule) ?? {};
+  return run && (reason ? about(run, "pending", `waiting ${reason}`) : about(run, "running", ""));
 }
 
 /** The empty runs of a poll do not hide the work that it has found in the last day. */
@@ -100,15 +75,11 @@ function idleStatus(
   return about(run, state === "cancelled" || state === "skipped" ? state : "completed", "");
 }
 
-const isRegular = ({ hasOwnValues }: ScheduledRun): boolean => hasOwnValues !== true;
-
 /** A cancelled run does not show whether the schedule works. */
 const isDecisive = ({ state }: ScheduledRun): boolean =>
   state === "completed" || state === "failed";
 
 const hasResult = (run: ScheduledRun): boolean => isDecisive(run) || run.state === "cancelled";
-
-const isActive = ({ state }: ScheduledRun): boolean => state === "running" || state === "waiting";
 
 const about = (run: ScheduledRun, status: ScheduleStatus, detail: string): Finding => ({
   status,
@@ -134,7 +105,8 @@ function lateness(facts: ScheduleFacts, unfinished: readonly ScheduledRun[]): Fi
 /** Why an unfinished run is late; empty if it is not. */
 function delayOf({ view, schedule, now }: ScheduleFacts, run: ScheduledRun): string {
   if (awaitsResume(view, schedule, run.at)) return "";
-  if (run.state === "waiting") return isLongWait(view, run.at, now) ? waitOf(view, run) : "";
+  if (run.state === "waiting")
+    return isLongWait(view, run.at, now) ? `waiting ${waitOf(view, run)}` : "";
   const waits = jobsOfRun(view, run).map((job) => waitingSince(job, spansOf(view, job, now)));
   if (waits.some((since) => since !== null && isLongWait(view, since, now))) {
     return "waiting for a node";
@@ -143,7 +115,8 @@ function delayOf({ view, schedule, now }: ScheduleFacts, run: ScheduledRun): str
   if (run.finishedAt !== null || run.submittedAt === null) return "";
   const usual = usualMillis(view, schedule);
   if (usual === undefined || !isLongRun(now - run.submittedAt, usual)) return "";
-  return `${waitOf(view, run) || "still running"}; usually takes ${formatDuration(usual)}`;
+  const wait = waitOf(view, run);
+  return `${wait === "" ? "still running" : `waiting ${wait}`}; usually takes ${formatDuration(usual)}`;
 }
 
 /** Of the last successes. An empty run or a trial says nothing about the time that the work takes. */

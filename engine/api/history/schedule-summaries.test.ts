@@ -259,3 +259,18 @@ test("a queued run of a paused schedule is not late, and does not wait for a fin
 
   expect(status).toBe("pending: waiting for the schedule to be resumed");
 });
+
+test("with a state in the request, the list is ordered, counted and filtered by states", () => {
+  const cluster = new RecordedSchedule();
+  cluster.run({ ...putNightly(), name: "archive", paused: true });
+  cluster.pass(1, 1);
+  cluster.pass(2, 0);
+  const request = { now: minute(2) + 1, limit: 0, search: "", status: "" };
+  const list = (state: string) => whole(scheduleSummaries(cluster.state, { ...request, state }));
+
+  const [all, completed] = [list("any"), list("completed")];
+
+  expect(all.summaries.map(({ schedule }) => schedule?.state)).toEqual(["paused", "completed"]);
+  expect(completed.counts.map(({ status }) => status)).toEqual(["paused", "completed"]);
+  expect(completed.summaries).toMatchObject([{ status: "recovered", at: minute(2) }]);
+});

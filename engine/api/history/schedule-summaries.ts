@@ -8,6 +8,7 @@ import { nextInstant } from "../../calendar/instants.ts";
 import { undecidedInstant } from "../../calendar/planned-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isAboutKilled } from "../../model/notes/run-remarks.ts";
+import { ANY_STATE, SCHEDULE_STATES } from "../../model/schedule-state.ts";
 import { isLateOrAlerting, SCHEDULE_STATUSES } from "../../model/schedule-status.ts";
 import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
@@ -17,6 +18,7 @@ import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { nextRuns } from "../schedules/next-runs.ts";
 import { scheduleMessage } from "../schedules/schedule-message.ts";
+import { scheduleState } from "../schedules/schedule-state.ts";
 import { killedProcesses } from "./killed-processes.ts";
 import { DAY_MILLIS } from "./period.ts";
 import { isRunRepaired } from "./repairs.ts";
@@ -33,32 +35,38 @@ const [STATUS_RECORDS, INSTANT_RECORDS] = [200, 100];
 const WORST_FIRST = ["failed", "refused", "missed", "waiting", "repaired", "running", "completed"];
 
 type Request = ListScheduleSummariesRequest & { readonly now: number };
-type WithStatus = Finding & { readonly schedule: Schedule };
+/** `word` orders and counts the list: the state if the request names one, and else the status. */
+type WithStatus = Finding & { readonly schedule: Schedule; readonly word: string };
 
 /** Schedules with their status, their last day and their next day. Problems come first. */
 export function* scheduleSummaries(
   view: ClusterView,
   request: Request,
 ): Sliced<ListScheduleSummariesResponse> {
-  const { now } = request;
+  const { now, state } = request;
+  const order: readonly string[] = state === undefined ? SCHEDULE_STATUSES : SCHEDULE_STATES;
+  const rank = ({ word }: WithStatus): number => order.indexOf(word);
   const all: WithStatus[] = [];
   let records = 0;
   for (const schedule of [...view.records(SCHEDULE).values()]) {
     if (!hasWords(schedule, request.search)) continue;
     const day = yield* runsSince(view, schedule, now - DAY_MILLIS);
-    all.push({ schedule, ...scheduleStatus({ view, schedule, day, now }) });
+    const finding = scheduleStatus({ view, schedule, day, now });
+    all.push({ schedule, ...finding, word: finding.status, ...(state && byState(view, schedule)) });
     records += day.length + STATUS_RECORDS;
     if (records < SLICE_RECORDS) continue;
     records = 0;
     yield;
   }
   all.sort((a, b) => rank(a) - rank(b) || (a.schedule.id < b.schedule.id ? -1 : 1));
-  const matching = all.filter(({ status }) => request.status === "" || status === request.status);
+  const matching = all
+    .filter(({ status }) => request.status === "" || status === request.status)
+    .filter(({ word }) => state === undefined || state === ANY_STATE || word === state);
   const summaries: ScheduleSummary[] = [];
   for (const one of matching.slice(0, request.limit || LIMIT_DEFAULT)) {
     summaries.push(yield* summaryOf(view, one, now));
   }
-  const byStatus = Map.groupBy(all, ({ status }) => status);
+  const byStatus = Map.groupBy(all, ({ word }) => word);
   return {
     now,
     summaries,
@@ -78,7 +86,10 @@ export function* scheduleSummaries(
   };
 }
 
-const rank = ({ status }: Finding): number => SCHEDULE_STATUSES.indexOf(status);
+function byState(view: ClusterView, schedule: Schedule) {
+  const { state, run } = scheduleState(view, schedule);
+  return { word: state, run, ...(state !== "alerting" && { at: run?.at ?? 0 }) };
+}
 
 function hasWords({ id, principal, team = "", description }: Schedule, search: string): boolean {
   const text = `${id} ${principal.replace(/^user\//, "")} ${team} ${description}`.toLowerCase();

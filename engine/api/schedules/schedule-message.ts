@@ -21,6 +21,7 @@ import { withoutDefault } from "../templates/template-values.ts";
 import { healthMessage } from "./alerts.ts";
 import { scheduleHistory } from "./schedule-history.ts";
 import { declaredParameters } from "./schedule-parameters.ts";
+import { type StateFinding, scheduleState } from "./schedule-state.ts";
 
 /** The number of recent runs included for each schedule in a list. */
 const LISTED_MAX = 8;
@@ -46,6 +47,12 @@ export const scheduleMessage = (
     detail === "all" ? one : withoutDefault(one),
   ),
   backfill: backfillMessage(view, schedule.id),
+  ...stateFields(scheduleState(view, schedule)),
+});
+
+const stateFields = ({ state, reason }: StateFinding) => ({
+  state,
+  stateReason: reason || undefined,
 });
 
 /** The schedule that a dry run would store, without any state. */

@@ -1,7 +1,6 @@
 import type { ClusterStatus, Job } from "../../client/client.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
 import { awaitsApproval } from "../../model/approval.ts";
-import { isAboutTime } from "../../model/schedule-status.ts";
 import { counted } from "./format.ts";
 import { jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
@@ -18,9 +17,9 @@ export type Attention = {
   /** Whether all of those failures were followed by a success of the same job. */
   readonly hasRecovered: boolean;
   readonly repaired: number;
+  /** Jobs that are slower than usual, and runs that have not started. */
   readonly late: number;
-  /** The alerts that do not count as late. */
-  readonly otherAlerts: number;
+  readonly activeAlerts: number;
 };
 
 const DAY_MILLIS = 86_400_000;
@@ -67,20 +66,17 @@ function findAttention({ jobs, polled: { overview }, status, updatedAt }: Model)
   const lateTotal = (overview?.overdueTotal ?? 0) + (overview?.waitingTotal ?? 0);
   const overdueRuns = (overview?.lateSchedules ?? []).filter(({ kind }) => kind === "overdue");
   const active = status?.alerts ?? [];
-  const alerts = [...active, ...overdueRuns].map(alertText);
-  const otherAlerts = active.filter(({ kind }) => !isAboutTime(kind)).length;
-  const killed = overview?.killedProcesses ?? { runs: [], total: 0 };
   const undecided = all.filter(awaitsApproval).slice(0, UNDECIDED_MAX);
   const open = unresolved(recent, all);
   const first = [...undecided, ...open.slice(0, FAILED_MAX), ...late.slice(0, LATE_MAX)];
   return {
     jobs: new Map(first.map((job) => [job.id, job])),
-    alerts: [...alerts, ...killed.runs.map((run) => alertText({ ...run, detail: run.message }))],
+    alerts: [...active, ...overdueRuns].map(alertText),
     failed: (overview?.failedTotal ?? 0) + failed.filter((job) => job.finishedAt > since).length,
     hasRecovered: open.length === 0 && listsAllFailures(overview),
     repaired: overview?.repairedTotal ?? 0,
-    late: lateTotal - (reported.length - late.length) + alerts.length - otherAlerts,
-    otherAlerts: otherAlerts + killed.total,
+    late: lateTotal - (reported.length - late.length) + overdueRuns.length,
+    activeAlerts: active.length,
   };
 }
 

@@ -2,9 +2,10 @@ import type { FlowInfo, FlowStep, Job } from "../../client/client.ts";
 import { cleanLine, clip } from "../../lib/clean-text.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
 import { awaitsApproval } from "../../model/approval.ts";
+import { qualifier } from "../../model/schedule-state.ts";
 import { cellWidth, fit, fitRight, type Tone } from "./format.ts";
 import { approvalText, stateText, stateTone } from "./job-rows.ts";
-import { hasKilledProcesses, type Qualified, qualifier } from "./runs/run-outcome.ts";
+import type { Qualified } from "./runs/run-outcome.ts";
 import { runTone } from "./runs/run-text.ts";
 
 /** A flow step as all interfaces display it. */
@@ -131,14 +132,11 @@ export function flowState(
 }
 
 /** `3 completed, 1 running`, and `(1 out of date)` or `(timed out)` if that applies. */
-export function flowCounts(
-  flow: Qualified & Pick<FlowInfo, "counts" | "timedOut" | "outOfDateSteps">,
-): string {
+export function flowCounts(flow: Pick<FlowInfo, "counts" | "timedOut" | "outOfDateSteps">): string {
   const { counts, timedOut, outOfDateSteps } = flow;
   const states = Object.entries(counts).map(([word, count]) => `${count} ${word}`);
   const stale = outOfDateSteps ? ` (${outOfDateSteps} out of date)` : "";
-  const killed = hasKilledProcesses(flow) ? "; background processes killed" : "";
-  return `${states.join(", ")}${stale}${timedOut ? " (timed out)" : ""}${killed}`;
+  return `${states.join(", ")}${stale}${timedOut ? " (timed out)" : ""}`;
 }
 
 /** A fingerprint that changes when any step changes, which triggers a reload of the flow. */

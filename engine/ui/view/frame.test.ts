@@ -104,11 +104,13 @@ test("schedules match their golden frame, and keys run, pause and open them", as
 test("the schedules screen marks an alert, and explains that of the selected schedule", () => {
   const model = sampleModel();
   const alerts = [{ schedule: "backup", kind: "stuck", since: 1, detail: "skipped a run" }];
-  const schedules = sampleSchedules().map((one, i) => (i === 0 ? { ...one, alerts } : one));
+  const schedules = sampleSchedules().map((one, i) =>
+    i === 0 ? { ...one, alerts, state: "alerting", stateReason: "stuck" } : one,
+  );
 
   const text = draw(model, { ...pressed(model, "3"), schedules }).join("\n");
 
-  expect(text).toMatch(/backup .* ! stuck/);
+  expect(text).toMatch(/backup .* alerting: stuck/);
   expect(text).toContain("schedule backup: skipped a run");
 });
 

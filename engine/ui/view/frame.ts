@@ -24,7 +24,7 @@ import { filterOf } from "./lists/list-filters.ts";
 import { type Model, whyActionsWait } from "./model.ts";
 import { hasPeers, isSingleServer } from "./peer-rows.ts";
 import { chosenSchedule } from "./schedule-selection.ts";
-import { alertText, firingText, lastRun } from "./schedule-text.ts";
+import { alertText, scheduleStateText } from "./schedule-text.ts";
 import { arrayScreen } from "./screens/array-screen.ts";
 import { clusterScreen } from "./screens/cluster-screen.ts";
 import { deadLetterScreen } from "./screens/dead-letter-screen.ts";
@@ -305,10 +305,10 @@ function jobAtCursor(model: Model, ui: UiState): Job | undefined {
 /** The selected job's reason. A narrow table has no column for it, and a wide one truncates it. */
 function whySelected(model: Model, ui: UiState): string {
   if (ui.view === "schedules") {
-    const { alerts: [alert] = [], history = [] } = chosenSchedule(ui) ?? {};
+    const schedule = chosenSchedule(ui);
+    const [alert] = schedule?.alerts ?? [];
     if (alert !== undefined) return alertText(alert);
-    const last = lastRun(history);
-    return last === undefined || last.outcome === "started" ? "" : firingText(last);
+    return schedule?.stateReason ? scheduleStateText(schedule) : "";
   }
   const job = jobAtCursor(model, ui);
   return job === undefined ? "" : waitReason(job, model);

@@ -13,14 +13,12 @@ export const listedSchedules = ({ schedules, filter }: UiState): readonly Schedu
     .filter((schedule) => scheduleMatches(filter, schedule))
     .sort((a, b) => urgency(b) - urgency(a));
 
-function urgency({ history, alerts, definition }: Schedule): number {
-  const result = history
-    .filter(({ hasOwnValues }) => !hasOwnValues)
-    .map(runState)
-    .findLast((state) => state === "failed" || state === "completed");
-  if (result === "failed") return 2;
-  const isMissed = ["missed", "refused"].includes(lastRun(history)?.outcome ?? "");
-  return Number(alerts.length > 0 || (isMissed && definition?.paused !== true));
+/** A server of 1.4.0 sends no state. */
+function urgency({ history, alerts, ...schedule }: Schedule): number {
+  const last = lastRun(history);
+  const { state = last && runState(last) } = schedule;
+  if (state === "failed") return 3;
+  return alerts.length > 0 ? 2 : Number(state === "held");
 }
 
 export function chosenSchedule(ui: UiState): Schedule | undefined {

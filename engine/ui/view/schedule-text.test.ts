@@ -1,7 +1,17 @@
 import { expect, test } from "bun:test";
 import { Backfill, Schedule, ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
+import { SCHEDULE_STATES } from "../../model/schedule-state.ts";
+import { runTone } from "./runs/run-text.ts";
 import { listedSchedules, nameOfSchedule } from "./schedule-selection.ts";
-import { alertText, backfillText, firingText, lastRun } from "./schedule-text.ts";
+import {
+  alertText,
+  backfillText,
+  firingMark,
+  firingText,
+  lastRun,
+  scheduleStateText,
+  statusMark,
+} from "./schedule-text.ts";
 import { INITIAL_UI } from "./ui-state.ts";
 
 const started = (state: string, hasOwnValues?: boolean): ScheduleFiring =>
@@ -39,4 +49,43 @@ test.each([
   ];
 
   for (const text of texts) expect(text).toEndWith(`: ${sentence}`);
+});
+
+const hasColour = ({ tone }: { readonly tone: string }): boolean =>
+  ["warn", "error"].includes(tone);
+
+test("three of the ten states have a warning colour", () => {
+  const coloured = SCHEDULE_STATES.filter((state) => hasColour(statusMark(state)));
+
+  expect(coloured).toEqual(["failed", "alerting", "held"]);
+});
+
+const remarks = { items: [{ kind: "killed-processes", message: "a note", remedy: "" }] };
+
+test.each([
+  [{ outcome: "started", state: "completed", remarks }, false],
+  [{ outcome: "started", state: "completed", remarks, empty: true }, false],
+  [{ outcome: "started", state: "completed", remarks, isCursorHeld: true }, true],
+  [{ outcome: "started", state: "failed" }, true],
+  [{ outcome: "skipped", remarks }, false],
+  [{ outcome: "waiting" }, false],
+  [{ outcome: "missed" }, false],
+  [{ outcome: "refused" }, true],
+])("the run %j has a warning colour: %p", (fields, isColoured) => {
+  const run = ScheduleFiring.fromPartial(fields);
+
+  const marks = [firingMark(run), runTone({ ...run, state: run.state ?? "" })];
+
+  expect(marks.map(hasColour)).toEqual([isColoured, isColoured]);
+});
+
+test.each([
+  [{ state: "completed" }, "completed"],
+  [{ state: "failed", stateReason: "step load" }, "failed: step load"],
+  [{ state: "waiting", stateReason: "for approval" }, "waiting for approval"],
+  [{ alerts: [{ kind: "stuck" }] }, "completed; alerts: stuck"],
+])("a schedule with %j is listed as %p, without the notes of its run", (fields, text) => {
+  const history = [{ ...started("completed"), remarks }];
+
+  expect(scheduleStateText(Schedule.fromPartial({ ...fields, history }))).toBe(text);
 });

@@ -1,11 +1,11 @@
-import type { Backfill, ScheduleFiring } from "../../client/client.ts";
+import type { Backfill, Schedule, ScheduleFiring } from "../../client/client.ts";
 import { cleanLine, clip } from "../../lib/clean-text.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
+import { qualifier } from "../../model/schedule-state.ts";
 import type { Triggers } from "../../model/triggers/triggers.ts";
 import type { Tone } from "./format.ts";
 import { stateTone } from "./job-rows.ts";
-import { type Qualified, qualifier, remarkMessages } from "./runs/run-outcome.ts";
-import { runTone } from "./runs/run-text.ts";
+import { type Qualified, remarkMessages } from "./runs/run-outcome.ts";
 
 /** Formats a duration as in a job file: `10m`. */
 export function shortestSpan(millis: number): string {
@@ -58,7 +58,26 @@ export function runState({ jobs, flowState, state: recorded, empty }: Started): 
 
 const SIGNIFICANT_FIRST = ["running", "assigned", "pending", "failed", "cancelled", "completed"];
 
-/** `completed`, `repaired`, `skipped: 4yjcfsa39vcn was still active` */
+/** `failed: step load`. A server of 1.4.0 sends no state, so the result of the last run replaces it. */
+export function scheduleStateText(schedule: Stated): string {
+  const { state, stateReason, history } = schedule;
+  if (state !== undefined) {
+    const separator = state === "waiting" ? " " : ": ";
+    return cleanLine([state, stateReason].filter(Boolean).join(separator));
+  }
+  const last = lastRun(history);
+  const alerts = alertKinds(schedule.alerts);
+  return [last ? outcomeText(last) : "new", alerts && `alerts: ${alerts}`]
+    .filter(Boolean)
+    .join("; ");
+}
+
+type Stated = Pick<Schedule, "state" | "stateReason"> & {
+  readonly history: readonly Firing[];
+  readonly alerts: readonly { readonly kind: string }[];
+};
+
+/** A run in a history, with its notes: `completed`, `skipped: 4yjcfsa39vcn was still active` */
 export const firingText = (firing: Firing): string =>
   [outcomeText(firing), ...remarkMessages(firing)].join("; ");
 
@@ -157,30 +176,24 @@ export function backfillText(backfill: Omit<Backfill, "from" | "to">): string {
 }
 
 /** The glyph and tone of a run's state. */
-export function firingMark(firing: Started & Pick<Firing, "isRepaired">): {
+export function firingMark(firing: Started & Pick<Firing, "isRepaired" | "outcome">): {
   readonly glyph: string;
   readonly tone: Tone;
 } {
   if (firing.hasOwnValues) return statusMark("trial");
   const state = qualifier(firing) ?? (firing.isRepaired ? "repaired" : runState(firing));
-  if (["repaired", "empty", "held"].includes(state)) return statusMark(state);
-  return SIGNIFICANT_FIRST.includes(state)
-    ? runTone({ ...firing, state })
-    : { glyph: "–", tone: "warn" };
+  return statusMark(state || firing.outcome);
 }
 
 const STATUS_MARKS: Readonly<Record<string, { readonly glyph: string; readonly tone: Tone }>> = {
-  late: { glyph: "!", tone: "warn" },
-  missed: { glyph: "!", tone: "warn" },
-  refused: { glyph: "!", tone: "warn" },
-  waiting: { glyph: "!", tone: "warn" },
-  alert: { glyph: "!", tone: "warn" },
+  refused: { glyph: "✗", tone: "error" },
+  waiting: { glyph: "○", tone: "muted" },
+  alerting: { glyph: "!", tone: "warn" },
   held: { glyph: "!", tone: "warn" },
-  recovered: { glyph: "✓", tone: "warn" },
   repaired: { glyph: "↻", tone: "ok" },
 };
 
-/** The glyph and tone of a schedule's status, or of the state of one of its runs. */
+/** The glyph and tone of a schedule's state, or of the state of one of its runs. */
 export const statusMark = (state: string): { readonly glyph: string; readonly tone: Tone } =>
   STATUS_MARKS[state] ??
   (SIGNIFICANT_FIRST.includes(state) ? stateTone({ state }) : { glyph: "–", tone: "muted" });

@@ -2,10 +2,10 @@ import type { GetTimelineResponse, TimelineRow, TimeSpan } from "../../../client
 import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
 import { compareNaturally } from "../../../model/node/compare-naturally.ts";
+import { qualifier } from "../../../model/schedule-state.ts";
 import { cellWidth, counted, fit, fitRight, type Tone } from "../format.ts";
 import { shortItem, stateTone } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, type Span, span } from "../line.ts";
-import { qualifier } from "../runs/run-outcome.ts";
 import { runTone } from "../runs/run-text.ts";
 import { peakLines } from "./peak-lines.ts";
 import { sparkCell } from "./sparkline.ts";

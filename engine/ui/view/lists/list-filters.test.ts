@@ -87,13 +87,18 @@ test("nl's own test jobs are listed if they fail, run or are searched for", () =
 });
 
 test("schedules with problems are listed first", () => {
-  const [failed, missed] = sampleSchedules().map((one, at) => ({
-    ...one,
-    definition: undefined,
-    history: one.history.map((run) => ({ ...run, state: at === 0 ? "failed" : "" })),
-  }));
-  const quiet = failed && { ...failed, history: [] };
-  const schedules = [quiet, missed, failed].flatMap((one) => one ?? []);
+  const alerts = [{ schedule: "etl", kind: "stuck", since: 1, detail: "" }];
+  const states = [
+    { state: "skipped" },
+    { state: "held" },
+    { state: "alerting", alerts },
+    { state: "failed" },
+  ];
+  const schedules = states.flatMap((fields) =>
+    sampleSchedules()
+      .slice(0, 1)
+      .map((one) => ({ ...one, ...fields })),
+  );
 
   expect(listedSchedules({ ...INITIAL_UI, schedules })).toEqual(schedules.toReversed());
 });

@@ -1,24 +1,14 @@
 import { cleanLine } from "../../../lib/clean-text.ts";
-import { isAboutKilled } from "../../../model/notes/run-remarks.ts";
+import type { CompletedRun } from "../../../model/schedule-state.ts";
 
 type RemarkText = { readonly kind: string; readonly message: string; readonly remedy: string };
 
 /** What qualifies the state `completed`, under the names that it has in gRPC and in JSON. */
-export type Qualified = {
-  readonly empty?: boolean | undefined;
-  readonly isEmpty?: boolean | undefined;
-  readonly cursorHeld?: boolean | undefined;
-  readonly isCursorHeld?: boolean | undefined;
+export type Qualified = CompletedRun & {
   readonly remarks?: readonly RemarkText[] | { readonly items: readonly RemarkText[] } | undefined;
 };
 
-/** The word that lists show in place of `completed` or `repaired`, if any. */
-export function qualifier(run: Qualified): "empty" | "held" | undefined {
-  if (run.empty || run.isEmpty) return "empty";
-  return isHeld(run) ? "held" : undefined;
-}
-
-/** `cursor held: load was left out, because fetch had no items`, and any further remarks. */
+/** `cursor held: load was left out, because fetch had no items`, and the run's notes. */
 export const remarkMessages = (run: Qualified): readonly string[] =>
   remarksOf(run).map(({ message }) => message);
 
@@ -26,16 +16,15 @@ export const remarkMessages = (run: Qualified): readonly string[] =>
 export const remarkSentences = (run: Qualified): readonly string[] =>
   remarksOf(run).map(({ message, remedy }) => (remedy === "" ? message : `${message}; ${remedy}`));
 
-export const hasKilledProcesses = (run: Qualified): boolean => remarksOf(run).some(isAboutKilled);
+/** Whether the remark at this position has held the cursor. Only that one has a colour. */
+export const holdsCursor = (run: Qualified, position: number): boolean =>
+  position === 0 && (run.cursorHeld ?? run.isCursorHeld) === true;
 
 function remarksOf(run: Qualified): readonly RemarkText[] {
   const { remarks = [] } = run;
   return ("items" in remarks ? remarks.items : remarks).map(({ kind, message, remedy }, i) => ({
     kind,
-    message: cleanLine(i === 0 && isHeld(run) ? `cursor held: ${message}` : message),
+    message: cleanLine(holdsCursor(run, i) ? `cursor held: ${message}` : message),
     remedy: cleanLine(remedy),
   }));
 }
-
-const isHeld = ({ cursorHeld, isCursorHeld }: Qualified): boolean =>
-  (cursorHeld ?? isCursorHeld) === true;

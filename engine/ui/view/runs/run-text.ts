@@ -2,8 +2,9 @@ import type { Job, ScheduleFiring } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
 import { localTime } from "../../../lib/local-time.ts";
+import { qualifier } from "../../../model/schedule-state.ts";
 import { jobDisplayName, stateTone } from "../job-rows.ts";
-import { type Qualified, qualifier } from "./run-outcome.ts";
+import type { Qualified } from "./run-outcome.ts";
 
 type Times = Pick<ScheduleFiring, "startedAt" | "finishedAt" | "idleMillis">;
 
@@ -44,13 +45,15 @@ export function originText(job: Job): string {
 }
 
 /** A run that did not start, or whose result is not known, has a dash. So has an empty one. */
-export function runTone(run: Qualified & { readonly state: string }): ReturnType<typeof stateTone> {
+export function runTone(
+  run: Qualified & { readonly state: string; readonly outcome?: string },
+): ReturnType<typeof stateTone> {
+  if (run.outcome === "refused") return stateTone({ state: "failed" });
   const word = qualifier(run) ?? run.state;
   if (word === "held") return { glyph: "!", tone: "warn" };
-  const mark = stateTone({
+  return stateTone({
     state: ["", "empty", "expired", "unknown"].includes(word) ? "skipped" : word,
   });
-  return word === "completed" && run.remarks !== undefined ? { ...mark, tone: "warn" } : mark;
 }
 
 /** The state of a run in one word, or the outcome of a time that did not start. */

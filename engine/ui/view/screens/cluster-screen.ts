@@ -71,10 +71,10 @@ function failuresSpan({ failed, hasRecovered, repaired }: Attention): Span {
 
 const totalsLine = (attention: Attention, approvals: string): Line => [
   failuresSpan(attention),
-  ...(attention.late === 0 ? [] : [bold(`  ! ${formatCount(attention.late)} late`, "warn")]),
-  ...(attention.otherAlerts === 0
+  ...(attention.late === 0 ? [] : [span(`  ${formatCount(attention.late)} late`)]),
+  ...(attention.activeAlerts === 0
     ? []
-    : [bold(`  ! ${counted(attention.otherAlerts, "alert")}`, "warn")]),
+    : [bold(`  ! ${counted(attention.activeAlerts, "alert")}`, "warn")]),
   ...(approvals === "" ? [] : [bold(`  ! ${approvals}`, "warn")]),
 ];
 

@@ -1,11 +1,12 @@
 import { cleanLine } from "../../../lib/clean-text.ts";
+import { qualifier } from "../../../model/schedule-state.ts";
 import { flowCounts, type StepRow, stepRows, stepTexts } from "../flow-steps.ts";
 import type { Scene } from "../frame.ts";
 import { windowAround } from "../job-list.ts";
 import { jobMatches } from "../job-order.ts";
 import { bold, EMPTY_LINE, inverted, type Line, plainLine, span } from "../line.ts";
 import { NO_MATCH, rowMatches } from "../lists/row-filters.ts";
-import { qualifier, remarkMessages } from "../runs/run-outcome.ts";
+import { holdsCursor, remarkMessages } from "../runs/run-outcome.ts";
 import { runDate, runDuration } from "../runs/run-text.ts";
 import { selectedJob } from "../selection.ts";
 import type { OpenFlow } from "../ui-state.ts";
@@ -40,7 +41,9 @@ function facts({ info }: OpenFlow, now: number): readonly Line[] {
     plainLine(
       ` ${qualifier(info) ?? info.state}   ${runDuration(info, now)}   ${flowCounts(info)}`,
     ),
-    ...remarkMessages(info).map((text) => plainLine(` ${text}`, "warn")),
+    ...remarkMessages(info).map((text, i) =>
+      plainLine(` ${text}`, holdsCursor(info, i) ? "warn" : "muted"),
+    ),
     ...newerRunLines(info),
   ];
 }

@@ -34,13 +34,13 @@ test("a waiting approval and a warning stand out, but the hint about the sandbox
   expect(text).not.toContain("docker");
 });
 
-test("only an alert about time counts as late, and the totals displace the legend", () => {
+test("every alert counts as one, and the totals displace the legend", () => {
   const alert = (kind: string) => ({ schedule: "etl", kind, since: NOW, detail: "why" });
   const alerts = ["done_by", "keep", "failing"].map(alert);
 
-  const text = draw(withStatus({ alerts, awaitingApproval: 2 }));
+  const text = draw(withStatus({ alerts, awaitingApproval: 2 }), "cluster", 70);
 
-  expect(text).toMatch(/! 1 late {2}! 2 alerts {2}! 2 jobs need approval ─+$/m);
+  expect(text).toMatch(/! 3 alerts {2}! 2 jobs need approval ─+$/m);
 });
 
 test("a single server shows no quorum, term or index", () => {

@@ -7,12 +7,11 @@ import { type Line, plainLine, span } from "../line.ts";
 import { NO_MATCH } from "../lists/row-filters.ts";
 import { chosenSchedule, listedSchedules, nameOfSchedule } from "../schedule-selection.ts";
 import {
-  alertKinds,
   backfillText,
   firingMark,
-  firingText,
-  lastRun,
+  scheduleStateText,
   shortestSpan,
+  statusMark,
   withTriggers,
 } from "../schedule-text.ts";
 
@@ -28,7 +27,7 @@ export function scheduleScreen(scene: Scene, rows: number): readonly Line[] {
   const { ui, size } = scene;
   const schedules = listedSchedules(ui);
   const [name, when] = textCells(size.columns);
-  const titles = `   ${fit("NAME", name)}${fit("SCHEDULE", when)}${fit("NEXT", NEXT)}RECENT RUNS`;
+  const titles = `   ${fit("NAME", name)}${fit("SCHEDULE", when)}${fit("NEXT", NEXT)}${fit("LAST RUNS", MARKS)}STATE`;
   if (ui.schedules === null) return [plainLine("   …", "muted")];
   const chosen = chosenSchedule(ui);
   if (chosen === undefined && (ui.draft || ui.filterText)) return [NO_MATCH];
@@ -49,16 +48,16 @@ function scheduleLine(schedule: Schedule, { model: { jobs }, size, now }: Scene)
     ...firing,
     jobs: firing.jobs.map(({ id, state }) => ({ id, state: jobs.get(id)?.state ?? state })),
   }));
-  const last = lastRun(history);
-  const { backfill } = schedule;
-  const latest = last === undefined ? "" : firingText(last);
-  const status = backfill?.state === "running" ? `backfill ${backfillText(backfill)}` : latest;
+  const { backfill, state = schedule.alerts.length > 0 ? "alerting" : "" } = schedule;
   return [
     span(`${fit(nameOfSchedule(schedule), name - 1)} ${fit(timingText(schedule), when - 1)} `),
     span(`${fit(next, NEXT - 1)} `, tone),
     ...historyMarks(history.slice(-(MARKS - 1))),
-    ...(schedule.alerts.length === 0 ? [] : [span(`! ${alertKinds(schedule.alerts)} `, "error")]),
-    span(cleanLine(status), "muted"),
+    span(cleanLine(scheduleStateText({ ...schedule, history })), statusMark(state).tone),
+    span(
+      backfill?.state === "running" ? `; backfill ${cleanLine(backfillText(backfill))}` : "",
+      "muted",
+    ),
   ];
 }
 
@@ -71,7 +70,7 @@ const historyMarks = (history: readonly ScheduleFiring[]): Line => [
 ];
 
 function nextWords({ definition, nextAt }: Schedule, now: number): readonly [string, Tone] {
-  if (definition?.paused === true) return ["paused", "warn"];
+  if (definition?.paused === true) return ["paused", "muted"];
   return nextAt === 0 ? ["-", "muted"] : [`in ${formatClock(nextAt - now)}`, "plain"];
 }
 

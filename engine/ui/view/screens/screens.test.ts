@@ -224,7 +224,7 @@ test("a late job is listed with its usual duration", () => {
   });
 
   expect(urgent(model)).toEqual(["train"]);
-  expect(text(model, [], WIDE)).toMatch(/! 1 late.*late: usually takes 10m/s);
+  expect(text(model, [], WIDE)).toMatch(/ {2}1 late.*late: usually takes 10m/s);
 });
 
 test.each([

@@ -3,13 +3,25 @@ import { NOW } from "./sample-model.ts";
 
 /** One schedule whose last job failed, and a paused one with a missed run. */
 export const sampleSchedules = (): readonly Schedule[] => [
-  schedule("backup", { cron: "15 2 * * *" }, [
-    { instant: NOW - 86_400_000, outcome: "started", detail: "", jobs: [COMPLETED], flowState: "" },
-    { instant: NOW, outcome: "started", detail: "", jobs: [FAILED], flowState: "" },
-  ]),
-  schedule("report", { everyMillis: 600_000, paused: true }, [
-    { instant: NOW, outcome: "missed", detail: "", jobs: [], flowState: "" },
-  ]),
+  {
+    ...schedule("backup", { cron: "15 2 * * *" }, [
+      {
+        instant: NOW - 86_400_000,
+        outcome: "started",
+        detail: "",
+        jobs: [COMPLETED],
+        flowState: "",
+      },
+      { instant: NOW, outcome: "started", detail: "", jobs: [FAILED], flowState: "" },
+    ]),
+    state: "failed",
+  },
+  {
+    ...schedule("report", { everyMillis: 600_000, paused: true }, [
+      { instant: NOW, outcome: "missed", detail: "", jobs: [], flowState: "" },
+    ]),
+    state: "paused",
+  },
 ];
 
 const COMPLETED = { id: "01j9xk1pdddd", state: "completed" };

@@ -1,12 +1,13 @@
 import { useState } from "react";
 import type { FlowStep, Job } from "../../../client/client.ts";
 import { awaitsApproval } from "../../../model/approval.ts";
+import { qualifier } from "../../../model/schedule-state.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { TimelineRecord } from "../../../records/history-schema.ts";
 import { flowCounts, flowMark, stepRows } from "../../view/flow-steps.ts";
 import { jobDisplayName } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
-import { qualifier, remarkSentences } from "../../view/runs/run-outcome.ts";
+import { holdsCursor, remarkSentences } from "../../view/runs/run-outcome.ts";
 import { runTone } from "../../view/runs/run-text.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { cancelFlow, rerunFlow } from "../actions.ts";
@@ -78,8 +79,8 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
           <Link to={{ view: "schedule", name: flow.schedule }}>schedule {flow.schedule}</Link>
         )}
       </p>
-      {remarkSentences(flow).map((text) => (
-        <p key={text} className="why">
+      {remarkSentences(flow).map((text, i) => (
+        <p key={text} className={holdsCursor(flow, i) ? "why" : "muted"}>
           {text}
         </p>
       ))}

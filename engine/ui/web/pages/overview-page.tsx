@@ -1,4 +1,5 @@
 import { awaitsApproval } from "../../../model/approval.ts";
+import { ANY_STATE } from "../../../model/schedule-state.ts";
 import type { OverviewRecord, ScheduleSummariesRecord } from "../../../records/history-schema.ts";
 import { approvalsText } from "../../view/attention.ts";
 import type { Model } from "../../view/model.ts";
@@ -36,7 +37,7 @@ const JOBS_REQUESTED = 50;
 export function OverviewPage({ model, now, onPrompt }: OverviewPageProps) {
   const change = `${every(REPORT_MILLIS, now)} ${alertKinds(model.status?.alerts ?? [])}`;
   const jobs = useRequest<OverviewRecord>(`/v1/overview?limit=${JOBS_REQUESTED}`, change);
-  const path = `/v1/schedule-summaries?limit=${AXIS_ROWS}`;
+  const path = `/v1/schedule-summaries?state=${ANY_STATE}&limit=${AXIS_ROWS}`;
   const schedules = useRequest<ScheduleSummariesRecord>(path, change);
   const losses = useLosses(model, now);
   const [overview, list] = [jobs.value, schedules.value];

@@ -1,5 +1,6 @@
 import { memo, useCallback, useContext, useState } from "react";
 import { rejectionText } from "../../../model/notes/rejection-text.ts";
+import { ANY_STATE, isScheduleState } from "../../../model/schedule-state.ts";
 import { mayOffer, type Viewer } from "../../../model/users/may-offer.ts";
 import type {
   ScheduleSummariesRecord,
@@ -11,8 +12,10 @@ import {
   backfillText,
   firingMark,
   firingText,
+  scheduleStateText,
   sharedText,
   shortestSpan,
+  statusMark,
   withTriggers,
 } from "../../view/schedule-text.ts";
 import { changeSchedule } from "../actions.ts";
@@ -34,7 +37,7 @@ type SchedulesPageProps = {
 
 const PAGE_ROWS = 100;
 const POLL_MILLIS = 3_000;
-const TITLES = ["Name", "Status", "Details", "Recent runs", "Schedule", "Next", "Owner", "Actions"];
+const TITLES = ["Name", "State", "Details", "Recent runs", "Schedule", "Next", "Owner", "Actions"];
 
 /** One line for each schedule, with problems first. */
 export function SchedulesPage({ now, search, status }: SchedulesPageProps) {
@@ -51,7 +54,7 @@ export function SchedulesPage({ now, search, status }: SchedulesPageProps) {
     [refresh, viewer],
   );
   const { value, problem } = useRequest<ScheduleSummariesRecord>(
-    `/v1/schedule-summaries${queryString({ search, status, limit: String(limit) })}`,
+    `/v1/schedule-summaries${queryString({ search, ...filterOf(status), limit: String(limit) })}`,
     `${acts} ${every(limit > PAGE_ROWS ? REPORT_MILLIS : POLL_MILLIS, now)}`,
   );
   // The rows stay while the response to a new filter is on its way.
@@ -96,6 +99,10 @@ export function SchedulesPage({ now, search, status }: SchedulesPageProps) {
   );
 }
 
+/** A bookmark can have a status of an earlier release, such as `late`. */
+const filterOf = (word: string) =>
+  isScheduleState(word) ? { state: word } : { state: ANY_STATE, status: word };
+
 type Change = "run" | "pause" | "resume";
 
 /** Whether "Run now" opens the form for parameters. The members of its team cannot set them. */
@@ -136,12 +143,11 @@ type ItemProps = {
 type RowProps = Omit<ItemProps, "schedule"> & { readonly summary: ScheduleSummaryRecord };
 
 function ScheduleRow({ summary, now, onChange }: RowProps) {
-  const { schedule, at, detail } = summary;
+  const { schedule, at } = summary;
   const { name, timezone, by, team, history, nextAt, paused, backfill } = schedule;
   const details = [
     at && relativeTime(Date.parse(at), now),
-    detail,
-    summary.killedProcesses?.message,
+    schedule.state === "waiting" ? scheduleStateText(schedule) : schedule.stateReason,
     backfill?.state === "running" && `backfill ${backfillText(backfill)}`,
   ]
     .filter(Boolean)
@@ -190,6 +196,9 @@ type StatusProps = Pick<ItemProps, "schedule" | "now"> & {
 export function ScheduleStatus({ schedule, last, now }: StatusProps) {
   return (
     <>
+      <p className={`tone-${statusMark(schedule.state ?? "").tone}`}>
+        State: {scheduleStateText(schedule)}
+      </p>
       <Next schedule={schedule} now={now} />
       {last === undefined ? null : (
         <p className="muted">
@@ -236,7 +245,7 @@ function Next({
   schedule: { paused, nextAt, timezone },
   now,
 }: Pick<ItemProps, "schedule" | "now">) {
-  if (paused) return <p className="tone-warn">Paused</p>;
+  if (paused) return <p>Paused</p>;
   if (nextAt === null) return <p>No upcoming runs</p>;
   return (
     <p>

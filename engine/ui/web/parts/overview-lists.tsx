@@ -1,7 +1,7 @@
 import { type ReactNode, useContext } from "react";
 import type { Job } from "../../../client/client.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
-import { isLateOrAlerting } from "../../../model/schedule-status.ts";
+import { rejectionText } from "../../../model/notes/rejection-text.ts";
 import type { OverviewRecord, ScheduleSummariesRecord } from "../../../records/history-schema.ts";
 import { formatAge, formatCount } from "../../view/format.ts";
 import { wholeJobs } from "../../view/job-counts.ts";
@@ -62,37 +62,27 @@ function Failed({ overview, model, now, length }: ListsProps) {
   );
 }
 
-/** A late job is not listed next to its late schedule. */
-function Late({ overview, list, model, now, length }: ListsProps) {
-  const lateSchedules = list.summaries.filter(({ status }) => status === "late");
-  const names = new Set(lateSchedules.map(({ schedule }) => schedule.name));
+/** Only an alert has a colour. A late job is not listed next to the alert of its schedule. */
+function Late({ overview, model, now, length }: ListsProps) {
+  const alerts = model.status?.alerts ?? [];
+  const overdue = overview.lateSchedules.filter(({ kind }) => kind === "overdue");
+  const listed = [...alerts, ...overdue.map((one) => ({ ...one, since: Date.parse(one.since) }))];
+  const names = new Set(listed.map(({ schedule }) => schedule));
   const reported = [...overview.overdue, ...overview.waiting];
   const jobs = reported.flatMap(({ job, ...late }) =>
     job === null || names.has(job.schedule ?? "") ? [] : [{ job: jobFromRecord(job), ...late }],
   );
-  const schedules = list.counts
-    .filter(({ status }) => isLateOrAlerting(status))
-    .reduce((sum, { count }) => sum + count, 0);
-  const killed = overview.killedProcesses ?? { runs: [], total: 0 };
-  const listed = [
-    ...list.late,
-    ...killed.runs.map(({ schedule, at, message }) => ({ schedule, since: at, detail: message })),
-  ];
   const unreported = overview.overdueTotal + overview.waitingTotal - reported.length;
   return (
     <Panel
       title="Late or alerting"
-      total={schedules + killed.total + jobs.length + unreported}
-      tone="warn"
+      total={listed.length + jobs.length + unreported}
+      tone={alerts.length > 0 ? "warn" : "plain"}
       none="No schedule or job is late."
     >
       {listed.slice(0, length).map(({ schedule, since, detail }) => (
-        <ScheduleItem
-          key={schedule + detail}
-          name={schedule}
-          time={formatAge(now - Date.parse(since))}
-        >
-          {detail}
+        <ScheduleItem key={schedule + detail} name={schedule} time={formatAge(now - since)}>
+          {rejectionText(detail)}
         </ScheduleItem>
       ))}
       {jobs.slice(0, Math.max(0, length - listed.length)).map(({ job, since, usualMillis }) => (

@@ -1,8 +1,8 @@
+import { qualifier } from "../../../model/schedule-state.ts";
 import type {
   ScheduleSummariesRecord,
   ScheduleSummaryRecord,
 } from "../../../records/history-schema.ts";
-import { qualifier } from "../../view/runs/run-outcome.ts";
 import { statusMark } from "../../view/schedule-text.ts";
 import { dayAndTime } from "../times.ts";
 import { Link } from "./link.tsx";
@@ -46,7 +46,7 @@ function Column({ rows, now }: ColumnProps) {
         <thead>
           <tr>
             <th scope="col">Schedule</th>
-            <th scope="col">Status</th>
+            <th scope="col">State</th>
             <th scope="col" className="track">
               <span className="hidden">Last and next 24 hours</span>
               {ticks.map((at) => (
@@ -82,7 +82,7 @@ function Row({ row, now }: { readonly row: ScheduleSummaryRecord; readonly now: 
       <td className="track">
         <div role="img" aria-label={`Runs in the last 24 hours: ${runs}`}>
           {marks
-            .map((mark) => ({ ...mark, state: markWord(mark) }))
+            .map((mark) => ({ ...mark, state: qualifier(mark) ?? mark.state }))
             .map(({ at, state, count }) => (
               <i
                 key={at}
@@ -105,9 +105,6 @@ function Row({ row, now }: { readonly row: ScheduleSummaryRecord; readonly now: 
     </tr>
   );
 }
-
-const markWord = (mark: ScheduleSummaryRecord["marks"][number]): string =>
-  mark.hasKilledProcesses && mark.state !== "failed" ? "alert" : (qualifier(mark) ?? mark.state);
 
 function nextText({ schedule, upcoming }: ScheduleSummaryRecord, now: number): string {
   if (schedule.paused) return "paused";
@@ -133,10 +130,10 @@ function ticksAround(now: number): readonly number[] {
 /** One state for each shape, with the states that share it. */
 const LEGEND = {
   completed: "completed",
-  empty: "empty, skipped or trial",
+  empty: "empty, skipped, missed, waiting or trial",
   repaired: "repaired",
   failed: "failed",
-  missed: "missed, waiting, held, alert or cancelled",
+  held: "held or cancelled",
   running: "unfinished",
   upcoming: "upcoming",
 };

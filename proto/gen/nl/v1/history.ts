@@ -339,6 +339,11 @@ export interface ListScheduleSummariesRequest {
   search: string;
   /** Only schedules with this status; empty = all. */
   status: string;
+  /**
+   * Only schedules with this state, or "any". The list is then ordered by state, and `counts`,
+   * `at`, `flow_id` and `job_id` are those of the states.
+   */
+  state?: string | undefined;
 }
 
 export interface ListScheduleSummariesResponse {
@@ -3218,7 +3223,7 @@ export const RunStep: MessageFns<RunStep> = {
 };
 
 function createBaseListScheduleSummariesRequest(): ListScheduleSummariesRequest {
-  return { limit: 0, search: "", status: "" };
+  return { limit: 0, search: "", status: "", state: undefined };
 }
 
 export const ListScheduleSummariesRequest: MessageFns<ListScheduleSummariesRequest> = {
@@ -3231,6 +3236,9 @@ export const ListScheduleSummariesRequest: MessageFns<ListScheduleSummariesReque
     }
     if (message.status !== "") {
       writer.uint32(26).string(message.status);
+    }
+    if (message.state !== undefined) {
+      writer.uint32(1058).string(message.state);
     }
     return writer;
   },
@@ -3272,6 +3280,14 @@ export const ListScheduleSummariesRequest: MessageFns<ListScheduleSummariesReque
             message.status = reader.string();
             continue;
           }
+          case 132: {
+            if (tag !== 1058) {
+              break;
+            }
+
+            message.state = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3292,6 +3308,7 @@ export const ListScheduleSummariesRequest: MessageFns<ListScheduleSummariesReque
     message.limit = object.limit ?? 0;
     message.search = object.search ?? "";
     message.status = object.status ?? "";
+    message.state = object.state ?? undefined;
     return message;
   },
 };

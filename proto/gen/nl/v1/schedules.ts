@@ -349,7 +349,18 @@ export interface Schedule {
     | Backfill
     | undefined;
   /** What the next run receives. Only from GetSchedule, for a caller that may read the output. */
-  carried?: CarriedResult | undefined;
+  carried?:
+    | CarriedResult
+    | undefined;
+  /**
+   * "failed", "alerting", "running", "waiting", "paused", "held", "completed", "empty", "skipped"
+   * or "new". Absent from a server of 1.4.0 or earlier, and in a preview.
+   */
+  state?:
+    | string
+    | undefined;
+  /** Such as the failed step, or the names of the alerts. */
+  stateReason?: string | undefined;
 }
 
 export interface CarriedResult {
@@ -2795,6 +2806,8 @@ function createBaseSchedule(): Schedule {
     parameters: [],
     backfill: undefined,
     carried: undefined,
+    state: undefined,
+    stateReason: undefined,
   };
 }
 
@@ -2845,6 +2858,12 @@ export const Schedule: MessageFns<Schedule> = {
     }
     if (message.carried !== undefined) {
       CarriedResult.encode(message.carried, writer.uint32(330).fork()).join();
+    }
+    if (message.state !== undefined) {
+      writer.uint32(1058).string(message.state);
+    }
+    if (message.stateReason !== undefined) {
+      writer.uint32(1066).string(message.stateReason);
     }
     return writer;
   },
@@ -2984,6 +3003,22 @@ export const Schedule: MessageFns<Schedule> = {
             message.carried = CarriedResult.decode(reader, reader.uint32());
             continue;
           }
+          case 132: {
+            if (tag !== 1058) {
+              break;
+            }
+
+            message.state = reader.string();
+            continue;
+          }
+          case 133: {
+            if (tag !== 1066) {
+              break;
+            }
+
+            message.stateReason = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3021,6 +3056,8 @@ export const Schedule: MessageFns<Schedule> = {
     message.carried = (object.carried !== undefined && object.carried !== null)
       ? CarriedResult.fromPartial(object.carried)
       : undefined;
+    message.state = object.state ?? undefined;
+    message.stateReason = object.stateReason ?? undefined;
     return message;
   },
 };
