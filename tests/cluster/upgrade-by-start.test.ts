@@ -11,7 +11,7 @@ afterAll(() => lab.close());
 test("the first start of an earlier release's cluster lists the affected schedules", async () => {
   const up = ["up", "--nodes", "1", "--driver", "plain", "--port-base", `${cluster.portBase}`];
   await cluster.nl(up);
-  const schedules = { stock: { cron: "@yearly", run: "true", alert: { done_by: "07:00" } } };
+  const schedules = { stock: { cron: "@yearly", run: "true", empty_on_exit: 1 } };
   writeFileSync(lab.path("stock.yaml"), JSON.stringify({ schedules }));
   await cluster.nl(["apply", "-f", "stock.yaml"]);
   await cluster.nl(["down"]);
@@ -23,6 +23,6 @@ test("the first start of an earlier release's cluster lists the affected schedul
   await cluster.nl(["down"]);
   const second = await cluster.nl(up);
 
-  expect(first.stderr).toContain("done_by: stock");
-  expect(second).toMatchObject({ code: 0, stderr: expect.not.stringContaining("done_by") });
+  expect(first.stderr).toContain("schedule stock: stock has empty_on_exit");
+  expect(second).toMatchObject({ code: 0, stderr: expect.not.stringContaining("stock") });
 });

@@ -3,7 +3,7 @@ import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { UnaryCalls } from "../../client/unary-calls.ts";
 import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
-import { CARRY_LEVEL } from "../../model/feature-level.ts";
+import { ACCEPT_LEVEL, CARRY_LEVEL } from "../../model/feature-level.ts";
 import { NeedsIndex } from "../../state/schedules/needs-index.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 
@@ -76,6 +76,26 @@ test("only a client that knows keep can remove it", async () => {
 
   expect(edited.fields).not.toContain("keep");
   expect(removed.fields).toEqual(["keep"]);
+});
+
+test("only a client that knows accept can remove it", async () => {
+  cluster = await LiveCluster.start(1);
+  await cluster.leader();
+  const client = await cluster.client();
+  const put = async (fields: object) => {
+    const file = { cron: "@yearly", run: "true", empty_on_exit: 1, ...fields };
+    return value(await client.putSchedule(value(parseSchedule("a", file)), false));
+  };
+  await put({ accept: ["common-exit-code"] });
+  const older = sendClientLevel(ACCEPT_LEVEL - 1);
+
+  const edited = await put({ cron: "@monthly" });
+  older.mockRestore();
+  const removed = await put({ cron: "@monthly" });
+
+  expect([edited.fields, edited.effects]).toEqual([["cron"], []]);
+  expect(removed.fields).toEqual(["accept"]);
+  expect(removed.effects[0]?.message).toEndWith("[common-exit-code]");
 });
 
 test("only a client that knows carry and empty_on_exit can remove them", async () => {

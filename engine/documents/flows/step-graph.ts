@@ -7,6 +7,8 @@ type Outcome = "completed" | "failed" | "skipped" | "blocked";
 
 type Test = (dependency: Dependency) => boolean;
 
+type Edge = { readonly from: NamedStep; readonly when: Dependency["when"] };
+
 type Lists = Map<NamedStep, readonly NamedStep[]>;
 
 const always: Test = () => true;
@@ -18,6 +20,7 @@ const listsOf = (cache: Map<Test, Lists>, counts: Test): Lists =>
 export class StepGraph {
   readonly steps: readonly NamedStep[];
   readonly #byName: ReadonlyMap<string, NamedStep>;
+  readonly #edges = new Map<NamedStep, readonly Edge[]>();
   readonly #dependencies = new Map<Test, Lists>();
   readonly #upstream = new Map<Test, Lists>();
 
@@ -43,24 +46,39 @@ export class StepGraph {
 
   /** The steps that complete if only these have another outcome of their own. */
   completing(exceptions: ReadonlyMap<NamedStep, "failed" | "skipped">): ReadonlySet<NamedStep> {
-    const known = new Map<string, Outcome>();
-    const outcomeOf = (name: string): Outcome =>
-      known.getOrInsertComputed(name, () => {
-        const step = this.#byName.get(name);
-        const after = step?.spec.after.filter(({ job }) => this.#byName.has(job)) ?? [];
-        return whySkipped(after, outcomeOf) ?? (step && exceptions.get(step)) ?? "completed";
-      });
-    return new Set(this.steps.filter(({ name }) => outcomeOf(name) === "completed"));
+    const known = new Map<NamedStep, Outcome>();
+    const outcomeOf = (step: NamedStep): Outcome => {
+      const outcome =
+        known.get(step) ??
+        whySkipped(this.#edgesOf(step), outcomeOf) ??
+        exceptions.get(step) ??
+        "completed";
+      known.set(step, outcome);
+      return outcome;
+    };
+    return new Set(this.steps.filter((step) => outcomeOf(step) === "completed"));
+  }
+
+  #edgesOf(step: NamedStep): readonly Edge[] {
+    return this.#edges.getOrInsertComputed(step, () =>
+      step.spec.after.flatMap(({ job, when }) => {
+        const from = this.#byName.get(job);
+        return from === undefined ? [] : { from, when };
+      }),
+    );
   }
 }
 
 /** Null if the step starts. The rules are those of `nl help flows`. */
 function whySkipped(
-  after: readonly Dependency[],
-  outcomeOf: (name: string) => Outcome,
+  after: readonly Edge[],
+  outcomeOf: (step: NamedStep) => Outcome,
 ): Outcome | null {
-  const has = (condition: Dependency["when"], ...outcomes: readonly Outcome[]): boolean =>
-    after.some(({ job, when }) => when === condition && outcomes.includes(outcomeOf(job)));
+  const has = (condition: Edge["when"], one: Outcome, other = one): boolean =>
+    after.some(({ from, when }) => {
+      const outcome = when === condition && outcomeOf(from);
+      return outcome === one || outcome === other;
+    });
   if (has("success", "failed", "blocked") || has("not_failed", "failed")) return "blocked";
   if (has("success", "skipped") || has("failure", "completed", "skipped")) return "skipped";
   const joinsAlternatives = after.length > 0 && after.every(({ when }) => when === "not_failed");
