@@ -176,4 +176,4 @@ function unknownFlag(
 
 /** Two edits also turn a name of three letters into an unrelated one: `--set` into `--at`. */
 const nearestFlag = (written: string, flags: readonly string[]): string | null =>
-  written.length <= "--set".length ? onlyMisspelt(written, flags) : nearest(written, flags);
+  written.length === "--set".length ? onlyMisspelt(written, flags) : nearest(written, flags);

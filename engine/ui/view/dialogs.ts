@@ -5,6 +5,7 @@ import { pauseText } from "../../model/notes/pause-text.ts";
 import { formatCount } from "./format.ts";
 import { approvalText, jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
+import { isSingleServer } from "./peer-rows.ts";
 import { isUp } from "./peer-rows.ts";
 import type { Dialog, Effect, OpenFlow } from "./ui-state.ts";
 
@@ -159,6 +160,7 @@ function whyCannotLead(nodeId: string, { nodes, status }: Model): string | null 
 }
 
 export function transferDialog(nodeId: string, model: Model): Dialog | string {
+  if (isSingleServer(model.status)) return "the cluster has only one server";
   const leader = model.status?.leaderId ?? "";
   const isLeader = leader === nodeId;
   const obstacle = isLeader ? null : whyCannotLead(nodeId, model);

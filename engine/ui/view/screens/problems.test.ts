@@ -4,6 +4,7 @@ import type { Job } from "../../../client/client.ts";
 import { SANDBOX_HINT } from "../../../model/node/node-warnings.ts";
 import { mayOffer } from "../../../model/users/may-offer.ts";
 import { cachedAttention } from "../attention.ts";
+import { transferDialog } from "../dialogs.ts";
 import { frame } from "../frame.ts";
 import { lineText } from "../line.ts";
 import { type Model, reduce } from "../model.ts";
@@ -41,6 +42,12 @@ test("every alert counts as one, and the totals displace the legend", () => {
   const text = draw(withStatus({ alerts, awaitingApproval: 2 }), "cluster", 70);
 
   expect(text).toMatch(/! 3 alerts {2}! 2 jobs need approval ─+$/m);
+});
+
+test("a single server offers no transfer of leadership", () => {
+  const model = withStatus({ peers: sampleStatus().peers.slice(0, 1) });
+
+  expect(transferDialog("n1", model)).toBe("the cluster has only one server");
 });
 
 test("a single server shows no quorum, term or index", () => {
