@@ -1684,7 +1684,7 @@ paths:
       operationId: testNotification
       tags:
         - notifications
-      summary: Send a test notification to an allowed receiver
+      summary: Send a test notification from each machine that has a server
       parameters: []
       requestBody:
         required: false
@@ -9817,6 +9817,24 @@ components:
           type: integer
           minimum: -9007199254740991
           maximum: 9007199254740991
+        others:
+          description: "a server of each other machine, and the reason if it has sent nothing"
+          type: array
+          items:
+            type: object
+            properties:
+              nodeId:
+                type: string
+              status:
+                type: integer
+                minimum: -9007199254740991
+                maximum: 9007199254740991
+              untested:
+                type: string
+            required:
+              - nodeId
+              - untested
+            additionalProperties: {}
       required:
         - format
         - nodeId
@@ -12764,6 +12782,9 @@ components:
               signOn:
                 type: boolean
                 description: Single sign-on may stop
+              backups:
+                description: Timed backups may stop
+                type: boolean
               sharesHostWith:
                 type: array
                 items:

@@ -88,6 +88,7 @@ export const OPERATIONS = {
   "Notifications.GetDefaultReceivers": {"roles":{"admin":"all","operator":"all","submitter":"all"},"runsOn":"any","retry":"safe"},
   "Notifications.GetMailDomains": {"roles":{"admin":"all","operator":"all","submitter":"all"},"runsOn":"any","retry":"safe"},
   "Notifications.GetNodeReceiver": {"roles":{"admin":"all"},"runsOn":"any","retry":"safe"},
+  "Notifications.SendTestNotification": {"roles":{"admin":"all","operator":"all","submitter":"all"},"runsOn":"any","retry":"never"},
   "Notifications.SetDefaultReceivers": {"roles":{"admin":"all","operator":"all","submitter":"all"},"runsOn":"leader","retry":"idempotent"},
   "Notifications.SetNodeReceiver": {"roles":{"admin":"all"},"runsOn":"leader","retry":"idempotent"},
   "Notifications.TestNotification": {"roles":{"admin":"all","operator":"all","submitter":"all"},"runsOn":"leader","retry":"never"},

@@ -1,9 +1,12 @@
-import type { Client } from "../../engine/client/client.ts";
+import type { Client, Node } from "../../engine/client/client.ts";
 import { ERROR_CODES, type NlError } from "../../engine/model/error-code.ts";
+import { differingSettings } from "../../engine/model/node/server-settings.ts";
+import { SHARED_SETTINGS, sharedName } from "../../engine/model/node/shared-settings.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED, reportError } from "../cli/report-error.ts";
 import type { CommandContext } from "../cli/world.ts";
+import { reportOutdatedServers } from "../cluster/outdated-servers.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outputFormat, type Printing, printRows } from "../print/print.ts";
 
@@ -15,14 +18,34 @@ export const configReload = command({
   positionals: { name: "[NODE...]", min: 0, max: 64 },
   run: usingClient(async (client, { invocation, world }) => {
     const named = invocation.positionals;
-    const listed = named.length > 0 ? [] : orFail(await client.listNodes()).nodes;
+    // A named node can reload without a leader.
+    const answer = await client.listNodes({ stale: named.length > 0 });
+    const before = answer.ok ? answer.value.nodes : [];
+    const listed = named.length > 0 ? [] : orFail(answer).nodes;
     // A personal worker has only the settings that its owner gave it.
     const known = listed.filter(({ owner }) => !owner);
     const unreachable = known.filter(({ liveness }) => liveness !== "alive");
     for (const { id } of unreachable)
       world.err(`! ${id} is unreachable: it will read its configuration when it starts\n`);
     const there = known.filter((node) => !unreachable.includes(node)).map(({ id }) => id);
-    return reloadEach(client, [...named, ...there], { invocation, world });
+    const changes = new Map<string, readonly string[]>();
+    const reloadSettings: Client["reloadSettings"] = async (id) => {
+      const answer = await client.reloadSettings(id);
+      const names = answer.ok
+        ? answer.value.changed.filter((name) => sharedName(name) in SHARED_SETTINGS)
+        : [];
+      if (names.length > 0) changes.set(id, names);
+      return answer;
+    };
+    const context = { invocation, world };
+    const exitCode = await reloadEach({ reloadSettings }, [...named, ...there], context);
+    if (changes.size === 0) return exitCode;
+    const isSource = ({ id }: Node): boolean => changes.has(id);
+    const isPublished = (now: Node): boolean =>
+      before.some((old) => old.id === now.id && differingSettings(old, now).length > 0);
+    const names = [...changes.values()].flat();
+    await reportOutdatedServers(client, { isSource, isPublished, names }, context);
+    return exitCode;
   }),
 });
 

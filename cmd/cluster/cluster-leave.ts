@@ -105,7 +105,7 @@ export async function awaitLeave(leaving: Leaving, { reportsVoters = true } = {}
   }
   await forgetLocalNode(nodeId, { invocation, world });
   world.err(`${nodeId} has left the cluster; its name cannot be reused\n`);
-  if (left.ok && reportsVoters) await reportVoters(client, left.value.members, world);
+  if (left.ok && reportsVoters) await reportVoters(client, left.value.members, { world });
 }
 
 /** Describes what the removal is waiting for; null once the node has left. */

@@ -29,7 +29,7 @@ export const clusterMembers = command({
       world.err(
         "! membership change in progress: both the old and the new voters must reach a quorum\n",
       );
-    await reportVoters(client, listed.members, world);
+    await reportVoters(client, listed.members, { world });
     return 0;
   }),
 });

@@ -97,7 +97,10 @@ test("a server fetches the mail password, and an administrator cannot", async ()
   writeFileSync(paths.certificate, leaf.certificatePem);
   writeFileSync(paths.key, leaf.keyPem, { mode: 0o600 });
 
-  await inheritSettings(directory, { address: cluster.addresses[0] ?? "" }, {});
+  await inheritSettings(
+    { address: cluster.addresses[0] ?? "" },
+    { directory, flags: {}, check: async () => {} },
+  );
 
   expect(readFileSync(join(directory, "inherited-smtp-password"), "utf8")).toBe(PASSWORD);
   expect(await admin.readSettings()).toMatchObject({ error: { code: "forbidden" } });

@@ -18,12 +18,17 @@ export const lossNotes = (losses: Losses | null, { env }: World): readonly strin
   );
 
 /** Prints the summary and the warnings after a change. An older server has neither. */
-export async function reportLosses(client: Pick<Client, "getLosses">, world: World): Promise<void> {
+export async function reportLosses(
+  client: Pick<Client, "getLosses">,
+  world: World,
+  reported: readonly string[] = [],
+): Promise<void> {
   const answer = await client.getLosses();
   if (!answer.ok) return;
   const summary = survivalText(answer.value);
   if (summary !== "") world.err(`the cluster survives ${cleanLine(summary)}\n`);
-  for (const note of lossNotes(answer.value, world)) world.err(`! ${note}\n`);
+  const differences = answer.value.differences.filter(({ setting }) => !reported.includes(setting));
+  for (const note of lossNotes({ ...answer.value, differences }, world)) world.err(`! ${note}\n`);
 }
 
 /** A sentence for each schedule of one user that cannot run now. An older server reports none. */

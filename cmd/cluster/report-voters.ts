@@ -11,12 +11,12 @@ type Voter = Pick<Member, "nodeId" | "role" | "rpcAddress" | "known" | "active">
 export async function reportVoters(
   client: Client,
   members: readonly Member[],
-  world: World,
+  { world, reported }: { readonly world: World; readonly reported?: readonly string[] },
 ): Promise<void> {
   const listed = await client.listNodes({ stale: true });
   const text = votersText(members, listed.ok ? listed.value.nodes : []);
   if (text !== "") world.err(`${asTyped(text, world.env)}\n`);
-  await reportLosses(client, world);
+  await reportLosses(client, world, reported);
 }
 
 /** Empty for a single server, whose user expects no failover. */

@@ -1,7 +1,9 @@
+import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { listedMachines } from "../../engine/model/machine-list.ts";
+import { contentFiles, MAIL_PASSWORD } from "../../engine/model/node/shared-settings.ts";
 import type { BackupNode, GivenSettings } from "../../engine/model/wire/backup-manifest.ts";
 import type { RestoreReport } from "../../engine/node/restore-cluster.ts";
 import { counted } from "../../engine/ui/view/format.ts";
@@ -30,11 +32,14 @@ const LISTED_MAX = 10;
 /** It may contain a token. */
 const UNPRINTED_SETTING = "notify-command";
 
-/** The files that a restore writes next to the nodes' directories, by relative path. */
-export function restoreFiles(report: RestoreReport, oldNodes: readonly BackupNode[] | null) {
+/** The files that a restore adds to the cluster's directory, by relative path. */
+export function restoreFiles(restored: Restored, nodeIds: readonly string[]) {
+  const { report, oldNodes } = restored;
   const { clusterId, index, suspended } = report;
   const resume: ResumeFile = { clusterId, index, ...suspended };
-  const files: Record<string, string> = {};
+  const files: Record<string, string> = Object.fromEntries(
+    nodeIds.flatMap((id) => contentsOf(id, restored)),
+  );
   if (hasSuspended(report)) files[RESUME_FILE] = `${JSON.stringify(resume, null, 2)}\n`;
   for (const { id, settings } of oldNodes ?? []) {
     if (settings !== null) files[settingsFile(id)] = settingsYaml(settings);
@@ -54,6 +59,7 @@ export function restoreText(restored: Restored): string {
       restored.report.dataLocations,
     ),
     ...nodeLines(restored),
+    ...passwordLines(restored),
     ...section(
       `personal workers stop until their owners repeat ${restored.program} worker up`,
       restored.personalWorkers,
@@ -63,6 +69,14 @@ export function restoreText(restored: Restored): string {
     ...resumeLines(restored),
   ];
   return lines.map((line) => `${cleanLine(line)}\n`).join("");
+}
+
+function contentsOf(id: string, restored: Restored): readonly [string, string][] {
+  // The nodes of one machine start with the same settings.
+  const old = predecessor(restored.servers === null ? "" : id, restored);
+  return contentFiles(old?.contents ?? {}).flatMap(([file, text]) =>
+    text === null ? [] : [[join(id, file), text]],
+  );
 }
 
 function jobLines({ report: { jobs }, oldNodes, program }: Restored): readonly string[] {
@@ -152,6 +166,16 @@ function nodeLines({ root, report, oldNodes, program }: Restored): readonly stri
   ];
 }
 
+function passwordLines(restored: Restored): readonly string[] {
+  const { servers } = restored;
+  const ids = servers?.map(({ id }) => id) ?? [""];
+  const files = ids.flatMap((id) => predecessor(id, restored)?.settings?.[MAIL_PASSWORD] ?? []);
+  const missing = files.map(String).filter((file) => servers !== null || !existsSync(file));
+  return section("a backup has no mail password, so email needs these files", [
+    ...new Set(missing),
+  ]);
+}
+
 function settingsLine(settings: GivenSettings | null): string {
   if (settings === null) return "unknown, the node did not report them";
   const flags = Object.entries(settings).flatMap(([name, value]) => {
@@ -169,14 +193,10 @@ function stopLine({ oldHosts, program }: Restored): string {
   return `! ${line}. It has servers on ${oldHosts.join(", ")}, and ${program} down stops only one machine: run ${program} node stop on the others`;
 }
 
-function startLines({ root, oldNodes, servers, program }: Restored): readonly string[] {
-  const known = (oldNodes ?? []).filter(({ isServer, settings }) => isServer && settings !== null);
-  const ids = servers?.map(({ id }) => id) ?? [];
-  const unnamed = known.filter((old) => !ids.includes(old.id));
-  const renamed = ids.filter((id) => !known.some((old) => old.id === id));
-  // A server takes the settings of the old one with its name, or else of the next that is left.
+function startLines(restored: Restored): readonly string[] {
+  const { root, servers, program } = restored;
   const configOf = (id: string): string | null => {
-    const node = known.find((old) => old.id === id) ?? unnamed[renamed.indexOf(id)] ?? known[0];
+    const node = predecessor(id, restored);
     return node === undefined ? null : shellWord(join(root, settingsFile(node.id)));
   };
   if (servers === null) {
@@ -194,6 +214,15 @@ function startLines({ root, oldNodes, servers, program }: Restored): readonly st
     ...commands,
     `to run each as a service, with upgrades and restarts: ${program} cluster add --server --dir DIR HOST`,
   ];
+}
+
+/** A server takes the settings of the old one with its name, or else of the next that is left. */
+function predecessor(id: string, { oldNodes, servers }: Restored): BackupNode | undefined {
+  const ids = servers?.map((server) => server.id) ?? [];
+  const known = (oldNodes ?? []).filter(({ isServer, settings }) => isServer && settings !== null);
+  const unnamed = known.filter((old) => !ids.includes(old.id));
+  const renamed = ids.filter((one) => !known.some((old) => old.id === one));
+  return known.find((old) => old.id === id) ?? unnamed[renamed.indexOf(id)] ?? known[0];
 }
 
 function resumeLines({ root, report, servers, program }: Restored): readonly string[] {

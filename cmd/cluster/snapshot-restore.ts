@@ -88,9 +88,10 @@ async function runRestore(invocation: Invocation, world: World): Promise<number>
     ),
   };
   let text = "";
-  const onRestored: RestoreSource["onRestored"] = (report) => {
-    text = restoreText({ root, report, ...old, servers: nodes, droppedSecrets, program });
-    return restoreFiles(report, oldNodes);
+  const onRestored: RestoreSource["onRestored"] = (report, nodeIds) => {
+    const restored = { root, report, ...old, servers: nodes, droppedSecrets, program };
+    text = restoreText(restored);
+    return restoreFiles(restored, nodeIds);
   };
   const saved = { ...read, caKeyPem, onRestored };
   if (nodes === null) await restoreHere({ root, invocation, saved, steps, world });

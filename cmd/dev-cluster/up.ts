@@ -1,4 +1,5 @@
 import { DRIVERS } from "../../engine/model/job-spec.ts";
+import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { gpuFlag } from "../agent/settings/gpu-flags.ts";
 import { mergeSettings } from "../agent/settings/merge-settings.ts";
@@ -14,6 +15,7 @@ import { asTyped, shellWord } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
+import { changeOfUp, reportOutdatedServers } from "../cluster/outdated-servers.ts";
 import {
   type Choices,
   LOOPBACK_HOST,
@@ -37,6 +39,7 @@ import { checkHost, splitListenFlag } from "./listen-host.ts";
 import { moveAside } from "./move-aside.ts";
 import { moveCluster, nodesOnPorts } from "./move-cluster.ts";
 import { COLUMNS_MAX, printEndpoints, warnOfOtherCluster } from "./print-endpoints.ts";
+import { withLocalClient } from "./roll-locally.ts";
 import {
   editedFile,
   isSetting,
@@ -181,6 +184,7 @@ async function start(options: {
   const isNew = known === null;
   const keepsDriver = running !== null && running.driver === change.cluster.driver;
   const applying = { root, change, isNew, keepsDriver, steps, world };
+  const restarting = change.pending;
   const result = await applySettings(applying, invocation.isSet("upgrade"));
   const { cluster } = change;
   const isNamed = invocation.text("data") !== null;
@@ -188,6 +192,8 @@ async function start(options: {
   reportOtherBuilds({ ...applying, cluster }, result, `nl up --upgrade${data}`);
   await reportUpgradeByStart({ ...applying, cluster }, result);
   reportUnapplied({ ...applying, cluster }, hasStore, `nl cluster restart${data}`);
+  const started = [...restarting, ...result.started];
+  await warnOfOutdatedServers({ ...applying, cluster }, { config, invocation, started });
   printEndpoints({ root, isNamed, isNew, running, cluster, up: result, world });
   warnOfOtherCluster(cluster, { invocation, world });
 }
@@ -202,6 +208,21 @@ function reportUnapplied(
   if (unapplied.length === 0) return;
   const restart = asTyped(command, world.env);
   steps.warn(`changes to ${unapplied.join(" ")} are saved; to apply them: ${restart}`);
+}
+
+async function warnOfOutdatedServers(
+  options: BringUp,
+  applied: {
+    readonly config: NodeConfig;
+    readonly invocation: Invocation;
+    readonly started: readonly string[];
+  },
+): Promise<void> {
+  const { config, invocation, started } = applied;
+  if (options.isNew || started.length === 0) return;
+  await withLocalClient(options, (client) =>
+    reportOutdatedServers(client, changeOfUp(config), { invocation, world: options.world }),
+  );
 }
 
 /** The settings that are saved as flags. */

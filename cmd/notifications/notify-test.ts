@@ -1,6 +1,13 @@
+import type { Client } from "../../engine/client/client.ts";
+import { groupByMachine } from "../../engine/model/node/group-by-machine.ts";
+import { settingDifferences } from "../../engine/model/node/server-settings.ts";
+import { SHARED_SETTINGS } from "../../engine/model/node/shared-settings.ts";
 import { NOTIFICATION_FORMATS } from "../../engine/model/notifications/notification-format.ts";
+import { differenceWarnings, warningLine } from "../../engine/ui/view/loss-text.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { asTyped } from "../cli/program-name.ts";
+import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
@@ -29,14 +36,34 @@ export const notifyTest = command({
       format: invocation.text("format") ?? "",
       secret: invocation.text("secret") ?? "",
     };
-    const { format, nodeId, status = null } = orFail(await client.testNotification(request));
-    printRows([{ result: "delivered", format, node: nodeId, status }], PRINTING, {
-      invocation,
-      world,
-    });
+    const { format, others, ...leader } = orFail(await client.testNotification(request));
+    const rows = [leader, ...others.filter(({ untested }) => untested === "")].map(
+      ({ nodeId, status = null }) => ({ result: "delivered", format, node: nodeId, status }),
+    );
+    printRows(rows, PRINTING, { invocation, world });
+    for (const { nodeId, untested } of others) {
+      if (untested !== "") world.err(`! ${nodeId} was not tested, because ${untested}\n`);
+    }
+    await warnOfOtherServers(client, others.length, world);
     return 0;
   }),
 });
+
+/** A delivery proves little if it used a mail server that the user has replaced. */
+async function warnOfOtherServers(client: Client, reported: number, world: World): Promise<void> {
+  const listed = await client.listNodes();
+  const servers = listed.ok
+    ? listed.value.nodes.filter(({ roles }) => roles.includes("server"))
+    : [];
+  if (groupByMachine(servers).length < 2) return;
+  if (reported === 0) world.err("! only the leader was tested, because it runs an older nl\n");
+  const differences = settingDifferences(servers).filter(
+    ({ setting }) => SHARED_SETTINGS[setting]?.service === "notifications",
+  );
+  for (const warning of differenceWarnings(differences)) {
+    world.err(`! ${asTyped(warningLine(warning), world.env)}\n`);
+  }
+}
 
 type Row = {
   readonly result: string;

@@ -120,7 +120,8 @@ export async function createCluster(plan: NewCluster): Promise<Result<string, Nl
   }
   const { state, report } = restoreCluster(saved, { bootstrap, user });
   const nodes = newNodes(bootstrap, { state, term: saved.snapshot.term });
-  const files = { ...population.files, ...saved.onRestored(report) };
+  const ids = plan.nodes.map(({ id }) => id);
+  const files = { ...population.files, ...saved.onRestored(report, ids) };
   return createDirectories(nodes, { ...population, user: report.user, files });
 }
 

@@ -43,7 +43,10 @@ export type RestoreSource = SavedSnapshot & {
   /** Decrypts the secrets of a plain snapshot; null: they are dropped. */
   readonly caKeyPem: string | null;
   /** Returns further files for the cluster's directory, by relative path. */
-  readonly onRestored: (report: RestoreReport) => Readonly<Record<string, string>>;
+  readonly onRestored: (
+    report: RestoreReport,
+    nodeIds: readonly string[],
+  ) => Readonly<Record<string, string>>;
 };
 
 export type RestoreReport = {

@@ -1,6 +1,7 @@
 import type { SMTPError } from "nodemailer/lib/smtp-connection";
 import { cleanLine, clip } from "../lib/clean-text.ts";
-import type { MailSettings } from "../model/notifications/notification-settings.ts";
+import { isUnknownCa } from "../model/node/describe-fetch-error.ts";
+import { CA_HINT, type MailSettings } from "../model/notifications/notification-settings.ts";
 import { type DeliveryError, temporaryError } from "../platform/notifier.ts";
 
 type Session = Pick<MailSettings, "tls"> & {
@@ -57,12 +58,16 @@ export function mailError(error: SMTPError | "timeout", session: Session): Deliv
   return { ...temporaryError(problem), reply, isAboutContent };
 }
 
+export const hasUnknownCa = (error: SMTPError | "timeout"): boolean =>
+  error !== "timeout" && "originalCode" in error && isUnknownCa(error.originalCode);
+
 function connectionProblem(error: SMTPError, { tls }: Session): string {
+  const hint = hasUnknownCa(error) ? ` ${CA_HINT}` : "";
   const isPlainPort =
     "originalCode" in error && error.originalCode === "ERR_SSL_WRONG_VERSION_NUMBER";
   return isPlainPort && tls === "implicit"
     ? "the mail server's port does not start with TLS (use smtp:// in notify-smtp)"
-    : `cannot connect to the mail server: ${clip(cleanLine(error.message), LINE_LENGTH_MAX)}`;
+    : `cannot connect to the mail server: ${clip(cleanLine(error.message), LINE_LENGTH_MAX)}${hint}`;
 }
 
 /** A server may quote the command that it rejects, and the reply is stored. */

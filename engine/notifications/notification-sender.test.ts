@@ -6,6 +6,7 @@ import { NOTIFICATION_FORMATS } from "../model/notifications/notification-format
 import type { DeliveryError, Message } from "../platform/notifier.ts";
 import { MASKED_BYTES_MAX } from "./message-masks.ts";
 import { NotificationSender } from "./notification-sender.ts";
+import { createCertificates } from "./testing/mail-server.ts";
 import { sampleJob, sampleMessage } from "./testing/sample-message.ts";
 
 type Taken = { readonly headers: Headers; readonly body: string; readonly path: string };
@@ -29,8 +30,10 @@ afterAll(() => server.stop(true));
 const secretValue = (name: string): string =>
   name.startsWith("large") ? name.padEnd(MASKED_BYTES_MAX / 4, "x") : `key of ${name}`;
 
+let ca: readonly string[] | null = null;
+
 const sender = new NotificationSender({
-  settings: () => ({ hosts: ["127.0.0.1"], command: "test $(wc -c) -gt 50" }),
+  settings: () => ({ hosts: ["127.0.0.1"], command: "test $(wc -c) -gt 50", ...(ca && { ca }) }),
   open: async ({ name, sealed }) =>
     name === "gone"
       ? err("the secret gone cannot be opened")
@@ -48,6 +51,29 @@ async function send(to: string, secret: Message["secret"] = null, name = "nightl
   const error = await deliver(sampleMessage(to, { secret, jobs: [sampleJob({ name })] }));
   return error?.problem ?? null;
 }
+
+test("a receiver under a private CA is trusted only with that CA, and gets one request", async () => {
+  const [own, other] = [await createCertificates(), await createCertificates()];
+  let requests = 0;
+  const tls = { cert: own.certificatePem, key: own.keyPem };
+  await using chat = Bun.serve({
+    port: 0,
+    hostname: "127.0.0.1",
+    tls,
+    fetch: () => new Response(`${++requests}`),
+  });
+
+  const problems = [];
+  for (ca of [[other.caPem], [other.caPem, own.caPem], null])
+    problems.push(await send(`${chat.url}`));
+
+  expect(problems).toEqual([
+    expect.stringContaining("notify-ca"),
+    null,
+    expect.stringContaining("notify-ca"),
+  ]);
+  expect(requests).toBe(1);
+});
 
 test("a notification lists the finished jobs and is signed with a secret", async () => {
   const secret = { name: "hook", sealed: "", sealedBy: "" };

@@ -2,11 +2,12 @@ import { createHmac } from "node:crypto";
 import { assert } from "../lib/assert.ts";
 import { ok, type Result } from "../lib/result.ts";
 import type { UnixMillis } from "../model/ids.ts";
-import { describeFetchError } from "../model/node/describe-fetch-error.ts";
+import { describeFetchError, isUnknownCa } from "../model/node/describe-fetch-error.ts";
 import type { Mask } from "../model/notifications/mask-values.ts";
 import { isDiscord } from "../model/notifications/notification-format.ts";
 import {
   allowedSecretUrl,
+  CA_HINT,
   mayNotify,
   type NotificationSettings,
 } from "../model/notifications/notification-settings.ts";
@@ -90,6 +91,7 @@ export class NotificationSender implements Notifier {
       return sendMail(mailOf(report), {
         to: receiver.address,
         settings: settings.mail,
+        ca: settings.ca,
         timeoutMillis: within(MAIL_TIMEOUT_MILLIS),
       });
     }
@@ -125,12 +127,18 @@ export class NotificationSender implements Notifier {
     const body = bodyOf(report);
     const signature = await this.#sign(report, body);
     if (!signature.ok) return temporaryError(signature.error);
-    const response = await fetch(url, {
+    const request = {
       method: "POST",
       body,
       headers: { "content-type": "application/json", ...signature.value },
       redirect: "manual",
       signal: AbortSignal.timeout(timeoutMillis),
+    } as const;
+    const { ca } = this.#options.settings();
+    // The option `ca` replaces the CAs of the machine, and the runtime cannot list all of those.
+    const response = await fetch(url, request).catch((cause) => {
+      if (ca === undefined || !isUnknownCa(cause?.code)) throw cause;
+      return fetch(url, { ...request, tls: { ca: [...ca] } });
     });
     await response.body?.cancel();
     if (response.ok) return response.status;
@@ -201,5 +209,6 @@ function connectionProblem(cause: unknown): string {
   const isTimeout = cause instanceof Error && cause.name === "TimeoutError";
   if (isTimeout) return "the webhook timed out";
   if (!(cause instanceof Error && "code" in cause)) return "cannot connect to the webhook";
-  return `cannot connect to the webhook: ${describeFetchError(String(cause.code))}`;
+  const code = String(cause.code);
+  return `cannot connect to the webhook: ${isUnknownCa(code) ? `${code} ${CA_HINT}` : describeFetchError(code)}`;
 }

@@ -3,12 +3,17 @@ import type { MailSettings } from "../model/notifications/notification-settings.
 import { mailError } from "./mail-error.ts";
 import { mailOf } from "./mail-text.ts";
 import { greetingName, sendMail } from "./send-mail.ts";
-import { startMailServer } from "./testing/mail-server.ts";
+import { createCertificates, startMailServer } from "./testing/mail-server.ts";
 import { sampleJob, sampleMessage } from "./testing/sample-message.ts";
 
 const LOGIN = { user: "nl", passwordFile: import.meta.path };
 
-type Change = Partial<MailSettings> & { to?: string; name?: string; timeoutMillis?: number };
+type Change = Partial<MailSettings> & {
+  to?: string;
+  name?: string;
+  timeoutMillis?: number;
+  ca?: string[];
+};
 
 function send({ port }: { readonly port: number }, change: Change = {}) {
   const { to = "ann@example.com", name = "a", timeoutMillis = 60_000 } = change;
@@ -20,8 +25,21 @@ function send({ port }: { readonly port: number }, change: Change = {}) {
     excerptByJob: new Map([["1", "a <b> *c*\n.\nQUIT"]]),
     changesByJob: new Map(),
   });
-  return sendMail(mail, { to, settings, timeoutMillis });
+  return sendMail(mail, { to, settings, timeoutMillis, ca: change.ca });
 }
+
+test("a server under a private CA is trusted only with that CA", async () => {
+  await using server = await startMailServer({
+    onAuth: (_, __, done) => done(null, { user: "nl" }),
+  });
+  const other = (await createCertificates()).caPem;
+
+  const rejected = await send(server, { login: LOGIN, ca: [other] });
+
+  expect(rejected).toMatchObject({ problem: expect.stringContaining("notify-ca") });
+  expect(await send(server, { login: LOGIN, ca: [other, server.caPem] })).toBe(250);
+  expect(server.received).toHaveLength(1);
+});
 
 test("line breaks in a job's name add no header or recipient, and output stays text", async () => {
   await using server = await startMailServer();

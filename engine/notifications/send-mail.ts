@@ -5,12 +5,14 @@ import SMTPConnection, { type SMTPError } from "nodemailer/lib/smtp-connection";
 import { isLoopback } from "../model/node/is-loopback.ts";
 import type { MailSettings } from "../model/notifications/notification-settings.ts";
 import { type DeliveryError, temporaryError } from "../platform/notifier.ts";
-import { mailError } from "./mail-error.ts";
+import { hasUnknownCa, mailError } from "./mail-error.ts";
 import type { Mail } from "./mail-text.ts";
 
 type MailOptions = {
   readonly to: string;
   readonly settings: MailSettings;
+  /** Tried if this machine does not trust the server. */
+  readonly ca?: readonly string[] | undefined;
   /** For the whole SMTP session. */
   readonly timeoutMillis: number;
 };
@@ -20,10 +22,16 @@ const PUBLIC_NAME =
   /^(?!localhost\.)[\w.-]+\.(?!(?:local|localdomain|localhost|internal|lan)$)[a-z][a-z\d-]*$/i;
 
 /** Sends one plain-text message over a connection of its own. Returns the status on success. */
-export async function sendMail(
+export const sendMail = (mail: Mail, options: MailOptions): Promise<DeliveryError | number> =>
+  sendTrusting(mail, options, null);
+
+/** `trusted` replaces the CAs of this machine. */
+async function sendTrusting(
   mail: Mail,
-  { to, settings, timeoutMillis }: MailOptions,
+  { to, settings, ca, timeoutMillis }: MailOptions,
+  trusted: readonly string[] | null,
 ): Promise<DeliveryError | number> {
+  const giveUpAt = performance.now() + timeoutMillis;
   const { login, from, tls } = settings;
   const password = login ? await readFile(login.passwordFile, "utf8").catch(() => null) : "";
   if (password === null) return temporaryError("cannot read notify-smtp-password-file");
@@ -31,12 +39,13 @@ export async function sendMail(
   // RFC 3834: prevents out-of-office replies.
   const headers = { "Auto-Submitted": "auto-generated" };
   const message = await new MailComposer({ ...mail, from, to, headers }).compile().build();
-  const connection = createConnection(settings);
-  const { promise, resolve } = Promise.withResolvers<DeliveryError | number>();
+  const connection = createConnection(settings, trusted);
+  const { promise, resolve } = Promise.withResolvers<DeliveryError | number | "untrusted">();
   let isSending = false;
   const fail = (error: SMTPError | "timeout"): void => {
     const isSilent = connection.stage === "connected" && !connection.lastServerResponse;
-    resolve(mailError(error, { tls, auth, isSilent, isSending }));
+    const mayRetry = ca !== undefined && hasUnknownCa(error);
+    resolve(mayRetry ? "untrusted" : mailError(error, { tls, auth, isSilent, isSending }));
   };
   const timer = setTimeout(fail, timeoutMillis, "timeout");
   const onSuccess = (next: () => void) => (error?: SMTPError | null) =>
@@ -51,10 +60,13 @@ export async function sendMail(
   });
   connection.on("error", fail);
   connection.connect(auth === null ? send : onSuccess(() => connection.login(auth, send)));
-  return promise.finally(() => {
+  const result = await promise.finally(() => {
     clearTimeout(timer);
     connection.close();
   });
+  if (result !== "untrusted") return result;
+  const leftMillis = Math.max(1, giveUpAt - performance.now());
+  return sendTrusting(mail, { to, settings, timeoutMillis: leftMillis }, ca ?? null);
 }
 
 /** Strict servers reject a greeting with an address, or with a name that has no domain. */
@@ -66,7 +78,7 @@ export const greetingName = (
   [ownName, from.slice(from.indexOf("@") + 1)].find((name) => PUBLIC_NAME.test(name)) ??
   ownName;
 
-function createConnection(settings: MailSettings): SMTPConnection {
+function createConnection(settings: MailSettings, ca: readonly string[] | null): SMTPConnection {
   const { host, port, tls, login } = settings;
   // A relay on the same machine usually has a self-signed certificate, or none.
   const isVerified = login !== null || (tls !== "off" && !isLoopback(host));
@@ -77,7 +89,7 @@ function createConnection(settings: MailSettings): SMTPConnection {
     secure: tls === "implicit",
     requireTLS: isVerified,
     ignoreTLS: !isVerified && tls === "off",
-    tls: { rejectUnauthorized: isVerified },
+    tls: { rejectUnauthorized: isVerified, ...(ca && { ca: [...ca] }) },
     allowInternalNetworkInterfaces: true,
   });
 }

@@ -34,6 +34,7 @@ const MANIFEST = z.object({
       id: z.string().regex(/^\w[\w.-]*$/),
       isServer: z.boolean(),
       settings: z.custom<GivenSettings>(isGivenSettings).nullable(),
+      contents: z.record(z.string(), z.string()).optional(),
     }),
   ),
   uploads: HASHES,

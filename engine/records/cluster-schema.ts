@@ -203,6 +203,7 @@ const machineLoss = z.strictObject({
   keptFiles: texts.describe("The schedules with a kept run whose files only it has"),
   notifications: boolean.describe("Notifications may stop"),
   signOn: boolean.describe("Single sign-on may stop"),
+  backups: boolean.optional().describe("Timed backups may stop"),
   sharesHostWith: texts.describe("The other machines with servers that run on the same kernel"),
 } satisfies ShapeOf<MachineLoss>);
 

@@ -1,3 +1,4 @@
+import { lacks } from "../model/constraints.ts";
 import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
 import type { Demand } from "../state/store/demand.ts";
 import { type Capacity, capacitiesOf } from "./capacity.ts";
@@ -36,7 +37,7 @@ export function idleNodes(
   };
   const describe = (demand: Demand): string => {
     let closest = "";
-    for (const one of nodes) {
+    for (const one of intendedFirst(nodes, demand)) {
       const obstacle = obstacleOn(one, demand);
       if (obstacle === null) return "";
       if (obstacle.kind === "personal") continue;
@@ -53,4 +54,13 @@ export function idleNodes(
         .filter((one) => obstacleOn(one, demand) === null)
         .flatMap(({ node }) => view.nodes.get(node.id) ?? []),
   };
+}
+
+/** A job with `here` is meant for the nodes that have its directory. */
+function intendedFirst(nodes: readonly Capacity[], { requirements }: Demand): readonly Capacity[] {
+  const directories = requirements.needs.filter(({ machine }) => machine !== undefined);
+  if (directories.length === 0) return nodes;
+  const missing = ({ node }: Capacity): number =>
+    lacks(directories, node.labels, requirements.principal).length;
+  return nodes.toSorted((a, b) => missing(a) - missing(b));
 }

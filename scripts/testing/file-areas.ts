@@ -48,6 +48,8 @@ export const CLUSTER_AREAS = areasIn("tests/cluster", {
 });
 
 export const INTEGRATION_AREAS = areasIn("tests/integrations", {
+  "alert-delivery":
+    "cmd/cluster/add/ cmd/cluster/outdated-servers.ts engine/api/notifications/ engine/model/node/shared-settings.ts",
   "container-owners": DOCKER,
   "docker-users": DOCKER,
   "first-machine": "cmd/nodes/ cmd/cluster/add/ engine/leader/blobs/",

@@ -1,11 +1,8 @@
 import { join } from "node:path";
+import { SHARED_SETTINGS } from "../../../engine/model/node/shared-settings.ts";
 import type { FlagValue } from "../../cli/invocation.ts";
 
 type Named = { readonly name: string; readonly value: FlagValue };
-
-export const MAIL_PASSWORD_SETTING = "notify-smtp-password-file";
-
-const LOGIN = ["notify-smtp-user", MAIL_PASSWORD_SETTING];
 
 /** The settings that `nl cluster add` has copied from another server. Every other source wins. */
 export const inheritedFile = (directory: string): string => join(directory, "inherited.yaml");
@@ -18,5 +15,5 @@ export function applicableSettings<Setting extends Named>(
   const serverIn = (settings: readonly Setting[]): FlagValue | undefined =>
     settings.find(({ name }) => name === "notify-smtp")?.value;
   const isSameServer = serverIn([...own, ...inherited]) === serverIn(inherited);
-  return isSameServer ? inherited : inherited.filter(({ name }) => !LOGIN.includes(name));
+  return inherited.filter(({ name }) => isSameServer || !SHARED_SETTINGS[name]?.isLogin);
 }

@@ -14,6 +14,7 @@ import {
   mergeSettings,
   type SettingError,
 } from "./merge-settings.ts";
+import { withDefaultCa } from "./private-ca.ts";
 import { readNodeConfig } from "./read-node-config.ts";
 import { envVariableName } from "./settings.ts";
 
@@ -27,7 +28,8 @@ export type NodeSettings = Pick<MergedSettings, "invocation" | "givenSettings"> 
 export async function nodeSettings(typed: Invocation, world: World): Promise<NodeSettings> {
   const { invocation, givenSettings, errors: settingErrors } = await mergeSettings(typed, world);
   failOnErrors(settingErrors, world);
-  const config = together(() => readNodeConfig(invocation), givenSettings);
+  const read = together(() => readNodeConfig(invocation), givenSettings);
+  const config = withDefaultCa(read, world.env);
   const formatConfigError = ({ setting, message }: NodeConfigError): string => {
     const origin = givenSettings.get(setting)?.origin;
     return origin === undefined ? message : `${origin}: ${message}`;

@@ -6,6 +6,7 @@ import { UsageError } from "../../cli/usage-error.ts";
 import { INSTALLATION_FILE } from "../../cluster/add/installation.ts";
 import { clusterFile } from "../../data-root/cluster-file.ts";
 import { mailFlags } from "./mail-flags.ts";
+import { privateCaFlag } from "./private-ca.ts";
 import { urlFlag } from "./url-flag.ts";
 
 const HOST = /^(?:\*\.)?[A-Za-z0-9](?:[A-Za-z0-9.:-]*[A-Za-z0-9])?$|^\[[0-9a-f:]+\]$/;
@@ -18,11 +19,13 @@ export function notificationFlags(given: Invocation): NotificationSettings {
   }
   const url = urlFlag(given, "dashboard-url");
   const mail = mailFlags(given);
+  const ca = privateCaFlag(given);
   return {
     hosts: hosts.map((host) => host.toLowerCase()),
     command: given.text("notify-command"),
     ...(url !== null && { dashboardUrl: url }),
     ...(mail !== null && { mail }),
+    ...(ca !== null && { ca }),
     ...managerOf(given.text("dir")),
   };
 }

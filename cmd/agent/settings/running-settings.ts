@@ -2,6 +2,7 @@ import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { ok } from "../../../engine/lib/result.ts";
 import { failWith } from "../../../engine/model/error-code.ts";
 import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
+import { SHARED_SETTINGS } from "../../../engine/model/node/shared-settings.ts";
 import type { NodeParts } from "../../../engine/node/server.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
@@ -18,7 +19,8 @@ export function runningSettings(
   world: World,
   started: NodeSettings,
 ): { readonly config: NodeConfig; readonly reload: ReloadSettings } {
-  const config = { ...started.config, given: givenOf(started) };
+  const flagNames = Object.keys(SETTINGS).filter((name) => typed.isGiven(name));
+  const config = { ...started.config, given: givenOf(started), flagNames };
   let known = started;
   const reload: ReloadSettings = async () => {
     const messages: string[] = [];
@@ -53,15 +55,16 @@ export function runningSettings(
   return { config, reload };
 }
 
-/** Without the data directory, which a restore replaces. */
+/** Without the data directory, which a restore replaces, and the paths of files that travel as content. */
 const givenOf = ({ givenSettings }: NodeSettings): NodeConfig["given"] =>
   Object.fromEntries(
     [...givenSettings.values()]
-      .filter(({ name }) => name !== "dir")
+      .filter(({ name }) => name !== "dir" && !SHARED_SETTINGS[name]?.content)
       .map(({ name, value }) => [name, value]),
   );
 
-const givenAs = ({ givenSettings }: NodeSettings, name: string): string =>
+const givenAs = ({ givenSettings, config }: NodeSettings, name: string): string =>
+  SHARED_SETTINGS[name]?.content?.read(config.notifications) ??
   JSON.stringify(givenSettings.get(name)?.value ?? null);
 
 function withOld(next: NodeSettings, old: NodeSettings, names: readonly string[]) {

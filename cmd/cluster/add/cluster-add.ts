@@ -1,4 +1,7 @@
+import type { Node } from "../../../engine/client/client.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
+import { holdsLevel } from "../../../engine/model/node/server-settings.ts";
+import { SHARED_SETTINGS, sharedName } from "../../../engine/model/node/shared-settings.ts";
 import { SETTING_ARGS, SETTINGS_REPEAT } from "../../agent/settings/settings.ts";
 import { command, switchFlag, valueFlag } from "../../cli/command.ts";
 import { givenDuration } from "../../cli/input/duration-flag.ts";
@@ -11,6 +14,7 @@ import { memberCache } from "../../connection/connect.ts";
 import { expireMembers } from "../../connection/known-members.ts";
 import { withClient } from "../../connection/with-client.ts";
 import { outputFormat } from "../../print/print.ts";
+import { reportOutdatedServers } from "../outdated-servers.ts";
 import { reportLosses } from "../report-losses.ts";
 import { reportVoters } from "../report-voters.ts";
 import { ConnectedCluster } from "../rolling/connected-cluster.ts";
@@ -98,7 +102,8 @@ async function runAdd(invocation: Invocation, world: World): Promise<number> {
     const results = await addHosts(hosts, plan);
     const hasAdded = results.some(({ result }) => result === "added");
     const exitCode = reportResults(results, { invocation, world });
-    if (plan.isServer) await reportServers(plan, invocation, hasAdded);
+    const reported = await reportChange(results, plan, invocation);
+    if (plan.isServer) await reportServers(plan, invocation, { hasAdded, reported });
     else if (hasAdded) await reportLosses(client, world);
     return exitCode;
   });
@@ -138,7 +143,12 @@ async function changeHosts(
     const rise = describeRise(plan.featureLevel, { ...plan, hasLocalNodes: false });
     const affected = rise === null ? [] : await upgradeWarnings(client, plan.featureLevel);
     for (const line of affected) world.err(`! ${line}\n`);
-    if (rise !== null && !plan.flags["hold-level"]) world.err(`! ${asTyped(rise, world.env)}\n`);
+    const {
+      "hold-level": hold = orFail(await client.listNodes()).nodes.some((node) =>
+        holdsLevel(node, plan.featureLevel),
+      ),
+    } = plan.flags;
+    if (rise !== null && !hold) world.err(`! ${asTyped(rise, world.env)}\n`);
     const results = await RollingLock.during(client, (lock) =>
       roll(hosts, { ...rolling, requiresDrivers: true, cluster: new ConnectedCluster(plan, lock) }),
     );
@@ -191,17 +201,31 @@ const nodeFlags = (invocation: Invocation): NodeFlags =>
       ]),
   );
 
+/** Returns the shared settings that the flags have changed on only some of the servers. */
+async function reportChange(
+  results: readonly HostResult[],
+  { client, flags, world }: AddPlan,
+  invocation: Invocation,
+): Promise<readonly string[]> {
+  const names = Object.keys(flags).filter((name) => sharedName(name) in SHARED_SETTINGS);
+  if (names.length === 0) return [];
+  const changed = results.flatMap(({ node, result }) => (result === "failed" ? [] : [node]));
+  await awaitEqualSettings(client);
+  const isSource = ({ id }: Node): boolean => changed.includes(id);
+  return reportOutdatedServers(client, { isSource, names, flags }, { invocation, world });
+}
+
 async function reportServers(
   { client, world }: AddPlan,
   invocation: Invocation,
-  hasAdded: boolean,
+  { hasAdded, reported }: { readonly hasAdded: boolean; readonly reported: readonly string[] },
 ): Promise<void> {
   expireMembers(memberCache(invocation, world));
-  await awaitEqualSettings(client);
+  if (reported.length === 0) await awaitEqualSettings(client);
   const { members } = orFail(await client.listMembers());
   const standbys = members.filter(({ standby }) => standby).map(({ nodeId }) => nodeId);
   if (standbys.length > 0) world.err(`standbys, without a vote: ${standbys.join(", ")}\n`);
-  await reportVoters(client, members, world);
+  await reportVoters(client, members, { world, reported });
   if (!hasAdded) return;
   const hint = "other users learn the new addresses when they next run nl status";
   world.err(`${asTyped(hint, world.env)}\n`);

@@ -7,6 +7,7 @@ import {
   settingDifferences,
 } from "../../../engine/model/node/server-settings.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
+import { awaitPublished } from "../outdated-servers.ts";
 import type { HostProgress } from "./host-progress.ts";
 import type { SshSession } from "./ssh-session.ts";
 
@@ -19,10 +20,6 @@ type Copying = {
   readonly claimed: ReadonlySet<string>;
 };
 
-/** A server publishes changed settings within about two seconds. */
-const PUBLISH_MILLIS = 3_000;
-const POLL_MILLIS = 200;
-
 /** Has a server fetch the settings of another. Returns whether its files have changed. */
 export async function copySettings(
   { host, nodeId, session }: Heir,
@@ -30,10 +27,12 @@ export async function copySettings(
 ): Promise<boolean> {
   const { members } = orFail(await client.listMembers());
   const candidates = members.filter((one) => one.active && !added.has(one.nodeId));
-  const source = chooseSource(candidates, orFail(await client.listNodes()).nodes);
+  const { nodes } = orFail(await client.listNodes());
+  const source = chooseSource(candidates, nodes);
   if (source === undefined) throw nlFailure("no_leader", "no server responds", "see: nl status");
   const isSource = source.nodeId === nodeId;
-  await session.send("inherit", { address: isSource ? null : source.rpcAddress });
+  const isFromUp = nodes.some((node) => node.id === source.nodeId && isManagedByUp(node));
+  await session.send("inherit", { address: isSource ? null : source.rpcAddress, isFromUp });
   const { copied, warnings, isChanged } = await session.receiveInTime("inherited");
   if (!isSource && (isChanged || copied.length > 0)) {
     progress.done(host, `copied from ${source.nodeId}: ${copied.join(", ") || "the defaults"}`);
@@ -44,12 +43,7 @@ export async function copySettings(
 
 /** Keeps the summary from warning of a difference that this command has just removed. */
 export async function awaitEqualSettings(client: Pick<Client, "listNodes">): Promise<void> {
-  const giveUpAt = performance.now() + PUBLISH_MILLIS;
-  while (performance.now() < giveUpAt) {
-    const listed = await client.listNodes();
-    if (!listed.ok || settingDifferences(listed.value.nodes).length === 0) return;
-    await Bun.sleep(POLL_MILLIS);
-  }
+  await awaitPublished(client, (nodes) => settingDifferences(nodes).length === 0);
 }
 
 /**

@@ -114,7 +114,7 @@ export class HostAddition {
     if (outdated !== null) return outdated;
     await this.#copy(session, host.sha256);
     this.#begin("check the host");
-    await session.send("inspect", { flags, servers });
+    await session.send("inspect", { flags, servers, isServer });
     const inspected = await session.receive("inspected");
     const existing = await this.#existingHost(inspected);
     if (existing !== null) return existing;

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, renameSync, rmdirSync, rmSync } from "node:fs"
 import { basename, dirname, resolve } from "node:path";
 import { orNull } from "../../../engine/lib/result.ts";
 import { minFreeWithin } from "../../../engine/model/disk/shortage.ts";
+import { MAIL_COMPANIONS } from "../../../engine/model/node/setting-rows.ts";
 import { isWorkerOnly, KnownServers } from "../../../engine/node/known-servers.ts";
 import { directoryOwner } from "../../../engine/node/open-node.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
@@ -70,16 +71,18 @@ export class HostNode {
   }
 
   /** Changes nothing. Throws if no node can be installed here. */
-  async inspect(): Promise<FoundNode | null> {
+  async inspect(isServer: boolean): Promise<FoundNode | null> {
     this.#service.requireOwnUnit();
     const found = this.find();
     const node = found === null || found.isManaged ? found : this.#planAdoption(found);
-    await this.checkSettings();
+    if (isServer && node === null) await nodeSettings(beforeCopy(this.#flags()), this.#world);
+    else await this.checkSettings();
     return node;
   }
 
+  /** Throws unless the node can start with its flags and the settings that it has copied. */
   async checkSettings(): Promise<void> {
-    await nodeSettings(invocationWith(this.#flags()), this.#world);
+    await nodeSettings(invocationWith({ ...this.#flags(), dir: this.directory }), this.#world);
   }
 
   /** The node in the directory. Throws if that belongs to another machine. */
@@ -120,7 +123,7 @@ export class HostNode {
   /** Adds the default of `--account` to the flags of a first installation. */
   async offerAccount(caller: AddingUser): Promise<DefaultAccount> {
     if ("account" in this.#given || this.#installation() !== null) return {};
-    const { config } = await nodeSettings(invocationWith(this.#flags()), this.#world);
+    const { config } = await nodeSettings(beforeCopy(this.#flags()), this.#world);
     const login = findUser(`${process.getuid?.()}`);
     const labels = machineLabels(nearestExisting(this.directory));
     const offered = defaultAccount(caller, { config, login, labels });
@@ -138,7 +141,7 @@ export class HostNode {
       ...this.#flags(),
       roles: this.#given["roles"] ?? (isServer ? "server,worker" : "worker"),
     };
-    const { config, givenSettings } = await nodeSettings(invocationWith(flags), this.#world);
+    const { config, givenSettings } = await nodeSettings(beforeCopy(flags), this.#world);
     const quotaBytes = givenSettings.has("min-free")
       ? Infinity
       : measureQuotaBytes(nearestExisting(this.directory));
@@ -155,18 +158,21 @@ export class HostNode {
       // A configuration file may set it.
       ...withoutEmpty({ bind: config.bindHost ?? "" }),
     };
-    const invocation = invocationWith({ ...flags, ...this.#identity, ...joining });
+    const invocation = beforeCopy({ ...flags, ...this.#identity, ...joining });
     await joinOrMove(this.directory, invocation, { ...this.#world, err: () => {} });
     this.#save({ machine: machineName(), flags, how: "", warning: "" });
     return orFail(directoryOwner(this.directory)).nodeId;
   }
 
   inherit(request: Requests["inherit"]): Promise<Replies["inherited"]> {
-    return inheritSettings(this.directory, request, { ...this.#savedFlags(), ...this.#given });
+    const flags = request.isFromUp ? this.#flags() : { ...this.#savedFlags(), ...this.#given };
+    const check = () => this.checkSettings();
+    return inheritSettings(request, { directory: this.directory, flags, check });
   }
 
   /** Starts the node with this binary. If an upgraded node does not start, the old one returns. */
   async start(request: Requests["start"]): Promise<Replies["started"]> {
+    await this.checkSettings();
     const before = this.#installation();
     if (before !== null && this.isCurrent(request.servers)) {
       return { how: before.how, warning: before.warning, isChanged: false };
@@ -316,6 +322,10 @@ export class HostNode {
 
 const withoutEmpty = (flags: NodeFlags): NodeFlags =>
   Object.fromEntries(Object.entries(flags).filter(([, value]) => String(value) !== ""));
+
+/** Until a server has copied the settings, its mail flags may lack those that they require. */
+const beforeCopy = (flags: NodeFlags): Invocation =>
+  invocationWith({ ...MAIL_COMPANIONS, ...flags });
 
 const invocationWith = (flags: NodeFlags): Invocation =>
   new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] });

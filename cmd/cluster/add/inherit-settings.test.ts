@@ -4,13 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Client } from "../../../engine/client/client.ts";
 import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
-import { isInherited } from "../../../engine/model/node/server-settings.ts";
 import type { GivenSettings } from "../../../engine/model/wire/backup-manifest.ts";
 import { nodeSettings } from "../../agent/settings/node-settings.ts";
-import { SETTINGS } from "../../agent/settings/settings.ts";
 import { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
 import { awaitEqualSettings, chooseSource } from "./copy-settings.ts";
+import { HostNode } from "./host-node.ts";
 import { inheritSettings, storeSettings } from "./inherit-settings.ts";
 import type { NodeFlags, Replies } from "./messages.ts";
 
@@ -29,8 +28,14 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-const store = (settings: GivenSettings, mailPassword?: string): Replies["inherited"] =>
-  storeSettings(dir, { settings, mailPassword }, {});
+const heir = (flags: NodeFlags = {}) => ({
+  directory: dir,
+  flags,
+  check: async () => void (await configWith(flags)),
+});
+
+const store = (settings: GivenSettings, mailPassword?: string): Promise<Replies["inherited"]> =>
+  storeSettings({ settings, mailPassword, contents: {} }, heir());
 
 async function configWith(given: NodeFlags = {}, env: World["env"] = {}): Promise<NodeConfig> {
   const flags = new Map(Object.entries({ dir, ...given }));
@@ -39,7 +44,7 @@ async function configWith(given: NodeFlags = {}, env: World["env"] = {}): Promis
 }
 
 test("a server inherits the cluster's settings, and none of the other machine's", async () => {
-  const { copied } = store({ "keep-jobs": "9h", "notify-host": ["chat"], allow: ["plain"] });
+  const { copied } = await store({ "keep-jobs": "9h", "notify-host": ["chat"], allow: ["plain"] });
 
   expect(copied).toEqual(["keep-jobs", "notify-host"]);
   expect(await configWith()).toMatchObject({
@@ -51,7 +56,7 @@ test("a server inherits the cluster's settings, and none of the other machine's"
 });
 
 test("the password is stored privately, and used only with its mail server", async () => {
-  const reply = store(MAIL, "hunter2\n");
+  const reply = await store(MAIL, "hunter2\n");
 
   const { mail } = (await configWith()).notifications;
   const other = (await configWith({ "notify-smtp": "smtp://other" })).notifications.mail;
@@ -62,34 +67,37 @@ test("the password is stored privately, and used only with its mail server", asy
   expect(other?.login).toBeNull();
 });
 
-test("a copy that the server's own flag overrides is named, with the way to remove that", () => {
-  const source = { settings: { "keep-jobs": "9h", placement: "spread" }, mailPassword: undefined };
+test("a copy that the server's own flag overrides is named, with the way to remove that", async () => {
+  const source = { settings: { "keep-jobs": "9h", placement: "spread" }, contents: {} };
 
-  const { warnings } = storeSettings(dir, source, { "keep-jobs": "1h", placement: "spread" });
+  const { warnings } = await storeSettings(
+    source,
+    heir({ "keep-jobs": "1h", placement: "spread" }),
+  );
 
   expect(warnings).toEqual([expect.stringContaining("--keep-jobs=")]);
 });
 
-test("a repetition copies changes and removals", () => {
-  store(MAIL, "old");
+test("a repetition copies changes and removals", async () => {
+  await store(MAIL, "old");
 
-  const changes = [store(MAIL, "old"), store(MAIL, "new"), store({})];
+  const changes = [await store(MAIL, "old"), await store(MAIL, "new"), await store({})];
 
   expect(changes.map(({ isChanged }) => isChanged)).toEqual([false, true, true]);
   expect(readdirSync(dir)).toEqual([]);
 });
 
-test("no mail setting is copied without the password", () => {
-  const { copied, warnings } = store({ ...MAIL, "keep-jobs": "9h" });
+test("no mail setting is copied without the password", async () => {
+  const { copied, warnings } = await store({ ...MAIL, "keep-jobs": "9h" });
 
   expect(copied).toEqual(["keep-jobs"]);
   expect(warnings).toEqual([expect.stringContaining("mail settings were not copied")]);
 });
 
 test("a password that the source cannot read now is not forgotten", async () => {
-  store(MAIL, "hunter2");
+  await store(MAIL, "hunter2");
 
-  const { isChanged, warnings } = store(MAIL);
+  const { isChanged, warnings } = await store(MAIL);
 
   expect([isChanged, warnings.length]).toEqual([false, 1]);
   expect((await configWith()).notifications.mail?.login?.user).toBe("nl");
@@ -102,25 +110,39 @@ test.each([
   ["/nowhere/notify --token s3cret", false],
   ["sh /nowhere/notify.sh", false],
   ["no-such-program", false],
-])("the command %j is copied: %p", (line, isCopied) => {
-  const { copied, warnings } = store({ "notify-command": line });
+])("the command %j is copied: %p", async (line, isCopied) => {
+  const { copied, warnings } = await store({ "notify-command": line });
 
   expect([copied.length, warnings.length]).toEqual(isCopied ? [1, 0] : [0, 1]);
 });
 
 test("an empty flag removes an inherited setting", async () => {
-  store({ "keep-jobs": "9h", "notify-host": ["chat"] });
+  await store({ "keep-jobs": "9h", "notify-host": ["chat"] });
 
-  await inheritSettings(dir, { address: null }, { "notify-host": [""] });
+  await inheritSettings({ address: null }, { ...heir(), flags: { "notify-host": [""] } });
 
   const { keepJobsMillis, notifications } = await configWith();
   expect([keepJobsMillis, notifications.hosts]).toEqual([9 * HOUR, []]);
 });
 
-test("every inherited setting applies without a restart", () => {
-  const inherited = Object.keys(SETTINGS).filter(isInherited);
+test("a copy is undone if the server would not start with it", async () => {
+  await store({ ...MAIL, "keep-jobs": "9h" }, "hunter2");
+  const flags = { "notify-from": "two@example.com" };
 
-  expect(inherited.filter((name) => !SETTINGS[name]?.reloads)).toEqual([]);
+  const { warnings } = await storeSettings({ settings: {}, contents: {} }, heir(flags));
+
+  expect(warnings).toEqual([expect.stringContaining("--notify-from requires --notify-smtp")]);
+  expect((await configWith(flags)).keepJobsMillis).toBe(9 * HOUR);
+});
+
+test("a flag is checked together with the settings that the server has copied", async () => {
+  const flags = { dir, "notify-smtp": "smtp://other" };
+  const host = new HostNode(join(dir, "nl"), flags, { world: { env: {} } as World });
+  await expect(host.checkSettings()).rejects.toThrow("requires --notify-from");
+
+  await store(MAIL, "hunter2");
+
+  await host.checkSettings();
 });
 
 const keeps = (millis: number) => ({ "nl.settings/keep-jobs-millis": `${millis}` });
@@ -149,7 +171,10 @@ test.each([
 });
 
 test("the summary waits until the copied settings are published", async () => {
-  const server = (digest = "") => ({ labels: { ...keeps(1), "nl.settings/notify-host": digest } });
+  const server = (digest = "") => ({
+    roles: ["server"],
+    labels: { ...keeps(1), "nl.settings/notify-host": digest },
+  });
   const digests = ["old", "new", "unread"];
   const listNodes = async () => ({
     ok: true,

@@ -64,11 +64,11 @@ async function uninstall(node: HostNode, next: NextRequest): Promise<void> {
 /** Returns whether a new node is running. One that was not reported as started is deleted. */
 async function install(
   node: HostNode,
-  { servers }: Requests["inspect"],
+  { servers, isServer = false }: Requests["inspect"],
   next: NextRequest,
 ): Promise<boolean> {
   reply("inspected", {
-    node: await node.inspect(),
+    node: await node.inspect(isServer),
     directory: node.directory,
     replaced: node.replacedSettings(),
     isCurrent: node.isCurrent(servers),

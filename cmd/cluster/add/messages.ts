@@ -18,7 +18,12 @@ export const KEEPALIVE_MILLIS = 60_000;
 export type NodeFlags = Readonly<Record<string, FlagValue>>;
 
 export type Requests = {
-  readonly inspect: { readonly flags: NodeFlags; readonly servers?: Requests["start"]["servers"] };
+  readonly inspect: {
+    readonly flags: NodeFlags;
+    readonly servers?: Requests["start"]["servers"];
+    /** A new node will copy settings, which its flags may require. */
+    readonly isServer?: boolean;
+  };
   /** Like `inspect`, for a node that is to be uninstalled. */
   readonly find: { readonly flags: NodeFlags };
   /** Keeps the session alive. It has no reply. */
@@ -35,7 +40,11 @@ export type Requests = {
     readonly caller?: AddingUser;
   };
   /** Copies the settings of the server at this gRPC address. Null if the node is that server. */
-  readonly inherit: { readonly address: string | null };
+  readonly inherit: {
+    readonly address: string | null;
+    /** The source has the values that the user wants, so they replace a flag that is removed. */
+    readonly isFromUp?: boolean;
+  };
   /** A worker node needs the list of servers if all of them have moved. */
   readonly start: {
     readonly servers: readonly { readonly nodeId: NodeId; readonly address: string }[];

@@ -1,5 +1,6 @@
 import type { Client, Node } from "../../../engine/client/client.ts";
 import { succeeds } from "../../../engine/lib/result.ts";
+import { differingSettings, holdsLevel } from "../../../engine/model/node/server-settings.ts";
 import { switchFlag } from "../../cli/command.ts";
 import { givenDuration } from "../../cli/input/duration-flag.ts";
 import { ignoringClosedPipe } from "../../cli/interrupted.ts";
@@ -21,6 +22,7 @@ import { HostProgress } from "../add/host-progress.ts";
 import type { NodeBinary } from "../add/node-binary.ts";
 import { PARALLEL_HOSTS } from "../add/open-host.ts";
 import { Turns } from "../add/turns.ts";
+import { reportOutdatedServers } from "../outdated-servers.ts";
 import { ConnectedCluster, type Connection } from "./connected-cluster.ts";
 import { describeDowngrade, describeRise } from "./downgrade.ts";
 import { findHosts, type HostAddress } from "./find-hosts.ts";
@@ -59,7 +61,14 @@ export function runRolling(request: Request, typed: CommandContext): Promise<num
     const results = await RollingLock.during(client, (lock) =>
       local === null ? change(run, lock) : withRootLock(local.root, world, () => change(run, lock)),
     );
-    return reportResults(results, context);
+    const exitCode = reportResults(results, context);
+    // A restart applies an edited file and the saved variables of nl up.
+    if (request.goal === "restarted" && exitCode === 0) {
+      const isChanged = (now: Node): boolean =>
+        run.nodes.some((old) => old.id === now.id && differingSettings(old, now).length > 0);
+      await reportOutdatedServers(client, { isSource: isChanged }, context);
+    }
+    return exitCode;
   });
 }
 
@@ -90,8 +99,8 @@ async function createRun(
   const hasLocalNodes = (local?.cluster.nodes.length ?? 0) > 0;
   const rise = request.binary && describeRise(featureLevel, { supportedLevel, hasLocalNodes });
   if (rise !== null) {
-    for (const line of await upgradeWarnings(client, featureLevel)) steps.warn(line);
-    steps.warn(asTyped(rise, world.env));
+    for (const line of await riseWarnings(client, featureLevel, asTyped(rise, world.env)))
+      steps.warn(line);
   }
   return {
     ...request,
@@ -108,6 +117,16 @@ async function createRun(
     progress: new HostProgress(world, steps),
     logins: new Turns(world.errIsTerminal ? 1 : PARALLEL_HOSTS),
   };
+}
+
+/** The advice to hold the level is wrong once a server does. */
+async function riseWarnings(
+  client: Client,
+  level: number,
+  rise: string,
+): Promise<readonly string[]> {
+  const isHeld = orFail(await client.listNodes()).nodes.some((node) => holdsLevel(node, level));
+  return [...(await upgradeWarnings(client, level)), ...(isHeld ? [] : [rise])];
 }
 
 function selectNodes(nodes: readonly Node[], names: readonly string[]): readonly Node[] {

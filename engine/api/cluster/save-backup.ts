@@ -4,12 +4,12 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { paddingAfter, TAR_END_BYTES, tarHeader } from "../../lib/tar-header.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
+import { settingContents } from "../../model/node/shared-settings.ts";
 import {
   BACKUP_ENTRIES,
   BACKUP_FORMAT,
   type BackupManifest,
   type BackupNode,
-  type GivenSettings,
 } from "../../model/wire/backup-manifest.ts";
 import { encodeSnapshotHead } from "../../model/wire/snapshot-head.ts";
 import type { HeldSnapshot } from "../../replica/snapshots/snapshot-holds.ts";
@@ -162,12 +162,17 @@ async function uploadEntries(
 }
 
 async function nodesOf(context: ApiContext, caller: Caller): Promise<readonly BackupNode[]> {
-  const settingsOf = async (node: NodeRecord): Promise<GivenSettings | null> => {
-    if (node.id === context.nodeId) return context.givenSettings();
-    if (node.liveness === "lost") return null;
+  const settingsOf = async (node: NodeRecord): Promise<Omit<BackupNode, "id" | "isServer">> => {
+    if (node.id === context.nodeId) {
+      const contents = settingContents(context.notifications());
+      return { settings: context.givenSettings(), contents };
+    }
+    if (node.liveness === "lost") return { settings: null };
     const call = { node, rpc: UpkeepService.readSettings, request: {} };
     const answer = await callOneNode(context, asThisNode(context, caller), call);
-    return answer.ok ? parseSettings(answer.value.json) : null;
+    if (!answer.ok) return { settings: null };
+    const { json, contents } = answer.value;
+    return { settings: parseSettings(json), ...(!isWorker(node) && { contents }) };
   };
   const records = [...context.replica.view.commonNodes.values()];
   const nodes: BackupNode[] = [];
@@ -175,7 +180,7 @@ async function nodesOf(context: ApiContext, caller: Caller): Promise<readonly Ba
     const batch = records.slice(at, at + NODES_PER_BATCH).map(async (node) => ({
       id: node.id,
       isServer: !isWorker(node),
-      settings: await settingsOf(node),
+      ...(await settingsOf(node)),
     }));
     nodes.push(...(await Promise.all(batch)));
   }

@@ -10,7 +10,7 @@ import { ADMINS, SUBMITTERS } from "../operations/grants.ts";
 import { withView } from "../operations/handler.ts";
 import { getDefaultReceivers, setDefaultReceivers } from "./default-receivers.ts";
 import { getNodeReceiver, setNodeReceiver } from "./node-receiver.ts";
-import { testNotification } from "./test-notification.ts";
+import { sendTestNotification, testNotification } from "./test-notification.ts";
 
 const target = z.strictObject({
   to: z.string().default("").describe("a URL, secret:NAME, mailto:ADDRESS or command"),
@@ -29,14 +29,22 @@ export const NOTIFICATION_OPERATIONS: readonly Operation[] = [
   write(NotificationsService.testNotification, testNotification, {
     roles: SUBMITTERS,
     route: "POST /v1/notifications/test",
-    summary: "Send a test notification to an allowed receiver",
+    summary: "Send a test notification from each machine that has a server",
     body: target,
     request: ({ body }) => ({ ...body, format: body.format ?? "" }),
     response: z.looseObject({
       format: z.string(),
       nodeId: z.string(),
       status: z.int().optional().describe("the HTTP or SMTP status of the receiver"),
+      others: z
+        .array(z.object({ nodeId: z.string(), status: z.int().optional(), untested: z.string() }))
+        .optional()
+        .describe("a server of each other machine, and the reason if it has sent nothing"),
     }),
+  }),
+  write(NotificationsService.sendTestNotification, sendTestNotification, {
+    roles: SUBMITTERS,
+    runsOn: "any",
   }),
   idempotentWrite(NotificationsService.setNodeReceiver, setNodeReceiver, {
     roles: ADMINS,

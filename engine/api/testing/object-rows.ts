@@ -290,6 +290,10 @@ const RECORD_ROWS: readonly Row[] = [
     to: "command",
     secret: await named.secret(),
   })),
+  row(NotificationsService.sendTestNotification, "secret", "admin", async (named) => ({
+    to: "command",
+    secret: await named.secret(),
+  })),
   row(NotificationsService.setDefaultReceivers, "receivers.secret", "admin", async (named) => ({
     receivers: [{ to: "command", format: "", secret: await named.secret(), output: 0 }],
   })),

@@ -131,6 +131,15 @@ test("a listed workstation counts while its personal worker is up", () => {
   expect(fleet.column("schedules")).toEqual([["etl"], [], []]);
 });
 
+test("a stopped schedule with here is explained by a node of its machine", () => {
+  const fleet = new Fleet(["a", "desk", "b"]);
+  fleet.configure(1, {}, { "nl.account/user/alice": "" });
+
+  fleet.schedule("etl", { here: "/srv", machine: "desk" });
+
+  expect(fleet.losses().stopped[0]?.reason).toStartWith("n2 does not offer a Unix account");
+});
+
 test("containers are told apart by a node, and name the others on their host", () => {
   const fleet = new Fleet();
   for (const n of [4, 5]) fleet.configure(n, {}, { "nl.host": "nl", "nl.machine-id/boot": "1" });
@@ -327,6 +336,14 @@ describe("settings", () => {
 
     expect(fleet.losses()).toMatchObject({ differences: [], unpublished: ["n3"] });
     expect(fleet.column("notifications")).toEqual([false, false, false]);
+  });
+
+  test("for timed backups may be lost with their machine", () => {
+    const fleet = new Fleet(["desk", "a", "b"]);
+
+    fleet.configure(1, {}, { "nl.settings/backup-recipient": "1" });
+
+    expect(fleet.column("backups")).toEqual([true, false, false]);
   });
 
   test("include the mail password", () => {

@@ -6,9 +6,9 @@ import {
   hasPublished,
   notifiesLoopback,
   publishedKeepMillis,
-  type Service,
   settingDifferences,
 } from "../../model/node/server-settings.ts";
+import type { Service } from "../../model/node/shared-settings.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
 import type { RetentionInput } from "../../state/retention/retention-rule.ts";
 import { type Machine, Machines } from "./machines.ts";
@@ -99,6 +99,7 @@ function lossOf(machine: Machine, findings: Findings): MachineLoss {
     keptFiles: namesIn(findings.keptFiles),
     notifications: mayStop("notifications") || own.some(notifiesLoopback),
     signOn: mayStop("sign-on"),
+    backups: mayStop("backups"),
     sharesHostWith: serving.filter((other) => sharesHost(machine, other)).map(({ name }) => name),
   };
 }

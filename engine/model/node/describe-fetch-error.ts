@@ -7,9 +7,11 @@ const UNKNOWN_CA_CODES: ReadonlySet<string> = new Set([
   "UNABLE_TO_VERIFY_LEAF_SIGNATURE",
 ]);
 
+export const isUnknownCa = (code: unknown): boolean => UNKNOWN_CA_CODES.has(String(code));
+
 /** Adds the remedy, if one is known, to the error code of a failed `fetch`. */
 export function describeFetchError(code: string): string {
-  if (UNKNOWN_CA_CODES.has(code)) {
+  if (isUnknownCa(code)) {
     return `${code} (for a private CA, start nl with NODE_EXTRA_CA_CERTS set to its PEM file)`;
   }
   if (code === "ERR_PROXY_TUNNEL") {

@@ -91,6 +91,8 @@ export type NodeConfig = {
   readonly compat: CompatSettings | null;
   /** The settings as the operator wrote them, without defaults. */
   readonly given: GivenSettings;
+  /** The settings that are on the command line. */
+  readonly flagNames?: readonly string[];
 };
 
 export const ROLE_SETS = ["server", "server,worker", "worker"] as const;

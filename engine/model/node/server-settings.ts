@@ -4,11 +4,10 @@ import type { NodeLabels } from "../constraints.ts";
 import { isLoopback } from "./is-loopback.ts";
 import type { SettingDifference } from "./losses.ts";
 import type { NodeConfig } from "./node-config.ts";
-import type { BackupSettings } from "./object-store-settings.ts";
+import { isCopied, type Service, SHARED_SETTINGS } from "./shared-settings.ts";
 
 /**
- * The settings that must be equal on all servers, because the leader's apply (ADR-0124). Each server
- * publishes them as labels.
+ * Compares the shared settings of servers, which each of them publishes as labels (ADR-0124).
  *
  * Invariants: a label reveals no value except `keep-jobs`. A server that is down counts with what it
  * last published. One that has published nothing is unknown: it differs from no other server, and
@@ -25,62 +24,13 @@ type Server = {
   readonly adoptedKeepMillis?: number | undefined;
 };
 
-/** What stops working on a server that lacks a setting. */
-export type Service = "notifications" | "sign-on";
-
-type Compared = {
-  readonly service?: Service;
-  /** Without paths of files, which may differ between machines. */
-  readonly read: (config: NodeConfig, passwordDigest: string | null) => unknown;
-};
-
+const NAMES = Object.keys(SHARED_SETTINGS);
 const DIGEST = "nl.settings/";
 const KEEP_JOBS = "nl.settings/keep-jobs-millis";
 const LOOPBACK = "nl.settings/loopback";
 const OF_UP = "nl.settings/up";
-
-const backupsOf = ({ objectStore }: NodeConfig): BackupSettings | undefined =>
-  objectStore === "off" ? undefined : objectStore?.backups;
-
-/** By the name of the flag. `nl status` compares `store` itself, whose value is public. */
-const COMPARED: Readonly<Record<string, Compared>> = {
-  "notify-host": { service: "notifications", read: ({ notifications }) => notifications.hosts },
-  "notify-command": {
-    service: "notifications",
-    read: ({ notifications }) => notifications.command,
-  },
-  "notify-smtp": {
-    service: "notifications",
-    read: ({ notifications: { mail } }) => mail && `${mail.host} ${mail.port} ${mail.tls}`,
-  },
-  "notify-smtp-user": {
-    service: "notifications",
-    read: ({ notifications }) => notifications.mail?.login?.user,
-  },
-  "notify-smtp-password-file": { service: "notifications", read: (_, password) => password },
-  "notify-domain": {
-    service: "notifications",
-    read: ({ notifications }) => notifications.mail?.domains,
-  },
-  "notify-from": { read: ({ notifications }) => notifications.mail?.from },
-  "dashboard-url": { read: ({ notifications }) => notifications.dashboardUrl },
-  "oidc-*": {
-    service: "sign-on",
-    read: ({ issuers }) =>
-      issuers.map((one) => ({ ...one, webClientFile: one.webClientFile !== undefined })),
-  },
-  "keep-jobs": { read: ({ keepJobsMillis }) => keepJobsMillis },
-  "copy-limit": { read: ({ copyLimitBytes }) => copyLimitBytes },
-  "backup-recipient": { read: (config) => backupsOf(config)?.recipients },
-  "backup-every": { read: (config) => backupsOf(config)?.everyMillis },
-  "backup-keep": { read: (config) => backupsOf(config)?.keep },
-};
-
-/** Whether a server of `nl cluster add` copies this setting. A greeting names one machine. */
-export const isInherited = (name: string): boolean =>
-  name.startsWith("notify-")
-    ? name !== "notify-smtp-helo"
-    : ["dashboard-url", "keep-jobs", "copy-limit", "placement"].includes(name);
+const HOLD_LEVEL = "nl.settings/hold-level";
+const OWN_FLAG = "nl.settings/flag/";
 
 /** `passwordDigest` is of the mail password, with a key that only servers have. */
 export function settingsLabels(
@@ -88,14 +38,17 @@ export function settingsLabels(
   passwordDigest: string | null = null,
 ): NodeLabels {
   const { hosts, mail, managedBy } = config.notifications;
-  const digests = Object.entries(COMPARED).flatMap(([name, { read }]) => {
+  const digests = Object.entries(SHARED_SETTINGS).flatMap(([name, { read, isRecent }]) => {
     const text = canonicalText(read(config, passwordDigest));
-    return text === "" ? [] : [[`${DIGEST}${name}`, digest(text)]];
+    if (text === "") return isRecent ? [[`${DIGEST}${name}`, ""]] : [];
+    return [[`${DIGEST}${name}`, digest(text)]];
   });
+  const flags = (config.flagNames ?? []).filter(isCopied).map((name) => [`${OWN_FLAG}${name}`, ""]);
   return {
-    ...Object.fromEntries(digests),
+    ...Object.fromEntries([...digests, ...flags]),
     [KEEP_JOBS]: `${config.keepJobsMillis}`,
     ...([...hosts, mail?.host ?? ""].some(isLoopback) && { [LOOPBACK]: "" }),
+    ...(config.holdLevel !== null && { [HOLD_LEVEL]: `${config.holdLevel}` }),
     ...(managedBy === "up" && { [OF_UP]: "" }),
   };
 }
@@ -106,6 +59,13 @@ export const hasPublished = ({ labels }: Server): boolean => KEEP_JOBS in labels
 export const notifiesLoopback = ({ labels }: Server): boolean => LOOPBACK in labels;
 
 export const isManagedByUp = ({ labels }: Server): boolean => OF_UP in labels;
+
+export const holdsLevel = ({ labels }: Server, level: number): boolean =>
+  Number(labels[HOLD_LEVEL]) <= level;
+
+/** Whether a flag of the server overrides a copy of this setting. */
+export const hasOwnFlag = ({ labels }: Server, name: string): boolean =>
+  `${OWN_FLAG}${name}` in labels;
 
 /** The longest `keep-jobs` of the servers among these nodes. Infinite if one is unknown. */
 export function longestKeepMillis(nodes: Iterable<Server>): number {
@@ -124,32 +84,33 @@ export function publishedKeepMillis(labels: NodeLabels): number | null {
   return Number.isSafeInteger(millis) ? millis : null;
 }
 
-/** How many of the compared settings an added server would get from this one. */
+/** How many settings an added server would get from this one. */
 export const inheritableCount = (server: Server): number =>
-  Object.keys(COMPARED).filter((name) => isInherited(name) && digestOf(server, name) !== undefined)
-    .length;
+  NAMES.filter((name) => isCopied(name) && digestOf(server, name)).length;
 
-export function settingDifferences(servers: readonly Server[]): SettingDifference[] {
-  const known = servers.filter(hasPublished);
-  return Object.keys(COMPARED).flatMap((setting) => {
+export const settingDifferences = (servers: readonly Server[]): SettingDifference[] =>
+  NAMES.flatMap((setting) => {
+    const known = servers.filter((one) => digestOf(one, setting) !== null);
     const groups = [...Map.groupBy(known, (one) => digestOf(one, setting)).values()];
     if (groups.length < 2) return [];
     return { setting, groups: groups.map((group) => ({ nodes: group.map(({ id }) => id) })) };
   });
-}
+
+/** The settings in which two servers are known to differ. */
+export const differingSettings = (one: Server, other: Server): readonly string[] =>
+  settingDifferences([one, other]).map(({ setting }) => setting);
 
 /** Whether `server` has a setting of the service that `successor` is known to lack. */
 export const hasMoreThan = (server: Server, successor: Server, service: Service): boolean =>
-  hasPublished(successor) &&
-  Object.entries(COMPARED).some(
-    ([name, row]) =>
-      row.service === service &&
-      digestOf(server, name) !== undefined &&
-      digestOf(server, name) !== digestOf(successor, name),
+  differingSettings(server, successor).some(
+    (name) => SHARED_SETTINGS[name]?.service === service && digestOf(server, name) !== "",
   );
 
-const digestOf = ({ labels }: Server, name: string): string | undefined =>
-  labels[`${DIGEST}${name}`];
+/** Empty if the server has no value, and null if that is unknown. */
+export function digestOf(server: Server, name: string): string | null {
+  const isKnown = hasPublished(server) && !SHARED_SETTINGS[name]?.isRecent;
+  return server.labels[`${DIGEST}${name}`] ?? (isKnown ? "" : null);
+}
 
 /** Empty for a setting without a value. The order of a list has no meaning in these settings. */
 function canonicalText(value: unknown): string {

@@ -42,7 +42,7 @@ export type SettingRow<T = unknown> = {
 
 export type SettingField = keyof typeof SETTING_ROWS;
 
-const MAIL_COMPANIONS = {
+export const MAIL_COMPANIONS = {
   "notify-smtp": "smtp://localhost",
   "notify-from": "nl@localhost",
   "notify-domain": ["localhost"],
@@ -360,6 +360,10 @@ export const SETTING_ROWS = {
         valueHint: "LINE",
         description:
           'Command to run for "notify: command"; it reads the notification on standard input',
+      },
+      "notify-ca": {
+        valueHint: "FILE",
+        description: "Private CA for webhooks and email (default: NODE_EXTRA_CA_CERTS)",
       },
       "notify-smtp": {
         valueHint: "URL",

@@ -10,6 +10,8 @@ export type NotificationSettings = {
   /** The URL that messages link to, without a trailing slash; absent = that of the leader. */
   readonly dashboardUrl?: string;
   readonly mail?: MailSettings;
+  /** PEM certificates that receivers are trusted with, in addition to those of this machine. */
+  readonly ca?: readonly string[];
   /** The command that sets up this node, and therefore changes these settings; absent = neither. */
   readonly managedBy?: "up" | "cluster add";
 };
@@ -26,6 +28,8 @@ export type MailSettings = {
   /** The allowed domains of recipients. `*.example.com` matches all subdomains. */
   readonly domains: readonly string[];
 };
+
+export const CA_HINT = "(for a private CA, set notify-ca to its PEM file)";
 
 export const NO_NOTIFICATIONS: NotificationSettings = { hosts: [], command: null };
 

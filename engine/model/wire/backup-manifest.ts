@@ -35,6 +35,8 @@ export type BackupNode = {
   readonly isServer: boolean;
   /** Null: the node did not answer, or its version cannot report them. */
   readonly settings: GivenSettings | null;
+  /** By setting: the content of a server's file. Earlier versions ignore it. */
+  readonly contents?: Readonly<Record<string, string>> | undefined;
 };
 
 /** The number of uploads that a backup has in full. */

@@ -57,11 +57,11 @@ export async function startMailServer({
   return { url, port, caPem, received, logins, stop, [Symbol.asyncDispose]: stop };
 }
 
-export async function createCertificates() {
+export async function createCertificates(address = "127.0.0.1") {
   const now = Date.now() as UnixMillis;
   const authority = await createAuthority({ clusterId: "mail", now });
   assert(authority.ok, "the name of the CA is valid");
-  const names = { nodeId: "mail" as NodeId, addresses: ["127.0.0.1"], now };
+  const names = { nodeId: "mail" as NodeId, addresses: [address], now };
   const issued = await issueNodeCertificate(authority.value, names);
   assert(issued.ok, "the name of the server is valid");
   return { ...issued.value, caPem: authority.value.certificatePem };

@@ -64,6 +64,12 @@ test("nothing is promised after a loss", () => {
   ]);
 });
 
+test("a machine with most of the votes is not blamed on impaired voters", () => {
+  const desk = machine("desk", { ...CRITICAL, voters: ["n1", "n2", "n3"] });
+
+  expect(report([desk, machine("a"), machine("b")])[1]).toContain("at least half of the votes");
+});
+
 test("nl cluster add is the remedy only for the settings that it copies", () => {
   const groups = [{ nodes: ["a"] }, { nodes: ["b", "c"] }];
   const differences = ["notify-host", "oidc-*"].map((setting) => ({ setting, groups }));

@@ -1,6 +1,6 @@
 import { formatDuration } from "../../lib/format-duration.ts";
 import type { Losses, MachineLoss, SettingDifference } from "../../model/node/losses.ts";
-import { isInherited } from "../../model/node/server-settings.ts";
+import { isCopied } from "../../model/node/shared-settings.ts";
 import { counted } from "./format.ts";
 import { nodeNames as listed } from "./node-order.ts";
 
@@ -27,6 +27,7 @@ export function lossEffects(machine: MachineLoss): readonly string[] {
     keptFiles.length > 0 && `kept runs lose their only files: ${listed(keptFiles)}`,
     machine.notifications && "notifications may stop",
     machine.signOn && "single sign-on may stop",
+    machine.backups === true && "timed backups may stop",
   ].filter((effect) => effect !== false);
   return [
     ...(effects.length === 0 ? ["nothing stops"] : effects),
@@ -58,6 +59,7 @@ export function survivalText(losses: Losses): string {
     ...needed("some files are only on", (one) => one.templates.length + one.keptFiles.length > 0),
     ...needed("notifications may need", ({ notifications }) => notifications),
     ...needed("single sign-on may need", ({ signOn }) => signOn),
+    ...needed("timed backups may need", ({ backups }) => backups === true),
     ...(guests.length > 0 ? [`${namesOf(guests)} share a host`] : []),
   ].join("; ");
 }
@@ -101,8 +103,13 @@ function quorumWarnings(serving: readonly MachineLoss[]): readonly LossWarning[]
   if (critical.length === 0) return [];
   const text = `the cluster stops if ${critical.map(({ name }) => name).join(" or ")} is lost`;
   if (serving.length > 2) {
-    const remedy =
-      "a voter that is down, low on disk space or cut off from another does not count (nl status, nl cluster members)";
+    const total = serving.flatMap(({ voters }) => voters).length;
+    const isCrowded = critical.every(
+      ({ voters }) => voters.length > 1 && 2 * voters.length >= total,
+    );
+    const remedy = isCrowded
+      ? "it has at least half of the votes, and keeps them while the feature level is below 11 or another server is impaired (nl help standbys)"
+      : "a voter that is down, low on disk space or cut off from another does not count (nl status, nl cluster members)";
     return [{ check: "machines", text, remedy }];
   }
   return [
@@ -115,19 +122,21 @@ function quorumWarnings(serving: readonly MachineLoss[]): readonly LossWarning[]
 }
 
 /** Settings that divide the servers alike, and have the same remedy, share a warning. */
-function differenceWarnings(differences: readonly SettingDifference[]): readonly LossWarning[] {
+export function differenceWarnings(
+  differences: readonly SettingDifference[],
+): readonly LossWarning[] {
   const bySides = Map.groupBy(differences, ({ groups }) =>
     groups.map(({ nodes }) => `(${listed(nodes)})`).join(" and "),
   );
   return [...bySides].flatMap(([sides, group]) => {
     const settings = group.map(({ setting }) => setting);
-    return [...Map.groupBy(settings, isInherited)].map(([isCopied, names]): LossWarning => {
+    return [...Map.groupBy(settings, isCopied)].map(([canCopy, names]): LossWarning => {
       const verb = names.length === 1 ? "differs" : "differ";
       const note = names.includes("keep-jobs") ? ", so the longest keep-jobs applies" : "";
       return {
         check: "settings",
         text: `${names.join(", ")} ${verb} between the servers ${sides}${note}`,
-        remedy: isCopied
+        remedy: canCopy
           ? `copy the settings again with ${ADD_SERVER}, or set equal values (nl help machines)`
           : "set equal values on every server (nl help machines)",
       };

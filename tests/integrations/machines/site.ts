@@ -50,9 +50,14 @@ export class Site {
       writeFileSync(host.path("bin/ssh"), `#!/bin/sh\n${ssh}\n`, { mode: 0o755 });
       site.#hosts.set(name, host);
     }
-    const chat = fleet.network.hub.command(process.execPath, "--eval", CHAT_SERVER);
-    Bun.spawn(chat, { env: lab.env, stdout: Bun.file(lab.path("chat")) }).unref();
+    site.serve(["--eval", CHAT_SERVER], lab.path("chat"));
     return site;
+  }
+
+  /** Runs a script on the colleague's machine until the lab is closed. */
+  serve(words: readonly string[], outputFile: string): void {
+    const command = this.#fleet.network.hub.command(process.execPath, ...words);
+    Bun.spawn(command, { env: this.#lab.env, stdout: Bun.file(outputFile) }).unref();
   }
 
   /** The webhooks so far, as JSON. */

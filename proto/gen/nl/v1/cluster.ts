@@ -139,6 +139,8 @@ export interface MachineLoss {
   signOn: boolean;
   /** The other machines with servers that run on the same kernel, as containers do. */
   sharesHostWith: string[];
+  /** Timed backups may stop, because another server lacks its backup-recipient. */
+  backups?: boolean | undefined;
 }
 
 export interface StoppedSchedule {
@@ -1501,6 +1503,7 @@ function createBaseMachineLoss(): MachineLoss {
     notifications: false,
     signOn: false,
     sharesHostWith: [],
+    backups: undefined,
   };
 }
 
@@ -1541,6 +1544,9 @@ export const MachineLoss: MessageFns<MachineLoss> = {
     }
     for (const v of message.sharesHostWith) {
       writer.uint32(98).string(v!);
+    }
+    if (message.backups !== undefined) {
+      writer.uint32(104).bool(message.backups);
     }
     return writer;
   },
@@ -1654,6 +1660,14 @@ export const MachineLoss: MessageFns<MachineLoss> = {
             message.sharesHostWith.push(reader.string());
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.backups = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1683,6 +1697,7 @@ export const MachineLoss: MessageFns<MachineLoss> = {
     message.notifications = object.notifications ?? false;
     message.signOn = object.signOn ?? false;
     message.sharesHostWith = object.sharesHostWith?.map((e) => e) || [];
+    message.backups = object.backups ?? undefined;
     return message;
   },
 };

@@ -33,10 +33,23 @@ export interface TestNotificationRequest {
 export interface TestNotificationResponse {
   /** The format that was sent. */
   format: string;
-  /** The node that sent the message. */
+  /** The node that sent the message: for TestNotification, the leader. */
   nodeId: string;
   /** The HTTP or SMTP status of the receiver. Absent for a command. */
-  status?: number | undefined;
+  status?:
+    | number
+    | undefined;
+  /** One for each other machine that has a server. Empty from an earlier version. */
+  others: TestSender[];
+}
+
+export interface TestSender {
+  nodeId: string;
+  status?:
+    | number
+    | undefined;
+  /** Why it has sent nothing: it is down, or runs an earlier version. Empty if it has delivered. */
+  untested: string;
 }
 
 export interface SetNodeReceiverRequest {
@@ -175,7 +188,7 @@ export const TestNotificationRequest: MessageFns<TestNotificationRequest> = {
 };
 
 function createBaseTestNotificationResponse(): TestNotificationResponse {
-  return { format: "", nodeId: "", status: undefined };
+  return { format: "", nodeId: "", status: undefined, others: [] };
 }
 
 export const TestNotificationResponse: MessageFns<TestNotificationResponse> = {
@@ -188,6 +201,9 @@ export const TestNotificationResponse: MessageFns<TestNotificationResponse> = {
     }
     if (message.status !== undefined) {
       writer.uint32(24).uint32(message.status);
+    }
+    for (const v of message.others) {
+      TestSender.encode(v!, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -229,6 +245,14 @@ export const TestNotificationResponse: MessageFns<TestNotificationResponse> = {
             message.status = reader.uint32();
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.others.push(TestSender.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -249,6 +273,86 @@ export const TestNotificationResponse: MessageFns<TestNotificationResponse> = {
     message.format = object.format ?? "";
     message.nodeId = object.nodeId ?? "";
     message.status = object.status ?? undefined;
+    message.others = object.others?.map((e) => TestSender.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseTestSender(): TestSender {
+  return { nodeId: "", status: undefined, untested: "" };
+}
+
+export const TestSender: MessageFns<TestSender> = {
+  encode(message: TestSender, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== "") {
+      writer.uint32(10).string(message.nodeId);
+    }
+    if (message.status !== undefined) {
+      writer.uint32(16).uint32(message.status);
+    }
+    if (message.untested !== "") {
+      writer.uint32(26).string(message.untested);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TestSender {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTestSender();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.status = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.untested = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TestSender>): TestSender {
+    return TestSender.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TestSender>): TestSender {
+    const message = createBaseTestSender();
+    message.nodeId = object.nodeId ?? "";
+    message.status = object.status ?? undefined;
+    message.untested = object.untested ?? "";
     return message;
   },
 };
@@ -920,9 +1024,21 @@ export const GetMailDomainsResponse: MessageFns<GetMailDomainsResponse> = {
 
 export type NotificationsService = typeof NotificationsService;
 export const NotificationsService = {
-  /** Makes the leader send one test message. The call fails if the receiver does not accept it. */
+  /** Sends a test message from each machine that has a server. Fails unless the receiver accepts all. */
   testNotification: {
     path: "/nl.v1.Notifications/TestNotification" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: TestNotificationRequest): Buffer =>
+      Buffer.from(TestNotificationRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): TestNotificationRequest => TestNotificationRequest.decode(value),
+    responseSerialize: (value: TestNotificationResponse): Buffer =>
+      Buffer.from(TestNotificationResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): TestNotificationResponse => TestNotificationResponse.decode(value),
+  },
+  /** Sends a test message from the server that is called. The leader calls it for TestNotification. */
+  sendTestNotification: {
+    path: "/nl.v1.Notifications/SendTestNotification" as const,
     requestStream: false as const,
     responseStream: false as const,
     requestSerialize: (value: TestNotificationRequest): Buffer =>
@@ -993,8 +1109,10 @@ export const NotificationsService = {
 } as const;
 
 export interface NotificationsServer extends UntypedServiceImplementation {
-  /** Makes the leader send one test message. The call fails if the receiver does not accept it. */
+  /** Sends a test message from each machine that has a server. Fails unless the receiver accepts all. */
   testNotification: handleUnaryCall<TestNotificationRequest, TestNotificationResponse>;
+  /** Sends a test message from the server that is called. The leader calls it for TestNotification. */
+  sendTestNotification: handleUnaryCall<TestNotificationRequest, TestNotificationResponse>;
   /** The receiver of alerts about nodes. Requires feature level 9. */
   setNodeReceiver: handleUnaryCall<SetNodeReceiverRequest, SetNodeReceiverResponse>;
   getNodeReceiver: handleUnaryCall<GetNodeReceiverRequest, GetNodeReceiverResponse>;
@@ -1006,7 +1124,7 @@ export interface NotificationsServer extends UntypedServiceImplementation {
 }
 
 export interface NotificationsClient extends Client {
-  /** Makes the leader send one test message. The call fails if the receiver does not accept it. */
+  /** Sends a test message from each machine that has a server. Fails unless the receiver accepts all. */
   testNotification(
     request: TestNotificationRequest,
     callback: (error: ServiceError | null, response: TestNotificationResponse) => void,
@@ -1017,6 +1135,22 @@ export interface NotificationsClient extends Client {
     callback: (error: ServiceError | null, response: TestNotificationResponse) => void,
   ): ClientUnaryCall;
   testNotification(
+    request: TestNotificationRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: TestNotificationResponse) => void,
+  ): ClientUnaryCall;
+  /** Sends a test message from the server that is called. The leader calls it for TestNotification. */
+  sendTestNotification(
+    request: TestNotificationRequest,
+    callback: (error: ServiceError | null, response: TestNotificationResponse) => void,
+  ): ClientUnaryCall;
+  sendTestNotification(
+    request: TestNotificationRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: TestNotificationResponse) => void,
+  ): ClientUnaryCall;
+  sendTestNotification(
     request: TestNotificationRequest,
     metadata: Metadata,
     options: Partial<CallOptions>,

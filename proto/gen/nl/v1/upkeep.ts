@@ -75,7 +75,16 @@ export interface ReadSettingsResponse {
   /** An object with the fields of a configuration file. */
   json: string;
   /** The content of notify-smtp-password-file, if it was requested and can be read. */
-  mailPassword?: string | undefined;
+  mailPassword?:
+    | string
+    | undefined;
+  /** By setting: the content of its file, such as the certificates of notify-ca. Only from a server. */
+  contents: { [key: string]: string };
+}
+
+export interface ReadSettingsResponse_ContentsEntry {
+  key: string;
+  value: string;
 }
 
 export interface HoldAuthoritiesRequest {
@@ -574,7 +583,7 @@ export const ReadSettingsRequest: MessageFns<ReadSettingsRequest> = {
 };
 
 function createBaseReadSettingsResponse(): ReadSettingsResponse {
-  return { json: "", mailPassword: undefined };
+  return { json: "", mailPassword: undefined, contents: {} };
 }
 
 export const ReadSettingsResponse: MessageFns<ReadSettingsResponse> = {
@@ -585,6 +594,9 @@ export const ReadSettingsResponse: MessageFns<ReadSettingsResponse> = {
     if (message.mailPassword !== undefined) {
       writer.uint32(18).string(message.mailPassword);
     }
+    globalThis.Object.entries(message.contents).forEach(([key, value]: [string, string]) => {
+      ReadSettingsResponse_ContentsEntry.encode({ key: key as any, value }, writer.uint32(26).fork()).join();
+    });
     return writer;
   },
 
@@ -617,6 +629,17 @@ export const ReadSettingsResponse: MessageFns<ReadSettingsResponse> = {
             message.mailPassword = reader.string();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            const entry3 = ReadSettingsResponse_ContentsEntry.decode(reader, reader.uint32());
+            if (entry3.value !== undefined) {
+              message.contents[entry3.key] = entry3.value;
+            }
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -636,6 +659,82 @@ export const ReadSettingsResponse: MessageFns<ReadSettingsResponse> = {
     const message = createBaseReadSettingsResponse();
     message.json = object.json ?? "";
     message.mailPassword = object.mailPassword ?? undefined;
+    message.contents = (globalThis.Object.entries(object.contents ?? {}) as [string, string][]).reduce(
+      (acc: { [key: string]: string }, [key, value]: [string, string]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.String(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    return message;
+  },
+};
+
+function createBaseReadSettingsResponse_ContentsEntry(): ReadSettingsResponse_ContentsEntry {
+  return { key: "", value: "" };
+}
+
+export const ReadSettingsResponse_ContentsEntry: MessageFns<ReadSettingsResponse_ContentsEntry> = {
+  encode(message: ReadSettingsResponse_ContentsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== "") {
+      writer.uint32(18).string(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReadSettingsResponse_ContentsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReadSettingsResponse_ContentsEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ReadSettingsResponse_ContentsEntry>): ReadSettingsResponse_ContentsEntry {
+    return ReadSettingsResponse_ContentsEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ReadSettingsResponse_ContentsEntry>): ReadSettingsResponse_ContentsEntry {
+    const message = createBaseReadSettingsResponse_ContentsEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? "";
     return message;
   },
 };

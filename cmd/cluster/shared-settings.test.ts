@@ -1,0 +1,247 @@
+import { afterAll, describe, expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { readServerSettings } from "../../engine/api/nodes/read-settings.ts";
+import type { Caller } from "../../engine/api/pipeline/caller.ts";
+import type { ApiContext } from "../../engine/api/pipeline/context.ts";
+import { value } from "../../engine/api/testing/live-cluster.ts";
+import type { NodeConfig } from "../../engine/model/node/node-config.ts";
+import { differingSettings } from "../../engine/model/node/server-settings.ts";
+import { isCopied, SHARED_SETTINGS, sharedName } from "../../engine/model/node/shared-settings.ts";
+import { publishedLabels } from "../../engine/node/published-labels.ts";
+import { createCertificates } from "../../engine/notifications/testing/mail-server.ts";
+import { nodeSettings } from "../agent/settings/node-settings.ts";
+import { runningSettings } from "../agent/settings/running-settings.ts";
+import { SETTINGS } from "../agent/settings/settings.ts";
+import { Invocation } from "../cli/invocation.ts";
+import type { World } from "../cli/world.ts";
+import { HostNode } from "./add/host-node.ts";
+import { storeSettings } from "./add/inherit-settings.ts";
+import { INSTALLATION_FILE } from "./add/installation.ts";
+import type { NodeFlags } from "./add/messages.ts";
+import { type Restored, restoreFiles } from "./restore-report.ts";
+
+const scratch = mkdtempSync(join(tmpdir(), "nl-shared-"));
+afterAll(() => rmSync(scratch, { recursive: true }));
+
+const newDirectory = (): string => mkdtempSync(join(scratch, "node-"));
+
+function fileWith(text: string): string {
+  const path = join(newDirectory(), "file");
+  writeFileSync(path, text);
+  return path;
+}
+
+const [ONE, OTHER] = [await createCertificates(), await createCertificates()];
+const RECIPIENT = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
+
+/** Two values of each shared setting, neither of which is its default. */
+const EXAMPLES: Readonly<Record<string, readonly [NodeFlags[string], NodeFlags[string]]>> = {
+  "notify-host": [["chat"], ["other"]],
+  "notify-command": ["cat", "true"],
+  "notify-ca": [fileWith(ONE.caPem), fileWith(OTHER.caPem)],
+  "notify-smtp": ["smtp://mail", "smtp://other"],
+  "notify-smtp-user": ["nl", "other"],
+  "notify-smtp-password-file": [fileWith("hunter2"), fileWith("other")],
+  "notify-domain": [["example.com"], ["example.org"]],
+  "notify-from": ["nl@example.com", "other@example.com"],
+  "dashboard-url": ["https://nl", "https://other"],
+  "oidc-audience": ["nl", "other"],
+  "keep-jobs": ["9h", "8h"],
+  "copy-limit": ["1Gi", "2Gi"],
+  placement: ["spread", "binpack"],
+  "backup-recipient": [[RECIPIENT], [RECIPIENT, await newRecipient()]],
+  "backup-every": ["2h", "3h"],
+  "backup-keep": ["2", "3"],
+};
+const ALL: NodeFlags = {
+  ...Object.fromEntries(Object.entries(EXAMPLES).map(([name, [first]]) => [name, first])),
+  store: "s3://bucket",
+  "oidc-issuer": "https://id",
+};
+
+async function newRecipient(): Promise<string> {
+  const { generateIdentity, identityToRecipient } = await import("age-encryption");
+  return identityToRecipient(await generateIdentity());
+}
+
+async function running(flags: NodeFlags, env: World["env"] = {}) {
+  const typed = new Invocation({
+    flags: new Map(Object.entries(flags)),
+    positionals: [],
+    command: [],
+  });
+  const world = { env } as World;
+  return runningSettings(typed, world, await nodeSettings(typed, world));
+}
+
+const configOf = async (flags: NodeFlags, env?: World["env"]): Promise<NodeConfig> =>
+  (await running(flags, env)).config;
+
+async function serverOf(config: NodeConfig) {
+  const labels = await publishedLabels(config, { digest: async (text) => text });
+  return { id: "", roles: ["server"], labels: labels() };
+}
+
+const differences = async (one: NodeConfig, other: NodeConfig) =>
+  differingSettings(await serverOf(one), await serverOf(other));
+
+/** What a server answers to another. */
+async function answerOf(config: NodeConfig, withMailPassword: boolean) {
+  const context = { givenSettings: () => config.given, notifications: () => config.notifications };
+  const { json, ...rest } = value(
+    await readServerSettings(context as ApiContext, {} as Caller, { withMailPassword }),
+  );
+  return { settings: JSON.parse(json), ...rest };
+}
+
+async function addedTo(source: NodeConfig): Promise<string> {
+  const directory = newDirectory();
+  writeFileSync(
+    join(directory, INSTALLATION_FILE),
+    JSON.stringify({ machine: "", flags: {}, how: "", warning: "" }),
+  );
+  await storeSettings(await answerOf(source, true), {
+    directory,
+    flags: {},
+    check: async () => {},
+  });
+  return directory;
+}
+
+async function restoredFrom(source: NodeConfig): Promise<NodeFlags> {
+  const root = newDirectory();
+  const oldNodes = [{ id: "old", isServer: true, ...(await answerOf(source, false)) }];
+  const restored = { report: { suspended: {} }, oldNodes, servers: null };
+  for (const [name, text] of Object.entries(
+    restoreFiles(restored as unknown as Restored, ["n1"]),
+  )) {
+    expect(text).not.toContain("hunter2");
+    mkdirSync(dirname(join(root, name)), { recursive: true });
+    writeFileSync(join(root, name), text);
+  }
+  return { dir: join(root, "n1"), config: join(root, "settings/old.yaml") };
+}
+
+test("each shared setting has an example, and each setting of notifications is shared", () => {
+  const unlisted = Object.keys(SETTINGS).filter(
+    (name) => SETTINGS[name]?.field === "notifications" && !isCopied(name),
+  );
+
+  expect(Object.keys(EXAMPLES).map(sharedName)).toEqual(Object.keys(SHARED_SETTINGS));
+  expect(unlisted).toEqual(["notify-smtp-helo"]);
+});
+
+describe.each(Object.entries(EXAMPLES))("%s", (flag, [, second]) => {
+  const name = sharedName(flag);
+
+  test("is compared", async () => {
+    const changed = await configOf({ ...ALL, [flag]: second });
+
+    expect(await differences(await configOf(ALL), changed)).toEqual([name]);
+  });
+
+  test("is restored from a backup", async () => {
+    const source = await configOf(ALL);
+
+    expect(await differences(source, await configOf(await restoredFrom(source)))).not.toContain(
+      name,
+    );
+  });
+
+  if (!isCopied(name)) return;
+
+  test("is copied, needs no restart, and can then be changed alone", async () => {
+    const source = await configOf(ALL);
+
+    const dir = await addedTo(source);
+
+    expect(await differences(source, await configOf({ dir }))).not.toContain(name);
+    expect(SETTINGS[name]?.reloads).toBe(true);
+    await new HostNode(
+      join(dir, "nl"),
+      { dir, [flag]: second },
+      { world: { env: {} } as World },
+    ).checkSettings();
+  });
+});
+
+describe("the CA of NODE_EXTRA_CA_CERTS", () => {
+  const CHAT = { "notify-host": ["chat"] };
+  const envWith = (text: string) => ({
+    NODE_EXTRA_CA_CERTS: fileWith(text),
+    HTTPS_PROXY: "http://proxy",
+  });
+
+  test("reaches an added server and a restore, without a key or a proxy", async () => {
+    const source = await configOf(CHAT, envWith(`${ONE.keyPem}\n${ONE.caPem}`));
+
+    const dir = await addedTo(source);
+
+    for (const config of [
+      await configOf({ dir }, envWith(OTHER.caPem)),
+      await configOf(await restoredFrom(source)),
+    ]) {
+      expect(config.notifications.ca?.map((pem) => pem.trim())).toEqual([ONE.caPem.trim()]);
+    }
+    expect(JSON.stringify(await answerOf(source, true))).not.toMatch(/PRIVATE|proxy/);
+  });
+
+  test("makes no difference between servers that send nothing", async () => {
+    expect(await differences(await configOf({}, envWith(ONE.caPem)), await configOf({}))).toEqual(
+      [],
+    );
+  });
+
+  test("is read again by a reload", async () => {
+    const env = envWith(ONE.caPem);
+    const { reload } = await running(CHAT, env);
+
+    writeFileSync(env.NODE_EXTRA_CA_CERTS, OTHER.caPem);
+
+    expect(value(await reload()).changed).toEqual(["notify-ca"]);
+  });
+});
+
+describe("version 1.4.0", () => {
+  test("finds no unknown setting in a copy or a backup", async () => {
+    const source = await configOf(ALL);
+
+    expect(readFileSync(join(await addedTo(source), "inherited.yaml"), "utf8")).not.toContain(
+      "notify-ca",
+    );
+    expect((await answerOf(source, false)).settings).not.toHaveProperty("notify-ca");
+  });
+
+  test("differs in no setting that it does not publish", async () => {
+    const server = await serverOf(await configOf(ALL));
+    const { "nl.settings/notify-ca": _, "nl.settings/placement": __, ...labels } = server.labels;
+
+    expect(differingSettings(server, { ...server, labels })).toEqual([]);
+  });
+
+  test("removes no CA as the source of a copy", async () => {
+    const directory = await addedTo(await configOf(ALL));
+
+    await storeSettings(
+      { settings: { "notify-host": ["chat"] }, contents: {} },
+      { directory, flags: {}, check: async () => {} },
+    );
+
+    expect((await configOf({ dir: directory })).notifications.ca).toHaveLength(1);
+  });
+});
+
+test.each([
+  ["/nowhere", "cannot be read"],
+  [fileWith(ONE.keyPem), "is not a PEM certificate"],
+  [
+    fileWith("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----"),
+    "is not a PEM certificate",
+  ],
+])("a wrong file in notify-ca is rejected (%#)", async (file, problem) => {
+  await expect(configOf({}, { NL_NOTIFY_CA: file })).rejects.toThrow(
+    `NL_NOTIFY_CA: ${file} ${problem}`,
+  );
+});
