@@ -6,11 +6,29 @@ import type { World } from "../cli/world.ts";
 
 type Request = Parameters<Client["backfillSchedule"]>[0];
 
+type Step = {
+  readonly name: string;
+  readonly spec?:
+    | {
+        readonly command: readonly string[];
+        readonly after: readonly { readonly job: string; readonly when: string }[];
+      }
+    | undefined;
+};
+
+/** `date` where the shell expects a command. */
+const CALLS_DATE =
+  /(?:^|[;&|(`\n])[ \t]*(?:\w+=[^\s;&|(`]*[ \t]+){0,4}(?:\/usr)?(?:\/bin\/)?date(?=$|[\s;&|)`>])/;
+const RUN_TIME = /NL_(?:SCHEDULED|PREVIOUS)_/;
+
 /** Prints what a backfill repeats, or leaves undone, that its range does not show. */
 export async function noteBackfill(client: Client, request: Request, world: World): Promise<void> {
   const isRerun = request.rerun || request.fromStep || request.onlyStep;
-  const notes = await (isRerun ? stepsLeft : timeNotes)(client, request);
-  for (const note of notes) world.err(`note: ${note}\n`);
+  const known = await client.getSchedule(request.name);
+  const steps = (known.ok && known.value.schedule?.definition?.jobs) || [];
+  const notes = isRerun ? stepsLeft(steps, request) : await timeNotes(client, request);
+  const repeated = steps.filter(({ name }) => !request.onlyStep || name === request.onlyStep);
+  for (const note of [...clockNotes(repeated), ...notes]) world.err(`note: ${note}\n`);
 }
 
 async function timeNotes(client: Client, request: Request): Promise<readonly string[]> {
@@ -19,10 +37,27 @@ async function timeNotes(client: Client, request: Request): Promise<readonly str
   return backfillNotes(planned.value.times.map(backfillTimeRecord), planned.value.timezone);
 }
 
-async function stepsLeft(client: Client, { name, onlyStep }: Request): Promise<readonly string[]> {
-  const known = await client.getSchedule(name);
-  const definition = known.ok ? known.value.schedule?.definition : undefined;
-  const next = (definition?.jobs ?? [])
+/** Such a step does the same day's work for every time of the backfill, and succeeds. */
+export function clockNotes(steps: readonly Step[]): readonly string[] {
+  const readsClock = ({ spec }: Step): boolean => {
+    const words = spec?.command ?? [];
+    return (
+      words.some((word) => CALLS_DATE.test(word)) && !words.some((word) => RUN_TIME.test(word))
+    );
+  };
+  const names = steps.filter(readsClock).map(({ name }) => cleanLine(name));
+  if (names.length === 0) return [];
+  const subject =
+    steps.length === 1
+      ? "the command calls"
+      : `${names.join(", ")} ${names.length === 1 ? "calls" : "call"}`;
+  return [
+    `${subject} date, so each run will see today's date; for the date of the run, use $NL_SCHEDULED_DATE (nl help replace-cron)`,
+  ];
+}
+
+function stepsLeft(steps: readonly Step[], { onlyStep }: Request): readonly string[] {
+  const next = steps
     .filter(({ spec }) =>
       spec?.after.some(({ job, when }) => job === onlyStep && when !== "failure"),
     )
