@@ -98,7 +98,7 @@ describe("an entry keeps its cron semantics:", () => {
       "A = 'x y'\nPATH=/opt/bin:/bin\nSHELL=/bin/bash\n@daily a",
       {
         cron: "@daily",
-        env: { A: "x y", PATH: "/opt/bin:/bin" },
+        env: { A: "x y", PATH: "/opt/bin:/bin", SHELL: "/bin/bash" },
         command: ["/bin/bash", "-c", "a"],
       },
     ],
@@ -134,14 +134,15 @@ describe("an entry keeps its cron semantics:", () => {
     expect(b).toHaveProperty("timezone", "Asia/Tokyo");
   });
 
-  test("an entry is rejected if the machine's zone has no name, unless one is set", async () => {
-    const env = { TZ: "JST-9" };
+  test("the shell's TZ does not move an entry, because cron does not see it", async () => {
+    const env = { TZ: "Pacific/Fiji" };
 
-    const unnamed = await imported("@daily a", {}, env);
+    const moved = await imported("@daily a", {}, env);
     const named = await imported("@daily a", { set: ["timezone=Asia/Tokyo"] }, env);
 
-    expect(unnamed.err).toContain("TZ=JST-9 matches no named zone: add --set timezone=ZONE");
-    expect([unnamed.code, named.code]).toEqual([1, 0]);
+    expect(moved.out).toBe((await imported("@daily a")).out);
+    expect(moved.err).toContain("cron does not see your shell's TZ=Pacific/Fiji");
+    expect(named.err).not.toContain("Fiji");
   });
 
   test.each([

@@ -2,7 +2,7 @@ import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { MAIL_LEVEL } from "../../engine/model/feature-level.ts";
-import { machineTimezone, unknownZoneText } from "../../engine/node/zones/machine-timezone.ts";
+import { unknownZoneText } from "../../engine/node/zones/machine-timezone.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -17,6 +17,7 @@ import { readText } from "../jobs/submit/spec-file.ts";
 import { rejection } from "../jobs/submit/spec-values.ts";
 import { isJsonFormat, outputFormat } from "../print/print.ts";
 import { asSchedules, errorIn } from "./crontab/as-schedules.ts";
+import { isZoneOfCron, type MachineCron, readMachineCron } from "./crontab/machine-cron.ts";
 import { type Crontab, type Fields, readCrontab } from "./crontab/read-crontab.ts";
 import { runHere } from "./crontab/run-here.ts";
 import { type MailSupport, UNKNOWN_MAIL } from "./crontab/variables.ts";
@@ -50,7 +51,8 @@ export const scheduleImport = command({
     }
     const error = errorIn("sample", sample);
     if (error !== null) throw rejection(error);
-    const timezone = machineTimezone(world.env["TZ"]) ?? UNKNOWN_ZONE;
+    const cron = readMachineCron();
+    const timezone = cron.timezone ?? UNKNOWN_ZONE;
     const hasUsers = invocation.toggle("system");
     const crontabs: Crontab[] = [];
     for (const file of invocation.positionals) {
@@ -62,7 +64,7 @@ export const scheduleImport = command({
       });
     }
     const isHere = invocation.isSet("here");
-    const importer = { ...ownUser(), machine: hostname() };
+    const importer = { ...ownUser(), machine: hostname(), cron };
     const hasMail = crontabs.some(({ text }) => /^[ \t]*MAILTO\b(?:.*@|[\s="']*$)/m.test(text));
     const mail = hasMail ? await readMailSupport(invocation, world) : UNKNOWN_MAIL;
     const items = crontabs.flatMap((crontab) => {
@@ -75,8 +77,8 @@ export const scheduleImport = command({
     world.out(isJson ? `${JSON.stringify({ schedules })}\n` : `${head}${yaml}`);
     for (const sentence of [...warnings, ...rejected]) world.err(`${cleanLine(sentence)}\n`);
     if (!isHere && Object.keys(schedules).length > 0) world.err(SANDBOXED);
+    explainZone(cron, { sample, rejected }, world);
     if (rejected.length === 0) return 0;
-    explainUnknownZone(timezone, sample, world);
     return Object.keys(schedules).length === 0 ? EXIT_FAILED : EXIT_PARTLY_FAILED;
   },
 });
@@ -100,9 +102,20 @@ async function readMailSupport(given: Invocation, world: World): Promise<MailSup
 /** It fails validation, so an entry is left out unless CRON_TZ or `--set` replaces it. */
 const UNKNOWN_ZONE = "unknown";
 
-function explainUnknownZone(timezone: string, sample: Fields, world: World): void {
-  if (timezone !== UNKNOWN_ZONE || "timezone" in sample) return;
-  world.err(`${unknownZoneText(world.env["TZ"])}: add --set timezone=ZONE\n`);
+function explainZone(
+  cron: MachineCron,
+  { sample, rejected }: { readonly sample: Fields; readonly rejected: readonly string[] },
+  world: World,
+): void {
+  if ("timezone" in sample) return;
+  const { timezone } = cron;
+  const { TZ } = world.env;
+  if (timezone === null) {
+    if (rejected.length > 0) world.err(`${unknownZoneText(undefined)}: add --set timezone=ZONE\n`);
+  } else if (TZ !== undefined && !isZoneOfCron(cron, TZ)) {
+    const note = `times are in ${timezone}, because cron does not see your shell's TZ=${TZ}`;
+    world.err(`${cleanLine(note)}; for another zone, add --set timezone=ZONE\n`);
+  }
 }
 
 const zoneComment = (timezone: string): string =>

@@ -51,6 +51,7 @@ export const INTEGRATION_AREAS = areasIn("tests/integrations", {
   "alert-delivery":
     "cmd/cluster/add/ cmd/cluster/outdated-servers.ts engine/api/notifications/ engine/model/node/shared-settings.ts",
   "container-owners": DOCKER,
+  "cron-import": "cmd/schedules/crontab/ cmd/schedules/schedule-import.ts engine/task-host/here/",
   "docker-users": DOCKER,
   "first-machine": "cmd/nodes/ cmd/cluster/add/ engine/leader/blobs/",
   "gnu-parallel": "cmd/map/ engine/leader/arrays/ engine/task-host/drivers/warm/",

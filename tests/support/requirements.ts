@@ -26,6 +26,7 @@ export const TOOLS = {
   pasta: debian("pasta", "passt"),
   perl: debian("perl", "perl-base"),
   curl: debian("curl", "curl"),
+  faketime: debian("faketime", "faketime"),
   tmux: debian("tmux", "tmux"),
   strace: debian("strace", "strace"),
   chromium: debian("chromium", "chromium"),

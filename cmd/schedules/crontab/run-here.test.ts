@@ -1,9 +1,14 @@
 import { expect, test } from "bun:test";
 import { asSchedules } from "./as-schedules.ts";
+import { parsePamVariables } from "./machine-cron.ts";
 import { readCrontab } from "./read-crontab.ts";
 import { runHere } from "./run-here.ts";
 
-const importer = { name: "alice", home: "/home/alice", machine: "desk" };
+const variables = parsePamVariables(
+  'LANG="de_DE.UTF-8"\nPATH=/snap/bin\nexport A=1 # one\nNL_ADDR=a',
+);
+const cron = { timezone: "UTC", variables, isDebian: true };
+const importer = { name: "alice", home: "/home/alice", machine: "desk", cron };
 
 test.each([
   ["/tmp/crontab", "@daily true", false, "/home/alice"],
@@ -26,4 +31,26 @@ test("an entry with here gets no warning about a relative path", () => {
   const imported = asSchedules(runHere(items, { path, importer }), (fields) => fields);
 
   expect(imported).toMatchObject({ rejected: [], warnings: [] });
+});
+
+function importHere(text: string) {
+  const items = readCrontab({ file: "tab", text, hasUsers: false, timezone: "UTC" });
+  return asSchedules(runHere(items, { path: "/tab", importer }), (fields) => fields);
+}
+
+test("an entry with here gets the variables of the machine, of cron and of its crontab", () => {
+  const { schedules } = importHere("MAILTO=ann\nLOGNAME=bob\n@daily a");
+
+  expect(schedules["a"]?.["env"]).toEqual({
+    ...{ LANG: "de_DE.UTF-8", A: "1 " },
+    ...{ SHELL: "/bin/sh", PATH: "/usr/bin:/bin", HOME: "/home/alice", LOGNAME: "alice" },
+    MAILTO: "ann",
+  });
+});
+
+test.each([
+  ["Asia/Tokyo", 1],
+  ["Etc/UTC", 0],
+])("reports an entry that CRON_TZ=%s moves from where cron started it", (zone, count) => {
+  expect(importHere(`CRON_TZ=${zone}\n@daily a`).warnings).toHaveLength(count);
 });

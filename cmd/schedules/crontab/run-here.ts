@@ -1,8 +1,16 @@
+import { isZoneOfCron, type MachineCron } from "./machine-cron.ts";
 import type { Fields, Item } from "./read-crontab.ts";
 import { suggestAlternative } from "./variables.ts";
 
 /** The user who imports a crontab, and their machine. */
-export type Importer = { readonly name: string; readonly home: string; readonly machine: string };
+export type Importer = {
+  readonly name: string;
+  readonly home: string;
+  readonly machine: string;
+  readonly cron: MachineCron;
+};
+
+type Entry = Extract<Item, { kind: "entry" }>;
 
 /** Cron stores each user's crontab under the user's name. */
 const SPOOLED = /(?:^|\/)(?:crontabs|spool\/cron(?:\/tabs)?)\/([^/]+)$/;
@@ -20,7 +28,8 @@ export function runHere(
     if (item.kind === "warning" && item.message.endsWith(SANDBOX_ADVICE)) return [];
     if (item.kind !== "entry") return [item];
     const user = item.user || owner;
-    if (user === importer.name) return [{ ...item, fields: asInCron(item, importer) }];
+    if (user === importer.name)
+      return [...zoneWarnings(item, importer), { ...item, fields: asInCron(item, importer) }];
     const message = `stays in a sandbox, because it ran as ${user}`;
     return [{ kind: "warning", where: item.where, message }, item];
   });
@@ -28,9 +37,29 @@ export function runHere(
 
 const SANDBOX_ADVICE = suggestAlternative({ name: "HOME", value: "/" });
 
-function asInCron(entry: Extract<Item, { kind: "entry" }>, { home, machine }: Importer): Fields {
+/** A job that names its machine gets nothing from the shell that applies it. */
+function asInCron(entry: Entry, { name, home, machine, cron }: Importer): Fields {
   const { driver: _, ...fields } = entry.fields;
-  const { PATH = "/usr/bin:/bin", HOME = home } = entry.variables;
-  const env = { ...(fields["env"] as Fields | undefined), PATH, HOME };
-  return { ...fields, env, here: HOME, machine };
+  // These are for the nl command, and a job may not set them.
+  const ofMachine = Object.entries(cron.variables).filter(([one]) => !one.startsWith("NL_"));
+  const written = Object.entries(entry.variables).map(
+    ([one, value]) => [one, cron.isDebian ? value.trimEnd() : value] as const,
+  );
+  const own = {
+    SHELL: "/bin/sh",
+    PATH: "/usr/bin:/bin",
+    HOME: home,
+    ...Object.fromEntries(written),
+  };
+  const env: Fields = { ...Object.fromEntries(ofMachine), ...own };
+  // Cron does not let a file change LOGNAME. A job has it by default.
+  const logName = "LOGNAME" in env ? { LOGNAME: name } : {};
+  return { ...fields, env: { ...env, ...logName }, here: own.HOME, machine };
+}
+
+function zoneWarnings({ where, variables }: Entry, { cron }: Importer): readonly Item[] {
+  const zone = variables["CRON_TZ"];
+  if (zone === undefined || !cron.isDebian || isZoneOfCron(cron, zone)) return [];
+  const message = `now starts in ${zone}, but this machine's cron ignored CRON_TZ; to keep its times, remove that line`;
+  return [{ kind: "warning", where, message }];
 }

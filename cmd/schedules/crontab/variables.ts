@@ -36,10 +36,9 @@ export const suggestAlternative = ({ name, value }: Variable): string =>
 
 export function withVariable(before: Settings, { name, value }: Variable): Settings {
   const settings = { ...before, written: { ...before.written, [name]: value } };
-  if (Object.hasOwn(INSTEAD, name)) return settings;
-  if (name === "SHELL") return { ...settings, shell: value };
   if (name === "CRON_TZ") return { ...settings, timezone: value };
   const { [name]: _, ...env } = settings.env;
-  const isSystemPath = name === "PATH" && SYSTEM_PATH.test(value);
-  return { ...settings, env: isSystemPath ? env : { ...env, [name]: value } };
+  const isOfSandbox = name === "HOME" || (name === "PATH" && SYSTEM_PATH.test(value));
+  const shell = name === "SHELL" ? value : settings.shell;
+  return { ...settings, shell, env: isOfSandbox ? env : { ...env, [name]: value } };
 }
