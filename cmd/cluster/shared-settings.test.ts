@@ -7,7 +7,11 @@ import type { Caller } from "../../engine/api/pipeline/caller.ts";
 import type { ApiContext } from "../../engine/api/pipeline/context.ts";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
-import { differingSettings } from "../../engine/model/node/server-settings.ts";
+import {
+  differingSettings,
+  hasOwnFlag,
+  holdsLevel,
+} from "../../engine/model/node/server-settings.ts";
 import { isCopied, SHARED_SETTINGS, sharedName } from "../../engine/model/node/shared-settings.ts";
 import { publishedLabels } from "../../engine/node/published-labels.ts";
 import { createCertificates } from "../../engine/notifications/testing/mail-server.ts";
@@ -202,6 +206,19 @@ describe("the CA of NODE_EXTRA_CA_CERTS", () => {
 
     expect(value(await reload()).changed).toEqual(["notify-ca"]);
   });
+});
+
+test("a server publishes the level that it holds, and the flags that override a copy", async () => {
+  const server = await serverOf(
+    await configOf({ "hold-level": "11", "keep-jobs": "1h" }, { NL_COPY_LIMIT: "1Gi" }),
+  );
+
+  expect([10, 11].map((level) => holdsLevel(server, level))).toEqual([false, true]);
+  expect(holdsLevel(await serverOf(await configOf({})), 11)).toBe(false);
+  expect(["keep-jobs", "copy-limit"].map((name) => hasOwnFlag(server, name))).toEqual([
+    true,
+    false,
+  ]);
 });
 
 describe("version 1.4.0", () => {

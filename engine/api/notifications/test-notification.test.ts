@@ -2,6 +2,8 @@ import { expect, test } from "bun:test";
 import { TestNotificationResponse } from "../../../proto/gen/nl/v1/notifications.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
+import { defaultNodeConfig } from "../../model/node/default-node-config.ts";
+import { settingsLabels } from "../../model/node/server-settings.ts";
 import { type DeliveryError, temporaryError } from "../../platform/notifier.ts";
 import { node, nodeInfo, TestCluster } from "../../state/testing/test-cluster.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -13,9 +15,12 @@ type Scene = {
   readonly own?: DeliveryError;
   readonly answers?: Readonly<Record<string, Answer>>;
   readonly down?: readonly number[];
+  /** The host with version 1.4.0. */
+  readonly old?: string;
 };
 
 const HOSTS = ["desk", "desk", "a", "a", "b"];
+const LABELS = settingsLabels(defaultNodeConfig({ cores: 1, profile: "development" }));
 const DELIVERED = ok(
   TestNotificationResponse.encode({ format: "", nodeId: "", status: 200, others: [] }).finish(),
 );
@@ -26,10 +31,11 @@ const CALLER = {
 };
 
 /** The leader is n1. */
-async function send({ own, answers = {}, down = [] }: Scene) {
+async function send({ own, answers = {}, down = [], old }: Scene) {
   const cluster = new TestCluster({ nodes: HOSTS.length });
   for (const [at, host] of HOSTS.entries()) {
-    const info = { labels: { "nl.host": host }, rpcAddress: `${host}:${at}` };
+    const published = host === old ? { "nl.settings/keep-jobs-millis": "1" } : LABELS;
+    const info = { labels: { "nl.host": host, ...published }, rpcAddress: `${host}:${at}` };
     cluster.run({ kind: "register-node", node: nodeInfo(at + 1, info) });
   }
   const called: string[] = [];
@@ -92,13 +98,9 @@ test("a failure that all servers share names none of them", async () => {
 });
 
 test("a machine that is down, or has an earlier version, is reported as untested", async () => {
-  const n5 = failWith(
-    "invalid_argument",
-    "unknown method /nl.v1.Notifications/SendTestNotification",
-  );
+  const { called, result } = await send({ down: [3, 4], old: "b" });
 
-  const { result } = await send({ down: [3, 4], answers: { n5 } });
-
+  expect(called).toEqual([]);
   expect(result.ok && result.value.others).toEqual([
     { nodeId: "n3", untested: "it is down" },
     { nodeId: "n5", untested: "it runs an older nl" },

@@ -7,6 +7,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { ERROR_CODES, failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { groupByMachine } from "../../model/node/group-by-machine.ts";
 import { hostNameOf } from "../../model/node/node-labels.ts";
+import { publishesAll } from "../../model/node/server-settings.ts";
 import { TO_COMMAND } from "../../model/notifications/receiver.ts";
 import type { DeliveryError, Message } from "../../platform/notifier.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
@@ -72,13 +73,14 @@ async function sendFrom(
 ): Promise<Result<TestSender, NlError>> {
   const nodeId = node.id;
   if (!isUp(context, node)) return ok({ nodeId, untested: "it is down" });
+  // It would deny the call that it does not know, and audit that.
+  if (!publishesAll(node)) return ok({ nodeId, untested: "it runs an older nl" });
   const leftMillis = caller.deadlineMillis - context.platform.clock.monotonicMillis();
   const timeoutMillis = Math.ceil(Math.max(leftMillis - HOP_MILLIS, 1));
   const rpc = NotificationsService.sendTestNotification;
   const answer = await callNode(context, caller, { node, rpc, request, timeoutMillis });
   if (answer.ok) return ok({ nodeId, status: answer.value.status, untested: "" });
-  const { code, message } = answer.error;
-  if (message.startsWith("unknown method")) return ok({ nodeId, untested: "it runs an older nl" });
+  const { code } = answer.error;
   const isSilent = ERROR_CODES[code].exit === ERROR_CODES.unreachable.exit;
   return isSilent ? failWith("refused", "the server did not respond", "see: nl status") : answer;
 }
@@ -108,7 +110,9 @@ function combinedError(
     ([problem, group]) => `from ${group.map(({ name }) => name).join(", ")}: ${problem}`,
   );
   const rest = delivered.length === 0 ? "" : `; it was delivered from ${delivered.join(", ")}`;
-  return nlError("refused", `the test failed ${parts.join("; ")}${rest}`, failed[0].hint);
+  const hints = ["nl status shows whether the settings of the servers differ", failed[0].hint];
+  const hint = hints.filter((one) => one !== "").join("; ");
+  return nlError("refused", `the test failed ${parts.join("; ")}${rest}`, hint);
 }
 
 /** It can do no more than a job can. */

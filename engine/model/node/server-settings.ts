@@ -55,6 +55,10 @@ export function settingsLabels(
 
 export const hasPublished = ({ labels }: Server): boolean => KEEP_JOBS in labels;
 
+/** False up to version 1.4.0. */
+export const publishesAll = (server: Server): boolean =>
+  NAMES.every((name) => digestOf(server, name) !== null);
+
 /** Its mail server, or one of its webhook hosts, is a different one on each machine. */
 export const notifiesLoopback = ({ labels }: Server): boolean => LOOPBACK in labels;
 
