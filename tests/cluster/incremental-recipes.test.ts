@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { startPostgres } from "../integrations/postgres.ts";
 import { isMissing } from "../support/requirements.ts";
 import { TEST_MILLIS } from "../support/test-settings.ts";
 import { runsTier } from "../support/tier.ts";
@@ -39,7 +40,10 @@ async function createInbox(name: string, loader = LOADER) {
   for (const part of ["schedules", "inbox", "out"])
     mkdirSync(`${cwd}/${part}`, { recursive: true });
   const steps = STEPS.filter(({ command }) => command.endsWith("schedules/inbox.yaml"));
-  const edited = steps.map((step) => ({ ...step, command: step.command.replace(LOADER, loader) }));
+  const edited = steps.map((step) => ({
+    ...step,
+    command: step.command.replace(LOADER, () => loader),
+  }));
   await runSteps(edited, { cwd, env });
   return async (files: readonly string[]) => {
     for (const file of files) writeFileSync(`${cwd}/inbox/${file}`, "");
@@ -72,6 +76,20 @@ test.skipIf(isMissing("sqlite"))("orders loads a row that appears below the curs
   await runSteps([...setup, { command, expected: ["1,2,3,4"] }], { cwd: lab.path("commits"), env });
 });
 
+test.skipIf(isMissing("sqlite"))("orders continues after its newest row is deleted", async () => {
+  mkdirSync(lab.path("deletes", "schedules"), { recursive: true });
+  const setup = STEPS.filter(({ command }) => /orders\.yaml$|CREATE TABLE/.test(command));
+  const command = `sqlite3 shop.db "INSERT INTO orders (item) VALUES ('a'), ('b')"
+    nl schedule run orders --unset-previous-result --wait
+    sqlite3 shop.db "DELETE FROM orders WHERE item = 'b'"
+    nl schedule run orders --wait
+    sqlite3 shop.db "INSERT INTO orders (item) VALUES ('c')"
+    nl schedule run orders --wait
+    sqlite3 warehouse.db "SELECT group_concat(item) FROM orders"`;
+
+  await runSteps([...setup, { command, expected: ["a,b,c"] }], { cwd: lab.path("deletes"), env });
+});
+
 test.each([
   ["reads standard input", READS, ["11", "12", "13"], ["14"]],
   ["prints", PRINTS, ["21"], ["22"]],
@@ -94,14 +112,14 @@ test("inbox loads a late file with an earlier name, and names with special chara
   expect(await load(late)).toEqual({ code: 0, loaded: [...late, "32"] });
 });
 
-test("inbox fails with its loader, and the next run loads the remaining files", async () => {
+test("inbox loads the files after a bad one, fails, and tries that one again", async () => {
   wrap("cp", 'case "$1" in */42) exit 1 ;; esac');
   const load = await createInbox("failure");
 
   const failed = await load(["41", "42", "43"]);
   wrap("cp", "");
 
-  expect(failed).toEqual({ code: 1, loaded: ["41"] });
+  expect(failed).toEqual({ code: 1, loaded: ["41", "43"] });
   expect(await load([])).toEqual({ code: 0, loaded: ["41", "42", "43"] });
 });
 
@@ -109,7 +127,7 @@ test("inbox fails with the first command of a loader's pipe", async () => {
   const load = await createInbox("pipe", 'gunzip -c "$file" | cat');
 
   expect(await load(["truncated.gz"])).toMatchObject({ code: 1 });
-  expect(readdirSync(lab.path("pipe", "loaded"))).toEqual([]);
+  expect(globSync("loaded/*/*", { cwd: lab.path("pipe") })).toEqual([]);
 });
 
 test("inbox is not empty until a success has followed the files of a failed run", async () => {
@@ -122,7 +140,7 @@ test("inbox is not empty until a success has followed the files of a failed run"
   };
 
   await load(["44", "bad"]);
-  rmSync(lab.path("deleted", "loading", "bad"));
+  for (const path of globSync(lab.path("deleted", "loading/*/bad"))) rmSync(path);
 
   expect([await isNextEmpty(), await isNextEmpty()]).toEqual([false, true]);
 });
@@ -141,6 +159,42 @@ test.each([
 
   expect(readFileSync(lab.path(name, "read"), "utf8")).toBe(expected);
 });
+
+test("inbox ignores a subdirectory, and fails without its directory", async () => {
+  wrap("cp", "");
+  const load = await createInbox("directories");
+  mkdirSync(lab.path("directories", "inbox", "old"));
+
+  expect(await load(["45"])).toEqual({ code: 0, loaded: ["45"] });
+  rmSync(lab.path("directories", "inbox"), { recursive: true });
+  expect((await load([])).code).not.toBe(0);
+});
+
+test.skipIf(isMissing("rsync", "postgres"))(
+  "inbox loads what rsync sends into PostgreSQL once",
+  async () => {
+    await using postgres = await startPostgres(lab);
+    await postgres.query("CREATE TABLE days (day int)");
+    const variables = Object.entries(postgres.env).map(([name, value]) => `${name}='${value}'`);
+    const loader = /```sh\n(.*psql.*)/.exec(readFileSync(`${MANUAL}/incremental.md`, "utf8"))?.[1];
+    const load = await createInbox("rsync", `export ${variables.join(" ")}; ${loader}`);
+    const cwd = lab.path("rsync");
+    mkdirSync(`${cwd}/logger`);
+    const send = async (name: string, ...days: readonly string[]) => {
+      const statements = days.map((day) => `INSERT INTO days VALUES (${day});\n`);
+      writeFileSync(`${cwd}/logger/${name}`, statements.join(""));
+      await Bun.$`rsync -a logger/ inbox/`.cwd(cwd);
+      return (await load([])).code;
+    };
+
+    const codes = [await send("a", "1"), await send("b", "2", "'bad'"), await send("c", "3")];
+    for (const path of globSync(`${cwd}/loading/*/b`)) rmSync(path);
+    codes.push(await send("b", "2"), await send("a", "4"));
+
+    expect(codes).toEqual([0, 1, 1, 0, 0]);
+    expect(await postgres.query("SELECT array_agg(day ORDER BY day) FROM days")).toBe("{1,2,3,4}");
+  },
+);
 
 test(`inbox loads a backlog of ${BACKLOG} files in one run`, async () => {
   rmSync(lab.path("bin", "cp"), { force: true });
