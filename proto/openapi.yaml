@@ -7881,6 +7881,8 @@ components:
           type: number
         doneBy:
           type: string
+        doneFrom:
+          type: string
         remindMillis:
           type: number
         accept:
@@ -8370,6 +8372,8 @@ components:
         failingRuns:
           type: number
         doneBy:
+          type: string
+        doneFrom:
           type: string
         remindMillis:
           type: number
@@ -9418,7 +9422,7 @@ components:
           description: "Team whose members can read, rerun, backfill and pause it; it still runs as you (`nl help teams`)"
           type: string
         alert:
-          description: "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long), `done_by` (the runs have not succeeded by this time of day) and `failing` (`true` reports repeated failures once; a number, after that many in a row). `remind` repeats active alerts at this interval"
+          description: "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long), `done_by` (the runs have not succeeded by this time of day; `done_from` sets when its window opens) and `failing` (`true` reports repeated failures once; a number, after that many in a row). `remind` repeats active alerts at this interval"
           type: object
           properties:
             no_success_for:
@@ -9434,6 +9438,8 @@ components:
                 - type: number
                   const: 0
             done_by:
+              type: string
+            done_from:
               type: string
             failing:
               anyOf:

@@ -1,4 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { HISTORY_PAGE_MAX } from "../../engine/model/schedule.ts";
 import { firingRecord } from "../../engine/records/schedule-record.ts";
 import { firingText, lastRun } from "../../engine/ui/view/schedule-text.ts";
@@ -15,6 +16,7 @@ export async function explainSchedule(
 ): Promise<boolean> {
   const found = await client.getScheduleHistory(name, { limit: HISTORY_PAGE_MAX, before: 0 });
   if (!found.ok) return false;
+  for (const { detail } of found.value.owedRuns) context.world.err(`note: ${cleanLine(detail)}\n`);
   const { definition, history = [] } = found.value.schedule ?? {};
   // A run can have waited for longer than the page of the history reaches.
   const runs = new Map(

@@ -18,7 +18,7 @@ const FILE = `schedules:
     keep: 12
     team: data
     accept: [quiet-need, empty-retry]
-    alert: {no_success_for: 26h, running_for: 2h, failing: 3, done_by: "07:00", remind: 12h}
+    alert: {no_success_for: 26h, running_for: 2h, failing: 3, done_by: "07:00", done_from: "01:00", remind: 12h}
     parameters: [{name: region, default: eu}]
     jobs: {load: {run: "true"}}
     finally: {tidy: {run: "true"}}
@@ -42,6 +42,7 @@ const PRINTED: Readonly<Record<string, RegExp>> = {
   "alert.running_for": /^alert rules .*running_for 2h/m,
   "alert.failing": /^alert rules .*failing 3/m,
   "alert.done_by": /^alert rules .*done_by 07:00/m,
+  "alert.done_from": /^alert rules .*done_from 01:00/m,
   "alert.remind": /^alert rules .*remind 12h/m,
   accept: /^accept +empty-retry, quiet-need$/m,
   paused: /^next +paused$/m,

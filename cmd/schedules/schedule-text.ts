@@ -24,6 +24,7 @@ export function alertRulesText({ definition }: Schedule): string {
     .map(([field, millis]) => `${field} ${shortestSpan(millis)}`)
     .concat(definition?.alertFailing ? [`failing ${definition.failingRuns ?? ""}`.trim()] : [])
     .concat(definition?.doneBy ? [`done_by ${definition.doneBy}`] : [])
+    .concat(definition?.doneFrom ? [`done_from ${definition.doneFrom}`] : [])
     .concat(definition?.remindMillis ? [`remind ${shortestSpan(definition.remindMillis)}`] : [])
     .join(", ");
 }

@@ -38,7 +38,7 @@ import { startFlowTimeouts } from "./time-out-flows.ts";
 import { inactivePeers, unreachablePeers } from "./unreachable-peers.ts";
 import { TimeOutPendingJobs } from "./waits/time-out-pending-jobs.ts";
 import { WatchNodes } from "./watch-nodes.ts";
-import { watchSchedules } from "./watch-schedules.ts";
+import { WatchSchedules } from "./watch-schedules.ts";
 import { WorkerSessions } from "./worker-sessions.ts";
 
 /** What the leader has received from a node during its term. */
@@ -84,6 +84,7 @@ type Duties = {
   readonly events: ObserveNodes;
   readonly notifying: NotifyDuty;
   readonly schedules: FireSchedules;
+  readonly alerts: WatchSchedules;
   readonly backfills: RunBackfills;
 };
 
@@ -236,6 +237,7 @@ class RunningDuties implements LeaderDuties {
     const members = new ReconcileMembers(leadership);
     const level = new RaiseLevel(leadership);
     const schedules = new FireSchedules(leadership);
+    const alerts = new WatchSchedules(leadership);
     const backfills = new RunBackfills(leadership);
     new CollectJobs(leadership).start();
     startFlowTimeouts(leadership, this.#sleeps);
@@ -248,12 +250,12 @@ class RunningDuties implements LeaderDuties {
     });
     const workerSessions = new WorkerSessions(leadership, heartbeats, reports);
     const watching = { nodes, temporary, disks, lowOnDisk, heartbeats, reports, workerSessions };
-    const others = { handOver, members, level, events, notifying, backfills, schedules };
+    const others = { handOver, members, level, events, notifying, backfills, schedules, alerts };
     this.#duties = { leadership, ...watching, placing, fanOut, feed, inputs, blobs, ...others };
     schedules.start();
     backfills.start();
     events.start();
-    watchSchedules(leadership);
+    alerts.start();
     maintainRunRecords(leadership);
   }
 
@@ -291,6 +293,7 @@ class RunningDuties implements LeaderDuties {
     duties.events.onFacts(facts);
     duties.notifying.onFacts(facts);
     duties.schedules.onFacts(facts);
+    duties.alerts.onFacts(facts);
     duties.backfills.onFacts(facts);
     for (const fact of facts) {
       if (fact.kind === "node-removed") {

@@ -20,3 +20,6 @@ export type OutcomeReason = {
   readonly step: string;
   readonly cause: string;
 };
+
+export const isSuccessful = (outcome: RunOutcome | undefined): boolean =>
+  outcome === "completed" || outcome === "held";

@@ -4,6 +4,7 @@ import {
   FLOWS_LEVEL,
   KEEP_LEVEL,
   MAIL_LEVEL,
+  OUTCOMES_LEVEL,
   PIPELINES_LEVEL,
   REMINDERS_LEVEL,
   SHARING_LEVEL,
@@ -127,7 +128,7 @@ export const SCHEDULE_FIELDS = {
   },
   alert: {
     description:
-      "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long), `done_by` (the runs have not succeeded by this time of day) and `failing` (`true` reports repeated failures once; a number, after that many in a row). `remind` repeats active alerts at this interval",
+      "When to alert: `no_success_for` (no run has succeeded for this long), `running_for` (a run is still running after this long), `done_by` (the runs have not succeeded by this time of day; `done_from` sets when its window opens) and `failing` (`true` reports repeated failures once; a number, after that many in a row). `remind` repeats active alerts at this interval",
     options: {
       noSuccessForMillis: { ...ALERT_DURATION, part: "no_success_for" },
       runningForMillis: { ...ALERT_DURATION, part: "running_for" },
@@ -140,6 +141,7 @@ export const SCHEDULE_FIELDS = {
         refines: "alertFailing",
       },
       doneBy: { type: "text", default: undefined, level: CARRY_LEVEL, part: "done_by" },
+      doneFrom: { type: "text", default: undefined, level: OUTCOMES_LEVEL, part: "done_from" },
       remindMillis: {
         type: "duration",
         default: undefined,

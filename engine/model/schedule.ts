@@ -48,6 +48,8 @@ export type RunOptions = {
   readonly failingRuns?: number | undefined;
   /** The time of day, as `HH:MM` in the schedule's zone, by which its runs must have succeeded. */
   readonly doneBy?: string | undefined;
+  /** The time of day from which a success counts for `doneBy`. */
+  readonly doneFrom?: string | undefined;
   /** The interval at which its active alerts are sent again. */
   readonly remindMillis?: number | undefined;
   /** The team whose members may read and repair its runs. */
@@ -102,14 +104,19 @@ export const hasAlertRules = (rules: AlertRules): boolean =>
 /** Why a scheduled time did not run. These alerts need no rule. */
 export type MissKind = "missed" | "refused" | "stuck";
 
-export type AlertKind =
-  | MissKind
-  | "no_success_for"
-  | "running_for"
-  | "failing"
-  | "done_by"
-  | "keep"
-  | "leftovers";
+export const ALERT_KINDS = [
+  "missed",
+  "refused",
+  "stuck",
+  "no_success_for",
+  "running_for",
+  "failing",
+  "done_by",
+  "keep",
+  "leftovers",
+] as const;
+
+export type AlertKind = (typeof ALERT_KINDS)[number];
 
 /** A condition of a schedule that needs attention. */
 export type Alert = {

@@ -2,7 +2,7 @@ import { firstLack } from "../model/constraints.ts";
 import { PERSONAL_LEVEL } from "../model/feature-level.ts";
 import { hostNameOf } from "../model/node/node-labels.ts";
 import { teamNameOf } from "../model/users/team-name.ts";
-import { scheduleJobs } from "../state/alerts/alert-changes.ts";
+import { scheduleJobs } from "../state/alerts/schedule-jobs.ts";
 import type { ClusterView, Job, NodeRecord } from "../state/cluster-state.ts";
 import { workersOf } from "../state/nodes/personal-workers.ts";
 import { SCHEDULE } from "../state/schedules/schedule.ts";

@@ -3,6 +3,7 @@ import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../mod
 import type { JOB_STATES, RunFacts } from "../model/run-facts.ts";
 import type { RunCause } from "../model/triggers/triggers.ts";
 import type { BlobIndex } from "./blobs/blob-index.ts";
+import type { JobRelations } from "./flows/job-relations.ts";
 import type { JobLinks } from "./jobs/job-fields.ts";
 import type { JobWaits } from "./jobs/job-waits.ts";
 import type { RerunCause } from "./lineage/run-record.ts";
@@ -336,6 +337,7 @@ export interface ClusterView {
   hasJobOfFlow(flowId: string): boolean;
   /** The stored jobs of a schedule's runs, including reruns. */
   scheduledJobs(schedule: ScheduleKey): JobsOfSchedule;
+  readonly relations: Pick<JobRelations, "liveElements">;
   readonly needs: Pick<NeedsIndex, "dependents">;
   /** Jobs whose id starts with `prefix`, at most `limit`. */
   findByPrefix(prefix: string, limit: number): readonly Job[];

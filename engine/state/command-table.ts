@@ -4,7 +4,7 @@ import { REMOVE_USER } from "./access/remove-user.ts";
 import { REVOKE_CREDENTIAL } from "./access/revoke-credential.ts";
 import { SET_TEAM } from "./access/set-team.ts";
 import { SET_USER } from "./access/set-user.ts";
-import { REVIEW_ALERTS } from "./alerts/review-alerts.ts";
+import { SET_ALERTS } from "./alerts/set-alerts.ts";
 import { DECIDE_APPROVAL } from "./approvals/decide-approval.ts";
 import { FAN_OUT } from "./arrays/fan-out.ts";
 import { FEED_ITEMS } from "./arrays/feed-items.ts";
@@ -40,6 +40,7 @@ import { HOLD_JOB, RELEASE_JOB } from "./jobs/hold-job.ts";
 import { REMOVE_JOB } from "./jobs/remove-job.ts";
 import { SUBMIT_JOBS } from "./jobs/submit-jobs.ts";
 import { TIME_OUT_PENDING } from "./jobs/time-out-pending.ts";
+import { REVIEW_ALERTS } from "./legacy/alerts/review-alerts.ts";
 import type { LogCommand, WireCase } from "./log-command.ts";
 import { DRAIN_NODE } from "./nodes/drain-node.ts";
 import { END_EXEMPTION } from "./nodes/lease-exemption.ts";
@@ -114,6 +115,7 @@ export const COMMANDS = {
   cancelBackfill: CANCEL_BACKFILL,
   cancelWaitingRun: CANCEL_WAITING_RUN,
   reviewAlerts: REVIEW_ALERTS,
+  setAlerts: SET_ALERTS,
 
   putTemplate: PUT_TEMPLATE,
   removeTemplate: REMOVE_TEMPLATE,

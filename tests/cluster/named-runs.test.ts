@@ -253,9 +253,11 @@ describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
     await apply({ alerted: { ...TIMES, jobs, alert: { failing: true } } });
     await nl("schedule run alerted --wait");
 
-    const { stdout, stderr } = await nl("status");
+    const [, command = ""] = await until("the alert has begun", async () => {
+      const { stdout, stderr } = await nl("status");
+      return /step load of \d{4}-.*: nl (.*)/.exec(stdout + stderr);
+    });
 
-    const [, command = ""] = /step load of \d{4}-.*: nl (.*)/.exec(stdout + stderr) ?? [];
     expect((await nl(command)).stderr).toContain("load/1 fr.csv");
   });
 

@@ -146,8 +146,9 @@ function compareAlert(world: World, subject: Subject): void {
     one === subject ||
     ((one.at ?? 0) <= (at ?? 0) && one.model.works.every(({ endedAt = since }) => endedAt < since));
   if (!world.subjects.every(isQuiet)) return;
-  const { alerts = [] } = world.nl.state.records(SCHEDULE_HEALTH).get("nightly") ?? {};
-  const isFiring = alerts.some(({ kind }) => kind === "failing");
+  const { alerts = [], failedRuns } = world.nl.state.records(SCHEDULE_HEALTH).get("nightly") ?? {};
+  // These histories have no leader, whose review would follow the stored failures.
+  const isFiring = failedRuns !== undefined || alerts.some(({ kind }) => kind === "failing");
   if (model.state === "completed") world.expect("the alert", isFiring, false);
   if (model.standingFailures().length > 0) world.expect("the alert", isFiring, true);
 }

@@ -1,9 +1,10 @@
 import { expect, test } from "bun:test";
+import { reviewSchedule } from "../../engine/leader/schedules/due-alerts.ts";
 import { localDate } from "../../engine/lib/local-time.ts";
 import type { JobId, NodeId, UnixMillis } from "../../engine/model/ids.ts";
 import { NO_ALERT_RULES } from "../../engine/model/schedule.ts";
 import { temporaryError } from "../../engine/platform/notifier.ts";
-import { SCHEDULE_HEALTH } from "../../engine/state/alerts/schedule-health.ts";
+import { healthOf, SCHEDULE_HEALTH } from "../../engine/state/alerts/schedule-health.ts";
 import { NODE_HEALTH } from "../../engine/state/events/node-health.ts";
 import { SCHEDULE } from "../../engine/state/schedules/schedule.ts";
 import { firingIds } from "../../engine/state/schedules/start-run.ts";
@@ -101,11 +102,18 @@ class History {
       const reports = world.cluster.state.attemptsOf(jobId).map((one) => reportOf(one, exit));
       world.run({ kind: "report-attempts", reports });
     }
-    this.#observeAlerts();
+    this.review();
   }
 
   review(): void {
-    this.world.run({ kind: "review-alerts", names: [...this.#definitions.keys()] });
+    const { cluster, now } = this.world;
+    const view = cluster.state;
+    const reviews = [...view.records(SCHEDULE).values()].flatMap((schedule) => {
+      const health = healthOf(view, schedule.id, now);
+      return reviewSchedule({ view, schedule, health, now }, now) ?? [];
+    });
+    if (reviews.length > 0)
+      this.world.run({ kind: "set-alerts", reviews, seenIndex: view.appliedIndex });
     this.#observeAlerts();
   }
 

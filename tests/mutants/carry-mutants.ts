@@ -3,10 +3,11 @@ import type { Edit, Mutant } from "./mutant.ts";
 const CARRY = "engine/state/runs/carry.ts";
 const RUN_RESULT = "engine/state/runs/run-result.ts";
 const CONCLUDE = "engine/state/runs/conclude-run.ts";
+const NOTES = "engine/state/runs/run-notes.ts";
 const EMPTY_FLOW = "engine/state/runs/empty-flow.ts";
-const HELD_ALERT = "engine/state/alerts/held-alert.ts";
+const HELD_ALERT = "engine/state/legacy/alerts/held-alert.ts";
 const LAST_RUNS = "engine/state/retention/last-runs.ts";
-const DEADLINE = "engine/state/alerts/deadline-alert.ts";
+const DEADLINE = "engine/state/legacy/alerts/deadline-alert.ts";
 
 /** The tests for what the random histories cannot see, or seldom reach. */
 const DETECTORS: Readonly<Record<string, string>> = {
@@ -129,14 +130,14 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
     replace: "from",
   }),
   mutant("C18", "a day between two deadlines always has 24 hours", {
-    file: "engine/leader/schedules/passed-deadline.ts",
+    file: "engine/leader/legacy/passed-deadline.ts",
     find: "at, from, dueAt, dueDateFrom",
     replace: "at: from + DAY_MILLIS, from, dueAt, dueDateFrom",
   }),
   mutant("C19", "the cursor never advances", {
     file: CONCLUDE,
-    find: "isClear ? finishCarrying",
-    replace: "false ? finishCarrying",
+    find: "heldBy ? run : finishCarrying",
+    replace: "true ? run : finishCarrying",
   }),
   mutant("C20", "every run with a poll is empty", {
     file: EMPTY_FLOW,
@@ -161,8 +162,8 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
   }),
   mutant("C24", "the cursor passes a step that was left out", {
     file: CONCLUDE,
-    find: "obstacles.length === 0",
-    replace: 'obstacles.every(({ kind }) => kind !== "changed-step")',
+    find: "run.carry ? leftOut : []",
+    replace: "[]",
   }),
   mutant("C25", "a rerun with changes moves the cursor", {
     file: CONCLUDE,
@@ -170,7 +171,7 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
     replace: "undefined",
   }),
   mutant("C26", "a run has no remarks", {
-    file: CONCLUDE,
+    file: NOTES,
     find: "remarks.length === 0 ? undefined : remarks",
     replace: "undefined",
   }),
@@ -190,7 +191,7 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
     replace: "false",
   }),
   mutant("C30", "an empty retry hides its failure", {
-    file: CONCLUDE,
+    file: NOTES,
     find: "return failed === undefined ?",
     replace: "return true ?",
   }),

@@ -168,13 +168,13 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     replace: "this.#plan()",
   }),
   node("N50", "an active alert begins again at every review", {
-    file: "engine/state/alerts/alert-changes.ts",
-    find: "health.alerts.some((alert) => alert.kind === kind) ? null : check(watched)",
-    replace: "check(watched)",
+    file: "engine/leader/schedules/due-alerts.ts",
+    find: "health.alerts.some((one) => one.kind === kind) ? undefined : find()",
+    replace: "find()",
   }),
   node("N51", "the alerts of a removed schedule never end", {
     file: "engine/state/alerts/watch-schedule.ts",
-    find: "for (const alert of health.alerts) {",
-    replace: "for (const alert of health.alerts.slice(0, 0)) {",
+    find: "of healthOf(state, name, at).alerts)",
+    replace: "of healthOf(state, name, at).alerts.slice(0, 0))",
   }),
 ];

@@ -13,6 +13,7 @@ import {
   type RunHistory,
 } from "../../state/runs/run-history.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
+import { outcomeOf } from "../../state/runs/run-outcome.ts";
 import { hasStarted, isFlowRun } from "../../state/runs/run-state.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { TRIAL_RUN_INDEX } from "../../state/schedules/schedule-link.ts";
@@ -97,7 +98,7 @@ function* addRuns(
   const jobs = presentSchedule(view, key)?.jobs ?? [];
   const spec = jobs.length === 1 ? scheduledSpecs(jobs)[0]?.spec : undefined;
   yield* mapInSlices(
-    records,
+    records.filter((record) => record.state === "running" || outcomeOf(record) !== "empty"),
     () => 1,
     (record) => {
       const run = pastRun(record);

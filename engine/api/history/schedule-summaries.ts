@@ -10,8 +10,8 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { isAboutKilled } from "../../model/notes/run-remarks.ts";
 import { ANY_STATE, SCHEDULE_STATES } from "../../model/schedule-state.ts";
 import { isLateOrAlerting, SCHEDULE_STATUSES } from "../../model/schedule-status.ts";
-import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { heldCursor } from "../../state/runs/held-cursor.ts";
 import { runsBefore } from "../../state/runs/read-runs.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
@@ -135,7 +135,7 @@ function* summaryOf(
     () => INSTANT_RECORDS,
     (instant) => instant,
   );
-  const held = view.records(SCHEDULE_HEALTH).get(schedule.id)?.heldWork;
+  const held = heldCursor(view, schedule)?.newest;
   const [job] = run === undefined ? [] : jobsOfRun(view, run);
   return {
     schedule: scheduleMessage(schedule, view, "names"),
@@ -147,7 +147,7 @@ function* summaryOf(
     marks: Array.from(hours.values(), worstMark),
     upcoming,
     killedProcesses: killedProcesses(view, schedule, now),
-    cursorHeld: (isCompletion(status) && held?.isSuccess) || undefined,
+    cursorHeld: (isCompletion(status) && held && !held.isEmpty) || undefined,
   };
 }
 

@@ -10,6 +10,7 @@ import {
   renameItemsSource,
   withoutItems,
 } from "../../model/job-fields/items-from.ts";
+import { fieldChanges } from "../../model/job-fields/same-work.ts";
 import type { ArraySpec, JobSpec } from "../../model/job-spec.ts";
 import { removedInput } from "../../scheduler/inputs/removed-input.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
@@ -50,7 +51,6 @@ import {
   withVersionHint,
 } from "../reruns/rerun-errors.ts";
 import { rerunParameters } from "../reruns/rerun-parameters.ts";
-import { fieldChanges } from "../reruns/step-changes.ts";
 import { mixedInputs, rejectUncertainInputs } from "../reruns/uncertain-inputs.ts";
 import { hasFinished } from "./get-job.ts";
 import { resolveJob } from "./resolve-job.ts";

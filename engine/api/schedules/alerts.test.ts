@@ -34,7 +34,7 @@ test("the leader raises an alert, which the status and the schedule list both sh
   expect(listed).toMatchObject({ alerts, definition: { noSuccessForMillis: 1_000 } });
   expect(same.change).toBe("same");
   expect(changed.fields).toEqual(["alert.no_success_for"]);
-  expect(value(await client.getStatus()).alerts).toEqual([]);
+  while (value(await client.getStatus()).alerts.length > 0) await Bun.sleep(20);
 });
 
 test("alert rules are rejected below feature level 5", async () => {

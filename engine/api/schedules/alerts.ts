@@ -46,11 +46,8 @@ function withPresentDetail(view: ClusterView, alert: ScheduleAlert): ScheduleAle
   if (schedule === undefined) return alert;
   if (alert.kind === "failing")
     return { ...alert, detail: alert.detail + lastFailure(view, schedule) };
-  return {
-    ...alert,
-    detail:
-      (alert.kind === "stuck" && stuckDetail(view, schedule)) || detailWithWorker(view, alert),
-  };
+  const detail = (alert.kind === "stuck" && stuckDetail(view, schedule)) || alert.detail;
+  return { ...alert, detail: detailWithWorker(view, { ...alert, detail }) };
 }
 
 /** The stored detail has only a job id, because apply cannot use time zones. */

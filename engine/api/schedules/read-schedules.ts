@@ -19,7 +19,7 @@ import { removalEffects } from "./edits/edit-effects.ts";
 import { missingSchedule, recordedChanges } from "./recorded-changes.ts";
 import { scheduleHistory } from "./schedule-history.ts";
 import { scheduleMessage } from "./schedule-message.ts";
-import { waitingRun } from "./waiting-run.ts";
+import { owedRuns, waitingRun } from "./waiting-run.ts";
 
 const NEXT_MAX = 1_000;
 const HISTORY_DEFAULT = 20;
@@ -74,6 +74,7 @@ function scheduleResponse(
     next: [...next],
     removalEffects: withRemovalEffects ? removalEffects(view, schedule) : [],
     waitingRuns,
+    owedRuns: owedRuns(view, schedule),
     incompleteUntil,
     index: view.appliedIndex,
   };

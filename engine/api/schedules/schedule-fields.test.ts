@@ -35,6 +35,7 @@ const EXAMPLES: Record<Exclude<keyof typeof SCHEDULE_FIELDS, "defaults">, readon
     { failing: true },
     { failing: 3 },
     { done_by: "07:00" },
+    { done_by: "07:00", done_from: "01:00" },
     { remind: "12h" },
   ],
   accept: [["quiet-need"], ["empty-retry", "unchecked-pipe"]],

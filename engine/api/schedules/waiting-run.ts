@@ -1,8 +1,11 @@
 import type { WaitingRun } from "../../../proto/gen/nl/v1/schedules.ts";
 import { latestTime, PRESENT_TIMES } from "../../calendar/moved-times.ts";
 import { localTime } from "../../lib/local-time.ts";
+import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { withVersions } from "../../model/notes/run-changes.ts";
+import { owedTimes, stuckTime } from "../../state/alerts/owed-times.ts";
+import { healthOf, type Watched } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { changesOfJob } from "../../state/lineage/run-changes.ts";
 import { runAt } from "../../state/runs/read-runs.ts";
@@ -56,13 +59,29 @@ export function presentStatus(view: ClusterView, schedule: Schedule, run: Blocke
   return { ...status, substitute };
 }
 
-/** The present text of the alert `stuck`, if runs that wait for their needs are its cause. */
+/** The present text of the alert `stuck`. Below `OUTCOMES_LEVEL`, only if it is about `needs`. */
 export function stuckDetail(view: ClusterView, schedule: Schedule): string | undefined {
-  const [run, ...later] = schedule.blocked?.filter(({ reported }) => reported !== "") ?? [];
-  if (run === undefined) return undefined;
-  const { detail, remedy } = waitingRun(view, schedule, run.at);
-  const more = later.length === 0 ? "" : `; ${later.length} more: nl explain ${schedule.id}`;
-  return `the run of ${localTime(run.at, schedule.timezone)} is waiting for ${detail}; ${remedy}${more}`;
+  const reported = schedule.blocked?.filter((run) => run.reported !== "") ?? [];
+  const owed = view.featureLevel < OUTCOMES_LEVEL ? undefined : stuckTime(watched(view, schedule));
+  if (owed !== undefined && owed.kind !== "blocked") return owed.detail;
+  const at = (owed?.at as UnixMillis | undefined) ?? reported[0]?.at;
+  if (at === undefined) return undefined;
+  const { detail, remedy } = waitingRun(view, schedule, at);
+  const count = reported.filter((run) => run.at !== at).length;
+  const more = count === 0 ? "" : `; ${count} more: nl explain ${schedule.id}`;
+  return `the run of ${localTime(at, schedule.timezone)} is waiting for ${detail}; ${remedy}${more}`;
+}
+
+/** The owed times that have neither a job nor a waiting run to explain them. */
+export const owedRuns = (view: ClusterView, schedule: Schedule): WaitingRun[] =>
+  owedTimes(watched(view, schedule))
+    .filter(({ kind }) => kind === "record")
+    .map(({ at, detail }) => ({ instant: at, detail, remedy: "" }))
+    .toArray();
+
+function watched(view: ClusterView, schedule: Schedule): Watched {
+  const now = view.appliedAt;
+  return { view, schedule, health: healthOf(view, schedule.id, now), now };
 }
 
 /** Empty unless a backfill would need the date of the run to replace it, and that date is unknown. */

@@ -20,22 +20,24 @@ export function parseAlertRules(input: unknown): Parsed {
   if (typeof input !== "object" || input === null || Array.isArray(input)) {
     return err(specError("alert", "must be a mapping", "alert: {no_success_for: 26h}"));
   }
-  const rules = { ...NO_ALERT_RULES };
+  const rules: Partial<ScheduleOptions> = { ...NO_ALERT_RULES };
   for (const [field, value] of Object.entries(input)) {
     const rule = parseRule(field, value);
     if (!rule.ok) return rule;
     Object.assign(rules, rule.value);
   }
+  if (rules.doneFrom !== undefined && rules.doneBy === undefined)
+    return err(specError("alert.done_from", "requires done_by", 'add done_by: "07:00"'));
   return ok(rules);
 }
 
 function parseRule(field: string, value: unknown): Parsed {
   if (field === "failing") return parseFailing(value);
-  if (field === "done_by") return parseDoneBy(value);
+  if (field === "done_by" || field === "done_from") return parseTimeOfDay(field, value);
   if (field === "remind") return parseRemind(value);
   const key = DURATIONS.get(field);
   if (key === undefined) {
-    const hint = `fields: ${[...DURATIONS.keys(), "done_by", "failing", "remind"].join(", ")}`;
+    const hint = `fields: ${[...DURATIONS.keys(), "done_by", "done_from", "failing", "remind"].join(", ")}`;
     return err(specError(`alert.${field}`, "is not a field of alert", hint));
   }
   const millis = parseDuration(value);
@@ -53,11 +55,11 @@ function parseFailing(value: unknown): Parsed {
   return err(specError("alert.failing", message, "failing: 3"));
 }
 
-function parseDoneBy(value: unknown): Parsed {
+function parseTimeOfDay(field: "done_by" | "done_from", value: unknown): Parsed {
   if (typeof value === "string" && /^([01]?\d|2[0-3]):[0-5]\d$/.test(value))
-    return ok({ doneBy: value.padStart(5, "0") });
+    return ok({ [field === "done_by" ? "doneBy" : "doneFrom"]: value.padStart(5, "0") });
   const message = "must be a time of day from 00:00 to 23:59, in the schedule's time zone";
-  return err(specError("alert.done_by", message, 'done_by: "07:00"'));
+  return err(specError(`alert.${field}`, message, `${field}: "07:00"`));
 }
 
 function parseRemind(value: unknown): Parsed {

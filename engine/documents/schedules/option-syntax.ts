@@ -50,6 +50,7 @@ const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
         no_success_for: duration,
         running_for: duration,
         done_by: z.string(),
+        done_from: z.string(),
         failing: z.union([z.boolean(), z.int().min(1).max(FAILING_RUNS_MAX)]),
         remind: duration,
       })

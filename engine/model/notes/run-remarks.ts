@@ -37,6 +37,12 @@ const declareOptional = ({ step, cause, others }: Facts): string =>
   `if ${step} is optional, add a last step with ` +
   `after: [${dependency(cause, "any")}, ${others.map(unlessFailed).join(", ")}]`;
 
+/** Without `carry`, `cause` is the variable that stays. */
+const afterHeldRerun = ({ cause, schedule }: Facts): string =>
+  cause === ""
+    ? `the next run repeats its range; to start it now: nl schedule run ${schedule}`
+    : `this rerun does not advance ${cause}`;
+
 const TEXTS = {
   /** `others` is the step that lists the items of `cause`, and then as for `leftOut`. */
   "empty-array": ({ others: [source, ...others], ...facts }: Facts) => ({
@@ -70,13 +76,13 @@ const TEXTS = {
     message: `rerun ${cause} had nothing to do, so the earlier success stands`,
     remedy: "",
   }),
-  "changed-step": ({ step, schedule }: Facts) => ({
-    message: `${step} did not run as the schedule defines it`,
-    remedy: `the next run repeats its range; to start it now: nl schedule run ${schedule}`,
+  "changed-step": (facts: Facts) => ({
+    message: `${facts.step} did not run as the schedule defines it`,
+    remedy: afterHeldRerun(facts),
   }),
-  "out-of-date": ({ step, schedule }: Facts) => ({
-    message: `${step} has not followed the rerun of a step before it`,
-    remedy: `the next run repeats its range; to start it now: nl schedule run ${schedule}`,
+  "out-of-date": (facts: Facts) => ({
+    message: `${facts.step} has not followed the rerun of a step before it`,
+    remedy: afterHeldRerun(facts),
   }),
   "still-skipped": ({ step, schedule }: Facts) => ({
     message: `${step} is still skipped after the rerun of a step before it`,

@@ -1,7 +1,7 @@
 import { utcTime } from "../../lib/local-time.ts";
 import type { AlertEvent } from "../../model/schedule.ts";
 import { activeMillis } from "../cluster/pause.ts";
-import type { Watched } from "./alert-changes.ts";
+import type { Watched } from "./schedule-health.ts";
 
 /**
  * The active alerts that `remind` sends again at `now`. `keep` has its own daily messages.

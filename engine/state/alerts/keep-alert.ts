@@ -1,7 +1,7 @@
 import { KEEP_ALERT_LEVEL, NEWEST_FILES_LEVEL } from "../../model/feature-level.ts";
 import type { Applying } from "../applying.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
-import { changeAlert } from "./review-alerts.ts";
+import { changeAlert } from "./change-alert.ts";
 import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
 
 /** What an entry means for the kept runs of one schedule. The leader knows which runs are kept. */

@@ -3,14 +3,16 @@ import {
   KEEP_ALERT_LEVEL,
   MAIL_LEVEL,
   MAINTENANCE_LEVEL,
+  OUTCOMES_LEVEL,
   PIPELINES_LEVEL,
   REMINDERS_LEVEL,
   SUCCESS_LEVEL,
   V1_LEVEL,
 } from "../../model/feature-level.ts";
-import type { UnixMillis } from "../../model/ids.ts";
+import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertKind, MissKind } from "../../model/schedule.ts";
 import type { ClusterView } from "../cluster-state.ts";
+import type { Schedule } from "../schedules/schedule.ts";
 import {
   choice,
   flag,
@@ -20,6 +22,7 @@ import {
   omittable,
   optional,
   text,
+  word,
 } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
@@ -34,12 +37,18 @@ export type ScheduleHealth = {
   readonly succeededFor?: UnixMillis | undefined;
   /** When the rejection of a webhook delivery was last recorded. */
   readonly deliveryRejectedAt?: UnixMillis | undefined;
-  /** With `failingRuns`: the times of the last runs that failed since a run succeeded. */
+  /** With `failing`: the times of the last runs that failed since a run ended well. */
   readonly failedRuns?: readonly UnixMillis[] | undefined;
   readonly deadline?: ExaminedDeadline | undefined;
-  /** The earliest time of a success that counted for the last examined deadline; 0 = none was owed. */
+  /** Only below `OUTCOMES_LEVEL`, like the next: the start of the last examined deadline's day, or 0. */
   readonly deadlineDayFrom?: number | undefined;
   readonly heldWork?: HeldWork | undefined;
+  /** The newest of each kind. */
+  readonly incidents?: readonly Incident[] | undefined;
+  /** The log index up to which the leader has reported the incidents. */
+  readonly reviewedIndex?: number | undefined;
+  /** The last due time at which the previous run was waiting for a node, and the entry that decided it. */
+  readonly starved?: { readonly at: number; readonly index: number } | undefined;
   /** When its kept runs were last found at risk or deleted, and when a deletion was last reported. */
   readonly keepAtRiskAt?: UnixMillis | undefined;
   readonly keepLostAt?: UnixMillis | undefined;
@@ -51,8 +60,33 @@ export type ScheduleHealth = {
   readonly alerts: readonly Alert[];
 };
 
-/** `at` is the last `done_by` that was examined. The others are of the last that was missed, or 0. */
-type ExaminedDeadline = { readonly at: number; readonly from: number; readonly lateAt: number };
+export type Watched = {
+  readonly view: ClusterView;
+  readonly schedule: Schedule;
+  readonly health: ScheduleHealth;
+  readonly now: UnixMillis;
+};
+
+/** Something that went wrong with the run of `at`. It begins an alert even if it is made good at once. */
+export type Incident = {
+  readonly kind: "missed" | "refused" | "failing" | "leftovers";
+  readonly at: number;
+  readonly detail: string;
+  /** The job that has failed, or empty. */
+  readonly jobId: JobId | "";
+  /** The log index of its entry. */
+  readonly index: number;
+};
+
+/**
+ * `at` is the last `done_by` that was examined. The last that was missed needs a success from `from`
+ * on, and a run from `lateAt` on that ends well. Both are 0 if nothing is missing.
+ */
+export type ExaminedDeadline = {
+  readonly at: number;
+  readonly from: number;
+  readonly lateAt: number;
+};
 
 /** `since` and `at` are the end and the time of the first run that held it. The others are of the last. */
 type HeldWork = {
@@ -72,6 +106,14 @@ export const ALERT_KIND_FIELD = choice<AlertKind>({
   done_by: 7,
   keep: 6,
   leftovers: 8,
+});
+
+const INCIDENT = group<Incident>({
+  kind: word(),
+  at: number(),
+  detail: text(),
+  jobId: text(),
+  index: number(),
 });
 
 export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
@@ -101,6 +143,9 @@ export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
       group<HeldWork>({ since: number(), at: number(), detail: text(), isSuccess: flag() }),
     ),
     remindedAt: omittable(REMINDERS_LEVEL, number<UnixMillis>()),
+    incidents: omittable(OUTCOMES_LEVEL, list(INCIDENT)),
+    reviewedIndex: omittable(OUTCOMES_LEVEL, number()),
+    starved: omittable(OUTCOMES_LEVEL, group({ at: number(), index: number() })),
   },
 });
 
@@ -113,3 +158,13 @@ export const healthOf = (view: ClusterView, name: string, now: UnixMillis): Sche
     misses: { missed: 0, refused: 0, stuck: 0 },
     alerts: [],
   };
+
+/** The incidents that no message and no active alert covers. */
+export const unreportedIncidents = ({
+  incidents = [],
+  reviewedIndex = 0,
+  alerts,
+}: ScheduleHealth): readonly Incident[] =>
+  incidents.filter(
+    ({ kind, index }) => index > reviewedIndex && !alerts.some((one) => one.kind === kind),
+  );

@@ -1,81 +1,98 @@
 import { utcTime } from "../../lib/local-time.ts";
-import { PERSONAL_LEVEL, PIPELINES_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
-import type { NodeId } from "../../model/ids.ts";
+import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
 import type { MissKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
-import { noteJobEndBefore9 } from "../legacy/alert-at-job-end.ts";
+import { isSkipped } from "../flows/skip-step.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import {
+  noteFiringBefore12,
+  noteJobEndBefore12,
+  noteMissBefore12,
+  noteScheduleChangeBefore12,
+} from "../legacy/alerts/watch-schedule.ts";
 import { countsForRun, currentFlow } from "../lineage/latest-runs.ts";
 import { runForJob, runsBefore } from "../runs/read-runs.ts";
 import { firingAt } from "../runs/record-firing.ts";
-import { tasksOf } from "../runs/run-attempts.ts";
 import { historyKey, presentSchedule } from "../runs/run-history.ts";
-import { hasRemark, hasStarted } from "../runs/run-state.ts";
+import { hasDoneWork, hasRemark, hasStarted } from "../runs/run-state.ts";
 import type { ScheduledRun } from "../runs/scheduled-run.ts";
 import type { FireSchedule } from "../schedules/fire-schedule.ts";
-import { type Firing, SCHEDULE, type Schedule } from "../schedules/schedule.ts";
-import { lastStartOf, scheduleJobs } from "./alert-changes.ts";
-import { noteFailure, noteRecovery } from "./failing-alert.ts";
-import { hungRun } from "./hung-run.ts";
-import { changeAlert, reviewAlerts } from "./review-alerts.ts";
-import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
+import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import { hasLackedNode } from "./job-waits.ts";
+import {
+  healthOf,
+  type Incident,
+  SCHEDULE_HEALTH,
+  type ScheduleHealth,
+  unreportedIncidents,
+} from "./schedule-health.ts";
+import { applyAlertChange } from "./set-alerts.ts";
+
+/** Stores the facts that only one entry shows. The leader derives the alerts from them. */
+
+type Miss = Pick<Incident, "at" | "detail"> & {
+  readonly kind: Exclude<MissKind, "stuck">;
+  readonly count: number;
+};
 
 /** Call after a schedule was created, changed, paused, resumed or removed. */
 export function noteScheduleChange(applying: Applying, name: string, before?: Schedule): void {
   const { state, at } = applying;
-  if (state.featureLevel < PIPELINES_LEVEL) return;
+  if (state.featureLevel < OUTCOMES_LEVEL) {
+    noteScheduleChangeBefore12(applying, name, before);
+    return;
+  }
   const schedule = state.records(SCHEDULE).get(name);
-  const health = healthOf(state, name, at);
+  // The next review would no longer find the receivers of these.
+  if (before !== undefined && before.principal !== schedule?.principal) {
+    for (const incident of unreportedIncidents(healthOf(state, name, at)))
+      applyAlertChange(applying, before, { ...incident, state: "firing" });
+  }
   if (schedule !== undefined) {
-    const isResumed = before?.paused === true && !schedule.paused;
-    if (isResumed) applying.put(SCHEDULE_HEALTH, { ...health, watchedSince: at });
-    reviewAlerts(applying, schedule);
+    updateHealth(
+      applying,
+      schedule,
+      before?.paused && !schedule.paused ? { watchedSince: at } : {},
+    );
   } else if (before !== undefined) {
-    const detail = "the schedule was removed";
-    for (const alert of health.alerts) {
-      changeAlert(applying, before, { ...alert, schedule: name, state: "resolved", detail });
-    }
+    const end = { state: "resolved", detail: "the schedule was removed", jobId: "" } as const;
+    for (const { kind } of healthOf(state, name, at).alerts)
+      applyAlertChange(applying, before, { kind, ...end });
     applying.remove(SCHEDULE_HEALTH, name);
   }
 }
 
 /**
- * Call when a job has finished, after the record of its run was updated. Returns whether the alert
- * `failing` reports this job.
+ * Call when a job has finished, after the record of its run was updated. Returns whether the rule
+ * `failing` replaces the job's notifications.
  */
 export function noteJobEnd(applying: Applying, job: Job): boolean {
-  const { state, at } = applying;
-  if (state.featureLevel < RUN_RECORDS_LEVEL) return noteJobEndBefore9(applying, job);
+  const { state } = applying;
+  if (state.featureLevel < OUTCOMES_LEVEL) return noteJobEndBefore12(applying, job);
   const run = runForJob(state, job);
   const schedule = run && presentSchedule(state, historyKey(run));
   if (run === undefined || schedule === undefined || !decidesRun(state, job, run)) return false;
-  // The success of an earlier date says nothing about the current runs.
-  if (run.at < schedule.lastAt && !schedule.running.includes(job.id)) {
-    noteEarlierRunEnd(applying, schedule, { job, run });
-    return false;
-  }
-  if (run.state !== "completed") return noteFailure(applying, schedule, job);
-  const health = healthOf(state, schedule.id, at);
-  if (health.lastSuccessAt !== at && !run.isEmpty && !hasRemark(run, "empty-rerun"))
-    applying.put(SCHEDULE_HEALTH, { ...health, lastSuccessAt: at });
-  noteRecovery(applying, schedule, job);
-  reviewAlerts(applying, schedule);
+  // The result of an earlier date says nothing about the current runs.
+  const isCurrent = run.at >= schedule.lastAt || schedule.running.includes(job.id);
+  if (run.state !== "completed") return isCurrent && noteFailure(applying, schedule, job);
+  if (isCurrent) noteRecovery(applying, schedule, hasWorked(run));
+  else if (runsBefore(state, schedule).find(hasStarted)?.at === run.at)
+    noteRecovery(applying, schedule, hasWorked(run) && run.rerunId !== undefined);
   return false;
 }
 
-function noteEarlierRunEnd(
-  applying: Applying,
-  schedule: Schedule,
-  { job, run }: { readonly job: Job; readonly run: ScheduledRun },
-): void {
-  const isRepair =
-    run.state === "completed" &&
-    runsBefore(applying.state, schedule).find(hasStarted)?.at === run.at;
-  if (isRepair) noteRecovery(applying, schedule, job);
-  // It can meet a deadline, and a backfill's next run may start before the leader's next review.
-  if (schedule.doneBy !== undefined) reviewAlerts(applying, schedule);
+const hasWorked = (run: ScheduledRun): boolean =>
+  hasDoneWork(run) && !hasRemark(run, "empty-rerun");
+
+function noteRecovery(applying: Applying, schedule: Schedule, isSuccess: boolean): void {
+  const { state, at } = applying;
+  if (isSuccess || healthOf(state, schedule.id, at).failedRuns)
+    updateHealth(applying, schedule, {
+      failedRuns: undefined,
+      ...(isSuccess && { lastSuccessAt: at }),
+    });
 }
 
 /** False if a backfill, a full rerun of its flow or a rerun of the job has replaced it. */
@@ -84,149 +101,107 @@ const decidesRun = (view: ClusterView, job: Job, { runId, flowId }: ScheduledRun
   countsForRun(view, job) &&
   (currentFlow(view, job)?.id ?? flowId) === flowId;
 
-type Decided = Omit<Firing, "jobIds">;
+/** The steps and reruns of one time count once. */
+function noteFailure(applying: Applying, schedule: Schedule, job: Job): boolean {
+  const { alertFailing, failingRuns = 1, paused, principal } = schedule;
+  const failsRun =
+    job.state === "failed"
+      ? !specOf(job.spec).allowFailure
+      : job.state === "cancelled" && !isSkipped(job);
+  // After a takeover, the alert would go to the receivers of another user.
+  if (!failsRun || !alertFailing || paused || job.principal !== principal) return false;
+  const health = healthOf(applying.state, schedule.id, applying.at);
+  const at = job.scheduled?.at ?? applying.at;
+  const failedRuns = [...new Set(health.failedRuns).add(at)].slice(-failingRuns);
+  updateHealth(applying, schedule, { failedRuns });
+  if (failedRuns.length < failingRuns) return true;
+  const series = failingRuns > 1 ? `${failingRuns} runs in a row did not succeed; ` : "";
+  const detail = `${series}job ${job.id} ${job.state}; further failures are not reported until a run succeeds`;
+  // The first failure is the cause of those that follow it.
+  const first = unreportedIncidents(health).find(({ kind }) => kind === "failing");
+  noteIncident(applying, schedule, first ?? { kind: "failing", at, detail, jobId: job.id });
+  return true;
+}
 
-type Miss = { readonly kind: MissKind; readonly count: number; readonly detail: string };
+/** Whether a time is due while the previous run waits for a node. Call before the overlap policy applies. */
+export function isStarved(
+  { state, at }: Applying,
+  schedule: Schedule,
+  { cause, instant, jobIds }: FireSchedule,
+): boolean {
+  if (state.featureLevel < OUTCOMES_LEVEL || cause !== "due" || jobIds.length === 0) return false;
+  // The previous run has not had a whole period in which to start.
+  return (
+    pausedMillis(state, schedule.lastAt, at) === 0 &&
+    hasLackedNode(state, schedule, { since: instant, now: at })
+  );
+}
 
 /** Call after a firing was decided. `before` is the schedule as it was before this entry. */
-export function noteFiring(applying: Applying, before: Schedule, command: FireSchedule): void {
-  const { state } = applying;
-  const schedule = state.records(SCHEDULE).get(before.id);
-  if (state.featureLevel < PIPELINES_LEVEL || schedule === undefined) return;
-  // The firing has dropped the finished jobs from `running`, and one of them may end an alert.
-  reviewAlerts(applying, { ...schedule, running: before.running });
+export function noteFiring(
+  applying: Applying,
+  before: Schedule,
+  command: FireSchedule & { readonly wasStarved: boolean },
+): void {
+  const { state, at, index } = applying;
+  if (state.featureLevel < OUTCOMES_LEVEL) {
+    noteFiringBefore12(applying, before, command);
+    return;
+  }
   // The caller of a manual run sees its outcome.
   if (command.cause === "asked") return;
-  const firing = firingAt(state, schedule, command.instant);
-  const misses = [
-    missedTimes(applying, before, command),
-    firing?.outcome === "refused" ? rejectedRun(firing) : null,
-    firing !== undefined && command.cause === "due"
-      ? (stuckRun(applying, before, firing) ?? interruptedRun(applying, before, firing))
-      : null,
-    command.cause === "needs" ? unmetNeed(schedule, command) : null,
-  ];
-  for (const miss of misses) if (miss !== null) noteMiss(applying, schedule, miss);
-  const detail = hungRun(applying, schedule);
-  if (detail !== null) noteMiss(applying, schedule, { kind: "stuck", count: 0, detail });
-}
-
-/** Counts the runs that did not start, and begins their alert. */
-export function noteMiss(applying: Applying, schedule: Schedule, miss: Miss): void {
-  const { state, at } = applying;
-  const { kind, count, detail } = miss;
-  const health = healthOf(state, schedule.id, at);
-  const counted = { ...health.misses, [kind]: health.misses[kind] + count };
-  applying.put(SCHEDULE_HEALTH, { ...health, misses: counted });
-  if (health.alerts.some((alert) => alert.kind === kind)) return;
-  const event = { kind, since: at, detail, schedule: schedule.id, state: "firing" } as const;
-  changeAlert(applying, schedule, event);
-}
-
-function missedTimes(
-  { state, at }: Applying,
-  { id, lastAt }: Schedule,
-  { missedAt, missedCount = 1 }: FireSchedule,
-): Miss | null {
-  if (missedAt === null || missedAt <= lastAt) return null;
-  // Times that passed while the schedule or the cluster was paused were not meant to run.
-  if (missedAt < healthOf(state, id, at).watchedSince) return null;
-  if (pausedMillis(state, missedAt, at) > 0) return null;
-  const later = missedCount > 1 ? ` and ${missedCount - 1} more` : "";
-  const detail = `missed the run of ${utcTime(missedAt)}${later}: it could not be started in time`;
-  return { kind: "missed", count: missedCount, detail };
-}
-
-/** From `NEEDS_LEVEL` on, the review of the alerts has already reported it. */
-function unmetNeed({ blocked }: Schedule, { instant }: FireSchedule): Miss | null {
-  const run = blocked?.find(({ at }) => at === instant);
-  if (run === undefined) return null;
-  const detail = `the run of ${utcTime(instant)} is waiting for ${run.reported}`;
-  return { kind: "stuck", count: 0, detail };
-}
-
-const rejectedRun = ({ instant, detail }: Decided): Miss => ({
-  kind: "refused",
-  count: 1,
-  detail: `the run of ${utcTime(instant)} was refused: ${detail}`,
-});
-
-/** A run is due while the previous one waits for a node. Only a skipped run counts as lost. */
-function stuckRun(applying: Applying, before: Schedule, firing: Decided): Miss | null {
-  const { state, index } = applying;
-  const { instant, outcome } = firing;
-  // The previous run has not had a whole period in which to start.
-  if (pausedMillis(state, before.lastAt, applying.at) > 0) return null;
-  const jobs = scheduleJobs(state, before).filter(({ submittedIndex }) => submittedIndex < index);
-  // `overlap: replace` has cancelled the previous run in this entry.
-  const live = jobs.filter((job) => !isJobFinished(job) || job.updatedIndex === index);
-  const job = live.find(({ reason }) => reason !== "blocked") ?? live[0];
-  if (job === undefined || outcome === "missed" || !live.every((one) => isWaiting(applying, one)))
-    return null;
-  const waits = `job ${job.id} of the previous run`;
-  if (outcome === "skipped") {
-    const detail = `skipped the run of ${utcTime(instant)}: ${waits} is still waiting to start`;
-    return { kind: "stuck", count: 1, detail };
+  const { instant } = command;
+  const { misses } = healthOf(state, before.id, at);
+  const { outcome, detail: why } =
+    firingAt(state, state.records(SCHEDULE).get(before.id) ?? before, instant) ?? {};
+  if (command.wasStarved) {
+    const stuck = misses.stuck + (outcome === "skipped" ? 1 : 0);
+    updateHealth(applying, before, { starved: { at, index }, misses: { ...misses, stuck } });
   }
-  // Runs that are caught up are submitted together, so none of them has had time to start.
-  if (job.submittedAt >= instant) return null;
-  if (outcome === "started" && jobs.some((one) => lastStartOf(state, one) !== null)) return null;
-  const detail = `the run of ${utcTime(instant)} was due, but ${waits} had not started`;
-  return { kind: "stuck", count: 0, detail };
+  noteMissedTimes(applying, before, command);
+  if (outcome !== "refused") return;
+  const detail = `the run of ${utcTime(instant)} was refused: ${why}`;
+  noteMiss(applying, before, { kind: "refused", count: 1, at: instant, detail });
 }
 
-/**
- * A run is due while the previous one has made no progress since its node stopped. An array or a job
- * with `on_lost: wait` is still `running` then, and a personal worker raises no node alert.
- */
-function interruptedRun(applying: Applying, before: Schedule, firing: Decided): Miss | null {
-  const { state, index, at } = applying;
-  const { instant, outcome } = firing;
-  if (state.featureLevel < PERSONAL_LEVEL || outcome === "missed") return null;
-  if (pausedMillis(state, before.lastAt, at) > 0) return null;
-  const steps = scheduleJobs(state, before).filter(
-    (job) => job.submittedIndex < index && !isJobFinished(job),
-  );
-  const jobs = steps
-    .flatMap((job) => (job.links?.elements ? [...state.relations.liveElements(job.id)] : job.id))
-    .flatMap((jobId) => state.jobs.get(jobId) ?? []);
-  const isHalted = (job: Job) => isWaiting(applying, job) || lostNodeOf(state, job) !== null;
-  if (!jobs.every(isHalted)) return null;
-  // The order of `liveElements` can differ between servers.
-  const [nodeId] = [
-    ...jobs.flatMap((job) => lostNodeOf(state, job) ?? []).sort(),
-    ...steps.flatMap((step) => stoppedNodeOf(state, step) ?? []).sort(),
-  ];
-  if (nodeId === undefined) return null;
-  const cause = `the previous run has lost its node ${nodeId}`;
-  return outcome === "skipped"
-    ? { kind: "stuck", count: 1, detail: `skipped the run of ${utcTime(instant)}: ${cause}` }
-    : { kind: "stuck", count: 0, detail: `the run of ${utcTime(instant)} was due, but ${cause}` };
+function noteMissedTimes(applying: Applying, before: Schedule, command: FireSchedule): void {
+  const { state, at: now } = applying;
+  const { instant, missedAt, missedCount: count = 1, jobIds } = command;
+  if (missedAt === null || missedAt <= before.lastAt) return;
+  // Times that passed while the schedule or the cluster was paused were not meant to run.
+  if (missedAt < healthOf(state, before.id, now).watchedSince) return;
+  if (pausedMillis(state, missedAt, now) > 0) return;
+  const later = count > 1 ? ` and ${count - 1} more` : "";
+  const detail = `missed the run of ${utcTime(missedAt)}${later}: it could not be started in time`;
+  const at = jobIds.length === 0 ? instant : missedAt;
+  noteMiss(applying, before, { kind: "missed", count, at, detail });
 }
 
-/** The node of the job's last attempt, if that node is lost. */
-function lostNodeOf(view: ClusterView, job: Job): NodeId | null {
-  const attempt = view.attemptsOf(job.id).at(-1);
-  return attempt && view.nodes.get(attempt.nodeId)?.liveness === "lost" ? attempt.nodeId : null;
+/** Counts the runs that did not start. */
+export function noteMiss(applying: Applying, schedule: Schedule, miss: Miss): void {
+  if (applying.state.featureLevel < OUTCOMES_LEVEL) {
+    noteMissBefore12(applying, schedule, miss);
+    return;
+  }
+  const { kind, count, at, detail } = miss;
+  const { misses } = healthOf(applying.state, schedule.id, applying.at);
+  updateHealth(applying, schedule, { misses: { ...misses, [kind]: misses[kind] + count } });
+  noteIncident(applying, schedule, { kind, at, detail, jobId: "" });
 }
 
-/** The node of the last assigned element of an array, if that node takes no more jobs. */
-function stoppedNodeOf(view: ClusterView, job: Job): NodeId | null {
-  if (!job.links?.elements) return null;
-  const last = tasksOf(view, job).findLast(({ id }) => view.attemptsOf(id).length > 0);
-  const nodeId = last && view.attemptsOf(last.id).at(-1)?.nodeId;
-  if (nodeId === undefined) return null;
-  const node = view.nodes.get(nodeId);
-  return node?.liveness === "alive" && node.drain === null ? null : nodeId;
+/** The leader's next review begins its alert, unless that is active. */
+function noteIncident(
+  applying: Applying,
+  schedule: Schedule,
+  incident: Omit<Incident, "index">,
+): void {
+  const { incidents = [] } = healthOf(applying.state, schedule.id, applying.at);
+  const others = incidents.filter(({ kind }) => kind !== incident.kind);
+  updateHealth(applying, schedule, {
+    incidents: [...others, { ...incident, index: applying.index }],
+  });
 }
 
-/** A working node acknowledges an assignment much sooner, even if it then has to pull an image. */
-const PICKUP_MILLIS_MAX = 10_000;
-
-function isWaiting({ state, at }: Applying, job: Job): boolean {
-  if (job.links?.elements != null) return lastStartOf(state, job) === null;
-  if (job.state === "pending") return job.reason !== "backoff";
-  const attempt = state.attemptsOf(job.id).at(-1);
-  if (attempt?.state === "assigned") return at - attempt.assignedAt >= PICKUP_MILLIS_MAX;
-  return job.state === "cancelled";
+function updateHealth(applying: Applying, { id }: Schedule, change: Partial<ScheduleHealth>): void {
+  applying.put(SCHEDULE_HEALTH, { ...healthOf(applying.state, id, applying.at), ...change });
 }

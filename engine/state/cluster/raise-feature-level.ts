@@ -1,5 +1,6 @@
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
+import { adoptAlerts } from "../legacy/alerts/adopt-alerts.ts";
 import { beginImport } from "../legacy/import-runs.ts";
 import type { LogCommand } from "../log-command.ts";
 import { reviewExemption } from "../nodes/lease-exemption.ts";
@@ -30,6 +31,7 @@ function applyRaiseFeatureLevel(applying: Applying, command: RaiseFeatureLevel):
   const formerLevel = state.featureLevel;
   applying.raiseFeatureLevel(featureLevel);
   beginImport(applying, formerLevel);
+  adoptAlerts(applying, formerLevel);
   if (!wasCounting && countsResources(state)) reserveUncountedGpus(applying);
   reviewExemption(applying);
   return applying.done();

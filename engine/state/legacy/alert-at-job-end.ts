@@ -1,6 +1,4 @@
 import { LINEAGE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
-import { noteFailure, noteRecovery } from "../alerts/failing-alert.ts";
-import { reviewAlerts } from "../alerts/review-alerts.ts";
 import { healthOf, SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
@@ -9,6 +7,8 @@ import { flowState } from "../lineage/flow-outcome.ts";
 import { countsForRun, currentFlow, hasSeveralLineages } from "../lineage/latest-runs.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import type { ScheduleLink } from "../schedules/schedule-link.ts";
+import { noteFailure, noteRecovery } from "./alerts/failing-alert.ts";
+import { reviewAlerts } from "./alerts/review-alerts.ts";
 import { hasOwnValues } from "./needed-run.ts";
 import { flowStateBefore8 } from "./run-outcome.ts";
 import { type StoredRun, storedRunsAt } from "./stored-runs.ts";

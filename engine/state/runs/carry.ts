@@ -8,7 +8,7 @@ import type { Schedule } from "../schedules/schedule.ts";
 import type { StartingRun } from "../schedules/schedule-link.ts";
 import { type BackfillCursor, backfillCursor } from "./backfill-cursor.ts";
 import { CARRIED_VALUE, releaseValues, valueId, valueText } from "./carried-value.ts";
-import { lastSuccess, runForJob } from "./read-runs.ts";
+import { previousTime, runForJob } from "./read-runs.ts";
 import { historyKey, historyOf, RUN_HISTORY, type RunHistory } from "./run-history.ts";
 import type { RunResult } from "./run-result.ts";
 import { endValueId, isSuccess } from "./run-state.ts";
@@ -36,7 +36,7 @@ export function startCarrying(applying: Applying, start: Start): Partial<Schedul
   const { state, index } = applying;
   const { definition, link, earlier, previousResult } = start;
   if (state.featureLevel < CARRY_LEVEL) return {};
-  const previousAt = lastSuccess(state, definition, link.at)?.at;
+  const previousAt = previousTime(state, definition, link.at);
   if (!carries(definition)) return { previousAt };
   if (previousResult !== undefined) setValue(applying, start, previousResult);
   const cursor: BackfillCursor =

@@ -1,24 +1,25 @@
-import { RUN_RECORDS_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
+import { OUTCOMES_LEVEL, RUN_RECORDS_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { newestWithin } from "../../model/limits.ts";
-import { noteHeldWork, releaseWork } from "../alerts/held-work.ts";
-import { noteLeftovers } from "../alerts/leftovers-alert.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
+import { noteHeldWork, releaseWork } from "../legacy/alerts/held-work.ts";
+import { noteLeftovers } from "../legacy/alerts/leftovers-alert.ts";
 import { isInProgress } from "../lineage/flow-outcome.ts";
 import { earlierNeeds } from "../schedules/needed-run.ts";
 import { releaseValues, valueId } from "./carried-value.ts";
 import { finishCarrying, type Start, startCarrying } from "./carry.ts";
-import { concludeRun, withRemarks } from "./conclude-run.ts";
+import { concludeRun } from "./conclude-run.ts";
 import { receivedRemarks } from "./cursor-remarks.ts";
 import { definitionVersion } from "./definition-version.ts";
 import { putRun, trimRuns } from "./put-run.ts";
 import { runForJob } from "./read-runs.ts";
 import { historyKey } from "./run-history.ts";
 import { allJobsOf, presentResult } from "./run-jobs.ts";
+import { withRemarks } from "./run-notes.ts";
 import { type RunResult, withResult } from "./run-result.ts";
 import { hasStarted } from "./run-state.ts";
 import { blankRun, SCHEDULED_RUN, type ScheduledRun } from "./scheduled-run.ts";
@@ -60,7 +61,8 @@ export function recordStart(applying: Applying, start: Start): void {
     ...(cause === "needs" ? earlierNeeds(state, definition, at) : []),
   ];
   putRun(applying, state.featureLevel < SUCCESS_LEVEL ? run : withRemarks(run, remarks()));
-  if (start.previousResult !== undefined) releaseWork(applying, definition, "the cursor was set");
+  if (start.previousResult !== undefined && state.featureLevel < OUTCOMES_LEVEL)
+    releaseWork(applying, definition, "the cursor was set");
 }
 
 /** Call after a single job was submitted, or with one job after all those of a flow. */
@@ -98,6 +100,7 @@ export function recordJobEnd(applying: Applying, job: Job): void {
 function putResult(applying: Applying, run: ScheduledRun, result: RunResult): void {
   const concluded = concludeRun(applying, withResult(applying.state, run, result), result);
   putRun(applying, concluded);
+  if (applying.state.featureLevel >= OUTCOMES_LEVEL) return;
   noteHeldWork(applying, concluded);
   noteLeftovers(applying, concluded);
 }

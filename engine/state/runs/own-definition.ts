@@ -1,17 +1,16 @@
 import type { JobId } from "../../model/ids.ts";
-import { renameItemsSource, withoutItems } from "../../model/job-fields/items-from.ts";
+import { isListedAtStart } from "../../model/job-fields/items-from.ts";
+import { fieldChanges } from "../../model/job-fields/same-work.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { type Flow, flowById } from "../flows/flow.ts";
 import { stepsOf } from "../flows/flow-state.ts";
-import { decodeSpec, encodeSpec } from "../jobs/spec-codec.ts";
+import { decodeSpec } from "../jobs/spec-codec.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { beforeGrowth } from "../jobs/submitted-spec.ts";
 import { lineageOf } from "../lineage/find-lineage.ts";
 import { flowOutcome } from "../lineage/flow-outcome.ts";
 import { isRecomputation, type Run } from "../lineage/run.ts";
-import { isSameBytes } from "../store/spec-table.ts";
 import { historyKey, presentSchedule } from "./run-history.ts";
 import type { ScheduledRun } from "./scheduled-run.ts";
 
@@ -22,21 +21,23 @@ type Definition = ReadonlyMap<
 >;
 
 /**
- * The first step that a rerun has changed or removed. The schedule's own definitions are the one that
+ * The first step that a rerun has removed, or run as other work. The schedule's own definitions are the one that
  * the run started with, and the present one. What cannot be compared counts as changed.
  *
  * Example: `load` fails, and completes in a rerun with `-e TARGET=scratch`. That spec is in neither
  * definition, and nor is that of a plain rerun of the rerun. After one with `--current`, none is changed.
  */
-export function changedStep(view: ClusterView, run: ScheduledRun): string | undefined {
+export function changedStep(
+  view: ClusterView,
+  run: ScheduledRun,
+  isSame = isSameWork,
+): string | undefined {
   if (run.rerunId === undefined) return undefined;
   const first = flowById(view, run.runId);
   const firstIds = new Set<string>(first?.jobs.map(({ jobId }) => jobId) ?? [run.runId]);
   const present = presentDefinition(view, run);
   const isOwn = (one: Run, specs: readonly (JobSpec | undefined)[]): boolean =>
-    firstIds.has(one.id) ||
-    isRecomputation(one) ||
-    specs.some((spec) => spec && hasSpec(one, spec));
+    firstIds.has(one.id) || isRecomputation(one) || specs.some((spec) => spec && isSame(one, spec));
   const flow = flowById(view, run.flowId);
   if (flow === undefined) {
     const specs = [storedSpec(view, run.runId), ...present.values().map(({ spec }) => spec)];
@@ -96,12 +97,16 @@ function storedSpec(view: ClusterView, id: string): JobSpec | undefined {
   return job && specOf(job.spec);
 }
 
-/** Ignores what nl sets when it starts or repeats a job. */
-function hasSpec({ job, isPartial }: Run, defined: JobSpec): boolean {
-  const bytes = (spec: JobSpec): Uint8Array => {
-    const array = spec.array && withoutItems(isPartial ? { ...spec.array, only: [] } : spec.array);
-    const written = { ...withoutRestriction(beforeGrowth(spec)), after: [], held: false, array };
-    return encodeSpec(renameItemsSource(written, () => ""));
-  };
-  return job !== undefined && isSameBytes(bytes(specOf(job.spec)), bytes(defined));
+/** Limits, retries and placement may differ. The graph is compared for the whole flow. */
+function isSameWork({ job, isPartial }: Run, defined: JobSpec): boolean {
+  if (job === undefined) return false;
+  const [ran, wanted] = [withoutRestriction(specOf(job.spec)), withoutRestriction(defined)];
+  const hasOwnList = isPartial || (ran.array !== null && isListedAtStart(ran.array));
+  return (
+    (hasOwnList || `${ran.array?.only}` === `${wanted.array?.only}`) &&
+    ran.upload === wanted.upload &&
+    ran.allowFailure === wanted.allowFailure &&
+    ran.isFinally === wanted.isFinally &&
+    fieldChanges(ran, wanted).length === 0
+  );
 }

@@ -3,6 +3,7 @@ import { decodeSpec } from "../jobs/spec-codec.ts";
 import type { Schedule } from "../schedules/schedule.ts";
 import { mayExitEmpty } from "./empty-flow.ts";
 import { hasEmptyRuns, notEmptyRunsBefore } from "./read-runs.ts";
+import { outcomeOf } from "./run-outcome.ts";
 import { countsForNeeds } from "./run-state.ts";
 import { SCHEDULED_RUN, type ScheduledRun } from "./scheduled-run.ts";
 
@@ -28,8 +29,8 @@ export function runsWithWork(
   );
 }
 
-export const hasFailed = ({ state }: ScheduledRun): boolean =>
-  state === "failed" || state === "cancelled" || state === "refused";
+export const hasFailed = (run: ScheduledRun): boolean =>
+  run.state !== "running" && outcomeOf(run) === "failed";
 
 /** The time of the latest regular run before `before` that completed, even with nothing to do; or 0. */
 export const lastPolledAt = (view: ClusterView, schedule: Schedule, before = Infinity): number =>

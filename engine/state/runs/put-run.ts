@@ -1,4 +1,4 @@
-import { CARRY_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
+import { CARRY_LEVEL, OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
@@ -7,8 +7,11 @@ import { BACKFILL, type Backfill } from "../schedules/backfill.ts";
 import { dependents } from "../schedules/needs-graph.ts";
 import type { BlockedRun } from "../schedules/schedule.ts";
 import { releaseValues } from "./carried-value.ts";
+import { heldCursor } from "./held-cursor.ts";
+import { firstWithoutNeed } from "./read-runs.ts";
 import { historyKey, historyOf, presentSchedule, RUN_HISTORY } from "./run-history.ts";
-import { hasDoneWork, valueIdsOf } from "./run-state.ts";
+import { outcomeOf } from "./run-outcome.ts";
+import { advances, hasDoneWork, isSuccess, valueIdsOf } from "./run-state.ts";
 import {
   compactRun,
   EARLIER_SUCCESS,
@@ -24,11 +27,23 @@ export function putRun(applying: Applying, run: ScheduledRun): void {
   const isReopened = known !== undefined && hasDoneWork(known) && !hasDoneWork(run);
   if (isReopened && applying.state.featureLevel >= SUCCESS_LEVEL)
     applying.put(EARLIER_SUCCESS, known);
+  const standing = applying.state.featureLevel >= OUTCOMES_LEVEL && standingFacts(run, known);
   // The table keeps the string of the first id as its key.
-  applying.put(SCHEDULED_RUN, compactRun({ ...run, id: known?.id ?? run.id }));
+  applying.put(SCHEDULED_RUN, compactRun({ ...run, ...standing, id: known?.id ?? run.id }));
   releaseValues(applying, historyKey(run), valueIdsOf(known));
   if (hasDoneWork(run)) forgetEarlierSuccess(applying, run);
   trimRuns(applying, historyKey(run), [run.at]);
+}
+
+/** An outcome stands until a rerun of its time ends, and a held rerun does not take `NL_PREVIOUS_AT` back. */
+function standingFacts(run: ScheduledRun, known: ScheduledRun | undefined): Partial<ScheduledRun> {
+  const isOpen = run.state === "running";
+  const hadAdvanced = run.hadAdvanced || (known !== undefined && advances(known));
+  return {
+    standing: isOpen ? outcomeOf(known) : undefined,
+    hadAdvanced:
+      (hadAdvanced && (isOpen || (isSuccess(run) && run.heldBy !== undefined))) || undefined,
+  };
 }
 
 export function removeRun(applying: Applying, run: ScheduledRun): void {
@@ -83,6 +98,7 @@ function isHeld(view: ClusterView, run: ScheduledRun): boolean {
   if (state === "waiting" || at === followed.fromEnd(0)) return true;
   const successes = view.featureLevel < CARRY_LEVEL ? [completed] : [completed, succeeded];
   if (successes.some((times) => at === times.fromEnd(0))) return true;
+  if (view.featureLevel >= OUTCOMES_LEVEL && startsRange(view, run)) return true;
   const schedule = presentSchedule(view, historyKey(run));
   if (schedule === undefined) return false;
   const { id, waiting, blocked = [] } = schedule;
@@ -93,6 +109,15 @@ function isHeld(view: ClusterView, run: ScheduledRun): boolean {
   const mayFollow = (one: BlockedRun): boolean =>
     at <= one.at && one.needs.some((needed) => needed.schedule === id && (needed.at ?? 0) <= at);
   return dependents(view, schedule).some((dependent) => dependent.blocked?.some(mayFollow));
+}
+
+/** Whether `NL_PREVIOUS_AT` or the alert `stuck` counts from this record. */
+function startsRange(view: ClusterView, run: ScheduledRun): boolean {
+  const key = historyKey(run);
+  const previousAt = view.index(SCHEDULED_RUN).of(key).advanced.fromEnd(0);
+  return [previousAt, heldCursor(view, key)?.oldest.at, firstWithoutNeed(view, key)?.at].includes(
+    run.at,
+  );
 }
 
 /** Without the record, the backfill would repeat a time that its preview listed as skipped. */

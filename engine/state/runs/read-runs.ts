@@ -6,7 +6,7 @@ import { hasSucceededBefore9 } from "../legacy/stored-runs.ts";
 import type { Schedule } from "../schedules/schedule.ts";
 import { TRIAL_RUN_INDEX } from "../schedules/schedule-link.ts";
 import { historyKey, historyOf } from "./run-history.ts";
-import { countsForNeeds, hasDoneWork, isSuccess } from "./run-state.ts";
+import { advances, countsForNeeds, hasDoneWork, isSuccess } from "./run-state.ts";
 import { type HistoryKey, runRecordId, SCHEDULED_RUN, type ScheduledRun } from "./scheduled-run.ts";
 
 /** The record of a scheduled time. Until the upgrade has stored it, it is built on demand. */
@@ -82,6 +82,23 @@ export function lastSuccess(
 export function lastCompletion(view: ClusterView, key: HistoryKey): ScheduledRun | undefined {
   if (importedFrom(view, key) > 0) return runsBefore(view, key).find(hasDoneWork);
   const at = view.index(SCHEDULED_RUN).of(key).completed.fromEnd(0);
+  return at && runAt(view, key, at);
+}
+
+/** The value of `NL_PREVIOUS_AT` for a run at `at`. */
+export const previousTime = (
+  view: ClusterView,
+  key: HistoryKey,
+  at: number,
+): UnixMillis | undefined =>
+  importedFrom(view, key) > 0
+    ? runsBefore(view, key, at).find(advances)?.at
+    : view.index(SCHEDULED_RUN).of(key).advanced.before(at);
+
+/** The first time since a run last started that was skipped because a needed run did not take place. */
+export function firstWithoutNeed(view: ClusterView, key: HistoryKey): ScheduledRun | undefined {
+  const { withoutNeed, started } = view.index(SCHEDULED_RUN).of(key);
+  const at = withoutNeed.after(started.fromEnd(0) ?? 0);
   return at && runAt(view, key, at);
 }
 

@@ -1,9 +1,9 @@
-import { killedInNote } from "../../model/notes/background-note.ts";
 import { type Remark, remark } from "../../model/notes/run-remarks.ts";
 import { indexesOf } from "../arrays/element-id.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { retriesOf } from "../jobs/run-times.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { killedInNotes } from "../legacy/killed-in-notes.ts";
 import { ownRuns } from "../lineage/latest-runs.ts";
 import type { RunResult } from "./run-result.ts";
 
@@ -17,7 +17,7 @@ export function attemptFacts(view: ClusterView, { state, jobs }: RunResult): Att
   for (const job of jobs.filter((one) => one !== undefined)) {
     for (const task of tasksOf(view, job)) {
       retries += retriesOf(view, task);
-      const killed = detailsOf(view, task).map(killedInNote).findLast(Boolean);
+      const killed = killedInNotes(view, task);
       if (killed !== undefined) killedByStep.set(specOf(job.spec).name, killed);
     }
   }
@@ -39,9 +39,3 @@ export function tasksOf(view: ClusterView, job: Job, elementsMax = Infinity): re
     return indexesOf(first).flatMap((index) => view.element(id, index) ?? []);
   });
 }
-
-/** An array can have 100,000 elements, so attempts are looked up only if they can have a note. */
-const detailsOf = (view: ClusterView, { id, run }: Job): readonly string[] =>
-  run === null || (run.attempt <= 1 && run.detail === "")
-    ? []
-    : view.attemptsOf(id).map(({ detail }) => detail);

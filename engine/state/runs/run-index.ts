@@ -1,7 +1,16 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import { historyId, historyKey } from "./run-history.ts";
-import { countsForNeeds, hasDoneWork, isSuccess, showsCursor, valueIdsOf } from "./run-state.ts";
+import { obstacleOf } from "./run-outcome.ts";
+import {
+  advances,
+  countsForNeeds,
+  hasDoneWork,
+  hasStarted,
+  isSuccess,
+  showsCursor,
+  valueIdsOf,
+} from "./run-state.ts";
 import type { HistoryKey, ScheduledRun } from "./scheduled-run.ts";
 
 type Times = SortedChunks<UnixMillis, number>;
@@ -9,16 +18,24 @@ type Times = SortedChunks<UnixMillis, number>;
 /**
  * `completed` has no empty runs, `polled` no trials, and `succeeded` neither. `needs` uses `followed`.
  */
-type Selection =
-  | "all"
-  | "notEmpty"
-  | "completed"
-  | "succeeded"
-  | "followed"
-  | "withOwnValues"
-  | "polled"
-  | "withCursor"
-  | "withRemarks";
+const SELECTIONS = {
+  all: () => true,
+  notEmpty: (run) => run.isEmpty !== true,
+  completed: hasDoneWork,
+  succeeded: isSuccess,
+  followed: countsForNeeds,
+  withOwnValues: (run) => run.hasOwnValues === true,
+  polled: (run) => run.state === "completed" && run.hasOwnValues !== true,
+  withCursor: showsCursor,
+  withRemarks: (run) => run.remarks !== undefined,
+  started: (run) => hasStarted(run) && run.hasOwnValues !== true,
+  advanced: advances,
+  holding: (run) => run.isCursorHeld === true,
+  withoutNeed: (run) => run.state === "skipped" && obstacleOf(run) !== undefined,
+} satisfies Readonly<Record<string, (run: ScheduledRun) => boolean>>;
+
+type Selection = keyof typeof SELECTIONS;
+const NAMES = Object.keys(SELECTIONS) as readonly Selection[];
 
 /** The times of a schedule's records. */
 type RecordedTimes = Readonly<Record<Selection, Times>> & {
@@ -29,15 +46,10 @@ type RecordedTimes = Readonly<Record<Selection, Times>> & {
 const ascending = (a: number, b: number): number => a - b;
 
 const createTimes = (): RecordedTimes => ({
-  all: new SortedChunks(ascending),
-  notEmpty: new SortedChunks(ascending),
-  completed: new SortedChunks(ascending),
-  succeeded: new SortedChunks(ascending),
-  followed: new SortedChunks(ascending),
-  withOwnValues: new SortedChunks(ascending),
-  polled: new SortedChunks(ascending),
-  withCursor: new SortedChunks(ascending),
-  withRemarks: new SortedChunks(ascending),
+  ...(Object.fromEntries(NAMES.map((name) => [name, new SortedChunks(ascending)])) as Record<
+    Selection,
+    Times
+  >),
   timezones: new Set(),
 });
 
@@ -62,18 +74,11 @@ export class RunIndex {
     if (run === null) return;
     const id = historyId(historyKey(run));
     const times = this.#times.get(id) ?? createTimes();
-    const update = (set: Times, isMember: boolean): boolean =>
-      isMember ? set.insert(run.at) : set.remove(run.at);
     times.timezones.add(run.timezone);
-    update(times.all, after !== null);
-    update(times.notEmpty, after !== null && after.isEmpty !== true);
-    update(times.completed, after !== null && hasDoneWork(after));
-    update(times.succeeded, after !== null && isSuccess(after));
-    update(times.followed, after !== null && countsForNeeds(after));
-    update(times.withOwnValues, after?.hasOwnValues === true);
-    update(times.polled, after?.state === "completed" && after.hasOwnValues !== true);
-    update(times.withCursor, after !== null && showsCursor(after));
-    update(times.withRemarks, after?.remarks !== undefined);
+    for (const name of NAMES) {
+      if (after !== null && SELECTIONS[name](after)) times[name].insert(run.at);
+      else times[name].remove(run.at);
+    }
     if (times.all.size === 0) this.#times.delete(id);
     else this.#times.set(id, times);
     this.#countReferences(before, -1);

@@ -26,7 +26,8 @@ export function outcomeOf(run: ScheduledRun | undefined): RunOutcome | undefined
 /** Undefined if the outcome needs no reason, or if the run has not ended. */
 export function reasonOf(run: ScheduledRun): OutcomeReason | undefined {
   const { state, failedStep = "", detail = "" } = run;
-  if (state === "completed") return obstacleOf(run);
+  const obstacle = obstacleOf(run);
+  if (state === "completed" || obstacle !== undefined) return obstacle;
   if (state === "failed" || state === "cancelled")
     return { kind: state, step: failedStep, cause: "" };
   if (state === "refused" || state === "missed" || state === "skipped")
@@ -34,6 +35,15 @@ export function reasonOf(run: ScheduledRun): OutcomeReason | undefined {
   return undefined;
 }
 
-/** What has held a run. Below `OUTCOMES_LEVEL`, that is the first remark of one with a held cursor. */
-export const obstacleOf = ({ heldBy, isCursorHeld, remarks }: ScheduledRun): Remark | undefined =>
-  heldBy ?? (isCursorHeld ? remarks?.[0] : undefined);
+/** What has kept a run from delivering its work. Below `OUTCOMES_LEVEL`, only its first remark shows that. */
+export function obstacleOf({
+  heldBy,
+  isCursorHeld,
+  isExcepted,
+  remarks,
+}: ScheduledRun): Remark | undefined {
+  const first = remarks?.[0];
+  return (
+    heldBy ?? (isCursorHeld || (first?.kind === "absent-need" && !isExcepted) ? first : undefined)
+  );
+}

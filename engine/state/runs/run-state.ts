@@ -1,5 +1,7 @@
 import type { RemarkKind } from "../../model/notes/run-remarks.ts";
+import { isSuccessful } from "../../model/run-outcome.ts";
 import type { FiringOutcome } from "../schedules/schedule.ts";
+import { outcomeOf } from "./run-outcome.ts";
 import type { ScheduledRun } from "./scheduled-run.ts";
 
 type WithState = Pick<ScheduledRun, "state">;
@@ -13,11 +15,15 @@ export const hasStarted = (run: WithState): boolean => firingOutcome(run) === "s
 
 /** Whether the work of its time is done, so that a backfill skips it. */
 export const hasDoneWork = (run: ScheduledRun | undefined): boolean =>
-  run?.state === "completed" && run.isEmpty !== true;
+  run?.state !== "running" && isSuccessful(outcomeOf(run));
 
 /** A run with other parameter values is a trial, which stands for no regular run. */
 export const isSuccess = (run: ScheduledRun): boolean =>
   hasDoneWork(run) && run.hasOwnValues !== true;
+
+/** Whether `NL_PREVIOUS_AT` has passed its time. Below `OUTCOMES_LEVEL`, a held run has advanced it too. */
+export const advances = (run: ScheduledRun): boolean =>
+  run.hadAdvanced === true || (isSuccess(run) && run.heldBy === undefined);
 
 /** Whether `needs` follows it. A manual run or a delivery that never started was not owed. */
 export function countsForNeeds(run: ScheduledRun): boolean {

@@ -83,7 +83,7 @@ type RareFields = {
   readonly isEmpty: boolean | undefined;
   /** It was skipped because a run that it needs, directly or not, is on an excepted date. */
   readonly isExcepted: boolean | undefined;
-  /** The time of the latest earlier success when it started. */
+  /** The value of `NL_PREVIOUS_AT`. */
   readonly previousAt: UnixMillis | undefined;
   /** Set if it started with a step that has `carry`. */
   readonly carry: Carry | undefined;
@@ -103,6 +103,8 @@ type RareFields = {
   readonly heldBy: Remark | undefined;
   /** While a rerun or backfill is under way: the outcome that its time had before. */
   readonly standing: RunOutcome | undefined;
+  /** It is held or running after a rerun, but had advanced `NL_PREVIOUS_AT` before. */
+  readonly hadAdvanced: boolean | undefined;
 };
 
 type Carry = { readonly startedIndex: Index; readonly mayStore: boolean };
@@ -175,6 +177,7 @@ const RARE_FIELDS: FieldsOf<RareFields> = {
   retries: omittable(SUCCESS_LEVEL, number()),
   heldBy: omittable(OUTCOMES_LEVEL, REMARK),
   standing: omittable(OUTCOMES_LEVEL, word<RunOutcome>()),
+  hadAdvanced: omittable(OUTCOMES_LEVEL, flag()),
 };
 const RARE_NAMES = Object.keys(RARE_FIELDS) as readonly (keyof RareFields)[];
 

@@ -1,12 +1,15 @@
-import { SUCCESS_LEVEL, TEAM_NEEDS_LEVEL } from "../../model/feature-level.ts";
+import { OUTCOMES_LEVEL, SUCCESS_LEVEL, TEAM_NEEDS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
+import { type Remark, remark } from "../../model/notes/run-remarks.ts";
 import type { Applying } from "../applying.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { skipRemark } from "../legacy/remarks/skip-remark.ts";
+import { isPolling } from "../runs/polling.ts";
 import { recorded, type Unstarted } from "../runs/record-firing.ts";
 import { neededRun } from "./needed-run.ts";
-import { needsStatus, type ReviewedRun } from "./needs-status.ts";
+import { type NeedsStatus, needsStatus, type ReviewedRun } from "./needs-status.ts";
 import { type BlockedRun, SCHEDULE, type Schedule } from "./schedule.ts";
-import { skipRemark } from "./skip-remark.ts";
 
 /** Makes a time that is due wait for its needs. At the limit, the oldest such run is skipped. */
 export function blockRun(
@@ -53,14 +56,27 @@ export function withheldRun(
   const { kind, detail, excuse } = status;
   if (kind === "ready") return null;
   if (kind === "skipped") {
-    const hasRemarks = applying.state.featureLevel >= SUCCESS_LEVEL;
-    const remark = hasRemarks ? skipRemark(applying.state, schedule, status) : undefined;
+    const remark = absentNeed(applying.state, schedule, status);
     return skipped(applying, schedule, { instant: run.at, detail, excuse, remark });
   }
   const blocked = schedule.blocked?.map((one) =>
     one.at === run.at ? { ...one, reported: detail } : one,
   );
   return { ...schedule, blocked };
+}
+
+/** A poll that did not run leaves nothing owed, because the next one finds the same work. */
+function absentNeed(
+  view: ClusterView,
+  schedule: Schedule,
+  status: NeedsStatus,
+): Remark | undefined {
+  if (view.featureLevel < SUCCESS_LEVEL) return undefined;
+  if (view.featureLevel < OUTCOMES_LEVEL) return skipRemark(view, schedule, status);
+  const need = view.records(SCHEDULE).get(status.needed?.schedule ?? "");
+  return need && !status.excuse && !isPolling(view, need)
+    ? remark("absent-need", need.id)
+    : undefined;
 }
 
 export const blockedRun = ({ blocked }: Schedule, instant: UnixMillis): BlockedRun | undefined =>

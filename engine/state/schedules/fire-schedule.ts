@@ -10,7 +10,7 @@ import type { RunCause } from "../../model/triggers/triggers.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../access/id-owners.ts";
 import { healthOf } from "../alerts/schedule-health.ts";
-import { noteFiring } from "../alerts/watch-schedule.ts";
+import { isStarved, noteFiring } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView } from "../cluster-state.ts";
@@ -119,13 +119,14 @@ function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
   const request = { command, running: [...regular, ...backfill] };
   const rejection = reject(applying, known, request);
   if (rejection !== null) return rejected(rejection);
+  const wasStarved = isStarved(applying, known, command);
   const schedule = { ...advance(applying, known, command), running: regular };
   const decided = jobIds.length === 0 ? schedule : applyNeeds(applying, schedule, request);
   const hasCauses = applying.state.featureLevel >= V1_LEVEL;
   applying.put(SCHEDULE, hasCauses ? withManualWaiting(decided, command) : decided);
   recordWallTime(applying, known, { at: command.instant, wallTime: command.wallTime });
   keepUnstartedRuns(applying, known, decided);
-  noteFiring(applying, known, command);
+  noteFiring(applying, known, { ...command, wasStarved });
   return applying.done();
 }
 

@@ -33,22 +33,33 @@ const READY: NeedsStatus = { kind: "ready", detail: "" };
 
 /** The leader calls it to learn whether an entry is needed, and apply calls it again to decide. */
 export function needsStatus(view: ClusterView, schedule: Schedule, run: ReviewedRun): NeedsStatus {
-  // A backfill has run this time in its place.
-  if (hasSucceeded(view, schedule, run.at)) return READY;
-  const met = metBySubstitutes(view, schedule, run);
-  const [status = READY] = run.needs
-    .filter((needed) => schedule.needs?.includes(needed.schedule))
-    .map((needed) => movedNeed(view, { schedule, at: run.at }, needed))
-    // A backfill can add a run between the one that was found and the time of this one.
-    .map((needed) => (view.featureLevel < NEEDS_LEVEL ? needed : neededRun(view, needed, run.at)))
-    .map((needed) => pastEmptyRuns(view, needed, { dependent: schedule, at: run.at }))
-    .map((needed): NeedsStatus => ({ ...neededStatus(view, schedule, needed), needed }))
-    .concat(addedNeeds(view, schedule, run))
-    .filter(({ needed }) => !met.includes(needed?.schedule ?? ""))
-    .sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind));
+  const [status = READY] = statusOfEachNeed(view, schedule, run);
   const isOverdue = status.kind === "waiting" && schedule.lastAt > run.since;
   const wasPaused = isOverdue && pausedMillis(view, run.since, schedule.lastAt) > 0;
   return isOverdue && !wasPaused ? { ...status, kind: "stuck" } : status;
+}
+
+/** The one that decides comes first. */
+export function statusOfEachNeed(
+  view: ClusterView,
+  schedule: Schedule,
+  run: ReviewedRun,
+): readonly NeedsStatus[] {
+  // A backfill has run this time in its place.
+  if (hasSucceeded(view, schedule, run.at)) return [];
+  const met = metBySubstitutes(view, schedule, run);
+  return (
+    run.needs
+      .filter((needed) => schedule.needs?.includes(needed.schedule))
+      .map((needed) => movedNeed(view, { schedule, at: run.at }, needed))
+      // A backfill can add a run between the one that was found and the time of this one.
+      .map((needed) => (view.featureLevel < NEEDS_LEVEL ? needed : neededRun(view, needed, run.at)))
+      .map((needed) => pastEmptyRuns(view, needed, { dependent: schedule, at: run.at }))
+      .map((needed): NeedsStatus => ({ ...neededStatus(view, schedule, needed), needed }))
+      .concat(addedNeeds(view, schedule, run))
+      .filter(({ needed }) => !met.includes(needed?.schedule ?? ""))
+      .sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind))
+  );
 }
 
 /** Whether a run with this status must be started, skipped or reported now. */

@@ -51,6 +51,6 @@ function applyRejectDelivery(applying: Applying, command: RejectDelivery): Outco
   applying.put(SCHEDULE, schedule);
   keepUnstartedRuns(applying, before, schedule);
   applying.put(SCHEDULE_HEALTH, { ...healthOf(state, name, at), deliveryRejectedAt: at });
-  noteMiss(applying, schedule, { kind: "refused", count: 1, detail });
+  noteMiss(applying, schedule, { kind: "refused", count: 1, at: instant, detail });
   return applying.done();
 }

@@ -4,6 +4,7 @@ import {
   KEEP_LEVEL,
   MAIL_LEVEL,
   NEEDS_LEVEL,
+  OUTCOMES_LEVEL,
   PIPELINES_LEVEL,
   REMINDERS_LEVEL,
   SHARING_LEVEL,
@@ -215,5 +216,6 @@ export const SCHEDULE = recordKind<Schedule>({
     nextWall: omittable(ZONE_RULES_LEVEL, number()),
     remindMillis: omittable(REMINDERS_LEVEL, number()),
     accept: omittable(ACCEPT_LEVEL, word()),
+    doneFrom: omittable(OUTCOMES_LEVEL, word()),
   },
 });

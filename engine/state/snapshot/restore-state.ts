@@ -12,6 +12,7 @@ import { RUNNING_FLOW } from "../flows/flow.ts";
 import { followFlow, followJobs, reconsider } from "../flows/follow-jobs.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import { settleJob } from "../jobs/attempts/settle-job.ts";
+import { adoptAlerts } from "../legacy/alerts/adopt-alerts.ts";
 import { beginImport, canImport, importRuns } from "../legacy/import-runs.ts";
 import { restoreRetention } from "../nodes/adopt-retention.ts";
 import { attemptSpec } from "../nodes/mark-node.ts";
@@ -70,6 +71,7 @@ export function restoreState(
     principal: "restore",
   });
   importAllRuns(applying, saved);
+  adoptAlerts(applying, saved.featureLevel);
   if (keepsAuthority) retireNodes(applying, saved);
   restoreRetention(applying, [...saved.commonNodes.values()]);
   unblockJobs(applying);

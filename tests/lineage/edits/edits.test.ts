@@ -316,7 +316,7 @@ describe("a weekly schedule that needs a daily one", () => {
     expect(await nl.put("weekly", weekly)).toEqual([]);
   });
 
-  test("alerts if a holiday costs it the week, unlike daily dependents", async () => {
+  test("is skipped without an alert if a holiday costs it the week", async () => {
     const nl = await pipeline({ ...weekdays, except: ["2027-03-05", "2027-03-08", "2027-03-09"] });
     nl.until("01T08");
     await nl.put("weekly", weekly);
@@ -326,7 +326,7 @@ describe("a weekly schedule that needs a daily one", () => {
     const health = [...nl.state.records(SCHEDULE_HEALTH).values()];
     const alerts = health.flatMap(({ id, alerts }) => alerts.map(({ kind }) => `${id} ${kind}`));
     expect(nl.runs("weekly")).toEqual(["08T06 skipped"]);
-    expect(alerts).toEqual(["weekly stuck"]);
+    expect(alerts).toEqual([]);
   });
 });
 

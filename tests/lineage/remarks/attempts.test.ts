@@ -3,6 +3,7 @@ import { overview } from "../../../engine/api/history/overview.ts";
 import { scheduleSummaries } from "../../../engine/api/history/schedule-summaries.ts";
 import type { Sliced } from "../../../engine/api/history/slices.ts";
 import { buildMessage } from "../../../engine/leader/notification-message.ts";
+import { SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { hereNote } from "../../../engine/model/legacy/names-in-note.ts";
 import type { NotificationContent } from "../../../engine/state/notifications/notification.ts";
 import { runNotes } from "../../../engine/ui/view/schedule-text.ts";
@@ -108,9 +109,9 @@ test("retries, the time of all attempts and killed processes outlive the jobs", 
 const DOWNLOAD = { ...RETRIED, here: "/data", artifacts: ["*.csv"], notify: "command" };
 const RESUMED = { exitCode: 0, detail: hereNote("resumed", ["1.csv"], 1) };
 
-test("a file of a failed attempt holds the cursor until a run has written all its files", async () => {
+test("at level 11, a file of a failed attempt holds the cursor until a run has written all its files", async () => {
   const jobs = { fetch: DOWNLOAD, write: { ...CARRY, after: "fetch" } };
-  const load = await ScriptedLoad.create({ jobs });
+  const load = await ScriptedLoad.create({ jobs }, SUCCESS_LEVEL);
   load.passHours(1, { write: "1" });
 
   load.passHours(1, { fetch: [FAILED, RESUMED], write: "2" });
@@ -121,9 +122,9 @@ test("a file of a failed attempt holds the cursor until a run has written all it
   expect([load.cursor, load.alerts()]).toEqual(["3", ""]);
 });
 
-test("no message has a file name of a remark, which may contain another step's secret", async () => {
+test("at level 11, no message has a file name of a remark, which may contain another step's secret", async () => {
   const write = { ...CARRY, after: "fetch", notify: { to: "command", when: "any" } };
-  const load = await ScriptedLoad.create({ jobs: { fetch: DOWNLOAD, write } });
+  const load = await ScriptedLoad.create({ jobs: { fetch: DOWNLOAD, write } }, SUCCESS_LEVEL);
   const target = { to: "command", secret: "" };
 
   load.passHours(26, { fetch: RESUMED, write: "1" });
@@ -138,8 +139,8 @@ test("no message has a file name of a remark, which may contain another step's s
   }
 });
 
-test("each run that keeps a file of a failed attempt sends an alert, which only a success ends", async () => {
-  const load = await ScriptedLoad.create(DOWNLOAD);
+test("at level 11, each run that keeps a file of a failed attempt sends an alert, which only a success ends", async () => {
+  const load = await ScriptedLoad.create(DOWNLOAD, SUCCESS_LEVEL);
 
   for (const hour of [1, 2]) {
     load.alerted.clear();
@@ -170,22 +171,25 @@ test.each([
   ["failed to fetch", { fetch: FAILED }],
   ["failed to write", { write: FAILED }],
   ["was held", { gate: FAILED }],
-])("the cursor does not silently pass the files of a run that %s", async (_, script) => {
-  const load = await ScriptedLoad.create(GATED);
-  load.passHours(1, { fetch: unchanged("older"), write: "1" });
-  load.passHours(2, { fetch: unchanged("older"), ...script });
-  load.passHours(1, { fetch: EMPTY });
-  expect([...load.alerted]).toEqual([]);
+])(
+  "at level 11, the cursor does not silently pass the files of a run that %s",
+  async (_, script) => {
+    const load = await ScriptedLoad.create(GATED, SUCCESS_LEVEL);
+    load.passHours(1, { fetch: unchanged("older"), write: "1" });
+    load.passHours(2, { fetch: unchanged("older"), ...script });
+    load.passHours(1, { fetch: EMPTY });
+    expect([...load.alerted]).toEqual([]);
 
-  load.passHours(1, { fetch: unchanged("older"), write: "2" });
-  expect(load.alerts()).toMatch(/^leftovers: .* fetch .* 1.csv; .* since \S+T02:00/);
+    load.passHours(1, { fetch: unchanged("older"), write: "2" });
+    expect(load.alerts()).toMatch(/^leftovers: .* fetch .* 1.csv; .* since \S+T02:00/);
 
-  load.passHours(1, { fetch: unchanged("older"), write: "3" });
-  expect([load.cursor, load.alerts()]).toEqual(["3", ""]);
-});
+    load.passHours(1, { fetch: unchanged("older"), write: "3" });
+    expect([load.cursor, load.alerts()]).toEqual(["3", ""]);
+  },
+);
 
-test("files that a held run has passed on raise no second alert", async () => {
-  const load = await ScriptedLoad.create(GATED);
+test("at level 11, files that a held run has passed on raise no second alert", async () => {
+  const load = await ScriptedLoad.create(GATED, SUCCESS_LEVEL);
   load.passHours(1, { fetch: [FAILED, RESUMED], write: "1" });
 
   load.passHours(1, { fetch: unchanged("older"), write: "1" });
@@ -193,9 +197,9 @@ test("files that a held run has passed on raise no second alert", async () => {
   expect([load.cursor, load.alerts()]).toEqual(["1", ""]);
 });
 
-test("a retry raises an alert for a file that the failed attempt may have moved in", async () => {
+test("at level 11, a retry raises an alert for a file that the failed attempt may have moved in", async () => {
   const jobs = { fetch: DOWNLOAD, write: { ...STEP, after: "fetch" } };
-  const load = await ScriptedLoad.create({ jobs });
+  const load = await ScriptedLoad.create({ jobs }, SUCCESS_LEVEL);
   load.passHours(1, { fetch: unchanged("touched") });
   load.passHours(1, { fetch: [FAILED, unchanged("older")] });
   expect([...load.alerted]).toEqual([]);
@@ -205,8 +209,8 @@ test("a retry raises an alert for a file that the failed attempt may have moved 
   expect(load.alerts()).toMatch(/^leftovers: .* fetch .* 1.csv/);
 });
 
-test("the retry of one element casts no doubt on the files of the others", async () => {
-  const load = await ScriptedLoad.create({ ...DOWNLOAD, array: 2 });
+test("at level 11, the retry of one element casts no doubt on the files of the others", async () => {
+  const load = await ScriptedLoad.create({ ...DOWNLOAD, array: 2 }, SUCCESS_LEVEL);
 
   load.passHours(1, { load: [unchanged("touched"), FAILED, 0] });
 

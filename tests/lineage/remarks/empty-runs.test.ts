@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import { SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { backfillText } from "../../../engine/ui/view/schedule-text.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
@@ -89,7 +90,7 @@ test.each([
     await load.cluster.apply("report", { ...STEP, cron, needs: ["load"] });
     load.passHours(1, { load: before });
     load.passHours(1, { load: FAILED });
-    expect(load.alerts("report")).toStartWith("stuck");
+    expect(load.text(2, "report")).toStartWith("waiting");
 
     load.passHours(1, { load: after });
 
@@ -106,14 +107,14 @@ test("an empty poll has not caught up with a failed run that took its work", asy
   load.passHours(1, { write: FAILED });
 
   load.passHours(1, { take: EMPTY });
-  expect(load.alerts("report")).toStartWith("stuck");
+  expect(load.text(1, "report")).toStartWith("waiting");
   await load.backfill(1, 1, {});
 
   expect([load.text(1, "report"), load.alerts("report")]).toEqual(["completed", ""]);
 });
 
-test("a dependent that stops waiting for a poll without a cursor names the repair", async () => {
-  const load = await ScriptedLoad.create(INBOX);
+test("at level 11, a dependent that stops waiting for a poll without a cursor names the repair", async () => {
+  const load = await ScriptedLoad.create(INBOX, SUCCESS_LEVEL);
   await load.cluster.apply("report", { ...STEP, needs: ["load"] });
   load.passHours(1, { write: FAILED });
 
@@ -158,8 +159,8 @@ test("a dependent that follows the late success of an earlier time has a remark"
   expect(load.text(3, "report")).toBe("completed");
 });
 
-test("yesterday's late file does not meet today's deadline", async () => {
-  const load = await ScriptedLoad.create({ ...POLL, alert: { done_by: "01:30" } });
+test("at level 11, yesterday's late file does not meet today's deadline", async () => {
+  const load = await ScriptedLoad.create({ ...POLL, alert: { done_by: "01:30" } }, SUCCESS_LEVEL);
   load.passHours(2, { load: EMPTY });
   load.passHours(1);
   expect(load.alerts()).toBe("");
@@ -177,9 +178,12 @@ test.each([
   ["late on several afternoons", "7,10,17", "7 7 17 17 17 -", "..xxxx"],
   ["an hour late every day", "7,10,17", "10 10 10 10", "xxxx"],
   ["between two rare polls", "7,17", "17 17 17 17 17 17 17 17", "xxxxxxx."],
-])("done_by follows a file that arrives %s", async (_, hours, days, expected) => {
+])("at level 11, done_by follows a file that arrives %s", async (_, hours, days, expected) => {
   const cron = `0 ${hours} * * *`;
-  const load = await ScriptedLoad.create({ ...POLL, cron, alert: { done_by: "09:00" } });
+  const load = await ScriptedLoad.create(
+    { ...POLL, cron, alert: { done_by: "09:00" } },
+    SUCCESS_LEVEL,
+  );
   let reported = "";
 
   for (const [index, day] of days.split(" ").entries()) {
@@ -247,10 +251,13 @@ test.each([
   ["every element", { ...DUMP, array: 2 }, [UNMATCHED], true],
   ["only one element", { ...DUMP, array: 2 }, [UNMATCHED, 0], false],
   ["an empty poll", { ...DUMP, ...POLL }, [{ ...UNMATCHED, exitCode: EMPTY }], false],
-])("whether the history names the missing artifacts of %s", async (_, fields, ends, isNamed) => {
-  const load = await ScriptedLoad.create(fields);
+])(
+  "at level 11, whether the history names the missing artifacts of %s",
+  async (_, fields, ends, isNamed) => {
+    const load = await ScriptedLoad.create(fields, SUCCESS_LEVEL);
 
-  load.passHours(1, { load: ends });
+    load.passHours(1, { load: ends });
 
-  expect(load.text().includes("load kept no files for *.sql")).toBe(isNamed);
-});
+    expect(load.text().includes("load kept no files for *.sql")).toBe(isNamed);
+  },
+);

@@ -3,6 +3,7 @@ import { scheduleSummaries } from "../../../engine/api/history/schedule-summarie
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
 import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
 import { removeSchedule } from "../../../engine/api/schedules/change-schedule.ts";
+import { SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { backfillText } from "../../../engine/ui/view/schedule-text.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
@@ -105,8 +106,8 @@ test("a last poll after the load makes the run empty, until its remedy is applie
   expect(load.cursor).toBe("2");
 });
 
-test("one of two awaited files is an empty run, which alerts unless the owner has set a period", async () => {
-  const load = await ScriptedLoad.create({ jobs: TWO_FILES });
+test("at level 11, one of two awaited files is an empty run, which alerts unless the owner has set a period", async () => {
+  const load = await ScriptedLoad.create({ jobs: TWO_FILES }, SUCCESS_LEVEL);
 
   load.passHours(25, { prices: EMPTY });
   expect(load.text()).toBe(
@@ -123,8 +124,8 @@ test("one of two awaited files is an empty run, which alerts unless the owner ha
   expect([load.text(), load.alerts()]).toEqual(["completed", ""]);
 });
 
-test("a quiet need alerts while another has work, until it is removed from needs", async () => {
-  const load = await ScriptedLoad.create(STEP);
+test("at level 11, a quiet need alerts while another has work, until it is removed from needs", async () => {
+  const load = await ScriptedLoad.create(STEP, SUCCESS_LEVEL);
   await load.cluster.apply("rates", { ...HOURLY, ...POLL });
   await load.cluster.apply("report", { ...STEP, needs: ["load", "rates"] });
   await load.cluster.apply("quiet", { ...STEP, needs: ["rates"] });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
+import { SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type HereNoteKind, hereNote } from "../../../engine/model/legacy/names-in-note.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { ALICE } from "../api-cluster.ts";
@@ -10,7 +11,7 @@ type Script = Parameters<ScriptedLoad["settle"]>[0];
 
 const fetch = { ...STEP, here: "/data", artifacts: ["*.csv"], notify: "command" };
 const createLoad = (write: object = CARRY) =>
-  ScriptedLoad.create({ jobs: { fetch, write: { ...write, after: "fetch" } } });
+  ScriptedLoad.create({ jobs: { fetch, write: { ...write, after: "fetch" } } }, SUCCESS_LEVEL);
 
 const leavingOut = (kind: HereNoteKind, ...names: string[]): Script => ({
   fetch: { exitCode: 0, detail: hereNote(kind, names, names.length) },
@@ -82,9 +83,12 @@ test("a run from a cursor that a user has set raises an alert for unchanged file
 });
 
 const createArrayLoad = (write: object = CARRY) =>
-  ScriptedLoad.create({
-    jobs: { fetch: { ...fetch, array: 2 }, write: { ...write, after: "fetch" } },
-  });
+  ScriptedLoad.create(
+    {
+      jobs: { fetch: { ...fetch, array: 2 }, write: { ...write, after: "fetch" } },
+    },
+    SUCCESS_LEVEL,
+  );
 const finding = (...names: string[]) => ({
   exitCode: 0,
   detail: hereNote("older", names, names.length),

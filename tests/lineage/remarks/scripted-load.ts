@@ -41,21 +41,25 @@ export class ScriptedLoad {
   readonly subjects: Subject[] = [];
   #script: Script = {};
   #hour = 0;
-  readonly cluster = new LoadCluster({
-    seed: 1,
-    level: FEATURE_LEVEL,
-    startAt: MIDNIGHT + 1_000,
-    settings: {},
-    run: (task) => this.#exit(task),
-    listItems: () => [],
-    onMessage: (subject) => {
-      this.subjects.push(subject);
-      if (subject.kind === "alert") this.alerted.add(subject.alert.kind);
-    },
-  });
+  readonly cluster: LoadCluster;
 
-  static async create(fields: object): Promise<ScriptedLoad> {
-    const load = new ScriptedLoad();
+  private constructor(level: number) {
+    this.cluster = new LoadCluster({
+      seed: 1,
+      level,
+      startAt: MIDNIGHT + 1_000,
+      settings: {},
+      run: (task) => this.#exit(task),
+      listItems: () => [],
+      onMessage: (subject) => {
+        this.subjects.push(subject);
+        if (subject.kind === "alert") this.alerted.add(subject.alert.kind);
+      },
+    });
+  }
+
+  static async create(fields: object, level = FEATURE_LEVEL): Promise<ScriptedLoad> {
+    const load = new ScriptedLoad(level);
     await load.apply(fields);
     return load;
   }

@@ -5,7 +5,7 @@ import { FireSchedules } from "../../../engine/leader/schedules/fire-schedules.t
 import { maintainRunRecords } from "../../../engine/leader/schedules/maintain-run-records.ts";
 import { RunBackfills } from "../../../engine/leader/schedules/run-backfills.ts";
 import { LEADER_DEFAULTS, type LeaderSettings } from "../../../engine/leader/settings.ts";
-import { watchSchedules } from "../../../engine/leader/watch-schedules.ts";
+import { WatchSchedules } from "../../../engine/leader/watch-schedules.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import type { Term } from "../../../engine/model/ids.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
@@ -24,7 +24,7 @@ const TURNS_MAX = 100_000;
 export class Leader {
   readonly #nl: ApiCluster;
   readonly #timers = new Set<Timer>();
-  readonly #duties: readonly (FireSchedules | RunBackfills)[];
+  readonly #duties: readonly (FireSchedules | RunBackfills | WatchSchedules)[];
 
   constructor(nl: ApiCluster, random: Random, settings: Partial<LeaderSettings> = {}) {
     this.#nl = nl;
@@ -50,11 +50,14 @@ export class Leader {
       planBackfillRun,
     } as unknown as LeaderDutiesOptions;
     const leadership = new Leadership(1 as Term, options);
-    this.#duties = [new FireSchedules(leadership), new RunBackfills(leadership)];
+    this.#duties = [
+      new FireSchedules(leadership),
+      new RunBackfills(leadership),
+      new WatchSchedules(leadership),
+    ];
     after(0, () => {
       for (const duty of this.#duties) duty.start();
       new CollectJobs(leadership).start();
-      watchSchedules(leadership);
       maintainRunRecords(leadership);
     });
   }

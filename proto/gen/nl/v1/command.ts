@@ -29,6 +29,7 @@ import {
   RejectDelivery,
   RemoveSchedule,
   ReviewAlerts,
+  SetAlerts,
   StartBackfill,
   StartDelivery,
 } from "./schedule_command.ts";
@@ -114,6 +115,7 @@ export interface Command {
     | { $case: "cancelWaitingRun"; value: CancelWaitingRun }
     | { $case: "rejectDelivery"; value: RejectDelivery }
     | { $case: "reviewAlerts"; value: ReviewAlerts }
+    | { $case: "setAlerts"; value: SetAlerts }
     | { $case: "maintainRuns"; value: MaintainRuns }
     | { $case: "feedItems"; value: FeedItems }
     | { $case: "recallAttempts"; value: RecallAttempts }
@@ -897,6 +899,9 @@ export const Command: MessageFns<Command> = {
       case "reviewAlerts":
         ReviewAlerts.encode(message.kind.value, writer.uint32(602).fork()).join();
         break;
+      case "setAlerts":
+        SetAlerts.encode(message.kind.value, writer.uint32(1850).fork()).join();
+        break;
       case "maintainRuns":
         MaintainRuns.encode(message.kind.value, writer.uint32(2322).fork()).join();
         break;
@@ -1480,6 +1485,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "reviewAlerts", value: ReviewAlerts.decode(reader, reader.uint32()) };
             continue;
           }
+          case 231: {
+            if (tag !== 1850) {
+              break;
+            }
+
+            message.kind = { $case: "setAlerts", value: SetAlerts.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 290: {
             if (tag !== 2322) {
               break;
@@ -1957,6 +1970,12 @@ export const Command: MessageFns<Command> = {
       case "reviewAlerts": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "reviewAlerts", value: ReviewAlerts.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "setAlerts": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "setAlerts", value: SetAlerts.fromPartial(object.kind.value) };
         }
         break;
       }

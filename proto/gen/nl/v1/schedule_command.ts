@@ -52,6 +52,10 @@ export interface PutSchedule {
   doneBy?:
     | string
     | undefined;
+  /** The time of day from which a success counts for done_by. Requires feature level 12. */
+  doneFrom?:
+    | string
+    | undefined;
   /** The interval at which active alerts are sent again. Requires feature level 11. */
   remindMillis?:
     | number
@@ -108,7 +112,7 @@ export interface ScheduledSpec {
   secrets: string[];
 }
 
-/** Begins and ends the alerts of these schedules as of the time of the entry. */
+/** Begins and ends the alerts of these schedules as of the time of the entry. Up to feature level 11. */
 export interface ReviewAlerts {
   names: string[];
   /** Since feature level 10. */
@@ -127,6 +131,37 @@ export interface PassedDeadline {
   workFrom: number;
   /** The start of the date of `due_at`. Since feature level 11. */
   dueDateFrom?: number | undefined;
+}
+
+/** Stores the changes of alerts that the leader has found. Since feature level 12. */
+export interface SetAlerts {
+  reviews: AlertReview[];
+  /** The last entry that the leader had applied. */
+  seenIndex: number;
+}
+
+export interface AlertReview {
+  name: string;
+  /** The schedule's, and the `seen_index` of its last review. If either has changed, this one is ignored. */
+  revision: number;
+  reviewedIndex: number;
+  changes: AlertChange[];
+  deadline: ExaminedDeadline | undefined;
+}
+
+export interface AlertChange {
+  kind: string;
+  /** "firing", "resolved" or "reminded" */
+  state: string;
+  detail: string;
+  /** The failed job that begins the alert, or empty. */
+  jobId: string;
+}
+
+export interface ExaminedDeadline {
+  at: number;
+  from: number;
+  lateAt: number;
 }
 
 /** Builds the next run records after an upgrade, and deletes expired ones of removed schedules. */
@@ -299,6 +334,7 @@ function createBasePutSchedule(): PutSchedule {
     alertFailing: false,
     failingRuns: undefined,
     doneBy: undefined,
+    doneFrom: undefined,
     remindMillis: undefined,
     keepMillis: undefined,
     keepRuns: undefined,
@@ -373,6 +409,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.doneBy !== undefined) {
       writer.uint32(434).string(message.doneBy);
+    }
+    if (message.doneFrom !== undefined) {
+      writer.uint32(1050).string(message.doneFrom);
     }
     if (message.remindMillis !== undefined) {
       writer.uint32(960).uint64(message.remindMillis);
@@ -581,6 +620,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.doneBy = reader.string();
             continue;
           }
+          case 131: {
+            if (tag !== 1050) {
+              break;
+            }
+
+            message.doneFrom = reader.string();
+            continue;
+          }
           case 120: {
             if (tag !== 960) {
               break;
@@ -721,6 +768,7 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.alertFailing = object.alertFailing ?? false;
     message.failingRuns = object.failingRuns ?? undefined;
     message.doneBy = object.doneBy ?? undefined;
+    message.doneFrom = object.doneFrom ?? undefined;
     message.remindMillis = object.remindMillis ?? undefined;
     message.keepMillis = object.keepMillis ?? undefined;
     message.keepRuns = object.keepRuns ?? undefined;
@@ -1100,6 +1148,348 @@ export const PassedDeadline: MessageFns<PassedDeadline> = {
     message.dueAt = object.dueAt ?? 0;
     message.workFrom = object.workFrom ?? 0;
     message.dueDateFrom = object.dueDateFrom ?? undefined;
+    return message;
+  },
+};
+
+function createBaseSetAlerts(): SetAlerts {
+  return { reviews: [], seenIndex: 0 };
+}
+
+export const SetAlerts: MessageFns<SetAlerts> = {
+  encode(message: SetAlerts, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.reviews) {
+      AlertReview.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.seenIndex !== 0) {
+      writer.uint32(16).uint64(message.seenIndex);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetAlerts {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetAlerts();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.reviews.push(AlertReview.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.seenIndex = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetAlerts>): SetAlerts {
+    return SetAlerts.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetAlerts>): SetAlerts {
+    const message = createBaseSetAlerts();
+    message.reviews = object.reviews?.map((e) => AlertReview.fromPartial(e)) || [];
+    message.seenIndex = object.seenIndex ?? 0;
+    return message;
+  },
+};
+
+function createBaseAlertReview(): AlertReview {
+  return { name: "", revision: 0, reviewedIndex: 0, changes: [], deadline: undefined };
+}
+
+export const AlertReview: MessageFns<AlertReview> = {
+  encode(message: AlertReview, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.revision !== 0) {
+      writer.uint32(16).uint64(message.revision);
+    }
+    if (message.reviewedIndex !== 0) {
+      writer.uint32(24).uint64(message.reviewedIndex);
+    }
+    for (const v of message.changes) {
+      AlertChange.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.deadline !== undefined) {
+      ExaminedDeadline.encode(message.deadline, writer.uint32(42).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AlertReview {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAlertReview();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.revision = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.reviewedIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.changes.push(AlertChange.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.deadline = ExaminedDeadline.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<AlertReview>): AlertReview {
+    return AlertReview.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<AlertReview>): AlertReview {
+    const message = createBaseAlertReview();
+    message.name = object.name ?? "";
+    message.revision = object.revision ?? 0;
+    message.reviewedIndex = object.reviewedIndex ?? 0;
+    message.changes = object.changes?.map((e) => AlertChange.fromPartial(e)) || [];
+    message.deadline = (object.deadline !== undefined && object.deadline !== null)
+      ? ExaminedDeadline.fromPartial(object.deadline)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseAlertChange(): AlertChange {
+  return { kind: "", state: "", detail: "", jobId: "" };
+}
+
+export const AlertChange: MessageFns<AlertChange> = {
+  encode(message: AlertChange, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.state !== "") {
+      writer.uint32(18).string(message.state);
+    }
+    if (message.detail !== "") {
+      writer.uint32(26).string(message.detail);
+    }
+    if (message.jobId !== "") {
+      writer.uint32(34).string(message.jobId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AlertChange {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAlertChange();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.state = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<AlertChange>): AlertChange {
+    return AlertChange.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<AlertChange>): AlertChange {
+    const message = createBaseAlertChange();
+    message.kind = object.kind ?? "";
+    message.state = object.state ?? "";
+    message.detail = object.detail ?? "";
+    message.jobId = object.jobId ?? "";
+    return message;
+  },
+};
+
+function createBaseExaminedDeadline(): ExaminedDeadline {
+  return { at: 0, from: 0, lateAt: 0 };
+}
+
+export const ExaminedDeadline: MessageFns<ExaminedDeadline> = {
+  encode(message: ExaminedDeadline, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.at !== 0) {
+      writer.uint32(8).uint64(message.at);
+    }
+    if (message.from !== 0) {
+      writer.uint32(16).uint64(message.from);
+    }
+    if (message.lateAt !== 0) {
+      writer.uint32(24).uint64(message.lateAt);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ExaminedDeadline {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseExaminedDeadline();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.from = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.lateAt = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ExaminedDeadline>): ExaminedDeadline {
+    return ExaminedDeadline.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ExaminedDeadline>): ExaminedDeadline {
+    const message = createBaseExaminedDeadline();
+    message.at = object.at ?? 0;
+    message.from = object.from ?? 0;
+    message.lateAt = object.lateAt ?? 0;
     return message;
   },
 };

@@ -61,6 +61,10 @@ export interface ScheduleDefinition {
   doneBy?:
     | string
     | undefined;
+  /** The time of day from which a success counts for done_by. Requires feature level 12. */
+  doneFrom?:
+    | string
+    | undefined;
   /** The interval at which active alerts are sent again. Requires feature level 11. */
   remindMillis?:
     | number
@@ -237,7 +241,11 @@ export interface GetScheduleResponse {
   /** On request: what removing the schedule would do to runs. */
   removalEffects: RunEffect[];
   /** On request, for owners and administrators. If the schedule was removed, `schedule` is absent. */
-  changes?: ScheduleChanges | undefined;
+  changes?:
+    | ScheduleChanges
+    | undefined;
+  /** The times that are owed although nothing of theirs waits or runs, such as those of a held cursor. */
+  owedRuns: WaitingRun[];
 }
 
 export interface ScheduleChanges {
@@ -662,6 +670,7 @@ function createBaseScheduleDefinition(): ScheduleDefinition {
     alertFailing: false,
     failingRuns: undefined,
     doneBy: undefined,
+    doneFrom: undefined,
     remindMillis: undefined,
     keepMillis: undefined,
     keepRuns: undefined,
@@ -718,6 +727,9 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     }
     if (message.doneBy !== undefined) {
       writer.uint32(434).string(message.doneBy);
+    }
+    if (message.doneFrom !== undefined) {
+      writer.uint32(1050).string(message.doneFrom);
     }
     if (message.remindMillis !== undefined) {
       writer.uint32(960).uint64(message.remindMillis);
@@ -877,6 +889,14 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
             message.doneBy = reader.string();
             continue;
           }
+          case 131: {
+            if (tag !== 1050) {
+              break;
+            }
+
+            message.doneFrom = reader.string();
+            continue;
+          }
           case 120: {
             if (tag !== 960) {
               break;
@@ -988,6 +1008,7 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     message.alertFailing = object.alertFailing ?? false;
     message.failingRuns = object.failingRuns ?? undefined;
     message.doneBy = object.doneBy ?? undefined;
+    message.doneFrom = object.doneFrom ?? undefined;
     message.remindMillis = object.remindMillis ?? undefined;
     message.keepMillis = object.keepMillis ?? undefined;
     message.keepRuns = object.keepRuns ?? undefined;
@@ -1997,6 +2018,7 @@ function createBaseGetScheduleResponse(): GetScheduleResponse {
     incompleteUntil: undefined,
     removalEffects: [],
     changes: undefined,
+    owedRuns: [],
   };
 }
 
@@ -2026,6 +2048,9 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
     }
     if (message.changes !== undefined) {
       ScheduleChanges.encode(message.changes, writer.uint32(962).fork()).join();
+    }
+    for (const v of message.owedRuns) {
+      WaitingRun.encode(v!, writer.uint32(1050).fork()).join();
     }
     return writer;
   },
@@ -2109,6 +2134,14 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
             message.changes = ScheduleChanges.decode(reader, reader.uint32());
             continue;
           }
+          case 131: {
+            if (tag !== 1050) {
+              break;
+            }
+
+            message.owedRuns.push(WaitingRun.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2137,6 +2170,7 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
     message.changes = (object.changes !== undefined && object.changes !== null)
       ? ScheduleChanges.fromPartial(object.changes)
       : undefined;
+    message.owedRuns = object.owedRuns?.map((e) => WaitingRun.fromPartial(e)) || [];
     return message;
   },
 };

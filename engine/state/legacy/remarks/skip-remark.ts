@@ -1,10 +1,10 @@
-import { utcTime } from "../../lib/local-time.ts";
-import { type Remark, remark } from "../../model/notes/run-remarks.ts";
-import type { ClusterView } from "../cluster-state.ts";
-import { hasFailed, isPolling } from "../runs/polling.ts";
-import { lastSuccess, runAt, runsBefore } from "../runs/read-runs.ts";
-import type { NeedsStatus } from "./needs-status.ts";
-import { SCHEDULE, type Schedule } from "./schedule.ts";
+import { utcTime } from "../../../lib/local-time.ts";
+import { type Remark, remark } from "../../../model/notes/run-remarks.ts";
+import type { ClusterView } from "../../cluster-state.ts";
+import { hasFailed, isPolling } from "../../runs/polling.ts";
+import { lastSuccess, runAt, runsBefore } from "../../runs/read-runs.ts";
+import type { NeedsStatus } from "../../schedules/needs-status.ts";
+import { SCHEDULE, type Schedule } from "../../schedules/schedule.ts";
 
 /** After an excepted date, work may wait for a long weekend, but not for the next weekly run. */
 const HOLIDAY_WAIT_MILLIS = 6 * 24 * 3_600_000;

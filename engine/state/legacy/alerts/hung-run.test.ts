@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
-import { SUCCESS_LEVEL } from "../../model/feature-level.ts";
-import { NO_ALERT_RULES } from "../../model/schedule.ts";
-import { job, node } from "../testing/test-cluster.ts";
-import { minute, putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
-import { healthOf } from "./schedule-health.ts";
+import { SUCCESS_LEVEL } from "../../../model/feature-level.ts";
+import { NO_ALERT_RULES } from "../../../model/schedule.ts";
+import { healthOf } from "../../alerts/schedule-health.ts";
+import { job, node } from "../../testing/test-cluster.ts";
+import { minute, putNightly, scheduledJob, TestSchedule } from "../../testing/test-schedule.ts";
 
 const WEEK_MILLIS = 7 * 24 * 3_600_000;
 

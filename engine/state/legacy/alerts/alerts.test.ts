@@ -1,15 +1,15 @@
 import { describe, expect, test } from "bun:test";
-import { PERSONAL_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
-import type { UnixMillis } from "../../model/ids.ts";
-import { OVERLAPS } from "../../model/schedule.ts";
-import { elementId } from "../arrays/element-id.ts";
-import { NOTIFICATION, storedContent } from "../notifications/notification.ts";
-import type { ScheduleSpec } from "../schedules/schedule.ts";
-import { restoreState } from "../snapshot/restore-state.ts";
-import { job, node, nodeInfo } from "../testing/test-cluster.ts";
-import { minute, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
-import { specOfFile, step, Watched } from "../testing/watched.ts";
-import { SCHEDULE_HEALTH } from "./schedule-health.ts";
+import { PERSONAL_LEVEL, V1_LEVEL } from "../../../model/feature-level.ts";
+import type { UnixMillis } from "../../../model/ids.ts";
+import { OVERLAPS } from "../../../model/schedule.ts";
+import { SCHEDULE_HEALTH } from "../../alerts/schedule-health.ts";
+import { elementId } from "../../arrays/element-id.ts";
+import { NOTIFICATION, storedContent } from "../../notifications/notification.ts";
+import type { ScheduleSpec } from "../../schedules/schedule.ts";
+import { restoreState } from "../../snapshot/restore-state.ts";
+import { job, node, nodeInfo } from "../../testing/test-cluster.ts";
+import { minute, scheduledJob, TestSchedule } from "../../testing/test-schedule.ts";
+import { specOfFile, step, Watched } from "../../testing/watched.ts";
 
 const MINUTE = 60_000;
 

@@ -1,16 +1,16 @@
-import { utcTime } from "../../lib/local-time.ts";
-import { type HereNoteKind, namesInNote } from "../../model/legacy/names-in-note.ts";
-import { type Remark, remark } from "../../model/notes/run-remarks.ts";
-import type { ClusterView, Job } from "../cluster-state.ts";
-import { retriesOf } from "../jobs/run-times.ts";
-import { specOf } from "../jobs/spec-of.ts";
-import { lineageOf } from "../lineage/find-lineage.ts";
-import { runsBefore } from "./read-runs.ts";
-import { tasksOf } from "./run-attempts.ts";
-import { historyKey } from "./run-history.ts";
-import type { RunResult } from "./run-result.ts";
-import { hasStarted } from "./run-state.ts";
-import type { ScheduledRun } from "./scheduled-run.ts";
+import { utcTime } from "../../../lib/local-time.ts";
+import { type HereNoteKind, namesInNote } from "../../../model/legacy/names-in-note.ts";
+import { type Remark, remark } from "../../../model/notes/run-remarks.ts";
+import type { ClusterView, Job } from "../../cluster-state.ts";
+import { retriesOf } from "../../jobs/run-times.ts";
+import { specOf } from "../../jobs/spec-of.ts";
+import { lineageOf } from "../../lineage/find-lineage.ts";
+import { runsBefore } from "../../runs/read-runs.ts";
+import { tasksOf } from "../../runs/run-attempts.ts";
+import { historyKey } from "../../runs/run-history.ts";
+import type { RunResult } from "../../runs/run-result.ts";
+import { hasStarted } from "../../runs/run-state.ts";
+import type { ScheduledRun } from "../../runs/scheduled-run.ts";
 
 export const fileRemarks = (view: ClusterView, result: RunResult): readonly Remark[] => [
   ...hereSteps(view, result).flatMap((step) => stepRemarks(view, step)),

@@ -3,8 +3,8 @@ import { instantOf } from "../../calendar/periods.ts";
 import { localDate } from "../../lib/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
-import { examinedUntil, type PassedDeadline } from "../../state/alerts/deadline-alert.ts";
 import type { ScheduleHealth } from "../../state/alerts/schedule-health.ts";
+import { examinedUntil, type PassedDeadline } from "../../state/legacy/alerts/deadline-alert.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 
 /** So many days have two deadlines, however the clocks change. */

@@ -1,7 +1,6 @@
-import type { Alert } from "../../model/schedule.ts";
-import { activeMillis } from "../cluster/pause.ts";
-import type { Watched } from "./alert-changes.ts";
-import type { ScheduleHealth } from "./schedule-health.ts";
+import type { Alert } from "../../../model/schedule.ts";
+import type { ScheduleHealth, Watched } from "../../alerts/schedule-health.ts";
+import { activeMillis } from "../../cluster/pause.ts";
 
 /** When the work that `held-work.ts` has recorded raises `stuck`. */
 

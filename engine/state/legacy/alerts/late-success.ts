@@ -1,10 +1,10 @@
-import type { UnixMillis } from "../../model/ids.ts";
-import type { ClusterView } from "../cluster-state.ts";
-import { lastPolledAt } from "../runs/polling.ts";
-import { runAt } from "../runs/read-runs.ts";
-import { historyOf } from "../runs/run-history.ts";
-import { SCHEDULED_RUN } from "../runs/scheduled-run.ts";
-import type { Schedule } from "../schedules/schedule.ts";
+import type { UnixMillis } from "../../../model/ids.ts";
+import type { ClusterView } from "../../cluster-state.ts";
+import { lastPolledAt } from "../../runs/polling.ts";
+import { runAt } from "../../runs/read-runs.ts";
+import { historyOf } from "../../runs/run-history.ts";
+import { SCHEDULED_RUN } from "../../runs/scheduled-run.ts";
+import type { Schedule } from "../../schedules/schedule.ts";
 
 const HOUR_MILLIS = 3_600_000;
 const DAY_MILLIS = 24 * HOUR_MILLIS;

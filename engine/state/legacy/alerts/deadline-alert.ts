@@ -1,16 +1,16 @@
-import { utcTime } from "../../lib/local-time.ts";
-import { SUCCESS_LEVEL } from "../../model/feature-level.ts";
-import type { UnixMillis } from "../../model/ids.ts";
-import type { AlertEvent } from "../../model/schedule.ts";
-import type { Applying } from "../applying.ts";
-import type { ClusterView } from "../cluster-state.ts";
-import { hasFailed, isPolling, lastPolledAt, runsWithWork } from "../runs/polling.ts";
-import { lastSuccess, runAt, runsBefore } from "../runs/read-runs.ts";
-import { isSuccess } from "../runs/run-state.ts";
-import { SCHEDULED_RUN, type ScheduledRun } from "../runs/scheduled-run.ts";
-import type { Schedule } from "../schedules/schedule.ts";
+import { utcTime } from "../../../lib/local-time.ts";
+import { SUCCESS_LEVEL } from "../../../model/feature-level.ts";
+import type { UnixMillis } from "../../../model/ids.ts";
+import type { AlertEvent } from "../../../model/schedule.ts";
+import { healthOf, SCHEDULE_HEALTH, type ScheduleHealth } from "../../alerts/schedule-health.ts";
+import type { Applying } from "../../applying.ts";
+import type { ClusterView } from "../../cluster-state.ts";
+import { hasFailed, isPolling, lastPolledAt, runsWithWork } from "../../runs/polling.ts";
+import { lastSuccess, runAt, runsBefore } from "../../runs/read-runs.ts";
+import { isSuccess } from "../../runs/run-state.ts";
+import { SCHEDULED_RUN, type ScheduledRun } from "../../runs/scheduled-run.ts";
+import type { Schedule } from "../../schedules/schedule.ts";
 import { isLateSuccess } from "./late-success.ts";
-import { healthOf, SCHEDULE_HEALTH, type ScheduleHealth } from "./schedule-health.ts";
 
 /**
  * A deadline is met if its own day has a success, and its latest run succeeded or was empty. Each

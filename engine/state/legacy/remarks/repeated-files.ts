@@ -1,14 +1,14 @@
-import type { Remark } from "../../model/notes/run-remarks.ts";
-import type { ClusterView, Job } from "../cluster-state.ts";
-import { hasExitedEmpty } from "../flows/skip-step.ts";
-import { specOf } from "../jobs/spec-of.ts";
+import type { Remark } from "../../../model/notes/run-remarks.ts";
+import type { ClusterView, Job } from "../../cluster-state.ts";
+import { hasExitedEmpty } from "../../flows/skip-step.ts";
+import { specOf } from "../../jobs/spec-of.ts";
+import { notEmptyRunsBefore } from "../../runs/read-runs.ts";
+import { tasksOf } from "../../runs/run-attempts.ts";
+import { historyKey } from "../../runs/run-history.ts";
+import type { RunResult } from "../../runs/run-result.ts";
+import { hasLeftOutStep, hasRemark, hasStarted } from "../../runs/run-state.ts";
+import { EARLIER_SUCCESS, type ScheduledRun } from "../../runs/scheduled-run.ts";
 import { olderFiles, startedTasks } from "./file-remarks.ts";
-import { notEmptyRunsBefore } from "./read-runs.ts";
-import { tasksOf } from "./run-attempts.ts";
-import { historyKey } from "./run-history.ts";
-import type { RunResult } from "./run-result.ts";
-import { hasLeftOutStep, hasRemark, hasStarted } from "./run-state.ts";
-import { EARLIER_SUCCESS, type ScheduledRun } from "./scheduled-run.ts";
 
 type Repetition = Pick<RunResult, "jobs"> & { readonly run: ScheduledRun };
 

@@ -1,16 +1,17 @@
-import { utcTime } from "../../lib/local-time.ts";
-import { type Remark, type RemarkKind, remarkText } from "../../model/notes/run-remarks.ts";
-import type { Applying } from "../applying.ts";
-import type { ClusterView } from "../cluster-state.ts";
-import { canStoreResult } from "../runs/carry.ts";
-import { lastSuccess } from "../runs/read-runs.ts";
-import { historyKey, presentSchedule } from "../runs/run-history.ts";
-import { hasRemark, isSuccess } from "../runs/run-state.ts";
-import type { ScheduledRun } from "../runs/scheduled-run.ts";
-import type { Schedule } from "../schedules/schedule.ts";
+import { utcTime } from "../../../lib/local-time.ts";
+import { OUTCOMES_LEVEL } from "../../../model/feature-level.ts";
+import { type Remark, type RemarkKind, remarkText } from "../../../model/notes/run-remarks.ts";
+import { changeAlert } from "../../alerts/change-alert.ts";
+import { healthOf, SCHEDULE_HEALTH } from "../../alerts/schedule-health.ts";
+import type { Applying } from "../../applying.ts";
+import type { ClusterView } from "../../cluster-state.ts";
+import { canStoreResult } from "../../runs/carry.ts";
+import { lastSuccess } from "../../runs/read-runs.ts";
+import { historyKey, presentSchedule } from "../../runs/run-history.ts";
+import { hasRemark, isSuccess } from "../../runs/run-state.ts";
+import type { ScheduledRun } from "../../runs/scheduled-run.ts";
+import type { Schedule } from "../../schedules/schedule.ts";
 import { heldAlert } from "./held-alert.ts";
-import { changeAlert } from "./review-alerts.ts";
-import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
 
 /**
  * Raises `stuck` for work that runs have held back for a day, although none of them has failed.
@@ -27,6 +28,7 @@ const WAITING_KINDS: readonly RemarkKind[] = ["partial-input", "quiet-need", "ab
 /** Call with the record of a run that has a new result, or has not started. */
 export function noteHeldWork(applying: Applying, run: ScheduledRun): void {
   const { state, at: now } = applying;
+  if (state.featureLevel >= OUTCOMES_LEVEL) return;
   const schedule = presentSchedule(state, historyKey(run));
   if (schedule === undefined || run.hasOwnValues) return;
   const health = healthOf(state, schedule.id, now);

@@ -1,18 +1,14 @@
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
-import type { AlertEvent } from "../../model/schedule.ts";
-import type { Applying } from "../applying.ts";
-import type { Job } from "../cluster-state.ts";
-import type { Outcome } from "../command.ts";
-import { type LogCommand, summarize } from "../log-command.ts";
-import { addAlertNotifications } from "../notifications/add-notifications.ts";
-import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import { OUTCOMES_LEVEL, PIPELINES_LEVEL } from "../../../model/feature-level.ts";
+import { changeAlert } from "../../alerts/change-alert.ts";
+import { dueReminders } from "../../alerts/due-reminders.ts";
+import { healthOf, SCHEDULE_HEALTH } from "../../alerts/schedule-health.ts";
+import type { Applying } from "../../applying.ts";
+import type { Outcome } from "../../command.ts";
+import { type LogCommand, summarize } from "../../log-command.ts";
+import { addAlertNotifications } from "../../notifications/add-notifications.ts";
+import { SCHEDULE, type Schedule } from "../../schedules/schedule.ts";
 import { alertChanges } from "./alert-changes.ts";
 import { examineDeadline, type PassedDeadline } from "./deadline-alert.ts";
-import { dueReminders } from "./due-reminders.ts";
-import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
-
-/** `cause` is the job whose end began or ended the alert `failing`. */
-type AlertChange = AlertEvent & { readonly cause?: Job };
 
 type ReviewAlerts = {
   readonly kind: "review-alerts";
@@ -35,6 +31,8 @@ export const REVIEW_ALERTS: LogCommand<ReviewAlerts, "reviewAlerts"> = {
 };
 
 function applyReviewAlerts(applying: Applying, { names, deadlines }: ReviewAlerts): Outcome {
+  // The level has risen since it was proposed.
+  if (applying.state.featureLevel >= OUTCOMES_LEVEL) return applying.done(true);
   for (const name of names) {
     const schedule = applying.state.records(SCHEDULE).get(name);
     if (schedule === undefined) continue;
@@ -63,14 +61,4 @@ export function reviewAlerts(applying: Applying, schedule: Schedule): void {
   for (const event of alertChanges({ view, schedule, health, now })) {
     changeAlert(applying, schedule, event);
   }
-}
-
-/** The change and its notifications are in one entry, so a new leader sees both or neither. */
-export function changeAlert(applying: Applying, schedule: Schedule, event: AlertChange): void {
-  const { kind, since, detail } = event;
-  const health = healthOf(applying.state, schedule.id, applying.at);
-  const others = health.alerts.filter((alert) => alert.kind !== kind);
-  const alerts = event.state === "firing" ? [...others, { kind, since, detail }] : others;
-  applying.put(SCHEDULE_HEALTH, { ...health, alerts });
-  addAlertNotifications(applying, schedule, event);
 }

@@ -1,28 +1,23 @@
-import { formatDuration } from "../../lib/format-duration.ts";
-import { utcTime } from "../../lib/local-time.ts";
-import { NEEDS_LEVEL } from "../../model/feature-level.ts";
-import type { UnixMillis } from "../../model/ids.ts";
-import type { Alert, AlertEvent, AlertKind } from "../../model/schedule.ts";
-import { activeMillis } from "../cluster/pause.ts";
-import type { ClusterView, Job } from "../cluster-state.ts";
-import { flowById } from "../flows/flow.ts";
-import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
-import type { Schedule } from "../schedules/schedule.ts";
+import { formatDuration } from "../../../lib/format-duration.ts";
+import { utcTime } from "../../../lib/local-time.ts";
+import { NEEDS_LEVEL } from "../../../model/feature-level.ts";
+import type { UnixMillis } from "../../../model/ids.ts";
+import type { Alert, AlertEvent, AlertKind } from "../../../model/schedule.ts";
+import type { Watched } from "../../alerts/schedule-health.ts";
+import {
+  firstStartOf,
+  lastStartOf,
+  scheduleJobs,
+  submittedWith,
+} from "../../alerts/schedule-jobs.ts";
+import { activeMillis } from "../../cluster/pause.ts";
+import type { Job } from "../../cluster-state.ts";
+import { isJobFinished } from "../../jobs/attempts/attempt-lifecycle.ts";
 import { deadlineResolution } from "./deadline-alert.ts";
 import { heldAlert, heldForLong } from "./held-alert.ts";
-import type { ScheduleHealth } from "./schedule-health.ts";
 
-/** Elements start in order, so the first few show whether an array has started. */
-const ELEMENTS_SEEN = 16;
 /** A store that is nearly full crosses its threshold with every run, which must not repeat the alert. */
 const KEEP_ALERT_MILLIS = 7 * 24 * 3_600_000;
-
-export type Watched = {
-  readonly view: ClusterView;
-  readonly schedule: Schedule;
-  readonly health: ScheduleHealth;
-  readonly now: UnixMillis;
-};
 
 /**
  * The alerts that must begin or end at `now`. The leader calls it to learn whether an entry is
@@ -129,45 +124,4 @@ function runningLong({ view, schedule, now }: Watched): string | null {
     }
   }
   return null;
-}
-
-/** The jobs since the last firing, and unfinished reruns and backfills, which can hold up a run. */
-export function scheduleJobs(view: ClusterView, schedule: Schedule): readonly Job[] {
-  const others = [...view.scheduledJobs(schedule).unfinished].filter(
-    (jobId) => view.jobs.get(jobId)?.principal === schedule.principal,
-  );
-  const jobIds = new Set([...schedule.running, ...others]);
-  return [...jobIds].flatMap((jobId) => view.jobs.get(jobId) ?? []);
-}
-
-/** The steps that a partial rerun keeps from an earlier run do not count towards its duration. */
-function submittedWith(view: ClusterView, job: Job): readonly Job[] {
-  const flow = flowById(view, job.links?.flow ?? "");
-  if (flow === undefined) return [job];
-  return flow.jobs
-    .flatMap(({ jobId }) => view.jobs.get(jobId) ?? [])
-    .filter(({ submittedIndex }) => submittedIndex === job.submittedIndex);
-}
-
-const firstStartOf = (view: ClusterView, job: Job): UnixMillis | null =>
-  startsOf(view, job)[0] ?? null;
-
-export const lastStartOf = (view: ClusterView, job: Job): UnixMillis | null =>
-  startsOf(view, job).at(-1) ?? null;
-
-/** Uses the time of each assignment, which is log time: the clock of a node may be wrong. */
-function startsOf(view: ClusterView, job: Job): readonly UnixMillis[] {
-  const elements = job.links?.elements;
-  if (elements == null) {
-    return view
-      .attemptsOf(job.id)
-      .filter(({ startedAt }) => startedAt !== null)
-      .map(({ assignedAt }) => assignedAt);
-  }
-  // An array is `running` as soon as it has created elements, even if no node takes them.
-  const starts = Array.from({ length: Math.min(elements.created, ELEMENTS_SEEN) })
-    .flatMap((_, index) => view.element(job.id, index) ?? [])
-    .flatMap((element) => startsOf(view, element));
-  if (starts.length > 0) return starts.sort((a, b) => a - b);
-  return elements.completed > 0 && job.run?.startedAt != null ? [job.run.startedAt] : [];
 }

@@ -1,9 +1,9 @@
-import { SUCCESS_LEVEL } from "../../model/feature-level.ts";
-import type { Applying } from "../applying.ts";
-import { activeMillis } from "../cluster/pause.ts";
-import { specOf } from "../jobs/spec-of.ts";
-import type { Schedule } from "../schedules/schedule.ts";
-import { lastStartOf, scheduleJobs } from "./alert-changes.ts";
+import { SUCCESS_LEVEL } from "../../../model/feature-level.ts";
+import { lastStartOf, scheduleJobs } from "../../alerts/schedule-jobs.ts";
+import type { Applying } from "../../applying.ts";
+import { activeMillis } from "../../cluster/pause.ts";
+import { specOf } from "../../jobs/spec-of.ts";
+import type { Schedule } from "../../schedules/schedule.ts";
 
 const HUNG_MILLIS = 24 * 3_600_000;
 

@@ -1,14 +1,14 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
-import { NO_ALERT_RULES } from "../../model/schedule.ts";
-import { NOTIFICATION } from "../notifications/notification.ts";
-import { job } from "../testing/test-cluster.ts";
-import { minute, putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
+import { SUCCESS_LEVEL } from "../../../model/feature-level.ts";
+import { NO_ALERT_RULES } from "../../../model/schedule.ts";
+import { NOTIFICATION } from "../../notifications/notification.ts";
+import { job } from "../../testing/test-cluster.ts";
+import { minute, putNightly, scheduledJob, TestSchedule } from "../../testing/test-schedule.ts";
 
 function failingAfter(failingRuns: number, steps: readonly string[]): TestSchedule {
   const notify = [{ to: "command", when: "failure", secret: "" }] as const;
   const jobs = steps.map((name) => scheduledJob({ name, notify }));
-  const cluster = new TestSchedule({}, FEATURE_LEVEL);
+  const cluster = new TestSchedule({}, SUCCESS_LEVEL);
   const alert = { ...NO_ALERT_RULES, alertFailing: true };
   cluster.run({ ...putNightly({ jobs, failingRuns }), alert });
   return cluster;

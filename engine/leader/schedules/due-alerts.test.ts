@@ -1,0 +1,347 @@
+import { describe, expect, test } from "bun:test";
+import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
+import type { JobId } from "../../model/ids.ts";
+import { type AlertRules, OVERLAPS } from "../../model/schedule.ts";
+import { healthOf } from "../../state/alerts/schedule-health.ts";
+import { elementId } from "../../state/arrays/element-id.ts";
+import type { CommandBody } from "../../state/command.ts";
+import { NOTIFICATION, storedContent } from "../../state/notifications/notification.ts";
+import { SCHEDULE, type ScheduleSpec } from "../../state/schedules/schedule.ts";
+import { restoreState } from "../../state/snapshot/restore-state.ts";
+import { job, node, nodeInfo } from "../../state/testing/test-cluster.ts";
+import { minute } from "../../state/testing/test-schedule.ts";
+import { step, Watched } from "../../state/testing/watched.ts";
+import { reviewSchedule } from "./due-alerts.ts";
+
+const [MINUTE, DAY] = [60_000, 24 * 60];
+const FAILING = { alertFailing: true };
+
+/** From `OUTCOMES_LEVEL` on, only `reviewAt` changes its alerts. */
+class Reviewed extends Watched {
+  constructor(
+    rules: Partial<AlertRules> = {},
+    order: Partial<ScheduleSpec> = {},
+    level = OUTCOMES_LEVEL,
+  ) {
+    super(rules, order, level);
+  }
+
+  proposal(): CommandBody | null {
+    const { state: view, schedule, health, now } = this;
+    const review = reviewSchedule({ view, schedule, health, now }, now);
+    return review && { kind: "set-alerts", reviews: [review], seenIndex: view.appliedIndex };
+  }
+
+  /** Until nothing changes. */
+  override reviewAt(number: number): void {
+    if (this.state.featureLevel < OUTCOMES_LEVEL) {
+      super.reviewAt(number);
+      return;
+    }
+    this.now = minute(number);
+    for (let left = 3, next = this.proposal(); next !== null; next = this.proposal()) {
+      expect(left--).toBePositive();
+      this.run(next);
+    }
+  }
+
+  fireAndReview(...numbers: readonly number[]): void {
+    for (const number of numbers) {
+      this.fireAt(number);
+      if (this.schedule.waiting[0] === minute(number)) this.fire(number, "waiting");
+      this.reviewAt(number);
+    }
+  }
+
+  runAt(number: number, exitCode = 0): void {
+    this.fireAt(number);
+    this.end(job(number), exitCode);
+  }
+
+  setQuota(jobs: number): void {
+    if (jobs > 0) this.submit(99);
+    this.run({ kind: "set-quota", user: "alice", running: 0, jobs, share: 0 });
+  }
+
+  /** Misses minute `number`, and starts nothing in its place. */
+  miss(number: number): void {
+    this.now = minute(number);
+    const { id: name, revision } = this.schedule;
+    const times = { instant: this.now, missedAt: this.now, nextAt: minute(number + 1) };
+    const ids = { jobIds: [], flowId: "", mayChangeAny: false };
+    this.run({ kind: "fire-schedule", name, revision, cause: "due", ...times, ...ids });
+  }
+
+  raiseLevel(): void {
+    const featureLevel = OUTCOMES_LEVEL;
+    this.run({ kind: "register-node", node: nodeInfo(1, { featureLevel }) });
+    this.run({ kind: "raise-feature-level", featureLevel });
+  }
+
+  /** The jobs that its notifications report. */
+  get reportedJobs(): readonly string[] {
+    return [...this.state.records(NOTIFICATION).values()].flatMap(
+      (one) => storedContent(one)?.subject.job?.id ?? [],
+    );
+  }
+}
+
+const both = (kind: string): readonly string[] => [`${kind} firing`, `${kind} resolved`];
+
+type Example = {
+  readonly rules?: Partial<AlertRules>;
+  /** Begins the alert by minute 2. */
+  readonly begin: (cluster: Reviewed) => void;
+  readonly end: (cluster: Reviewed) => void;
+};
+
+const EXAMPLES: Readonly<Record<string, Example>> = {
+  failing: { rules: FAILING, begin: (one) => one.runAt(1, 1), end: (one) => one.runAt(9) },
+  missed: { begin: (one) => one.miss(1), end: (one) => one.runAt(9) },
+  refused: {
+    begin(one) {
+      one.setQuota(1);
+      one.fireAt(1);
+    },
+    end(one) {
+      one.setQuota(0);
+      one.runAt(9);
+    },
+  },
+  stuck: { begin: (one) => one.fireAndReview(1, 2), end: (one) => one.begin(job(1)) },
+  no_success_for: { rules: { noSuccessForMillis: MINUTE }, begin() {}, end: (one) => one.runAt(9) },
+  running_for: {
+    rules: { runningForMillis: MINUTE },
+    begin(one) {
+      one.fireAt(1);
+      one.begin(job(1));
+    },
+    end: (one) => one.end(job(1)),
+  },
+};
+
+describe.each(Object.entries(EXAMPLES))("%s", (kind, { rules, begin, end }) => {
+  const active = (level = OUTCOMES_LEVEL): Reviewed => {
+    const cluster = new Reviewed(rules, {}, level);
+    begin(cluster);
+    cluster.reviewAt(2);
+    return cluster;
+  };
+
+  test.each([OUTCOMES_LEVEL - 1, OUTCOMES_LEVEL])(
+    "begins at level %d, and ends with its cause",
+    (level) => {
+      const cluster = active(level);
+      const { alerts } = cluster.health;
+
+      cluster.raiseLevel();
+      cluster.reviewAt(8);
+      expect([cluster.messages, cluster.health.alerts]).toEqual([[`${kind} firing`], alerts]);
+
+      end(cluster);
+      cluster.reviewAt(9);
+      expect(cluster.messages).toEqual(both(kind));
+    },
+  );
+
+  test("continues in a backup of level 11 that is restored at a higher one", () => {
+    const { state, now } = active(OUTCOMES_LEVEL - 1);
+    const featureLevel = OUTCOMES_LEVEL;
+    const members = [nodeInfo(1, { featureLevel })];
+
+    const view = restoreState(state, {
+      clusterId: "c2",
+      clusterName: "new",
+      at: now,
+      members,
+      featureLevel,
+    });
+
+    const health = healthOf(view, "nightly", now);
+    const reviews = [...view.records(SCHEDULE).values()].map((schedule) =>
+      reviewSchedule({ view, schedule, health, now }, now),
+    );
+    expect(reviews).toEqual([null]);
+  });
+
+  test("is sent once if two leaders propose it", () => {
+    const cluster = new Reviewed(rules);
+    if (kind === "stuck") [1, 2].forEach(cluster.fireAt, cluster);
+    else begin(cluster);
+    cluster.now = minute(2);
+    const proposal = cluster.proposal();
+
+    for (const one of [proposal, proposal]) if (one) cluster.run(one);
+
+    expect(cluster.messages).toEqual([`${kind} firing`]);
+  });
+});
+
+describe.each(["failing", "missed", "refused"])("between two reviews, %s", (kind) => {
+  const { rules, begin, end } = EXAMPLES[kind] as Example;
+  const ends = {
+    "is made good": end,
+    "is followed by a pause": (one: Reviewed) => one.pause(true),
+    "is followed by a removal": (one: Reviewed) =>
+      one.run({ kind: "remove-schedule", name: "nightly", mayChangeAny: false }),
+  };
+
+  test.each(Object.entries(ends))("%s, and is reported once", (what, finish) => {
+    const cluster = new Reviewed(rules);
+
+    begin(cluster);
+    finish(cluster);
+    if (!what.endsWith("removal")) cluster.reviewAt(9);
+
+    expect(cluster.messages).toEqual(both(kind));
+  });
+});
+
+describe("failing", () => {
+  test("reports the first failed job, in place of the jobs' own notifications", () => {
+    const cluster = new Reviewed(FAILING);
+
+    for (const number of [1, 2]) cluster.runAt(number, 1);
+    cluster.reviewAt(2);
+
+    expect(cluster.reportedJobs).toEqual([job(1)]);
+  });
+
+  test("begins again for a failure that follows the proposal of its end", () => {
+    const cluster = new Reviewed(FAILING);
+    cluster.runAt(1, 1);
+    cluster.reviewAt(1);
+    cluster.runAt(2);
+    const resolution = cluster.proposal();
+
+    cluster.runAt(3, 1);
+    if (resolution) cluster.run(resolution);
+    cluster.reviewAt(3);
+
+    expect(cluster.messages).toEqual([...both("failing"), "failing firing"]);
+  });
+
+  test("with a number, counts the times that have failed in a row", () => {
+    const cluster = new Reviewed(FAILING, { failingRuns: 2 });
+
+    const active = [1, 0, 1, 1, 1, 0].map((exitCode, i) => {
+      cluster.runAt(i + 1, exitCode);
+      cluster.reviewAt(i + 1);
+      return cluster.health.alerts.length;
+    });
+
+    expect(active).toEqual([0, 0, 0, 1, 1, 0]);
+  });
+
+  test("begins while other steps of the run are unfinished", () => {
+    const cluster = new Reviewed(FAILING, { jobs: [step({ name: "a" }), step({ name: "b" })] });
+    cluster.fireAt(1);
+
+    cluster.end(elementId(job(1), 0), 1);
+    cluster.reviewAt(1);
+
+    expect(cluster.messages).toEqual(["failing firing"]);
+  });
+});
+
+describe.each([...OVERLAPS])("stuck, with overlap %s,", (overlap) => {
+  test("begins when the next time is due while no node takes the run", () => {
+    const cluster = new Reviewed({}, { overlap });
+
+    cluster.fireAndReview(1);
+    expect(cluster.messages).toEqual([]);
+    cluster.fireAndReview(2, 3);
+
+    expect(cluster.messages).toEqual(["stuck firing"]);
+    expect(cluster.health.misses.stuck).toBe(overlap === "skip" ? 2 : 0);
+  });
+
+  test.each([{}, { on_lost: "wait" }, { array: 3 }, { array: 3, on_lost: "wait" }])(
+    "begins for a lost node of %j",
+    (fields) => {
+      const watch = (liveness: "alive" | "lost") => {
+        const cluster = new Reviewed({}, { overlap, jobs: [step(fields)] });
+        cluster.fireAt(1);
+        cluster.begin("array" in fields ? elementId(job(1), 0) : job(1));
+        cluster.mark(1, liveness);
+        cluster.fireAndReview(2, 3, 4);
+        return cluster.messages;
+      };
+
+      expect([watch("alive"), watch("lost")]).toEqual([[], ["stuck firing"]]);
+    },
+  );
+
+  test.each([false, true])("begins between two elements only after a drain: %p", (isDrained) => {
+    const cluster = new Reviewed({}, { overlap, jobs: [step({ array: 3 })] });
+    cluster.fireAt(1);
+    cluster.end(elementId(job(1), 0));
+    if (isDrained)
+      cluster.run({ kind: "drain-node", nodeId: node(1), deadlineMillis: 0, message: "" });
+
+    cluster.fireAndReview(2, ...(isDrained ? [3] : []));
+
+    expect(cluster.messages).toEqual(isDrained ? ["stuck firing"] : []);
+  });
+});
+
+describe.each<[string, object, JobId]>([
+  ["its turn", { concurrency: "db" }, job(99)],
+  ["approval", { approve: "go?" }, job(99)],
+  ["its own run without a timeout", { here: "/srv" }, job(1)],
+])("a schedule that waits for %s", (_, fields, running) => {
+  const waiting = (rules: Partial<AlertRules>): Reviewed => {
+    const cluster = new Reviewed(rules, { jobs: [step(fields)] });
+    cluster.run({
+      kind: "submit-jobs",
+      jobs: [{ jobId: job(99), spec: step({ concurrency: "db" }).spec }],
+    });
+    cluster.fireAt(1);
+    cluster.begin(running);
+    cluster.fireAndReview(2, 3, DAY);
+    return cluster;
+  };
+
+  test("is stuck only after a day", () => {
+    const cluster = waiting({});
+    expect(cluster.messages).toEqual([]);
+
+    cluster.reviewAt(DAY + 1);
+
+    expect(cluster.messages).toEqual(["stuck firing"]);
+  });
+
+  test("is left to no_success_for", () => {
+    const cluster = waiting({ noSuccessForMillis: 3 * DAY * MINUTE });
+
+    cluster.reviewAt(2 * DAY);
+
+    expect(cluster.messages).toEqual([]);
+  });
+});
+
+test("a step that waits for a moment when the next time is due is not stuck", () => {
+  const jobs = [
+    step({ name: "a" }),
+    step({ name: "b", after: "a" }),
+    step({ name: "c", after: "b" }),
+  ];
+  const cluster = new Reviewed({}, { jobs });
+  cluster.fireAt(1);
+  cluster.end(elementId(job(1), 0));
+
+  cluster.fireAt(2);
+  cluster.end(elementId(job(1), 1));
+  cluster.reviewAt(2);
+
+  expect(cluster.messages).toEqual([]);
+});
+
+test("a review by the rules of level 11 that arrives after the rise changes nothing", () => {
+  const cluster = new Reviewed({ noSuccessForMillis: MINUTE });
+  cluster.now = minute(2);
+
+  cluster.run({ kind: "review-alerts", names: ["nightly"] });
+
+  expect(cluster.messages).toEqual([]);
+});

@@ -1,0 +1,162 @@
+import { formatDuration } from "../../lib/format-duration.ts";
+import { utcTime } from "../../lib/local-time.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Alert, AlertKind } from "../../model/schedule.ts";
+import { dueReminders } from "../../state/alerts/due-reminders.ts";
+import { stuckTime } from "../../state/alerts/owed-times.ts";
+import {
+  SCHEDULE_HEALTH,
+  unreportedIncidents,
+  type Watched,
+} from "../../state/alerts/schedule-health.ts";
+import { firstStartOf, scheduleJobs, submittedWith } from "../../state/alerts/schedule-jobs.ts";
+import type { AlertChange, AlertReview } from "../../state/alerts/set-alerts.ts";
+import { activeMillis } from "../../state/cluster/pause.ts";
+import type { Job } from "../../state/cluster-state.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { firstWithoutNeed } from "../../state/runs/read-runs.ts";
+import { SCHEDULED_RUN } from "../../state/runs/scheduled-run.ts";
+import { examineDeadline, isDeadlineMet, nextDeadline } from "./deadline.ts";
+
+/**
+ * Decides the alerts of a schedule from the state and the time (ADR-0131).
+ *
+ * - An alert begins when its condition holds, and ends when it does not.
+ * - An incident or a missed deadline begins its alert once, even if it has been made good since.
+ * - Apply begins `keep`, in the entry that deletes the data.
+ */
+
+/** A store that is nearly full crosses its threshold with every run, which must not repeat the alert. */
+const KEEP_ALERT_MILLIS = 7 * 24 * 3_600_000;
+/** A review reads every blocked run, so each of them delays the next review by this much. */
+const BLOCKED_RUN_MILLIS = 1_000;
+
+/** Each returns what is wrong, or undefined. */
+const CONDITIONS = {
+  no_success_for: noSuccess,
+  running_for: runningLong,
+  stuck: (watched: Watched) => stuckTime(watched)?.detail,
+} as const;
+
+const [SUCCEEDED, CHANGED] = ["a run succeeded", "the schedule was changed"];
+
+/** Each returns why an active alert ends, or false if it continues. */
+const RESOLUTIONS: Readonly<Record<AlertKind, (watched: Watched, alert: Alert) => string | false>> =
+  {
+    missed: afterStart,
+    refused: afterStart,
+    failing: afterRecovery,
+    stuck: (watched) => !stuckTime(watched) && "no run is stuck any more",
+    running_for: (watched) => !runningLong(watched) && "no run exceeds running_for any more",
+    no_success_for: (watched, { since }) =>
+      !noSuccess(watched) && ((watched.health.lastSuccessAt ?? 0) >= since ? SUCCEEDED : CHANGED),
+    done_by: (watched) => (watched.schedule.doneBy ? isDeadlineMet(watched) && SUCCEEDED : CHANGED),
+    leftovers: (watched, alert) =>
+      latest(watched, "succeeded") > incidentAt(watched, alert) &&
+      "a later run succeeded without such files",
+    keep: ({ health, now }) =>
+      now - (health.keepAtRiskAt ?? 0) >= KEEP_ALERT_MILLIS &&
+      "no kept run was at risk or deleted for a week",
+  };
+
+/** Null if the stored alerts are current. `clockAt` is the time of the servers' clocks. */
+export function reviewSchedule(watched: Watched, clockAt: UnixMillis): AlertReview | null {
+  const { view, schedule, health } = watched;
+  const { deadline, late } = examineDeadline(watched, clockAt) ?? {};
+  const examined = { ...watched, health: { ...health, deadline: deadline ?? health.deadline } };
+  const changes: AlertChange[] = [];
+  const begin = (kind: AlertKind, find: () => string | undefined, jobId = ""): void => {
+    const detail = health.alerts.some((one) => one.kind === kind) ? undefined : find();
+    if (detail !== undefined) changes.push({ kind, state: "firing", detail, jobId });
+  };
+  const alerts = health.alerts.filter((alert) => {
+    const detail = resolution(examined, alert);
+    if (detail) changes.push({ kind: alert.kind, state: "resolved", detail, jobId: "" });
+    return !detail;
+  });
+  for (const { kind, detail, jobId } of unreportedIncidents(health))
+    begin(kind, () => detail, jobId);
+  for (const [kind, check] of Object.entries(CONDITIONS))
+    begin(kind as AlertKind, () => check(watched));
+  begin("done_by", () => late);
+  for (const { kind, detail } of dueReminders({ ...watched, health: { ...health, alerts } }))
+    changes.push({ kind, state: "reminded", detail, jobId: "" });
+  const { id: name, revision } = schedule;
+  if (changes.length === 0 && !deadline && view.records(SCHEDULE_HEALTH).has(name)) return null;
+  return { name, revision, reviewedIndex: health.reviewedIndex ?? 0, changes, deadline };
+}
+
+/** No alert changes before this time, unless the schedule, its health or one of its jobs does. */
+export function nextReviewAt(watched: Watched): number {
+  const { view, schedule, health, now } = watched;
+  const { blocked = [], noSuccessForMillis, paused } = schedule;
+  const isBusy =
+    health.alerts.length + blocked.length + view.scheduledJobs(schedule).unfinished.size > 0 ||
+    firstWithoutNeed(view, schedule) !== undefined;
+  if (isBusy && blocked.length <= 1) return now;
+  return Math.min(
+    isBusy ? now + blocked.length * BLOCKED_RUN_MILLIS : Infinity,
+    noSuccessForMillis > 0 && !paused ? successOwedSince(watched) + noSuccessForMillis : Infinity,
+    nextDeadline(watched),
+  );
+}
+
+function resolution(watched: Watched, alert: Alert): string | false {
+  const outlastsPause = alert.kind === "running_for" || alert.kind === "keep";
+  if (watched.schedule.paused && !outlastsPause) return "the schedule was paused";
+  return RESOLUTIONS[alert.kind](watched, alert);
+}
+
+/** The time of the latest record of a selection, or 0. */
+const latest = (
+  { view, schedule }: Watched,
+  selection: "started" | "succeeded" | "polled",
+): number => view.index(SCHEDULED_RUN).of(schedule)[selection].fromEnd(0) ?? 0;
+
+const incidentAt = ({ health }: Watched, { kind, since }: Alert): number =>
+  health.incidents?.find((one) => one.kind === kind)?.at ?? since;
+
+function afterStart(watched: Watched, alert: Alert): string | false {
+  return latest(watched, "started") >= incidentAt(watched, alert) && "a run started";
+}
+
+function afterRecovery(watched: Watched): string | false {
+  if (!watched.schedule.alertFailing) return CHANGED;
+  if (watched.health.failedRuns !== undefined) return false;
+  const wasEmpty = latest(watched, "polled") > latest(watched, "succeeded");
+  return wasEmpty ? "a run completed with nothing to do" : SUCCEEDED;
+}
+
+function noSuccess(watched: Watched): string | undefined {
+  const { view, schedule, health, now } = watched;
+  const { noSuccessForMillis: limit, paused } = schedule;
+  if (limit === 0 || paused) return undefined;
+  const since = successOwedSince(watched);
+  if (since > now || activeMillis(view, since, now) < limit) return undefined;
+  const { lastSuccessAt } = health;
+  const last =
+    lastSuccessAt === null ? "none is on record" : `the last was at ${utcTime(lastSuccessAt)}`;
+  return `no successful run for ${formatDuration(limit)} (${last})`;
+}
+
+/** A one-time schedule owes one success, and none before its time. */
+function successOwedSince({ schedule: { when }, health }: Watched): number {
+  const [successAt, dueAt] = [health.lastSuccessAt ?? 0, when.kind === "at" ? when.at : 0];
+  return when.kind === "at" && successAt >= dueAt
+    ? Infinity
+    : Math.max(successAt, health.watchedSince, dueAt);
+}
+
+/** Counted from the start of the run's first job, so time in the queue before it is free. */
+function runningLong({ view, schedule, now }: Watched): string | undefined {
+  const limit = schedule.runningForMillis;
+  if (limit === 0) return undefined;
+  const live = scheduleJobs(view, schedule).filter((job) => !isJobFinished(job));
+  const isLate = (job: Job): boolean =>
+    activeMillis(view, firstStartOf(view, job) ?? now, now) >= limit;
+  for (const [id, [job]] of Map.groupBy(live, ({ id, links }) => links?.flow || id)) {
+    if (job && submittedWith(view, job).some(isLate))
+      return `run ${id} has been running for more than ${formatDuration(limit)}`;
+  }
+  return undefined;
+}

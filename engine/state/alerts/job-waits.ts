@@ -1,0 +1,85 @@
+import type { NodeId } from "../../model/ids.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import { tasksOf } from "../runs/run-attempts.ts";
+import type { Schedule } from "../schedules/schedule.ts";
+import { lastStartOf, scheduleJobs } from "./schedule-jobs.ts";
+
+/** What an unfinished run does, as the one of its jobs that says most about it. */
+export type JobWait = {
+  readonly job: Job;
+  /** The first of these that applies to any of its jobs. */
+  readonly kind: (typeof KINDS)[number];
+};
+
+const KINDS = ["running", "node", "approval", "turn", "held", "dependency"] as const;
+
+/** A working node acknowledges an assignment much sooner, even if it then has to pull an image. */
+const PICKUP_MILLIS_MAX = 10_000;
+
+/** One for each scheduled time with unfinished jobs. */
+export function jobWaits(view: ClusterView, schedule: Schedule, now: number): readonly JobWait[] {
+  const live = scheduleJobs(view, schedule).filter((job) => !isJobFinished(job));
+  return [...Map.groupBy(live, ({ scheduled }) => scheduled?.at).values()].map((jobs) =>
+    jobs
+      .map((job) => ({ job, kind: waitOf(view, job, now) }))
+      .reduce((first, one) => (KINDS.indexOf(one.kind) < KINDS.indexOf(first.kind) ? one : first)),
+  );
+}
+
+/** Whether nothing runs, and a job that was submitted before `since` waits for a node. */
+export function hasLackedNode(
+  view: ClusterView,
+  schedule: Schedule,
+  { since, now }: { readonly since: number; readonly now: number },
+): boolean {
+  const waits = jobWaits(view, schedule, now);
+  // The elements of a working array wait for a moment after each other.
+  const lacksNode = (job: Job): boolean =>
+    job.submittedAt < since &&
+    (!job.links?.elements || lastStartOf(view, job) === null || hasStoppedNode(view, job));
+  return (
+    !waits.some(({ kind }) => kind === "running") &&
+    waits.some(({ kind, job }) => kind === "node" && lacksNode(job))
+  );
+}
+
+/** The node of the job's last attempt, if that node is lost. */
+export function lostNodeOf(view: ClusterView, { id }: Job): NodeId | undefined {
+  const nodeId = view.attemptsOf(id).at(-1)?.nodeId;
+  return nodeId && view.nodes.get(nodeId)?.liveness === "lost" ? nodeId : undefined;
+}
+
+function waitOf(view: ClusterView, job: Job, now: number): JobWait["kind"] {
+  if (job.state === "pending" && job.reason === "held") return "held";
+  if (job.state === "pending" && job.reason === "blocked") return blockerOf(view, job);
+  return needsNode(view, job, now) ? "node" : "running";
+}
+
+function needsNode(view: ClusterView, job: Job, now: number): boolean {
+  const { id, state, reason, links, run } = job;
+  if (state === "pending") return reason !== "backoff" || (run?.notBefore ?? 0) <= now;
+  if (links?.elements) {
+    const elements = view.relations.liveElements(id);
+    const jobs = elements.values().map((one) => view.jobs.get(one));
+    return elements.size > 0 && jobs.every((one) => one && needsNode(view, one, now));
+  }
+  const attempt = view.attemptsOf(id).at(-1);
+  const isIgnored = attempt?.state === "assigned" && now - attempt.assignedAt >= PICKUP_MILLIS_MAX;
+  return isIgnored || lostNodeOf(view, job) !== undefined;
+}
+
+function blockerOf(view: ClusterView, job: Job): JobWait["kind"] {
+  if (view.waits.forApproval.has(job.id)) return "approval";
+  const key = specOf(job.spec).concurrency?.key;
+  return key !== undefined && view.keyHolder(key) !== null ? "turn" : "dependency";
+}
+
+/** Whether the node of the last assigned element takes no more jobs. */
+function hasStoppedNode(view: ClusterView, array: Job): boolean {
+  const last = tasksOf(view, array).findLast(({ id }) => view.attemptsOf(id).length > 0);
+  const nodeId = last && view.attemptsOf(last.id).at(-1)?.nodeId;
+  const node = nodeId && view.nodes.get(nodeId);
+  return nodeId !== undefined && !(node && node.liveness === "alive" && node.drain === null);
+}

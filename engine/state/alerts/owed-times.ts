@@ -1,0 +1,182 @@
+import { PRESENT_TIMES } from "../../calendar/moved-times.ts";
+import { utcTime } from "../../lib/local-time.ts";
+import { enforcedLimit } from "../../model/here.ts";
+import { remarkText } from "../../model/notes/run-remarks.ts";
+import { activeMillis } from "../cluster/pause.ts";
+import type { Job } from "../cluster-state.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import { heldCursor } from "../runs/held-cursor.ts";
+import { isPolling } from "../runs/polling.ts";
+import { firstWithoutNeed } from "../runs/read-runs.ts";
+import { obstacleOf } from "../runs/run-outcome.ts";
+import type { ScheduledRun } from "../runs/scheduled-run.ts";
+import { validNeed } from "../schedules/may-need.ts";
+import { type NeedsStatus, statusOfEachNeed } from "../schedules/needs-status.ts";
+import type { BlockedRun } from "../schedules/schedule.ts";
+import { substitutesFor } from "../schedules/substitutes.ts";
+import { type JobWait, jobWaits, lostNodeOf } from "./job-waits.ts";
+import type { Watched } from "./schedule-health.ts";
+import { lastStartOf, submittedWith } from "./schedule-jobs.ts";
+
+/**
+ * The work that a schedule owes, for `nl explain` and the alert `stuck`. Apply never reads it.
+ *
+ * | Cause                                                        | It is stuck                      |
+ * |--------------------------------------------------------------|----------------------------------|
+ * | A need is invalid or paused, or has failed and is no poll    | At once                          |
+ * | No node, capacity or quota                                   | When the next time is due        |
+ * | A turn, need, approval or hold, or a run without a timeout   | After a day, unless the schedule |
+ * |                                                              | has `no_success_for`             |
+ * | A held cursor                                                | When held runs span a day        |
+ */
+export type OwedTime = {
+  readonly at: number;
+  /** What stands for it: a run that waits for its needs, a job, or only its record. */
+  readonly kind: "blocked" | "job" | "record";
+  /** When this cause arose. */
+  readonly since: number;
+  readonly isStuck: boolean;
+  readonly detail: string;
+};
+
+const DAY_MILLIS = 24 * 3_600_000;
+
+export function* owedTimes(watched: Watched): Generator<OwedTime> {
+  const { view, schedule, now } = watched;
+  for (const run of schedule.blocked ?? []) yield* owedToNeeds(watched, run);
+  const waits = jobWaits(view, schedule, now);
+  const isIdle = !waits.some(({ kind }) => kind === "running");
+  for (const wait of waits)
+    yield* wait.kind === "running" ? behindRun(watched, wait) : [owedByJob(watched, wait, isIdle)];
+  const skipped = firstWithoutNeed(view, schedule);
+  if (skipped !== undefined) {
+    const { at } = skipped;
+    const detail = `work has been held back since the run of ${utcTime(at)}: ${reasonText(skipped)}`;
+    // The next run of a daily schedule becomes due as the day ends, and may deliver the work.
+    const isNext =
+      schedule.blocked !== undefined ||
+      (schedule.nextAt ?? Infinity) <= now + schedule.jitterMillis;
+    yield { at, kind: "record", since: at, isStuck: !isNext && isOverdue(watched, at), detail };
+  }
+  const held = heldCursor(view, schedule);
+  if (held === undefined) return;
+  const {
+    oldest: { at },
+    newest,
+  } = held;
+  const isReplaced = newest.isEmpty === true && schedule.noSuccessForMillis > 0;
+  const detail = `the cursor has been held since the run of ${utcTime(at)}: ${reasonText(newest)}`;
+  yield {
+    at,
+    kind: "record",
+    since: at,
+    isStuck: !isReplaced && newest.at - at >= DAY_MILLIS,
+    detail,
+  };
+}
+
+/** The cause of the alert. Once it has begun, it lasts while something that was owed then still is. */
+export function stuckTime(watched: Watched): OwedTime | undefined {
+  if (watched.schedule.paused) return undefined;
+  const activeSince = watched.health.alerts.find(({ kind }) => kind === "stuck")?.since ?? -1;
+  return owedTimes(watched).find(({ isStuck, since }) => isStuck || since <= activeSince);
+}
+
+const isOverdue = ({ view, schedule, health, now }: Watched, since: number): boolean =>
+  schedule.noSuccessForMillis === 0 &&
+  activeMillis(view, Math.max(since, health.watchedSince), now) >= DAY_MILLIS;
+
+function owedToNeeds(watched: Watched, run: BlockedRun): readonly OwedTime[] {
+  const { view, schedule } = watched;
+  const substitutes = substitutesFor(view, { schedule, run, times: PRESENT_TIMES });
+  const statuses = statusOfEachNeed(view, schedule, { ...run, substitutes });
+  // The next poll may catch up with one that has failed.
+  const isBroken = ({ kind, needed }: NeedsStatus): boolean => {
+    const need = kind === "stuck" && validNeed(view, schedule, needed?.schedule ?? "");
+    return need === undefined || (need !== false && (need.paused || !isPolling(view, need)));
+  };
+  const [first] = statuses;
+  if (first?.kind !== "stuck" && first?.kind !== "waiting") return [];
+  const broken = statuses.find(isBroken);
+  const { at, since } = run;
+  const remedy = `to release or cancel it, see: nl explain ${schedule.id}`;
+  const detail = `the run of ${utcTime(at)} is waiting for ${(broken ?? first).detail}; ${remedy}`;
+  return [
+    {
+      at,
+      kind: "blocked",
+      since,
+      isStuck: broken !== undefined || isOverdue(watched, since),
+      detail,
+    },
+  ];
+}
+
+/** A `here` job has no timeout by default, so one that hangs stops its schedule. */
+function behindRun(watched: Watched, { job }: JobWait): readonly OwedTime[] {
+  const { overlap, lastAt, runningForMillis } = watched.schedule;
+  const spec = specOf(job.spec);
+  const timeoutMillis = enforcedLimit(spec, "timeoutMillis", spec.timeoutMillis);
+  const hasTimeout = spec.flowTimeoutMillis > 0 || Number.isFinite(timeoutMillis);
+  const since = lastStartOf(watched.view, job) ?? Infinity;
+  const holdsUp = (overlap === "skip" || overlap === "queue") && lastAt > job.submittedAt;
+  if (!holdsUp || job.state !== "running" || since === Infinity || hasTimeout) return [];
+  const detail = `job ${job.id} has been running for over a day, and no later run can start; cancel it, or choose another period with alert.running_for`;
+  return [
+    {
+      at: lastAt,
+      kind: "job",
+      since,
+      isStuck: runningForMillis === 0 && isOverdue(watched, since),
+      detail,
+    },
+  ];
+}
+
+const AWAITED = {
+  node: "a node",
+  approval: "approval",
+  turn: "its concurrency key",
+  held: "its release",
+  dependency: "another job",
+};
+
+function owedByJob(watched: Watched, { job, kind }: JobWait, isIdle: boolean): OwedTime {
+  const { view } = watched;
+  const at = job.scheduled?.at ?? job.submittedAt;
+  const ends = submittedWith(view, job).map((one) => (one !== job && one.run?.finishedAt) || 0);
+  const since = Math.max(job.submittedAt, ...ends);
+  const lost = lostNodeOf(view, job);
+  const cause = lost
+    ? `has lost its node ${lost}`
+    : `is waiting for ${AWAITED[kind as keyof typeof AWAITED]}`;
+  const detail = `the run of ${utcTime(at)} ${cause}; see: nl explain ${job.id}`;
+  return {
+    at,
+    kind: "job",
+    since,
+    isStuck: kind === "node" ? isIdle && isStarved(watched, job) : isOverdue(watched, since),
+    detail,
+  };
+}
+
+/** Whether the job has not moved since a time was due for which it had no node, or has replaced such a job. */
+function isStarved(
+  { view, schedule, health: { starved, watchedSince } }: Watched,
+  job: Job,
+): boolean {
+  if (starved === undefined || starved.at < watchedSince) return false;
+  const hasReplaced =
+    schedule.overlap === "replace" &&
+    lastStartOf(view, job) === null &&
+    starved.at >= schedule.lastAt;
+  return hasReplaced || job.updatedIndex <= starved.index;
+}
+
+function reasonText(run: ScheduledRun): string {
+  const obstacle = obstacleOf(run);
+  const { message, remedy } = obstacle
+    ? remarkText(run.schedule, obstacle)
+    : { message: "", remedy: "" };
+  return `${message}; ${remedy}`;
+}

@@ -1,0 +1,114 @@
+import type { JobId } from "../../model/ids.ts";
+import { newestWithin } from "../../model/limits.ts";
+import { isAboutKilled, type Remark, remark } from "../../model/notes/run-remarks.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import type { StepOutcome } from "../lineage/flow-outcome.ts";
+import { isVisibleFrom } from "../lineage/latest-runs.ts";
+import { receivedRemarks } from "./cursor-remarks.ts";
+import { isEmptyPoll } from "./flow-work.ts";
+import { historyKey } from "./run-history.ts";
+import type { ScheduledRun } from "./scheduled-run.ts";
+
+type Steps = readonly StepOutcome[];
+
+/** These limit the size of a record. The first remarks are the most important ones. */
+const [REMARKS_MAX, NAMES_MAX] = [8, 16];
+
+const PERSISTENT_KINDS: readonly Remark["kind"][] = [
+  "earlier-need",
+  "partial-rerun",
+  "retried-rerun",
+];
+
+export function withRemarks(run: ScheduledRun, all: readonly Remark[]): ScheduledRun {
+  const remarks = all
+    .filter((one, index) => index === all.findIndex((other) => isSameRemark(one, other)))
+    .slice(0, REMARKS_MAX)
+    .map((one) => ({ ...one, others: one.others.slice(0, NAMES_MAX) }));
+  return { ...run, remarks: remarks.length === 0 ? undefined : remarks };
+}
+
+const isSameRemark = (a: Remark, b: Remark): boolean =>
+  a.kind === b.kind && a.step === b.step && a.cause === b.cause;
+
+/** What was known when the run started, and what a rerun has consumed, stay true whatever its result. */
+export const startRemarks = (view: ClusterView, run: ScheduledRun): readonly Remark[] => [
+  ...receivedRemarks(view, run),
+  ...(run.remarks ?? []).filter(({ kind }) => PERSISTENT_KINDS.includes(kind)),
+];
+
+export function restored(
+  success: ScheduledRun,
+  empty: ScheduledRun,
+  consumed: readonly Remark[],
+): ScheduledRun {
+  const { runId, state, missed, rerunId = runId } = empty;
+  const others = [...(empty.replaced ?? []), { runId, state }].filter(
+    (one) => one.runId !== success.runId,
+  );
+  const replaced = others.length === 0 ? undefined : newestWithin("replacedRuns", others);
+  const remarks = [
+    ...(success.remarks ?? []).filter(({ kind }) => kind !== "empty-rerun"),
+    ...consumed,
+  ];
+  // A backfill finds its run by this remark, so it must not be cut off.
+  const rerun = { ...remark("empty-rerun", "", rerunId), others: [runId, empty.flowId] };
+  return withRemarks({ ...success, missed, replaced }, [
+    ...remarks.slice(0, REMARKS_MAX - 1),
+    rerun,
+  ]);
+}
+
+/** The polls that had nothing to do when they were repeated, after a failure or after a success. */
+export function emptyRepetitions(
+  view: ClusterView,
+  run: ScheduledRun,
+  steps: Steps,
+): readonly Remark[] {
+  const failure = steps.some(isEmptyPoll) ? earlierFailure(view, run, steps) : undefined;
+  return steps.flatMap((step) => {
+    const { name, own, settled } = step;
+    if (isEmptyPoll(step)) {
+      const failed = wasRetried(view, settled.full.id) ? settled.full.id : failure;
+      return failed === undefined ? [] : remark("empty-retry", name, failed);
+    }
+    const last = own.lineage.runs.findLast((one) => isVisibleFrom(own, one));
+    return last?.isEmpty ? remark("empty-rerun", name, last.id) : [];
+  });
+}
+
+/** Such a rerun replaces no success, so nothing else would show its first attempt. */
+export const retriedReruns = (view: ClusterView, steps: Steps): readonly Remark[] =>
+  steps.flatMap(({ name, own }) => {
+    const last = own.lineage.runs.findLast((one) => isVisibleFrom(own, one));
+    return last?.isEmpty && wasRetried(view, last.id) ? remark("retried-rerun", name, last.id) : [];
+  });
+
+/** A job of this time that failed, and whose step has not completed since. */
+function earlierFailure(view: ClusterView, run: ScheduledRun, steps: Steps): JobId | undefined {
+  const done = steps.filter(({ status }) => status === "completed");
+  const repaired = new Set(done.flatMap(({ own }) => own.lineage.runs.map(({ id }) => id)));
+  const ids = view.scheduledJobs(historyKey(run)).byTime.get(run.at) ?? [];
+  return [...ids].find((id) => {
+    const job = view.jobs.get(id);
+    return job?.state === "failed" && !specOf(job.spec).allowFailure && !repaired.has(id);
+  });
+}
+
+/** A lost attempt may have run without reporting its start. */
+const wasRetried = (view: ClusterView, id: JobId): boolean =>
+  view
+    .attemptsOf(id)
+    .slice(0, -1)
+    .some(({ state }) => state !== "declined");
+
+export function withKilled(run: ScheduledRun, killed: Remark): ScheduledRun {
+  // The first remark is the reason for held work, and a backfill needs the last one.
+  const others = (run.remarks ?? []).filter((one) => !isAboutKilled(one));
+  const kept = others.length < REMARKS_MAX ? others : others.toSpliced(-2, 1);
+  return withRemarks(run, [...kept, killed]);
+}
+
+export const listOf = (one: Remark | undefined): readonly Remark[] =>
+  one === undefined ? [] : [one];
