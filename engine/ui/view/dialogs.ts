@@ -5,8 +5,7 @@ import { pauseText } from "../../model/notes/pause-text.ts";
 import { formatCount } from "./format.ts";
 import { approvalText, jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
-import { isSingleServer } from "./peer-rows.ts";
-import { isUp } from "./peer-rows.ts";
+import { isSingleServer, isUp } from "./peer-rows.ts";
 import type { Dialog, Effect, OpenFlow } from "./ui-state.ts";
 
 /** Number of job IDs that fit in a dialog's command line. */
