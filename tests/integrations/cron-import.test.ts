@@ -104,7 +104,10 @@ describe.skipIf(isMissing("root", "ip", "crontab", "faketime"))("an imported cro
     const env = {
       ...lab.env,
       PATH: `${lab.path("bin")}:/usr/bin:/bin`,
-      ...{ ZONE: zone, MINUTE, IP: toolPath("ip"), FAKETIME: toolPath("faketime") },
+      ZONE: zone,
+      MINUTE,
+      IP: toolPath("ip"),
+      FAKETIME: toolPath("faketime"),
       CRON_ROOT: dirname(dirname(dirname(toolPath("crontab")))),
       OFFSET: `${Math.round((Date.parse(MINUTE) - Date.now()) / 1000) - 15}`,
     };

@@ -42,8 +42,12 @@ test("an entry with here gets the variables of the machine, of cron and of its c
   const { schedules } = importHere("MAILTO=ann\nLOGNAME=bob\n@daily a");
 
   expect(schedules["a"]?.["env"]).toEqual({
-    ...{ LANG: "de_DE.UTF-8", A: "1 " },
-    ...{ SHELL: "/bin/sh", PATH: "/usr/bin:/bin", HOME: "/home/alice", LOGNAME: "alice" },
+    LANG: "de_DE.UTF-8",
+    A: "1 ",
+    SHELL: "/bin/sh",
+    PATH: "/usr/bin:/bin",
+    HOME: "/home/alice",
+    LOGNAME: "alice",
     MAILTO: "ann",
   });
 });
