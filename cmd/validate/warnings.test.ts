@@ -117,3 +117,21 @@ test.each<[string, object]>([
 ])("--lint has no warning for %s", async (_, fields) => {
   expect(await namesOf(fields, "--lint")).toEqual([]);
 });
+
+test.each([
+  [{ cron: "0 7 * * 1-5" }, true],
+  [{ needs: ["daily"] }, true],
+  [{ cron: "0 7 * * 5" }, false],
+  [{ cron: "0 7 * * 1-5", carry: true, result: "n.json" }, false],
+  [{ every: "10m" }, false],
+])("a weekly schedule follows only one day of %j: %p", async (times, isPartial) => {
+  const schedules = {
+    daily: { cron: "@daily", run: "true" },
+    load: { ...times, run: "true" },
+    weekly: { cron: "0 6 * * 1", needs: ["load"], run: "true" },
+  };
+
+  const { err } = await runInProcess(["validate", "--lint", "-"], JSON.stringify({ schedules }));
+
+  expect(err).toMatch(isPartial ? /^warning: schedule weekly: .*\[partial-period\]\n$/ : /^$/);
+});

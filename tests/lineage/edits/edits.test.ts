@@ -298,24 +298,6 @@ describe("a weekly schedule that needs a daily one", () => {
   const weekdays = { cron: "0 7 * * 1-5" };
   const weekly = { cron: "0 6 * * 1", needs: ["load"] };
 
-  test("is warned once that it follows only the last day", async () => {
-    const nl = await pipeline(weekdays);
-
-    const effects = [await nl.put("weekly", weekly), await nl.put("weekly", weekly)];
-
-    expect(effects).toEqual([["outcome weekly"], []]);
-  });
-
-  test.each([
-    { cron: "0 7 * * 5" },
-    { ...weekdays, carry: true, result: "n.json" },
-    { every: "10m" },
-  ])("is not warned if the last run of %j stands for all", async (load) => {
-    const nl = await pipeline(load);
-
-    expect(await nl.put("weekly", weekly)).toEqual([]);
-  });
-
   test("is skipped without an alert if a holiday costs it the week", async () => {
     const nl = await pipeline({ ...weekdays, except: ["2027-03-05", "2027-03-08", "2027-03-09"] });
     nl.until("01T08");
@@ -328,17 +310,4 @@ describe("a weekly schedule that needs a daily one", () => {
     expect(nl.runs("weekly")).toEqual(["08T06 skipped"]);
     expect(alerts).toEqual([]);
   });
-});
-
-test.each([
-  [{ cron: "*/10 * * * 1-5", empty_on_exit: 99 }, ["outcome load"]],
-  [{ every: "10m", empty_on_exit: 99 }, ["outcome load"]],
-  [{ cron: "0 22 * * *", empty_on_exit: 99 }, []],
-  [{ cron: "*/10 * * * *" }, []],
-])("done_by of %j warns once if yesterday's work can meet it", async (fields, expected) => {
-  const nl = new EditedCluster();
-  nl.until("01T15");
-  const put = () => nl.put("load", { ...fields, alert: { done_by: "09:00" } });
-
-  expect([await put(), await put()]).toEqual([expected, []]);
 });
