@@ -91,7 +91,7 @@ export class Backups {
   #exit(task: Task): Exit {
     const { files = {}, isSuccess } = this.runs.at(-1) ?? {};
     if (task.name === "check") {
-      if (this.#isSealed) this.#seal();
+      if (this.#isSealed) this.seal();
       return { exitCode: Number(!isSuccess) };
     }
     const earlier = this.#finished.filter((one) => one.task.name === task.name);
@@ -101,7 +101,8 @@ export class Backups {
     return this.#success(this.#definition.steps[task.name] ?? [], sizes);
   }
 
-  #seal(): void {
+  /** Records the files of the last run in the store. */
+  seal(): void {
     const sealed = this.#finished.map(({ task, sizes }) => {
       const blob = { id: blobId(++this.#blobs), sizeBytes: packBytes(sizes) };
       return {

@@ -62,6 +62,9 @@ describe.each([true, false])("with file reports: %p", (hasReports) => {
     for (let left = 3; left > 0; left--) nl.run(DUMP, { isSealed: false });
 
     expect(nl.stored()).toEqual([1, 4]);
+    nl.seal();
+    nl.settle();
+    expect(nl.stored()).toEqual([4]);
   });
 });
 
