@@ -4,6 +4,8 @@ import type { Job } from "../../state/cluster-state.ts";
 import { FLOW } from "../../state/flows/flow.ts";
 import type { CollectJobs } from "../../state/jobs/collect-jobs.ts";
 import { hasStoredJob } from "../../state/lineage/flow-lifetime.ts";
+import { keepingSchedule } from "../../state/retention/last-runs.ts";
+import { updateSeries } from "../../state/retention/newest-members.ts";
 import { type RetentionInput, retentionRule } from "../../state/retention/retention-rule.ts";
 import type { JobSource } from "../../state/schedules/job-source.ts";
 
@@ -21,6 +23,8 @@ export const JOBS_PER_ENTRY_MAX = 250;
 const SCAN_MAX = 2_000;
 /** Finding the rule of a schedule costs as much as reading this many jobs. */
 const RULE_COST = 10;
+/** Runs added to the index of series in one slice. A new leader may lack all of them. */
+const SERIES_RUNS_MAX = 200;
 
 /** One pass over everything that may have expired. Each slice decides from the state as it is then. */
 export class ExpiryPass {
@@ -54,6 +58,10 @@ export class ExpiryPass {
     const input = this.#read();
     const { view, endedBy } = input;
     if (lastKept !== undefined && view.jobs.get(lastKept.id) !== lastKept) return false;
+    const schedule = keepingSchedule(view, source);
+    const indexed = schedule ? updateSeries(view, schedule, SERIES_RUNS_MAX) : 0;
+    this.#scanned += (indexed * SCAN_MAX) / SERIES_RUNS_MAX;
+    if (indexed === SERIES_RUNS_MAX) return true;
     const { before, hasExpired } = retentionRule(input, source);
     this.#scanned += RULE_COST;
     for (const job of view.finishedJobs.of(source, lastKept?.id)) {

@@ -18,6 +18,7 @@ import { notesOnTrimming } from "../blobs/keep-risks.ts";
 import { CollectJobs } from "../collect-jobs.ts";
 import type { Leadership } from "../leadership.ts";
 import { LEADER_DEFAULTS, type LeaderSettings } from "../settings.ts";
+import { ExpiryPass } from "./expiry-pass.ts";
 
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
@@ -106,8 +107,8 @@ function monthly(change: Partial<ScheduleSpec> = {}): Runs {
   return runs;
 }
 
-/** Only runs 1 and 2 have a dump. Runs 3 to 7 have completed too. */
-function monthlyDumps(change: Partial<ScheduleSpec>): Runs {
+/** Only the first runs have a dump. Runs 3 to 7 follow them, and have completed too. */
+function monthlyDumps(change: Partial<ScheduleSpec>, first = [1, 2]): Runs {
   const runs = new Runs();
   const jobsWith = (artifacts: readonly string[]) => {
     const notify = [{ to: "command", when: "failure", secret: "" }] as const;
@@ -115,7 +116,7 @@ function monthlyDumps(change: Partial<ScheduleSpec>): Runs {
     return putNightly({}).order.jobs.map((one) => ({ ...one, spec }));
   };
   runs.put("monthly", { ...change, jobs: jobsWith(["dump"]) });
-  runs.runEvery(30 * DAY, "monthly", [1, 2]);
+  runs.runEvery(30 * DAY, "monthly", first);
   runs.put("monthly", { ...change, jobs: jobsWith([]) });
   runs.runEvery(30 * DAY, "monthly", range(3, 7));
   return runs;
@@ -262,6 +263,17 @@ describe("the most frequent schedule loses its runs first", () => {
     expect([afterSecond, sent()]).toEqual([afterFirst, afterFirst + 1]);
     expect(keepAlert(runs, "monthly")).toMatch(/with the newest files of \S+ \(\d{4}-\d\d-\d\d\)/);
   });
+});
+
+test("a new leader reads the series of many runs in several slices, and deletes none before", () => {
+  const runs = monthlyDumps({ keepRuns: 1 }, range(11, 260));
+  const { state: view, now } = runs;
+  const input = { view, now, settings: LEADER_DEFAULTS, endedBy: view.appliedIndex };
+
+  const [first, second] = new ExpiryPass(() => input).slices();
+
+  expect(first).toBeNull();
+  expect(second?.jobIds).toContain(job(11));
 });
 
 test("a quota does not limit the jobs that keep retains", () => {

@@ -27,7 +27,7 @@ const cached = perState(() => new Map<string, NewestMembers>());
 export function newestMembers(view: ClusterView, schedule: Schedule, count = 1): NewestMembers {
   return cached(view).getOrInsertComputed(`${count} ${sourceName(schedule)}`, () => {
     const members = new Map<UnixMillis, SeriesName[]>();
-    for (const series of readIndex(view, schedule).series) {
+    for (const series of readIndex(view, schedule).series()) {
       for (const at of newestOf(series, successFinder(view, schedule), count))
         members.getOrInsert(at, []).push(series);
     }
@@ -65,22 +65,28 @@ export function successFinder(view: ClusterView, schedule: Schedule): TimeBefore
     (Math.max(succeeded.before(at) ?? 0, reopened.before(at) ?? 0) as UnixMillis) || undefined;
 }
 
-function readIndex(view: ClusterView, schedule: Schedule) {
+/** Examines up to `countMax` of the times that the index lacks, and returns their number. */
+export function updateSeries(view: ClusterView, schedule: Schedule, countMax: number): number {
   const { series, byTime } = view.scheduledJobs(schedule);
   const jobsAt = (at: UnixMillis) =>
     [...(byTime.get(at) ?? [])].flatMap((id) => view.jobs.get(id) ?? []);
-  return series.read((at) => storedFiles(view, jobsAt(at)));
+  return series.update((at) => storedFiles(view, jobsAt(at)), countMax);
+}
+
+function readIndex(view: ClusterView, schedule: Schedule) {
+  updateSeries(view, schedule, Infinity);
+  return view.scheduledJobs(schedule).series;
 }
 
 /** An array in which fewer elements have stored a file displaces none in which more have. */
 function newestOf(
-  { timesByShare }: Series,
+  { byShare }: Series,
   successBefore: TimeBefore,
   count: number,
 ): ReadonlySet<UnixMillis> {
   const retained = new Set<UnixMillis>();
   let newest: readonly UnixMillis[] = [];
-  for (const [, times] of [...timesByShare].sort(([a], [b]) => b - a)) {
+  for (const { times } of [...byShare.values()].sort((a, b) => b.share - a.share)) {
     const own = successesAmong(times, successBefore).take(count);
     newest = [...new Set([...newest, ...own])].sort((a, b) => b - a).slice(0, count);
     for (const at of newest) retained.add(at);

@@ -19,61 +19,69 @@ export type StoredFiles = {
   readonly lacksReport: boolean;
 };
 
-export type Series = SeriesName & {
-  readonly timesByShare: Map<number, SortedChunks<UnixMillis, number>>;
-};
+export type Series = SeriesName & { readonly byShare: Map<number, Group> };
 
-export const seriesKey = ({ step, pattern, needsContent }: SeriesName): string =>
-  JSON.stringify([step, pattern, needsContent]);
+/** The members of a series that have the same share. */
+type Group = {
+  readonly key: string;
+  readonly share: number;
+  readonly times: SortedChunks<UnixMillis, number>;
+};
 
 /**
  * The times of one schedule, by the series of which they have files. Apply only marks the times that
  * have changed, and the next reader examines those. Derived and mutable; owned by the state store.
  */
 export class SeriesIndex {
+  /** The times at which files were stored without a `FileReport`. */
+  readonly withoutReport = new Set<UnixMillis>();
   readonly #changed = new Set<UnixMillis>();
   readonly #series = new Map<string, Series>();
-  readonly #keys = new Map<UnixMillis, readonly (readonly [key: string, share: number])[]>();
-  readonly #withoutReport = new Set<UnixMillis>();
+  readonly #groups = new Map<UnixMillis, readonly Group[]>();
+
+  /** Current only after a complete `update`. */
+  series(): Iterable<Series> {
+    return this.#series.values();
+  }
 
   noteChange(at: UnixMillis): void {
     this.#changed.add(at);
   }
 
   remove(at: UnixMillis): void {
-    for (const [key, share] of this.#keys.get(at) ?? []) {
-      const { timesByShare } = this.#series.get(key) ?? {};
-      const times = timesByShare?.get(share);
-      if (times?.remove(at) && times.size === 0) timesByShare?.delete(share);
-      if (timesByShare?.size === 0) this.#series.delete(key);
+    for (const { key, share, times } of this.#groups.get(at) ?? []) {
+      if (!times.remove(at) || times.size > 0) continue;
+      const { byShare } = this.#series.get(key) ?? {};
+      byShare?.delete(share);
+      if (byShare?.size === 0) this.#series.delete(key);
     }
-    this.#keys.delete(at);
+    this.#groups.delete(at);
     this.#changed.delete(at);
-    this.#withoutReport.delete(at);
+    this.withoutReport.delete(at);
   }
 
-  /** Apply must not call it. */
-  read(filesAt: (at: UnixMillis) => StoredFiles): {
-    readonly series: readonly Series[];
-    readonly withoutReport: ReadonlySet<UnixMillis>;
-  } {
-    for (const at of this.#changed) {
+  /** Examines up to `countMax` changed times, and returns their number. Apply must not call it. */
+  update(filesAt: (at: UnixMillis) => StoredFiles, countMax: number): number {
+    const times = this.#changed.values().take(countMax).toArray();
+    for (const at of times) {
       this.remove(at);
-      this.#add(at, filesAt(at));
+      const { members, lacksReport } = filesAt(at);
+      const groups = members.map((member) => this.#groupOf(member));
+      for (const group of groups) group.times.insert(at);
+      this.#groups.set(at, groups);
+      if (lacksReport) this.withoutReport.add(at);
     }
-    return { series: [...this.#series.values()], withoutReport: this.#withoutReport };
+    return times.length;
   }
 
-  #add(at: UnixMillis, { members, lacksReport }: StoredFiles): void {
-    const keys = members.map(({ share, ...name }) => {
-      const key = seriesKey(name);
-      const series = this.#series.getOrInsert(key, { ...name, timesByShare: new Map() });
-      series.timesByShare
-        .getOrInsertComputed(share, () => new SortedChunks((a, b) => a - b))
-        .insert(at);
-      return [key, share] as const;
-    });
-    this.#keys.set(at, keys);
-    if (lacksReport) this.#withoutReport.add(at);
+  #groupOf({ step, pattern, needsContent, share }: Member): Group {
+    const key = JSON.stringify([step, pattern, needsContent]);
+    return this.#series
+      .getOrInsertComputed(key, () => ({ step, pattern, needsContent, byShare: new Map() }))
+      .byShare.getOrInsertComputed(share, () => ({
+        key,
+        share,
+        times: new SortedChunks((a, b) => a - b),
+      }));
   }
 }

@@ -20,7 +20,7 @@ export type JobsOfSchedule = {
   readonly times: Pick<SortedChunks<UnixMillis, number>, "before" | "after">;
   /** The times at which a job with artifacts has completed. It may be deleted, so apply must not read it. */
   readonly withFiles: JobsOfSchedule["times"];
-  readonly series: Pick<SeriesIndex, "read">;
+  readonly series: Omit<SeriesIndex, "noteChange" | "remove">;
   readonly unfinished: ReadonlySet<JobId>;
   /** May include those of deleted jobs, so apply must not read it. */
   readonly timezones: ReadonlySet<string>;
