@@ -5,16 +5,23 @@ import { ok, type Result } from "../../engine/lib/result.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
 import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
 
+export type StoredDefinition = ReviewedSchedule & {
+  readonly timezone: string;
+  readonly except: readonly string[];
+};
+
+type Reader = Pick<Client, "listSchedules" | "getScheduleHistory">;
+
 const PARALLEL_READS = 16;
 
 /** Every schedule with its steps, which the list omits. It works with servers of any release. */
 export async function storedDefinitions(
-  client: Client,
-): Promise<Result<readonly ReviewedSchedule[], NlError>> {
+  client: Reader,
+): Promise<Result<readonly StoredDefinition[], NlError>> {
   const listed = await client.listSchedules();
   if (!listed.ok) return listed;
   const names = listed.value.schedules.flatMap(({ definition }) => definition?.name ?? []);
-  const schedules: ReviewedSchedule[] = [];
+  const schedules: StoredDefinition[] = [];
   for (let start = 0; start < names.length; start += PARALLEL_READS) {
     const batch = names.slice(start, start + PARALLEL_READS);
     for (const read of await Promise.all(batch.map((name) => readDefinition(client, name)))) {
@@ -26,9 +33,9 @@ export async function storedDefinitions(
 }
 
 async function readDefinition(
-  client: Client,
+  client: Reader,
   name: string,
-): Promise<Result<ReviewedSchedule, NlError>> {
+): Promise<Result<StoredDefinition, NlError>> {
   const read = await client.getScheduleHistory(name, { limit: 1, before: 0 });
   if (!read.ok) return read;
   const definition = read.value.schedule?.definition;
@@ -38,5 +45,6 @@ async function readDefinition(
     if (!spec?.ok) return failWith("invalid_spec", `this nl cannot read the steps of ${name}`);
     jobs.push({ name: job.name, spec: spec.value });
   }
-  return ok({ ...definition, name, jobs, needs: definition?.triggers?.needs });
+  const { needs, except = [] } = definition?.triggers ?? {};
+  return ok({ ...definition, name, jobs, needs, except, timezone: definition?.timezone || "UTC" });
 }
