@@ -320,6 +320,19 @@ describe.each<[string, object, JobId]>([
   });
 });
 
+test("the repair of an earlier time counts for no_success_for from that time", () => {
+  const cluster = new Reviewed({ noSuccessForMillis: 5 * MINUTE });
+  for (const number of [3, 4]) cluster.runAt(number, 1);
+  cluster.rerun(job(3), 13);
+  cluster.end(job(13));
+
+  cluster.reviewAt(7);
+  expect(cluster.messages).toEqual([]);
+  cluster.reviewAt(8);
+
+  expect(cluster.messages).toEqual(["no_success_for firing"]);
+});
+
 test("a step that waits for a moment when the next time is due is not stuck", () => {
   const jobs = [
     step({ name: "a" }),

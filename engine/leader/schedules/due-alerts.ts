@@ -49,7 +49,7 @@ const RESOLUTIONS: Readonly<Record<AlertKind, (watched: Watched, alert: Alert) =
     stuck: (watched) => !stuckTime(watched) && "no run is stuck any more",
     running_for: (watched) => !runningLong(watched) && "no run exceeds running_for any more",
     no_success_for: (watched, { since }) =>
-      !noSuccess(watched) && ((watched.health.lastSuccessAt ?? 0) >= since ? SUCCEEDED : CHANGED),
+      !noSuccess(watched) && (watched.schedule.updatedAt > since && (watched.health.lastSuccessAt ?? 0) < since ? CHANGED : SUCCEEDED),
     done_by: (watched) => (watched.schedule.doneBy ? isDeadlineMet(watched) && SUCCEEDED : CHANGED),
     leftovers: (watched, alert) =>
       latest(watched, "succeeded") > incidentAt(watched, alert) &&

@@ -74,25 +74,27 @@ export function noteJobEnd(applying: Applying, job: Job): boolean {
   const run = runForJob(state, job);
   const schedule = run && presentSchedule(state, historyKey(run));
   if (run === undefined || schedule === undefined || !decidesRun(state, job, run)) return false;
-  // The result of an earlier date says nothing about the current runs.
+  // The failure of an earlier date says nothing about the current runs.
   const isCurrent = run.at >= schedule.lastAt || schedule.running.includes(job.id);
   if (run.state !== "completed") return isCurrent && noteFailure(applying, schedule, job);
-  if (isCurrent) noteRecovery(applying, schedule, hasWorked(run));
-  else if (runsBefore(state, schedule).find(hasStarted)?.at === run.at)
-    noteRecovery(applying, schedule, hasWorked(run) && run.rerunId !== undefined);
+  noteCompletion(applying, schedule, { run, isCurrent });
   return false;
 }
 
-const hasWorked = (run: ScheduledRun): boolean =>
-  hasDoneWork(run) && !hasRemark(run, "empty-rerun");
-
-function noteRecovery(applying: Applying, schedule: Schedule, isSuccess: boolean): void {
+/** The success of an earlier date counts from its own time, so an old backfill ends no alert. */
+function noteCompletion(
+  applying: Applying,
+  schedule: Schedule,
+  { run, isCurrent }: { readonly run: ScheduledRun; readonly isCurrent: boolean },
+): void {
   const { state, at } = applying;
-  if (isSuccess || healthOf(state, schedule.id, at).failedRuns)
-    updateHealth(applying, schedule, {
-      failedRuns: undefined,
-      ...(isSuccess && { lastSuccessAt: at }),
-    });
+  const { failedRuns, lastSuccessAt } = healthOf(state, schedule.id, at);
+  const successAt = isCurrent ? at : run.at;
+  const hasWorked = hasDoneWork(run) && !hasRemark(run, "empty-rerun");
+  if (hasWorked && successAt > (lastSuccessAt ?? 0))
+    updateHealth(applying, schedule, { lastSuccessAt: successAt });
+  if (failedRuns && (isCurrent || runsBefore(state, schedule).find(hasStarted)?.at === run.at))
+    updateHealth(applying, schedule, { failedRuns: undefined });
 }
 
 /** False if a backfill, a full rerun of its flow or a rerun of the job has replaced it. */
