@@ -62,7 +62,10 @@ export function presentStatus(view: ClusterView, schedule: Schedule, run: Blocke
 /** The present text of the alert `stuck`. Below `OUTCOMES_LEVEL`, only if it is about `needs`. */
 export function stuckDetail(view: ClusterView, schedule: Schedule): string | undefined {
   const reported = schedule.blocked?.filter((run) => run.reported !== "") ?? [];
-  const owed = view.featureLevel < OUTCOMES_LEVEL ? undefined : stuckTime(watched(view, schedule));
+  const owed =
+    view.featureLevel < OUTCOMES_LEVEL
+      ? undefined
+      : stuckTime(watched(view, schedule), PRESENT_TIMES);
   if (owed !== undefined && owed.kind !== "blocked") return owed.detail;
   const at = (owed?.at as UnixMillis | undefined) ?? reported[0]?.at;
   if (at === undefined) return undefined;
@@ -74,7 +77,7 @@ export function stuckDetail(view: ClusterView, schedule: Schedule): string | und
 
 /** The owed times that have neither a job nor a waiting run to explain them. */
 export const owedRuns = (view: ClusterView, schedule: Schedule): WaitingRun[] =>
-  owedTimes(watched(view, schedule))
+  owedTimes(watched(view, schedule), PRESENT_TIMES)
     .filter(({ kind }) => kind === "record")
     .map(({ at, detail }) => ({ instant: at, detail, remedy: "" }))
     .toArray();

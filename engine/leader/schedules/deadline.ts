@@ -1,14 +1,13 @@
 import { lastInstants, nextInstant } from "../../calendar/instants.ts";
 import { utcTime } from "../../lib/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { remarkText } from "../../model/notes/run-remarks.ts";
 import { isSuccessful, type RunOutcome } from "../../model/run-outcome.ts";
 import type { Timing } from "../../model/schedule.ts";
 import type { ExaminedDeadline, Watched } from "../../state/alerts/schedule-health.ts";
 import { isPolling, runsWithWork } from "../../state/runs/polling.ts";
 import { runAt, runsBefore } from "../../state/runs/read-runs.ts";
 import { recordedTime } from "../../state/runs/recorded-time.ts";
-import { obstacleOf, outcomeOf } from "../../state/runs/run-outcome.ts";
+import { obstacleText, outcomeOf, reasonOf } from "../../state/runs/run-outcome.ts";
 import { SCHEDULED_RUN, type ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 
@@ -129,12 +128,13 @@ const STATES: Readonly<Record<string, string>> = {
 
 function whyLate({ view, schedule }: Watched, { from, lateAt }: ExaminedDeadline): string {
   const run = runAt(view, schedule, lateAt as UnixMillis);
-  const hasWork = isPolling(view, schedule) ? run !== undefined && !run.isEmpty : true;
-  if (hasWork)
-    return `the run of ${utcTime(lateAt)} ${run ? (STATES[run.state] ?? "did not run") : "has not started"}`;
-  const [latest] = runsBefore(view, schedule);
-  const obstacle = latest?.isEmpty && obstacleOf(latest);
-  if (!obstacle) return `no run since ${utcTime(from)} has had anything to do`;
-  const { message, remedy } = remarkText(schedule.id, obstacle);
-  return `${message}; ${remedy}`;
+  if (isPolling(view, schedule) && (run === undefined || run.isEmpty)) {
+    const [latest] = runsBefore(view, schedule);
+    const obstacle = latest?.isEmpty && obstacleText(latest);
+    return obstacle || `no run since ${utcTime(from)} has had anything to do`;
+  }
+  if (run === undefined) return `the run of ${utcTime(lateAt)} has not started`;
+  const { kind, step } = reasonOf(run) ?? {};
+  const where = kind === "failed" && step ? ` in step ${step}` : "";
+  return `the run of ${utcTime(lateAt)} ${STATES[run.state] ?? "did not run"}${where}`;
 }

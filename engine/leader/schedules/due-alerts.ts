@@ -1,3 +1,4 @@
+import { PRESENT_TIMES } from "../../calendar/moved-times.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
 import { utcTime } from "../../lib/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
@@ -35,7 +36,7 @@ const BLOCKED_RUN_MILLIS = 1_000;
 const CONDITIONS = {
   no_success_for: noSuccess,
   running_for: runningLong,
-  stuck: (watched: Watched) => stuckTime(watched)?.detail,
+  stuck: (watched: Watched) => stuckTime(watched, PRESENT_TIMES)?.detail,
 } as const;
 
 const [SUCCEEDED, CHANGED] = ["a run succeeded", "the schedule was changed"];
@@ -46,10 +47,13 @@ const RESOLUTIONS: Readonly<Record<AlertKind, (watched: Watched, alert: Alert) =
     missed: afterStart,
     refused: afterStart,
     failing: afterRecovery,
-    stuck: (watched) => !stuckTime(watched) && "no run is stuck any more",
+    stuck: (watched) => !stuckTime(watched, PRESENT_TIMES) && "no run is stuck any more",
     running_for: (watched) => !runningLong(watched) && "no run exceeds running_for any more",
     no_success_for: (watched, { since }) =>
-      !noSuccess(watched) && (watched.schedule.updatedAt > since && (watched.health.lastSuccessAt ?? 0) < since ? CHANGED : SUCCEEDED),
+      !noSuccess(watched) &&
+      (watched.schedule.updatedAt > since && (watched.health.lastSuccessAt ?? 0) < since
+        ? CHANGED
+        : SUCCEEDED),
     done_by: (watched) => (watched.schedule.doneBy ? isDeadlineMet(watched) && SUCCEEDED : CHANGED),
     leftovers: (watched, alert) =>
       latest(watched, "succeeded") > incidentAt(watched, alert) &&

@@ -1,3 +1,4 @@
+import { isDeepEqual } from "../../lib/is-deep-equal.ts";
 import { differsByCaller } from "../here.ts";
 import type { JobSpec } from "../job-spec.ts";
 import { withoutItems } from "./items-from.ts";
@@ -25,8 +26,7 @@ export function fieldChanges(before: JobSpec, after: JobSpec): readonly string[]
   const isWritten = (name: string): boolean => !differsByCaller(before, after, name);
   return Object.entries(JOB_FIELDS).flatMap(([field, row]) => {
     const key = field as keyof JobSpec;
-    if (NEUTRAL.has(key) || GRAPH_FIELDS.has(key) || Bun.deepEquals(one[key], other[key]))
-      return [];
+    if (NEUTRAL.has(key) || GRAPH_FIELDS.has(key) || isDeepEqual(one[key], other[key])) return [];
     if (key === "umask" && !isWritten(key)) return [];
     if (key !== "env") return ("name" in row && row.name) || key;
     return Object.keys({ ...before.env, ...after.env })

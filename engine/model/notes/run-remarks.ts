@@ -1,3 +1,4 @@
+import { TEXTS_BEFORE_12 } from "../legacy/remark-texts.ts";
 import { BACKGROUND_REMEDY } from "./background-note.ts";
 
 /**
@@ -108,36 +109,6 @@ const TEXTS = {
     message: `${step} replaced the cursor with null or ""`,
     remedy: `use empty_on_exit for a run without rows, and correct it: nl schedule run ${schedule} --previous-result VALUE`,
   }),
-  /** `cause` lists files or patterns. */
-  "unchanged-files": ({ step, cause }: Facts) => ({
-    message: `${step} did not keep unchanged files: ${cause}`,
-    remedy: "touch the files that belong to the run, and move the others away from its patterns",
-  }),
-  "moved-files": ({ step, cause }: Facts) => ({
-    message: `${step} did not keep unchanged files, which an earlier attempt or run may have left: ${cause}`,
-    remedy: `if they belong to the run, let ${step} touch them, and run it again`,
-  }),
-  /** `others` is the time of the first run that did not deliver its range. */
-  "passed-files": ({ step, cause, schedule, others: [since] }: Facts) => ({
-    message: `the cursor advanced although ${step} did not keep unchanged files: ${cause}`,
-    remedy: `if the failed or held runs since ${since} wrote them, let ${step} touch the files of its range, and repeat it: nl schedule run ${schedule} --previous-result VALUE`,
-  }),
-  /** `cause` lists files. */
-  "resumed-files": ({ step, cause }: Facts) => ({
-    message: `${step} kept files of a failed attempt: ${cause}`,
-    remedy: `check them; let ${step} delete such files when it starts, or touch those that are complete`,
-  }),
-  /** `cause` lists links. */
-  "unfollowed-link": ({ step, cause }: Facts) => ({
-    message: `${step} did not keep the files behind a link: ${cause}`,
-    remedy: "to follow a link, write its name in a pattern of artifacts",
-  }),
-  /** `cause` lists patterns. */
-  "unmatched-artifacts": ({ step, cause }: Facts) => ({
-    message: `${step} kept no files for ${cause}`,
-    remedy:
-      "unless they are optional, correct its artifacts; a pattern can have *, but no variable",
-  }),
   /** `cause` counts and names those of `step`. `others` are further steps that left some. */
   "killed-processes": ({ step, cause, others }: Facts) => ({
     message: `nl killed ${cause} of ${step}${others.length === 0 ? "" : `, and more of ${others.join(", ")}`}`,
@@ -151,25 +122,16 @@ const TEXTS = {
     message: "it started without a cursor, because no earlier run had returned one",
     remedy: "",
   }),
-  /** `step` and `cause` are needed schedules. */
-  "quiet-need": ({ step, cause }: Facts) => ({
-    message: `the work of ${cause} waits until ${step} has work too`,
-    remedy: `to run without ${step}, remove it from needs`,
-  }),
   /** `cause` is the time of the success. */
   "earlier-need": ({ step, cause }: Facts) => ({
     message: `it follows ${step} of ${cause}, because ${step} has had no work for this time`,
     remedy: "",
   }),
-  /** `cause` is the time of the failed run. */
-  "failed-need": ({ step, cause, schedule }: Facts) => ({
-    message: `a repair of ${step} of ${cause} will not start it`,
-    remedy: `if later runs have not done that work, repair it, and then backfill ${schedule} for this time`,
-  }),
   "absent-need": ({ step, schedule }: Facts) => ({
     message: `${step} has no run for that time, which is not repeated`,
     remedy: `to run without ${step}: nl schedule run ${schedule}`,
   }),
+  ...TEXTS_BEFORE_12,
 } satisfies Readonly<Record<string, (facts: Facts) => RemarkText>>;
 
 export const remark = (kind: RemarkKind, step = "", cause = ""): Remark => ({
@@ -181,8 +143,6 @@ export const remark = (kind: RemarkKind, step = "", cause = ""): Remark => ({
 
 export const isAboutKilled = ({ kind }: { readonly kind: string }): boolean =>
   kind === ("killed-processes" satisfies RemarkKind);
-
-export const isAboutResumed = ({ kind }: Remark): boolean => kind === "resumed-files";
 
 export type WordedRemark = Pick<Remark, "kind" | "step"> & RemarkText;
 

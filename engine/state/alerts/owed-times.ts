@@ -1,19 +1,16 @@
-import { PRESENT_TIMES } from "../../calendar/moved-times.ts";
 import { utcTime } from "../../lib/local-time.ts";
 import { enforcedLimit } from "../../model/here.ts";
-import { remarkText } from "../../model/notes/run-remarks.ts";
 import { activeMillis } from "../cluster/pause.ts";
 import type { Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { heldCursor } from "../runs/held-cursor.ts";
 import { isPolling } from "../runs/polling.ts";
 import { firstWithoutNeed } from "../runs/read-runs.ts";
-import { obstacleOf } from "../runs/run-outcome.ts";
-import type { ScheduledRun } from "../runs/scheduled-run.ts";
+import { obstacleText } from "../runs/run-outcome.ts";
 import { validNeed } from "../schedules/may-need.ts";
 import { type NeedsStatus, statusOfEachNeed } from "../schedules/needs-status.ts";
 import type { BlockedRun } from "../schedules/schedule.ts";
-import { substitutesFor } from "../schedules/substitutes.ts";
+import { type PresentTimes, substitutesFor } from "../schedules/substitutes.ts";
 import { type JobWait, jobWaits, lostNodeOf } from "./job-waits.ts";
 import type { Watched } from "./schedule-health.ts";
 import { lastStartOf, submittedWith } from "./schedule-jobs.ts";
@@ -41,54 +38,30 @@ export type OwedTime = {
 
 const DAY_MILLIS = 24 * 3_600_000;
 
-export function* owedTimes(watched: Watched): Generator<OwedTime> {
+export function* owedTimes(watched: Watched, times: PresentTimes): Generator<OwedTime> {
   const { view, schedule, now } = watched;
-  for (const run of schedule.blocked ?? []) yield* owedToNeeds(watched, run);
+  for (const run of schedule.blocked ?? []) yield* owedToNeeds(watched, run, times);
   const waits = jobWaits(view, schedule, now);
   const isIdle = !waits.some(({ kind }) => kind === "running");
   for (const wait of waits)
     yield* wait.kind === "running" ? behindRun(watched, wait) : [owedByJob(watched, wait, isIdle)];
-  const skipped = firstWithoutNeed(view, schedule);
-  if (skipped !== undefined) {
-    const { at } = skipped;
-    const detail = `work has been held back since the run of ${utcTime(at)}: ${reasonText(skipped)}`;
-    // The next run of a daily schedule becomes due as the day ends, and may deliver the work.
-    const isNext =
-      schedule.blocked !== undefined ||
-      (schedule.nextAt ?? Infinity) <= now + schedule.jitterMillis;
-    yield { at, kind: "record", since: at, isStuck: !isNext && isOverdue(watched, at), detail };
-  }
-  const held = heldCursor(view, schedule);
-  if (held === undefined) return;
-  const {
-    oldest: { at },
-    newest,
-  } = held;
-  const isReplaced = newest.isEmpty === true && schedule.noSuccessForMillis > 0;
-  const detail = `the cursor has been held since the run of ${utcTime(at)}: ${reasonText(newest)}`;
-  yield {
-    at,
-    kind: "record",
-    since: at,
-    isStuck: !isReplaced && newest.at - at >= DAY_MILLIS,
-    detail,
-  };
+  yield* owedByRecords(watched);
 }
 
 /** The cause of the alert. Once it has begun, it lasts while something that was owed then still is. */
-export function stuckTime(watched: Watched): OwedTime | undefined {
+export function stuckTime(watched: Watched, times: PresentTimes): OwedTime | undefined {
   if (watched.schedule.paused) return undefined;
   const activeSince = watched.health.alerts.find(({ kind }) => kind === "stuck")?.since ?? -1;
-  return owedTimes(watched).find(({ isStuck, since }) => isStuck || since <= activeSince);
+  return owedTimes(watched, times).find(({ isStuck, since }) => isStuck || since <= activeSince);
 }
 
 const isOverdue = ({ view, schedule, health, now }: Watched, since: number): boolean =>
   schedule.noSuccessForMillis === 0 &&
   activeMillis(view, Math.max(since, health.watchedSince), now) >= DAY_MILLIS;
 
-function owedToNeeds(watched: Watched, run: BlockedRun): readonly OwedTime[] {
+function owedToNeeds(watched: Watched, run: BlockedRun, times: PresentTimes): readonly OwedTime[] {
   const { view, schedule } = watched;
-  const substitutes = substitutesFor(view, { schedule, run, times: PRESENT_TIMES });
+  const substitutes = substitutesFor(view, { schedule, run, times });
   const statuses = statusOfEachNeed(view, schedule, { ...run, substitutes });
   // The next poll may catch up with one that has failed.
   const isBroken = ({ kind, needed }: NeedsStatus): boolean => {
@@ -101,15 +74,8 @@ function owedToNeeds(watched: Watched, run: BlockedRun): readonly OwedTime[] {
   const { at, since } = run;
   const remedy = `to release or cancel it, see: nl explain ${schedule.id}`;
   const detail = `the run of ${utcTime(at)} is waiting for ${(broken ?? first).detail}; ${remedy}`;
-  return [
-    {
-      at,
-      kind: "blocked",
-      since,
-      isStuck: broken !== undefined || isOverdue(watched, since),
-      detail,
-    },
-  ];
+  const isStuck = broken !== undefined || isOverdue(watched, since);
+  return [{ at, kind: "blocked", since, isStuck, detail }];
 }
 
 /** A `here` job has no timeout by default, so one that hangs stops its schedule. */
@@ -121,16 +87,9 @@ function behindRun(watched: Watched, { job }: JobWait): readonly OwedTime[] {
   const since = lastStartOf(watched.view, job) ?? Infinity;
   const holdsUp = (overlap === "skip" || overlap === "queue") && lastAt > job.submittedAt;
   if (!holdsUp || job.state !== "running" || since === Infinity || hasTimeout) return [];
-  const detail = `job ${job.id} has been running for over a day, and no later run can start; cancel it, or choose another period with alert.running_for`;
-  return [
-    {
-      at: lastAt,
-      kind: "job",
-      since,
-      isStuck: runningForMillis === 0 && isOverdue(watched, since),
-      detail,
-    },
-  ];
+  const detail = `job ${job.id} has been running since ${utcTime(since)}, and no later run can start; cancel it, or choose another period with alert.running_for`;
+  const isStuck = runningForMillis === 0 && isOverdue(watched, since);
+  return [{ at: lastAt, kind: "job", since, isStuck, detail }];
 }
 
 const AWAITED = {
@@ -151,13 +110,8 @@ function owedByJob(watched: Watched, { job, kind }: JobWait, isIdle: boolean): O
     ? `has lost its node ${lost}`
     : `is waiting for ${AWAITED[kind as keyof typeof AWAITED]}`;
   const detail = `the run of ${utcTime(at)} ${cause}; see: nl explain ${job.id}`;
-  return {
-    at,
-    kind: "job",
-    since,
-    isStuck: kind === "node" ? isIdle && isStarved(watched, job) : isOverdue(watched, since),
-    detail,
-  };
+  const isStuck = kind === "node" ? isIdle && isStarved(watched, job) : isOverdue(watched, since);
+  return { at, kind: "job", since, isStuck, detail };
 }
 
 /** Whether the job has not moved since a time was due for which it had no node, or has replaced such a job. */
@@ -173,10 +127,21 @@ function isStarved(
   return hasReplaced || job.updatedIndex <= starved.index;
 }
 
-function reasonText(run: ScheduledRun): string {
-  const obstacle = obstacleOf(run);
-  const { message, remedy } = obstacle
-    ? remarkText(run.schedule, obstacle)
-    : { message: "", remedy: "" };
-  return `${message}; ${remedy}`;
+function* owedByRecords(watched: Watched): Generator<OwedTime> {
+  const { view, schedule, now } = watched;
+  const skipped = firstWithoutNeed(view, schedule);
+  // The next run of a daily schedule becomes due as the day ends, and may deliver the work.
+  const isNext = schedule.blocked || (schedule.nextAt ?? Infinity) <= now + schedule.jitterMillis;
+  if (skipped) {
+    const { at } = skipped;
+    const detail = `work has been held back since the run of ${utcTime(at)}: ${obstacleText(skipped)}`;
+    yield { at, kind: "record", since: at, isStuck: !isNext && isOverdue(watched, at), detail };
+  }
+  const { oldest, newest } = heldCursor(view, schedule) ?? {};
+  if (!oldest || !newest) return;
+  const { at } = oldest;
+  const isReplaced = newest.isEmpty === true && schedule.noSuccessForMillis > 0;
+  const isStuck = !isReplaced && newest.at - at >= DAY_MILLIS;
+  const detail = `the cursor has been held since the run of ${utcTime(at)}: ${obstacleText(newest)}`;
+  yield { at, kind: "record", since: at, isStuck, detail };
 }

@@ -12,10 +12,10 @@ import {
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertKind, MissKind } from "../../model/schedule.ts";
 import type { ClusterView } from "../cluster-state.ts";
+import { HELD_WORK, type HeldWork } from "../legacy/alerts/held-work-field.ts";
 import type { Schedule } from "../schedules/schedule.ts";
 import {
   choice,
-  flag,
   group,
   list,
   number,
@@ -88,14 +88,6 @@ export type ExaminedDeadline = {
   readonly lateAt: number;
 };
 
-/** `since` and `at` are the end and the time of the first run that held it. The others are of the last. */
-type HeldWork = {
-  readonly since: UnixMillis;
-  readonly at: UnixMillis;
-  readonly detail: string;
-  readonly isSuccess: boolean;
-};
-
 export const ALERT_KIND_FIELD = choice<AlertKind>({
   missed: 0,
   refused: 1,
@@ -138,10 +130,7 @@ export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
     keepAtRiskAt: omittable(KEEP_ALERT_LEVEL, number<UnixMillis>()),
     keepLostAt: omittable(KEEP_ALERT_LEVEL, number<UnixMillis>()),
     deadlineDayFrom: omittable(SUCCESS_LEVEL, number()),
-    heldWork: omittable(
-      SUCCESS_LEVEL,
-      group<HeldWork>({ since: number(), at: number(), detail: text(), isSuccess: flag() }),
-    ),
+    heldWork: omittable(SUCCESS_LEVEL, HELD_WORK),
     remindedAt: omittable(REMINDERS_LEVEL, number<UnixMillis>()),
     incidents: omittable(OUTCOMES_LEVEL, list(INCIDENT)),
     reviewedIndex: omittable(OUTCOMES_LEVEL, number()),

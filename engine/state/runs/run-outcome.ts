@@ -1,4 +1,4 @@
-import type { Remark } from "../../model/notes/run-remarks.ts";
+import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
 import type { OutcomeReason, RunOutcome } from "../../model/run-outcome.ts";
 import type { ScheduledRun } from "./scheduled-run.ts";
 
@@ -46,4 +46,11 @@ export function obstacleOf({
   return (
     heldBy ?? (isCursorHeld || (first?.kind === "absent-need" && !isExcepted) ? first : undefined)
   );
+}
+
+/** Its obstacle with the remedy; empty if it has none. */
+export function obstacleText(run: ScheduledRun): string {
+  const obstacle = obstacleOf(run);
+  const text = obstacle && remarkText(run.schedule, obstacle);
+  return text ? `${text.message}; ${text.remedy}` : "";
 }

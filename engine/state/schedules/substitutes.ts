@@ -6,7 +6,7 @@ import { neededRun } from "./needed-run.ts";
 import { type BlockedRun, type NeededTime, SCHEDULE, type Schedule } from "./schedule.ts";
 
 /** The past times of a schedule as it is defined now. Apply has no calendar, and never calls it. */
-type PresentTimes = {
+export type PresentTimes = {
   readonly onDate: (
     schedule: Schedule,
     run: { readonly at: UnixMillis; readonly timezone: string },

@@ -1,4 +1,4 @@
-import { isAboutResumed, type Remark, remark } from "../../../model/notes/run-remarks.ts";
+import { type Remark, remark } from "../../../model/notes/run-remarks.ts";
 import type { Applying } from "../../applying.ts";
 import type { ClusterView } from "../../cluster-state.ts";
 import { flowById } from "../../flows/flow.ts";
@@ -56,7 +56,7 @@ export function concludeWorkBefore12(
   const repetition = { run, jobs: result.jobs };
   const files = withRepeatedFiles(state, repetition, found);
   const ofOtherTimes = possible.filter((one) => !mayBelongToRun(state, repetition, one));
-  const resumed = files.filter((one) => run.carry !== undefined && isAboutResumed(one));
+  const resumed = files.filter((one) => run.carry !== undefined && one.kind === "resumed-files");
   const obstacles = run.isEmpty
     ? listOf(partial ?? afterWork)
     : [...obstaclesOf(state, run, steps), ...resumed];
