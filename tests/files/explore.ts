@@ -1,8 +1,8 @@
 import { parseArgs } from "node:util";
+import { checkHistories, type Verdict } from "./check-histories.ts";
 import { EXAMPLES } from "./examples.ts";
 import { describeHistory, generateHistory, type History, simplerHistories } from "./history.ts";
-import { judge, type Verdict } from "./judge.ts";
-import { startJudgedNode } from "./judged-node.ts";
+import { startSharedNode } from "./shared-node.ts";
 
 /** Prints the violations of histories. See README.md. */
 
@@ -10,12 +10,14 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { shrink: { type: "boolean" }, keep: { type: "boolean" } },
 });
-const node = await startJudgedNode();
+const node = await startSharedNode();
 try {
   const histories = select(positionals).map((one) =>
     values.keep ? one : { ...one, keep: undefined },
   );
-  const failed = (await judge(node, histories)).filter(({ violations }) => violations.length > 0);
+  const failed = (await checkHistories(node, histories)).filter(
+    ({ violations }) => violations.length > 0,
+  );
   for (const verdict of failed) {
     const { history, violations } = values.shrink ? await shrink(verdict) : verdict;
     console.log(describeHistory(history));
@@ -37,7 +39,7 @@ function select(words: readonly string[]): readonly History[] {
 async function shrink(verdict: Verdict): Promise<Verdict> {
   const rule = verdict.violations[0]?.rule;
   for (const history of simplerHistories(verdict.history)) {
-    const [simpler] = await judge(node, [history]);
+    const [simpler] = await checkHistories(node, [history]);
     if (simpler?.violations[0]?.rule === rule && simpler) return shrink(simpler);
   }
   return verdict;

@@ -6,7 +6,7 @@ import { readSchedule } from "../../engine/documents/schedules/read-schedule.ts"
 import type { ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
 import { until } from "../cluster/harness/until.ts";
 import { type History, type Night, resumes } from "./history.ts";
-import type { JudgedNode } from "./judged-node.ts";
+import type { SharedNode } from "./shared-node.ts";
 import { filesIn, WorkDirectory } from "./work-directory.ts";
 
 /** What the owner sees of one night. */
@@ -29,12 +29,12 @@ const RUN_MILLIS_MAX = 300_000;
 export class ScheduleUnderNl {
   readonly name: string;
   readonly directory: WorkDirectory;
-  readonly #node: JudgedNode;
+  readonly #node: SharedNode;
   readonly #history: History;
   #step = "write";
   #number = 0;
 
-  constructor(node: JudgedNode, name: string, history: History) {
+  constructor(node: SharedNode, name: string, history: History) {
     this.#node = node;
     this.name = name;
     this.#history = history;

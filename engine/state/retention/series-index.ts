@@ -10,11 +10,11 @@ export type SeriesName = {
 };
 
 /** `share` is the percentage of the step's completed tasks that have stored such files. */
-export type Member = SeriesName & { readonly share: number };
+export type SeriesMember = SeriesName & { readonly share: number };
 
 /** What the completed jobs of one time have stored. */
 export type StoredFiles = {
-  readonly members: readonly Member[];
+  readonly members: readonly SeriesMember[];
   /** Some were stored without a `FileReport`. */
   readonly lacksReport: boolean;
 };
@@ -74,7 +74,7 @@ export class SeriesIndex {
     return times.length;
   }
 
-  #groupOf({ step, pattern, needsContent, share }: Member): Group {
+  #groupOf({ step, pattern, needsContent, share }: SeriesMember): Group {
     const key = JSON.stringify([step, pattern, needsContent]);
     return this.#series
       .getOrInsertComputed(key, () => ({ step, pattern, needsContent, byShare: new Map() }))

@@ -3,12 +3,12 @@ import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { CONTENT_BYTES_MIN, missingPatterns, UNKNOWN_SHARE } from "../legacy/complete-steps.ts";
 import { tasksOf } from "../runs/run-attempts.ts";
-import type { Member, StoredFiles } from "./series-index.ts";
+import type { SeriesMember, StoredFiles } from "./series-index.ts";
 
 /** The series of which these jobs have files. With reruns, a time can be listed twice in one. */
 export function storedFiles(view: ClusterView, jobs: readonly Job[]): StoredFiles {
   let lacksReport = false;
-  const members = jobs.filter(isCompleted).flatMap((job): readonly Member[] => {
+  const members = jobs.filter(isCompleted).flatMap((job): readonly SeriesMember[] => {
     const { name: step, artifacts } = specOf(job.spec);
     if (artifacts.length === 0) return [];
     const tasks = tasksOf(view, job)

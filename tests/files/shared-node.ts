@@ -7,11 +7,11 @@ import { until } from "../cluster/harness/until.ts";
 import { processDriver } from "../support/requirements.ts";
 
 /** One real node for all histories, with its owner, a viewer and a receiver of webhooks. */
-export type JudgedNode = Awaited<ReturnType<typeof startJudgedNode>>;
+export type SharedNode = Awaited<ReturnType<typeof startSharedNode>>;
 
 const SETTINGS = { NL_NOTIFY_HOST: "127.0.0.1", NL_ARTIFACT_LIMIT: "1Mi" };
 
-export async function startJudgedNode() {
+export async function startSharedNode() {
   const lab = new Lab();
   const cluster = await LocalCluster.allocate(lab, "dev");
   const messages = new Map<string, string[]>();

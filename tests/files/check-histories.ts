@@ -1,7 +1,7 @@
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import { until } from "../cluster/harness/until.ts";
 import { type History, type Night, resumes } from "./history.ts";
-import type { JudgedNode } from "./judged-node.ts";
+import type { SharedNode } from "./shared-node.ts";
 import { ScheduleUnderNl, type SeenNight } from "./under-nl.ts";
 import { runUnderSh, type ShellNight } from "./under-sh.ts";
 import { filesIn, PRIVATE_NAME } from "./work-directory.ts";
@@ -10,7 +10,7 @@ import { filesIn, PRIVATE_NAME } from "./work-directory.ts";
 export type Violation = { readonly rule: number; readonly text: string };
 export type Verdict = { readonly history: History; readonly violations: readonly Violation[] };
 
-type JudgedNight = Night & { readonly sh: ShellNight; readonly nl: SeenNight };
+type ComparedNight = Night & { readonly sh: ShellNight; readonly nl: SeenNight };
 
 /** The error names a file. It has no counterpart under sh. */
 const OVER_LIMIT: History = {
@@ -29,8 +29,8 @@ const DELETION_MILLIS_MAX = 600_000;
 let schedules = 0;
 
 /** Runs the histories side by side. It waits for retention only if one of them has `keep`. */
-export async function judge(
-  node: JudgedNode,
+export async function checkHistories(
+  node: SharedNode,
   histories: readonly History[],
 ): Promise<readonly Verdict[]> {
   const cases = histories.map((history) => new Case(node, history));
@@ -58,12 +58,12 @@ class Case {
   readonly history: History;
   readonly violations: Violation[] = [];
   readonly schedule: ScheduleUnderNl;
-  readonly #node: JudgedNode;
-  readonly #nights: JudgedNight[] = [];
+  readonly #node: SharedNode;
+  readonly #nights: ComparedNight[] = [];
   /** The times that `nl apply` has named as expiring. */
   #previewed: readonly number[] = [];
 
-  constructor(node: JudgedNode, history: History) {
+  constructor(node: SharedNode, history: History) {
     this.#node = node;
     this.history = history;
     this.schedule = new ScheduleUnderNl(node, `history-${++schedules}`, history);
@@ -124,14 +124,14 @@ class Case {
     }
   }
 
-  #checkOutcome({ sh, nl }: JudgedNight): boolean {
+  #checkOutcome({ sh, nl }: ComparedNight): boolean {
     const isSame =
       nl.completesAtOnce === sh.completesAtOnce && (nl.run.state === "completed") === sh.completes;
     if (!isSame) this.#addToNight(sh, `the run ended otherwise than under sh: ${nl.run.state}`);
     return isSame;
   }
 
-  #checkFiles({ sh, nl }: JudgedNight): void {
+  #checkFiles({ sh, nl }: ComparedNight): void {
     const { declares } = this.history;
     const declared = resumes(this.history) ? [...sh.leftByRun, ...sh.leftByOthers] : [];
     const wanted = [...sh.written, ...(declares ? declared : sh.leftByRun)].sort().join(" ");
@@ -143,7 +143,7 @@ class Case {
   }
 
   /** Without `resumes`, the owner must learn of leftovers that the next step has got or missed. */
-  async #checkReport({ sh, nl, failure }: JudgedNight, sentCount: number): Promise<void> {
+  async #checkReport({ sh, nl, failure }: ComparedNight, sentCount: number): Promise<void> {
     const notes = nl.run.remarks?.items ?? [];
     if (!hasLeftovers(sh)) {
       if (!failure && notes[0]) this.#add(4, `night ${this.#nights.length}: ${notes[0].message}`);
@@ -199,8 +199,8 @@ class Case {
     };
     for (const [what, response] of Object.entries(responses)) {
       const text = JSON.stringify(value<unknown, unknown>(await response));
-      const shown = new RegExp(`[^"]*${PRIVATE_NAME}[^"]*`).exec(text);
-      if (shown) this.#add(6, `a viewer reads in the ${what}: ${shown[0]}`);
+      const leaked = new RegExp(`[^"]*${PRIVATE_NAME}[^"]*`).exec(text);
+      if (leaked) this.#add(6, `a viewer reads in the ${what}: ${leaked[0]}`);
     }
   }
 
