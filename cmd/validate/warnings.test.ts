@@ -135,3 +135,24 @@ test.each([
 
   expect(err).toMatch(isPartial ? /^warning: schedule weekly: .*\[partial-period\]\n$/ : /^$/);
 });
+
+test("--lint names the work that a failover can split between two directories", async () => {
+  const defaults = { here: "/srv", machine: ["desk", "spare"] };
+  const job = { ...defaults, cron: "@yearly", run: "echo 1" };
+  const steps = (run: string) => ({
+    cron: "@yearly",
+    defaults,
+    jobs: { extract: { run: "date >rows", artifacts: "rows" }, load: { after: "extract", run } },
+  });
+  const schedules = {
+    alone: job,
+    cursor: { ...job, ...LIST, carry: true },
+    dependent: { ...job, needs: "alone" },
+    inputs: steps("cat $NL_INPUTS/extract/rows"),
+    files: steps("cat rows"),
+  };
+
+  const { err } = await runInProcess(["validate", "--lint", "-"], JSON.stringify({ schedules }));
+
+  expect(err.match(/\w+(?=: it can switch to)/g)?.join()).toBe("cursor,dependent,files");
+});

@@ -1,15 +1,15 @@
-/** The words for a schedule, in the order in which they apply and in which lists show them. */
+/** The words for a schedule, in the order in which lists show them: problems first. */
 export const SCHEDULE_STATES = [
   "failed",
   "alerting",
+  "held",
   "running",
   "waiting",
-  "paused",
-  "held",
   "completed",
   "empty",
   "skipped",
   "new",
+  "paused",
 ] as const;
 
 export type ScheduleState = (typeof SCHEDULE_STATES)[number];

@@ -105,28 +105,6 @@ test("nl doctor names a schedule whose directory is missing", async () => {
   expect(stdout).toMatch(/schedule moved: \S+project does not exist/);
 });
 
-test("nl apply warns once of work that a failover can split between two directories", async () => {
-  const defaults = { here: lab.path(), machine: ["desk", "spare"] };
-  const job = { ...defaults, cron: "@yearly", run: "echo 1" };
-  const flow = (run: string) => ({
-    cron: "@yearly",
-    defaults,
-    jobs: { extract: { run: "date >rows", artifacts: "rows" }, load: { after: "extract", run } },
-  });
-  const schedules = {
-    alone: job,
-    cursor: { ...job, carry: true, result: { from: "stdout" } },
-    dependent: { ...job, needs: "alone" },
-    inputs: flow("cat $NL_INPUTS/extract/rows"),
-    steps: flow("cat rows"),
-  };
-  await Bun.write(lab.path("s.json"), JSON.stringify({ schedules }));
-  const warned = async () => (await nl("apply -f s.json")).stderr.match(/\w+(?= can switch to)/g);
-
-  expect((await warned())?.toSorted()).toEqual(["cursor", "dependent", "steps"]);
-  expect(await warned()).toBeNull();
-});
-
 test("nl ps and nl cancel lead to a one-time schedule", async () => {
   await nl("schedule add tonight --at 2099-01-01T23:00 --here -- true");
 

@@ -270,7 +270,7 @@ test("with a state in the request, the list is ordered, counted and filtered by 
 
   const [all, completed] = [list("any"), list("completed")];
 
-  expect(all.summaries.map(({ schedule }) => schedule?.state)).toEqual(["paused", "completed"]);
-  expect(completed.counts.map(({ status }) => status)).toEqual(["paused", "completed"]);
+  expect(all.summaries.map(({ schedule }) => schedule?.state)).toEqual(["completed", "paused"]);
+  expect(completed.counts.map(({ status }) => status)).toEqual(["completed", "paused"]);
   expect(completed.summaries).toMatchObject([{ status: "recovered", at: minute(2) }]);
 });
