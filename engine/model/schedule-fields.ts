@@ -28,6 +28,8 @@ export type ScheduleOption<Value = ScheduleOptions[keyof ScheduleOptions]> = {
   readonly part?: string;
   /** An older option that is set together with this one, and that older clients know. */
   readonly refines?: keyof ScheduleOptions;
+  /** An option without which this one is invalid. */
+  readonly requires?: keyof ScheduleOptions;
   /** JSON has null for the default. */
   readonly isNullable?: true;
   /** Its value in a file, if `type` does not give it. Undefined leaves it out. */
@@ -141,7 +143,13 @@ export const SCHEDULE_FIELDS = {
         refines: "alertFailing",
       },
       doneBy: { type: "text", default: undefined, level: CARRY_LEVEL, part: "done_by" },
-      doneFrom: { type: "text", default: undefined, level: OUTCOMES_LEVEL, part: "done_from" },
+      doneFrom: {
+        type: "text",
+        default: undefined,
+        level: OUTCOMES_LEVEL,
+        part: "done_from",
+        requires: "doneBy",
+      },
       remindMillis: {
         type: "duration",
         default: undefined,

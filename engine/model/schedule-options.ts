@@ -60,7 +60,10 @@ export function preservedOptions(
   const rows = changedOptions(stored, {}).filter(
     (row) => row.level > clientLevel && isOmitted(row),
   );
-  return Object.fromEntries(rows.map((row) => [row.key, stored[row.key]]));
+  const remains = (key: keyof ScheduleOptions): boolean =>
+    sent[key] !== undefined || rows.some((row) => row.key === key);
+  const valid = rows.filter(({ requires }) => requires === undefined || remains(requires));
+  return Object.fromEntries(valid.map((row) => [row.key, stored[row.key]]));
 }
 
 /** The options as a file writes them, without defaults. */

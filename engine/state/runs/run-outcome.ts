@@ -1,3 +1,4 @@
+import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
 import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
 import type { OutcomeReason, RunOutcome } from "../../model/run-outcome.ts";
 import type { ScheduledRun } from "./scheduled-run.ts";
@@ -48,9 +49,9 @@ export function obstacleOf({
   );
 }
 
-/** Its obstacle with the remedy; empty if it has none. */
+/** Its obstacle with the remedy, for any reader; empty if it has none. */
 export function obstacleText(run: ScheduledRun): string {
   const obstacle = obstacleOf(run);
   const text = obstacle && remarkText(run.schedule, obstacle);
-  return text ? `${text.message}; ${text.remedy}` : "";
+  return text ? `${withoutFileNames(text.message)}; ${text.remedy}` : "";
 }

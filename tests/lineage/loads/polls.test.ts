@@ -7,7 +7,7 @@ import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { CARRIED_BYTES_MAX } from "../../../engine/model/carried-result.ts";
-import { CARRY_LEVEL, FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { CARRY_LEVEL, FEATURE_LEVEL, OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { scheduleToMessage } from "../../../engine/model/wire/schedule-message.ts";
 import type { Role } from "../../../engine/security/identity.ts";
@@ -221,6 +221,17 @@ test("a value cannot be set while runs are queued, and the error says so", async
   expect(await runSchedule(nl.context, ALICE, request)).toMatchObject({
     error: { message: expect.stringContaining("has queued runs") },
   });
+});
+
+test.each([
+  [{ done_by: "08:00" }, "01:00"],
+  [{}, undefined],
+])("after an earlier client has set alert to %j, done_from is %p", async (alert, expected) => {
+  const poll = await Poll.create({ alert: { done_by: "07:00", done_from: "01:00" } });
+
+  await poll.put({ alert }, OUTCOMES_LEVEL - 1);
+
+  expect((await poll.get()).definition?.doneFrom).toBe(expected);
 });
 
 test("an earlier client's edit keeps the deadline", async () => {

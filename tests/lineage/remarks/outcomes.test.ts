@@ -3,6 +3,7 @@ import { history } from "../../../engine/api/history/job-history.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
 import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
 import { OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
+import { hereNote } from "../../../engine/model/legacy/names-in-note.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { GetHistoryRequest } from "../../../proto/gen/nl/v1/history.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
@@ -229,6 +230,19 @@ test.each([
     expect(messagesOf(load)).toEqual([`${kind} firing`, `${kind} resolved`]);
   },
 );
+
+test("what is owed names no file that has held a cursor at level 11", async () => {
+  const fetch = { ...CARRY, here: "/data", artifacts: ["*.csv"] };
+  const load = await ScriptedLoad.create(fetch, OUTCOMES_LEVEL - 1);
+  const detail = hereNote("resumed", ["secret.csv"], 1);
+  load.passHours(1, { load: { exitCode: 0, carriedResult: "1", detail } });
+
+  const request = GetScheduleRequest.fromPartial({ name: "load" });
+  const { owedRuns } = successOf(await getSchedule(load.cluster.context, ALICE, request));
+
+  expect(owedRuns[0]?.detail).toContain("kept files of a failed attempt");
+  expect(owedRuns[0]?.detail).not.toContain("secret");
+});
 
 test("done_from requires done_by", async () => {
   const created = ScriptedLoad.create({ ...STEP, alert: { done_from: "00:00" } });
