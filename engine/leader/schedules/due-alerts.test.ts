@@ -320,6 +320,20 @@ describe.each<[string, object, JobId]>([
   });
 });
 
+test("a refusal of level 11 ends when a later time starts, even one from before its alert", () => {
+  const cluster = new Reviewed({}, {}, OUTCOMES_LEVEL - 1);
+  cluster.setQuota(1);
+  cluster.now = minute(5);
+  cluster.fire(1);
+  cluster.raiseLevel();
+  cluster.setQuota(0);
+
+  cluster.fire(2);
+  cluster.reviewAt(5);
+
+  expect(cluster.messages).toEqual(both("refused"));
+});
+
 test("the repair of an earlier time counts for no_success_for from that time", () => {
   const cluster = new Reviewed({ noSuccessForMillis: 5 * MINUTE });
   for (const number of [3, 4]) cluster.runAt(number, 1);

@@ -78,9 +78,9 @@ export class OldHeldCursor {
     await run(this.#cluster);
 
     expect(history).toMatch(/kept\s+files\s+of\s+a\s+failed\s+attempt:\s+2\.csv/);
+    await webhook.receive(PATH, "resolved");
     const runs = [FIRST, HELD, REPEATED];
     expect(await readSchedule(client)).toEqual({ cursor: "2", runs, alerts: [] });
-    await webhook.receive(PATH, "resolved");
     expect(sentAlerts(this.#cluster)).toEqual(["leftovers firing", "leftovers resolved"]);
   }
 }
