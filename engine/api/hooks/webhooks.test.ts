@@ -167,7 +167,9 @@ describe("a rejected delivery", () => {
     for (const _ of [1, 2]) expect((await post(name, await github(large), large)).status).toBe(413);
 
     const detail = "a webhook delivery was rejected: the request body is larger than 65536 bytes";
-    const { schedule } = value(await owner.getSchedule(name));
+    const read = async () => value(await owner.getSchedule(name)).schedule;
+    while ((await read())?.alerts.length === 0) await Bun.sleep(20);
+    const schedule = await read();
     expect(schedule?.history).toMatchObject([{ outcome: "refused", detail }]);
     expect(schedule?.alerts).toMatchObject([{ kind: "refused", detail }]);
   });
