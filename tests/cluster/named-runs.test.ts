@@ -379,7 +379,9 @@ describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
 
     expect(only.stderr).toContain("--from-step publish");
     const { stdout } = await nl("schedule history books");
-    expect(stdout).toContain("completed; out of date: publish; jobs deleted");
+    expect(stdout).toMatch(
+      /completed; publish has not followed .*; out of date: publish; jobs deleted/,
+    );
     expect(stdout).toContain("failed: check; jobs deleted");
     expect((await nl(`schedule backfill books ${range} --dry-run`)).stderr).toContain(
       "--from-step publish): 2020-01-01",

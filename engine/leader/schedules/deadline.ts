@@ -49,7 +49,8 @@ export function examineDeadline(watched: Watched, clockAt: UnixMillis): Examinat
   if (dueAt === undefined) return { deadline: { from: 0, lateAt: 0, ...health.deadline, at } };
   const owedAt = nextInstant(daily(schedule, doneBy), dueAt) ?? at;
   const opening = lastOf(daily(schedule, doneFrom ?? "00:00"), dueAt);
-  const from = doneFrom === undefined ? Math.min(opening, owedAt - WINDOW_MILLIS) : opening;
+  const from =
+    doneFrom === undefined ? Math.min(opening, Math.max(0, owedAt - WINDOW_MILLIS)) : opening;
   const lateAt = Math.max(from, lastWithWork(watched, owedAt) ?? dueAt);
   // After an outage, a run can have ended between the deadline and this review.
   const isInTime = ({ finishedAt }: ScheduledRun): boolean =>

@@ -11,7 +11,7 @@ import { restoreState } from "../../state/snapshot/restore-state.ts";
 import { job, node, nodeInfo } from "../../state/testing/test-cluster.ts";
 import { minute } from "../../state/testing/test-schedule.ts";
 import { step, Watched } from "../../state/testing/watched.ts";
-import { reviewSchedule } from "./due-alerts.ts";
+import { nextReviewAt, reviewSchedule } from "./due-alerts.ts";
 
 const [MINUTE, DAY] = [60_000, 24 * 60];
 const FAILING = { alertFailing: true };
@@ -332,6 +332,33 @@ test("a refusal of level 11 ends when a later time starts, even one from before 
   cluster.reviewAt(5);
 
   expect(cluster.messages).toEqual(both("refused"));
+});
+
+test.each<[string, Partial<AlertRules>, Partial<ScheduleSpec>, number]>([
+  ["no rule", FAILING, {}, Infinity],
+  ["no_success_for", { noSuccessForMillis: 90 * MINUTE }, {}, minute(91)],
+  ["done_by", {}, { doneBy: "07:00" }, 7 * 60 * MINUTE],
+])("an idle schedule with %s is not reviewed until that can apply", (_, rules, order, at) => {
+  const cluster = new Reviewed(rules, order);
+  cluster.runAt(1);
+  const { state: view, schedule, health, now } = cluster;
+
+  expect(nextReviewAt({ view, schedule, health, now })).toBe(at);
+});
+
+test.each([
+  [0, []],
+  [1, ["done_by firing"]],
+])("the exit code %d stands for done_by while its run is rerun", (exitCode, messages) => {
+  const when = { kind: "cron", cron: "0 1 * * *" } as const;
+  const cluster = new Reviewed({}, { when, doneBy: "07:00" });
+  cluster.runAt(60, exitCode);
+  cluster.rerun(job(60), 61);
+  cluster.begin(job(61));
+
+  cluster.reviewAt(7 * 60);
+
+  expect(cluster.messages).toEqual(messages);
 });
 
 test("the repair of an earlier time counts for no_success_for from that time", () => {

@@ -3,6 +3,7 @@ import { history } from "../../../engine/api/history/job-history.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
 import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
 import { OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
+import type { JobId } from "../../../engine/model/ids.ts";
 import { hereNote } from "../../../engine/model/legacy/names-in-note.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { GetHistoryRequest } from "../../../proto/gen/nl/v1/history.ts";
@@ -183,6 +184,19 @@ test.each([{}, { done_from: "00:00" }])(
     expect(messagesOf(load)).toEqual([]);
   },
 );
+
+test("a new leader reports a failure that the previous one has not reviewed", async () => {
+  const load = await ScriptedLoad.create({ ...STEP, notify: "command", alert: { failing: true } });
+  const { cluster } = load;
+  cluster.jobsLeft = 0;
+  load.passHours(1);
+
+  cluster.nl.apply({ kind: "cancel-job", jobId: load.run().jobs[0]?.id as JobId });
+  cluster.changeLeader();
+  load.settle({});
+
+  expect(messagesOf(load)).toEqual(["failing firing"]);
+});
 
 test("a new leader reports a deadline of its outage once, although the run has caught up", async () => {
   const fields = { ...STEP, cron: "0 2 * * 1", notify: "command", alert: { done_by: "07:00" } };
