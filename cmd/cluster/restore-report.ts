@@ -166,7 +166,7 @@ function nodeLines({ root, report, oldNodes, program }: Restored): readonly stri
   ];
 }
 
-function passwordLines(restored: Restored): readonly string[] {
+export function passwordLines(restored: Restored): readonly string[] {
   const { servers } = restored;
   const ids = servers?.map(({ id }) => id) ?? [""];
   const files = ids.flatMap((id) => predecessor(id, restored)?.settings?.[MAIL_PASSWORD] ?? []);

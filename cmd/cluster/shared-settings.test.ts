@@ -24,7 +24,7 @@ import { HostNode } from "./add/host-node.ts";
 import { storeSettings } from "./add/inherit-settings.ts";
 import { INSTALLATION_FILE } from "./add/installation.ts";
 import type { NodeFlags } from "./add/messages.ts";
-import { type Restored, restoreFiles } from "./restore-report.ts";
+import { passwordLines, type Restored, restoreFiles } from "./restore-report.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "nl-shared-"));
 afterAll(() => rmSync(scratch, { recursive: true }));
@@ -219,6 +219,18 @@ test("a server publishes the level that it holds, and the flags that override a 
     true,
     false,
   ]);
+});
+
+test("a restore names the password file only if this machine lacks it", () => {
+  const linesFor = (file: string) => {
+    const oldNodes = [
+      { id: "n1", isServer: true, settings: { "notify-smtp-password-file": file } },
+    ];
+    return passwordLines({ oldNodes, servers: null } as unknown as Restored);
+  };
+
+  expect(linesFor("/nowhere")).toContain("  /nowhere");
+  expect(linesFor(import.meta.path)).toEqual([]);
 });
 
 describe("version 1.4.0", () => {

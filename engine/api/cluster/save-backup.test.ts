@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { connect, type GrpcClient } from "../../client/grpc-client.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
+import { settingContents } from "../../model/node/shared-settings.ts";
 import {
   type BackupKey,
   createEncrypter,
@@ -21,6 +22,7 @@ import { LiveCluster, specOf, value } from "../testing/live-cluster.ts";
 const data = Buffer.alloc(300_000, "upload");
 const hash = new Bun.CryptoHasher("sha256").update(data).digest("hex");
 const given = { label: ["gpu=yes"], "keep-jobs": "30d" };
+const notifications = { hosts: [], command: null, ca: ["PEM"] };
 
 let cluster: LiveCluster;
 let archive: Buffer;
@@ -30,7 +32,7 @@ let recipient: BackupKey;
 const pathOf = (name: string): string => join(cluster.directoryOf("n1" as NodeId), name);
 
 beforeAll(async () => {
-  cluster = await LiveCluster.start(3, { node: { given } });
+  cluster = await LiveCluster.start(3, { node: { given, notifications } });
   await cluster.leader();
   const identity = await generateIdentity();
   key = { kind: "keys", keys: [identity] };
@@ -66,6 +68,16 @@ async function read(name: string, using = key) {
 }
 
 describe("a complete backup", () => {
+  test("has the files of the shared settings, from the called server and the others", async () => {
+    value(await write("contents.age", archive));
+
+    const { nodes } = value(await openBackupFile(pathOf("contents.age"), key)).manifest;
+
+    expect(nodes.map(({ contents }) => contents)).toEqual(
+      Array(3).fill(settingContents(notifications)),
+    );
+  });
+
   test("has the state, the CA key, every node's settings, and uploads from other servers", async () => {
     value(await write("whole.age", archive));
 
