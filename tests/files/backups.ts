@@ -63,7 +63,7 @@ export class Backups {
     const dumps = Object.entries(steps).map(([name, artifacts]) => [name, { ...step, artifacts }]);
     const jobs = {
       ...Object.fromEntries(dumps),
-      check: { run: "check", after: Object.keys(steps) },
+      check: { run: "check", after: Object.keys(steps).map((job) => ({ job, when: "any" })) },
     };
     return this.cluster.apply("load", { cron: "0 * * * *", jobs, ...(keep && { keep }) });
   }
