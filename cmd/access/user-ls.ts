@@ -13,7 +13,7 @@ export const userLs = command({
   run: usingClient(async (client, { invocation, world }) => {
     const { users, others, listsOthers } = orFail(await client.listUsers());
     const isTable = isForPeople(outputFormat(invocation));
-    // Programs take each row for a record, which nl user rm accepts.
+    // Programs take each row for a record.
     const listsAll = isTable || invocation.isSet("all");
     const rows = [
       ...users.map((user) => ({ ...user, knownFrom: "record" })),

@@ -45,10 +45,19 @@ export function reportNewRole(workers: readonly Node[], role: string, world: Wor
   for (const { id, labels, owner = "" } of workers) {
     if (accountNeedsAdmin(labels, owner) === isAdmin) continue;
     const text = isAdmin
-      ? `a token with a lower role can gain the admin role through a job on the personal worker ${id}, until its owner repeats nl worker up`
+      ? `work from a token or certificate with a lower role may still run on the personal worker ${id} and gain the admin role there, until its owner repeats nl worker up`
       : `the personal worker ${id} requires the admin role, so it runs no more jobs; its owner must ${REJOIN_WORKER}`;
     world.err(`warning: ${asTyped(text, world.env)}\n`);
   }
+}
+
+/** For a new certificate with the admin role. An assigned role overrides it. */
+export async function reportPromotion(client: Client, user: string, world: World): Promise<void> {
+  const workers = await listWorkers(client, user);
+  const listed = workers.length === 0 ? null : await client.listUsers();
+  const isAssigned =
+    listed?.ok && listed.value.users.some(({ name, role }) => name === user && role);
+  if (!isAssigned) reportNewRole(workers, "admin", world);
 }
 
 /** A user who may submit jobs again does not get the removed workers back. */

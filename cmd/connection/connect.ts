@@ -62,10 +62,14 @@ async function rejectWithoutLogin(invocation: Invocation, world: World): Promise
   const [state, next] = node.isRunning
     ? ["running", "check it: nl doctor; stop it: nl node stop"]
     : ["stopped", "start it: nl node start"];
+  const { isWorkerOnly } = await import("../../engine/node/known-servers.ts");
+  const issue = isWorkerOnly(node.directory)
+    ? ""
+    : "; for a new certificate: nl certs issue --user NAME --role admin";
   throw nlFailure(
     "no_cluster",
     `node ${node.nodeId} is ${state} on this machine, but no cluster is selected`,
-    `${next}; to connect, use --addr or a context (nl help authentication)`,
+    `${next}; to connect, use --addr or a context (nl help authentication)${issue}`,
   );
 }
 

@@ -174,6 +174,9 @@ export const DIVERGED_ALERT_LEVEL = 12;
 /** From this level on, each loss of the newest files of a series sends a message. */
 export const NEWEST_FILES_LEVEL = 12;
 
+/** From this level on, no personal worker gets the work of an administrator's lesser credential. */
+export const LESSER_LEVEL = 12;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

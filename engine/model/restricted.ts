@@ -7,6 +7,11 @@ import type { JobSpec } from "./job-spec.ts";
  */
 export const RESTRICTED_LABEL = "nl.restricted";
 export const RESTRICTED_VALUE = "true";
+/**
+ * Also set if the job's user is an administrator with a personal worker, which then does not get it
+ * (ADR-0139). Earlier releases accept no colon in a label, so their logs cannot contain it.
+ */
+export const LESSER_LABEL = "nl:lesser";
 
 type Labelled = Pick<JobSpec, "labels">;
 
@@ -18,10 +23,16 @@ export const restricted = <Spec extends Labelled>(spec: Spec): Spec => ({
   labels: { ...spec.labels, [RESTRICTED_LABEL]: RESTRICTED_VALUE },
 });
 
+export const isLesser = ({ labels }: Labelled): boolean =>
+  labels[LESSER_LABEL] === RESTRICTED_VALUE;
+
+export const lesser = <Spec extends Labelled>(spec: Spec): Spec =>
+  restricted({ ...spec, labels: { ...spec.labels, [LESSER_LABEL]: RESTRICTED_VALUE } });
+
 /** The spec as its user wrote it. */
 export function withoutRestriction<Spec extends Labelled>(spec: Spec): Spec {
   if (!isRestricted(spec)) return spec;
-  const { [RESTRICTED_LABEL]: _mark, ...labels } = spec.labels;
+  const { [RESTRICTED_LABEL]: _mark, [LESSER_LABEL]: _lesser, ...labels } = spec.labels;
   return { ...spec, labels };
 }
 

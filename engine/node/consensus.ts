@@ -73,7 +73,10 @@ export function consensus(
       replica.stop({ handOver: false }, () => fail({ reason, error: null, isRejected: true }));
     },
   });
-  replica.listen({ onRole: ({ leader }) => succession.onLeader(leader) });
+  replica.listen({
+    onRole: ({ leader }) => succession.onLeader(leader),
+    onStopped: (reason, error, isRejected) => fail({ reason, error, isRejected }),
+  });
   return { replica, transport, snapshotLink, succession };
 }
 

@@ -1,10 +1,13 @@
 import { expect, test } from "bun:test";
-import { mkdtempSync, readdirSync, rmdirSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isMissing } from "../../tests/support/requirements.ts";
 import { mountSmallDisk } from "../../tests/support/small-disk.ts";
-import type { NodeId } from "../model/ids.ts";
+import { value } from "../api/testing/live-cluster.ts";
+import type { NodeId, PeerId } from "../model/ids.ts";
+import { openStoppedNode } from "../offline/stopped-node.ts";
+import { roleOfUser } from "../state/access/role-of-user.ts";
 import { bunClock, bunRandom } from "./bun-platform.ts";
 import { createCluster } from "./create-cluster.ts";
 
@@ -32,3 +35,22 @@ test.skipIf(isMissing("root"))(
     }
   },
 );
+
+test("a new cluster knows its founder's role before her first call", async () => {
+  const parent = mkdtempSync(join(tmpdir(), "nl-founder-"));
+  const self = { nodeId: "n1" as NodeId, peerId: 1 as PeerId };
+  await createCluster({
+    directory: join(parent, "cluster"),
+    name: "nl",
+    nodes: [{ id: self.nodeId, rpcAddress: "127.0.0.1:1", httpAddress: "127.0.0.1:2" }],
+    user: "fay",
+    platform: { clock: bunClock(), random: bunRandom() },
+    files: () => ({}),
+  });
+
+  const { state, log } = value(openStoppedNode(join(parent, "cluster", "n1"), self));
+
+  expect(roleOfUser(state, "fay", { now: Date.now() })).toBe("admin");
+  log.close();
+  rmSync(parent, { recursive: true });
+});

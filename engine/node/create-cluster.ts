@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { createHash, X509Certificate } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { assert } from "../lib/assert.ts";
@@ -24,8 +24,10 @@ import {
   type NameError,
 } from "../security/certificates/certificates.ts";
 import { isName } from "../security/identity.ts";
+import { credentialOf, datesOf } from "../security/presented-credential.ts";
 import { deriveSealingKey, type SealingKey } from "../security/secrets/sealing.ts";
 import { randomText } from "../security/tokens/random-text.ts";
+import { CREDENTIAL } from "../state/access/credential.ts";
 import type { Bootstrap } from "../state/command.ts";
 import { type ClusterState, createState } from "../state/create-state.ts";
 import { encodeState } from "../state/snapshot/state-walk.ts";
@@ -67,7 +69,8 @@ type Population = {
   readonly authority: Authority;
   /** The CA files of a server: also the other CA of an unfinished rotation, and earlier keys. */
   readonly authorities: KeyedCertificate;
-  readonly user: string;
+  /** The administrator's certificate. */
+  readonly client: KeyedCertificate;
   readonly files: Readonly<Record<string, string>>;
 };
 
@@ -112,17 +115,37 @@ export async function createCluster(plan: NewCluster): Promise<Result<string, Nl
   const authority = signing.value;
   const { saved, user } = plan;
   const authorities = backup?.authority ?? authority;
-  const population = { plan, authority, authorities, user, files: plan.files(clusterId) };
-  if (saved === undefined) return createDirectories(newNodes(bootstrap), population);
+  const population = { plan, authority, authorities, files: plan.files(clusterId) };
+  if (saved === undefined) {
+    const state = createState(bootstrap);
+    const client = await issueListed(state, authority, { user, now: bootstrap.at });
+    return createDirectories(newNodes(bootstrap, { state }), { ...population, client });
+  }
   if (backup === null) {
     const resealed = resealSecrets(saved.state, saved.caKeyPem, sealingKeyOf(authority));
     if (!resealed.ok) return resealed;
   }
   const { state, report } = restoreCluster(saved, { bootstrap, user });
+  const client = await issueListed(state, authority, { user: report.user, now: bootstrap.at });
   const nodes = newNodes(bootstrap, { state, term: saved.snapshot.term });
   const ids = plan.nodes.map(({ id }) => id);
   const files = { ...population.files, ...saved.onRestored(report, ids) };
-  return createDirectories(nodes, { ...population, user: report.user, files });
+  return createDirectories(nodes, { ...population, client, files });
+}
+
+/** Issues the administrator's certificate, and lists it in the first state. */
+async function issueListed(
+  state: ClusterState,
+  authority: Authority,
+  { user, now }: { readonly user: string; readonly now: UnixMillis },
+): Promise<KeyedCertificate> {
+  const client = must(await issueClientCertificate(authority, { user, role: "admin", now }));
+  if (state.featureLevel < CREDENTIAL.level) return client;
+  const { id: serial, expiresAt } = datesOf(new X509Certificate(client.certificatePem));
+  const id = credentialOf({ kind: "certificate", id: serial });
+  const made = { note: "", createdAt: now, expiresAt, revoked: false, principal: `user/${user}` };
+  state.table(CREDENTIAL).put({ id, user, role: "admin", ...made });
+  return client;
 }
 
 async function createDirectories(
@@ -155,13 +178,15 @@ export const newStoreId = (random: Random): string => randomText(random, 24);
 /** Each initial member starts with the same snapshot and its own identity. */
 export function newNodes(
   bootstrap: Bootstrap,
-  restored?: { readonly state: ClusterState; readonly term: Term },
+  /** `term` is that of a restored snapshot. */
+  { state, term }: { readonly state: ClusterState; readonly term?: Term } = {
+    state: createState(bootstrap),
+  },
 ): readonly NewNode[] {
-  const state = restored?.state ?? createState(bootstrap);
   const snapshotBytes = encodeState(state);
   const snapshot: SnapshotMeta = {
     index: state.appliedIndex,
-    term: restored === undefined ? BOOTSTRAP_TERM : following(restored.term),
+    term: term === undefined ? BOOTSTRAP_TERM : following(term),
     conf: {
       voters: bootstrap.members.map(({ peerId }) => peerId),
       votersOutgoing: [],
@@ -169,7 +194,7 @@ export function newNodes(
       learnersNext: [],
       autoLeave: false,
     },
-    id: restored === undefined ? "founding" : "restored",
+    id: term === undefined ? "founding" : "restored",
     bytes: snapshotBytes.length,
     sha256: createHash("sha256").update(snapshotBytes).digest("hex"),
   };
@@ -190,14 +215,13 @@ function sealingKeyOf({ keyPem, clusterId }: Authority): SealingKey {
 }
 
 async function populate(staging: string, population: Population): Promise<void> {
-  const { plan, authority, authorities, user, files } = population;
+  const { plan, authorities, client, files } = population;
   const now = plan.platform.clock.now();
   for (const { id, rpcAddress, httpAddress } of plan.nodes) {
     await writeNodeCertificates(staging, population, { id, rpcAddress, now });
     const addresses = nodeAddressesText({ rpcAddress, httpAddress });
     await writeFile(nodeAddressesPath(join(staging, id)), addresses);
   }
-  const client = must(await issueClientCertificate(authority, { user, role: "admin", now }));
   const directory = join(staging, "client");
   await mkdir(directory, { mode: 0o700 });
   must(await saveIdentity(directory, "client", { ...client, caPem: authorities.certificatePem }));

@@ -106,9 +106,6 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
   const { identity, logger } = parts;
   const failed = Promise.withResolvers<NodeFailure>();
   const { replica, succession, ...peers } = consensus(parts, platform, failed.resolve);
-  replica.listen({
-    onStopped: (reason, error, isRejected) => failed.resolve({ reason, error, isRejected }),
-  });
 
   const audit = startAudit({ directory: parts.directory, replica, ...platform, logger });
   const started = await new Promise<Result<void, StorageError>>((done) => replica.start(done));

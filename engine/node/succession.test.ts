@@ -25,7 +25,11 @@ function machine({ isOnlyVoter = false } = {}) {
   };
   const create = () =>
     new Succession({
-      ...{ self: SELF, electionMillis: 1_000, store, clock, timers },
+      self: SELF,
+      electionMillis: 1_000,
+      store,
+      clock,
+      timers,
       isOnlyVoter: () => isOnlyVoter,
       isPeerUnreachable: () => seen.isPeerUnreachable,
       onYield: () => void seen.yields++,

@@ -225,12 +225,11 @@ export class Loop {
     this.proposals.announceCapacity();
     if (this.machine.waitingCount > 0 && this.stopped === "") this.wake();
     this.#electionTrigger.onApplied(this.machine.appliedIndex);
-    this.#ticker.sleep(this.#isWaitedFor() ? 0 : this.raft.quietTicks());
+    this.#ticker.sleep(this.#isWaitedFor() ? 0 : this.#electionTrigger.quietTicks);
   }
 
   /** Pending timeouts are counted in ticks. */
   #isWaitedFor(): boolean {
-    if (this.#electionTrigger.isHeld) return true;
     const pendingCount = this.waiters.size + this.transfers.size + this.membership.unansweredCount;
     return pendingCount > 0 || this.reads.needsTicks(this.role.role === "leader");
   }

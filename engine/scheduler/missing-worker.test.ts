@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
-import { restricted } from "../model/restricted.ts";
+import { lesser, restricted } from "../model/restricted.ts";
 import { AT_DESK, addPersonalWorker } from "../state/testing/personal-worker.ts";
 import { job, TestCluster } from "../state/testing/test-cluster.ts";
 import { demandOf } from "./capacity.ts";
@@ -39,6 +39,23 @@ test.each([[[]], [["node=w1"]]])(
     expect(remedyIn(cluster)).toMatch(/^w1 requires the admin role.*nl worker down --remove/);
   },
 );
+
+test("the job of an administrator's lesser credential is not advised to add a worker", () => {
+  const remedy = remedyIn(waiting(lesser({ labels: {} }), "user/alice"));
+
+  expect(remedy).toStartWith("your personal worker requires the admin role");
+});
+
+test("a job that requires another user's worker by name learns whose it is", () => {
+  const { state: view, now } = waiting({ require: ["node=w1"] }, "user/eve");
+  const none = new Set<NodeId>();
+
+  const why = new WhyWaiting({ view, now, suspects: none, lowOnDisk: none }).of(job(1));
+
+  expect(why?.words).toStartWith(
+    "w1 is a personal worker, and runs only the jobs of eve with here",
+  );
+});
 
 test("the setting of a personal worker is given to nl worker up", () => {
   expect(remedyIn(waiting({ require: ["disk=ssd"] }, "user/alice"))).toBe(

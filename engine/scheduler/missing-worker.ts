@@ -5,6 +5,10 @@ import type { NodeRecord } from "../state/cluster-state.ts";
 import { mayReceive } from "../state/nodes/personal-workers.ts";
 import type { NodeRequirements } from "../state/store/demand.ts";
 
+const NEEDS_ADMIN =
+  "your personal worker requires the admin role: submit the job or apply its schedule again with " +
+  "that role, and cancel the runs that wait";
+
 /**
  * The step that gives a job with `here` its owner's account on its machine. Null if a node offers
  * that already, or if a new personal worker would not get the job.
@@ -22,6 +26,7 @@ export function missingWorker(
     (node) => mayReceive(node, requirements) && firstLack(needs, node.labels, principal) === null,
   );
   if (isOffered) return null;
+  if (requirements.isLesser) return NEEDS_ADMIN;
   const reserved = nodes.find((node) => lacksOnlyRole(node, needs, principal));
   if (reserved !== undefined) {
     return (

@@ -27,6 +27,7 @@ import {
   closedTo,
   isOutdated,
   type Missing,
+  NAME_LABEL,
   type Obstacle,
   obstacleFor,
   permanentObstacle,
@@ -184,10 +185,27 @@ export class WhyWaiting {
     if (known !== undefined) return known;
     this.#capacities ??= capacitiesOf({ ...this.#input, inFlight: [] });
     const usable = this.#capacities.filter(({ node }) => mayReceive(node, demand.requirements));
-    const reasons = reasonsFor(usable, demand, this.#units);
+    const reasons = {
+      ...reasonsFor(usable, demand, this.#units),
+      ...foreignWorker(this.#input.view, demand),
+    };
     this.#reasons.set(demand.key, reasons);
     return reasons;
   }
+}
+
+/** For a job that requires, by name, a personal worker that may not receive it. */
+function foreignWorker(view: ClusterView, { requirements }: Demand): Partial<Reasons> {
+  const named = requirements.requires.find((label) => label.startsWith(`${NAME_LABEL}=`));
+  const node = view.nodes.get((named?.slice(NAME_LABEL.length + 1) ?? "") as NodeId);
+  if (node?.owner === undefined || mayReceive(node, requirements)) return {};
+  const jobs = `the jobs of ${node.owner.replace(/^user\//, "")} with here`;
+  const role = requirements.isLesser ? " and the admin role" : "";
+  const remedy = "require another node";
+  return {
+    words: `${node.id} is a personal worker, and runs only ${jobs}${role}: ${remedy}`,
+    remedy,
+  };
 }
 
 /** In the short form, the queue position is enough for a job that only waits for capacity. */

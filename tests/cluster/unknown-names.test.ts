@@ -166,7 +166,7 @@ test("the list of users has those without a record, until their credentials are 
   expect(await listed()).not.toContain("robot");
 });
 
-test("a program gets only the users that nl user rm accepts, and is told of the others", async () => {
+test("a program gets only the users with a record, and is told of the others", async () => {
   const own = (await run("nl whoami -q")).out.trim();
   await run("nl user set erin --role viewer");
   const { out, err } = await run("nl user ls -q");

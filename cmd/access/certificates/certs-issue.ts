@@ -9,6 +9,7 @@ import { type NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { programName } from "../../cli/program-name.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import { certificateUser } from "../user-name.ts";
+import { reportPromotion } from "../worker-effects.ts";
 import { withCredentialsOrServerKey } from "./server-owner.ts";
 
 export const certsIssue = command({
@@ -64,6 +65,7 @@ export const certsIssue = command({
           "  export NL_CA=DIR/ca.pem NL_CERT=DIR/client.pem NL_KEY=DIR/client-key.pem\n" +
           `  ${programName(world.env)} --addr HOST:PORT whoami\n${userNote}`,
       );
+      if (role === "admin") await reportPromotion(client, user, world);
       return 0;
     }).catch((cause: unknown) => {
       if (created !== undefined) orNull(() => rmdirSync(directory));

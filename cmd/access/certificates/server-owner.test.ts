@@ -118,6 +118,7 @@ test.each<[string, Machine, string]>([
   ["--addr selects a cluster", { words: ["--addr", address] }, "ca.pem not found"],
   ["--cert selects a certificate", { words: ["--cert", "a.pem"] }, "no cluster is selected"],
   ["NL_CERT selects a certificate", { env: { NL_CERT: "a.pem" } }, "no cluster is selected"],
+  ["a server lacks a login", { env: { NL_CERT: "a.pem" } }, "nl certs issue --user NAME"],
   ["the user's login has expired", { files: EXPIRED_LOGIN }, "the login to prod expired"],
   ["the cluster's file is damaged", { files: { "cluster.json": "{" } }, "cluster.json"],
   [

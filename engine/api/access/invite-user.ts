@@ -7,11 +7,12 @@ import { ownDashboard } from "../../model/node/dashboard-address.ts";
 import { isLoopback } from "../../model/node/is-loopback.ts";
 import { invitationLink, isInvitation } from "../../model/users/invitation.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
-import { ROLES, type Role } from "../../security/identity.ts";
+import type { Role } from "../../security/identity.ts";
 import { credentialOf } from "../../security/presented-credential.ts";
 import { caFingerprint } from "../../security/tokens/join-token.ts";
 import type { User } from "../../security/tokens/tokens.ts";
 import { CREDENTIAL } from "../../state/access/credential.ts";
+import { roleOfUser } from "../../state/access/role-of-user.ts";
 import { TEAM, teamsWith } from "../../state/access/team.ts";
 import { USER } from "../../state/access/user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
@@ -34,7 +35,7 @@ export const inviteUser = withView<"inviteUser">(async ({ context, caller, view,
   const members = new Set([...(view.records(TEAM).get(team)?.members ?? []), name]);
   const rejection =
     needsLevel(view, "an invitation", { level: SHARING_LEVEL }) ?? rejectInviter(context, caller);
-  const user = rejection ? err(rejection) : invitedUser(context, caller, request);
+  const user = rejection ? err(rejection) : invitedUser(context, request);
   if (!user.ok) return user;
   if (team !== "") {
     const body = { kind: "set-team", name: team, members: [name], adds: true } as const;
@@ -98,11 +99,13 @@ const rejectInviter = (context: ApiContext, { credential }: Caller): NlError | n
 
 function invitedUser(
   context: ApiContext,
-  caller: Caller,
   { name, role }: { readonly name: string; readonly role: string },
 ): Result<User, NlError> {
   const { view } = context.replica;
-  const present = presentRole(context, caller, name);
+  const present = roleOfUser(view, name, {
+    now: context.platform.clock.now(),
+    except: isInvitation,
+  });
   const chosen = role || present || defaultRole(view, name);
   const user = readUser(view, { user: name, role: chosen ?? DEFAULT_ROLE });
   if (!user.ok) return user;
@@ -131,22 +134,6 @@ function invitedUser(
     message,
     `omit --role, or first run: nl user set ${name} --role ${role}`,
   );
-}
-
-/** The stored role, or else the highest of the user's valid credentials. Undefined without either. */
-function presentRole(
-  { replica, platform }: ApiContext,
-  { principal }: Caller,
-  name: string,
-): Role | undefined {
-  // The certificate that created the cluster has no record.
-  if (principal.kind === "user" && principal.name === name) return principal.role;
-  const now = platform.clock.now();
-  const held = [...replica.view.records(CREDENTIAL).values()].filter(
-    (one) => one.user === name && !one.revoked && one.expiresAt > now && !isInvitation(one),
-  );
-  const stored = replica.view.records(USER).get(name)?.role;
-  return stored || ROLES.find((role) => held.some((one) => one.role === role));
 }
 
 /**

@@ -2,12 +2,15 @@ import { JOB_PARTS } from "../../documents/flows/each-job.ts";
 import { isMapping } from "../../lib/is-mapping.ts";
 import { firstLack, isOwnedBy, needsOf } from "../../model/constraints.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { LESSER_LEVEL } from "../../model/feature-level.ts";
 import { accountNeedsAdmin } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isPlainReserved } from "../../model/node/plain-access.ts";
-import { isRestricted } from "../../model/restricted.ts";
+import { isLesser, isRestricted } from "../../model/restricted.ts";
 import { isSameWork } from "../../state/access/is-same-work.ts";
-import { isRestrictedSpec, restrictSpec } from "../../state/access/restricted-spec.ts";
+import { hasWorkers } from "../../state/access/remove-workers.ts";
+import { type Mark, markOf, markSpec, strongestMark } from "../../state/access/restricted-spec.ts";
+import { roleOfUser } from "../../state/access/role-of-user.ts";
 import type { Attempt, ClusterView, Job, NodeRecord } from "../../state/cluster-state.ts";
 import type { CommandBody, SubmittedJob } from "../../state/command.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
@@ -15,6 +18,7 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { submittedSpec } from "../../state/jobs/submitted-spec.ts";
 import { repeatedJob } from "../../state/lineage/find-lineage.ts";
 import { isDefinedStep } from "../../state/lineage/run-changes.ts";
+import { workersOf } from "../../state/nodes/personal-workers.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 
 /**
@@ -29,34 +33,46 @@ import { authorOf, type Caller } from "../pipeline/caller.ts";
  *
  * For example, the owner of a cluster gives her CI a token with the submitter role. The token's jobs
  * have her name, but they are restricted, so they cannot use `here` under the node's account.
+ *
+ * A personal worker that joined before its owner became an administrator must still run her earlier,
+ * restricted schedules. What her lesser credentials submit from then on has a second mark (ADR-0139).
  */
 
 export const isAdmin = ({ principal }: Caller): boolean =>
   principal.kind === "user" && principal.role === "admin";
 
+/** The mark of the work that this caller submits or stores. */
+export function markFor(caller: Caller, view: ClusterView): Mark {
+  if (isAdmin(caller)) return "none";
+  const { principal, credential } = caller;
+  // A caller without a credential acts for the owner, and has passed `rejectStart`.
+  if (principal.kind !== "user" || credential === null) return "restricted";
+  // A worker that an administrator adds later takes no restricted work at all.
+  const mayGain = view.featureLevel >= LESSER_LEVEL && hasWorkers(view, authorOf(principal));
+  const role = mayGain && roleOfUser(view, principal.name, { now: view.appliedAt });
+  return role === "admin" ? "lesser" : "restricted";
+}
+
 /** Marks the jobs in a command as restricted, unless an administrator submits them. */
 export function restrictJobs(body: CommandBody, caller: Caller, view: ClusterView): CommandBody {
+  if (body.kind !== "submit-jobs" && body.kind !== "submit-flow") return body;
+  const own = markFor(caller, view);
   const mark = <One extends SubmittedJob>(job: One): One => {
-    const spec = specToStore(job, caller, view);
+    const spec = specToStore(job, own, view);
     return spec === job.spec ? job : { ...job, spec };
   };
   if (body.kind === "submit-jobs") return { ...body, jobs: body.jobs.map(mark) };
-  if (body.kind !== "submit-flow") return body;
   return { ...body, flow: { ...body.flow, jobs: body.flow.jobs.map(mark) } };
 }
 
-/** For a spec that is stored now and submitted later, by a schedule. */
-export const restrictFor = (caller: Caller, spec: Uint8Array): Uint8Array =>
-  isAdmin(caller) ? spec : restrictSpec(spec);
-
-function specToStore(job: SubmittedJob, caller: Caller, view: ClusterView): Uint8Array {
+function specToStore(job: SubmittedJob, own: Mark, view: ClusterView): Uint8Array {
   // A repeated submission creates nothing, and may come with another credential than the first.
   const record = view.jobs.get(job.jobId)?.spec;
   const known = record && submittedSpec(record);
   if (known !== undefined && isSameWork(known, job.spec)) return known;
   const original = repeatedJob(view, job.rerunOf);
-  const isInherited = original !== undefined && passesOnRestriction(view, original, job.spec);
-  return isInherited ? restrictSpec(job.spec) : restrictFor(caller, job.spec);
+  const inherited = original === undefined ? "none" : inheritedMark(view, original, job.spec);
+  return markSpec(job.spec, strongestMark([own, inherited]));
 }
 
 /**
@@ -64,10 +80,11 @@ function specToStore(job: SubmittedJob, caller: Caller, view: ClusterView): Uint
  * job would give its author the node's account. The exception is a rerun that equals a step of its
  * schedule's definition, because it contains nothing from the earlier job.
  */
-function passesOnRestriction(view: ClusterView, original: Job, rerun: Uint8Array): boolean {
-  if (!isRestrictedSpec(original.spec.bytes)) return false;
+function inheritedMark(view: ClusterView, original: Job, rerun: Uint8Array): Mark {
+  const mark = markOf(original.spec.bytes);
+  if (mark === "none") return mark;
   const spec = original.scheduled && decodeSpec(rerun);
-  return !(spec?.ok && isDefinedStep(view, original, spec.value));
+  return spec?.ok && isDefinedStep(view, original, spec.value) ? "none" : mark;
 }
 
 /** An exec session in a job, and the job's input, have all the rights of that job. */
@@ -85,7 +102,8 @@ export function rejectEntry(caller: Caller, view: ClusterView, attempt: Attempt)
   const [spec, { principal }] = [specOf(job.spec), job];
   const isPrivileged =
     usesAccount(spec, node, { principal, mayBePlain }) || mayUseAdminId(spec, node, principal);
-  return isPrivileged ? needsAdmin(`job ${job.id}`, node) : null;
+  const isHers = node.owner !== undefined && markFor(caller, view) === "lesser";
+  return isPrivileged || isHers ? needsAdmin(`job ${job.id}`, node) : null;
 }
 
 /** Whether the job may use a shared mount with an ID that only the admin role allowed it. */
@@ -105,16 +123,24 @@ export type StoredWork = {
 /** Starting stored work submits its jobs with the rights of the credential that defined it. */
 export function rejectStart(caller: Caller, view: ClusterView, work: StoredWork): NlError | null {
   const { subject, principal, specs } = work;
+  const worker = closedWorker(caller, view);
   for (const bytes of specs) {
     const spec = decodeSpec(bytes);
     if (!spec.ok) continue;
     const foreign = rejectForeignAccount(caller, spec.value, work);
     if (foreign !== null) return foreign;
     const node = isAdmin(caller) ? undefined : nodeWithAccess(view, spec.value, principal);
-    if (node !== undefined) return needsAdmin(subject, node);
+    const reached = node ?? (isForWorker(spec.value) ? worker : undefined);
+    if (reached !== undefined) return needsAdmin(subject, reached);
   }
   return null;
 }
+
+/** A personal worker of the caller's user, if the caller is a lesser credential. */
+const closedWorker = (caller: Caller, view: ClusterView): NodeRecord | undefined =>
+  markFor(caller, view) === "lesser" ? workersOf(view, authorOf(caller.principal))[0] : undefined;
+
+const isForWorker = (spec: JobSpec): boolean => spec.here !== "" && !isLesser(spec);
 
 /** Whether `rejectStart` accepts all work of this owner, so that none of it has to be read. */
 export const mayStartAll = (caller: Caller, principal: string): boolean =>

@@ -13,7 +13,7 @@ const USER_PREFIX = "user/";
 
 /**
  * The users without a record who may be able to log in. The cluster does not list every credential:
- * not that of its founder, of single sign-on, or one issued after a backup that was then restored.
+ * not that of single sign-on, or an unused one whose record a restore has lost.
  * Such users are known from what they have done.
  */
 export function otherUsers(context: ApiContext, caller: Caller, view: ClusterView): OtherUser[] {

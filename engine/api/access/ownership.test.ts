@@ -175,10 +175,14 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
       expect(await change(ada.name)).toMatchObject({ ok: true });
     });
 
-    test("does not start again when the record of its disabled owner is removed", async () => {
+    test("stays stopped when the record of an owner without a credential is removed", async () => {
       const bob = await newUser();
       value(await bob.client.putSchedule(scheduleOf(bob.name), false));
       value(await root.setUser({ name: bob.name, role: "", disabled: true }));
+      const { credentials } = value(await root.listCredentials());
+      value(
+        await root.revokeCredential(credentials.find(({ user }) => user === bob.name)?.id ?? ""),
+      );
 
       value(await root.removeUser(bob.name));
 

@@ -5,6 +5,7 @@ import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
 import { POLICIES } from "../../model/operations.ts";
 import { addPersonalWorker } from "../../state/testing/personal-worker.ts";
 import { callOneNode } from "../pipeline/call-node.ts";
@@ -83,6 +84,16 @@ test("a submitter manages her own token and worker, and no others", async () => 
   expect(await manage(eve, nodeId)).toEqual(["forbidden", "forbidden", "forbidden"]);
   expect(await manage(bea, "n1")).toEqual(["forbidden", "forbidden", "forbidden"]);
   expect(await manage(bea, nodeId)).toEqual(["ok", "ok", "ok"]);
+});
+
+test("a removed worker names the command that its owner may run", async () => {
+  const { cluster, bea } = setUp();
+  const personal = { owner: "user/bea", storeId: "removed" };
+  const principal = { kind: "node", nodeId: "w1" as NodeId, personal } as const;
+
+  const answer = await cluster.call({ ...bea, principal }, WorkerService.register, {});
+
+  expect(answer).toMatchObject({ error: { hint: "add a new one: nl worker up" } });
 });
 
 test("the owner cannot postpone the removal of her worker", async () => {

@@ -70,7 +70,8 @@ test("a CA rotation trusts both CAs, then only the new one, for users, tokens, s
 
   const begun = value(await old.rotateAuthority({ finish: false }));
 
-  expect(begun.ending).toMatchObject([{ user: "root", id: expect.stringMatching(/^token/) }]);
+  const ending = begun.ending.filter(({ user }) => user === "root");
+  expect(ending.map(({ id }) => id.split("/")[0])).toEqual(["certificate", "token"]);
   expect(value(await old.rotateAuthority({ finish: false })).fingerprint).toBe(begun.fingerprint);
   expect(await secretOfJob(old)).toEqual(opened);
   expect(await statusWith(oldToken, old)).toBe(200);

@@ -33,6 +33,21 @@ async function lastOf<T>(items: AsyncIterable<T>): Promise<T | undefined> {
   return last;
 }
 
+test("an unlisted certificate counts for its user's role from its first call", async () => {
+  const founder = await cluster.client({ user: "fay", role: "admin" });
+  const program = await cluster.client({ user: "fay", role: "submitter" });
+  value(await submit(founder));
+
+  const joining = await program.createJoinToken({
+    lifetimeMillis: 0,
+    uses: 1,
+    role: "worker",
+    personal: true,
+  });
+
+  expect(joining).toMatchObject({ error: { message: expect.stringContaining("your role admin") } });
+});
+
 describe("a user's record", () => {
   test("overrides a certificate's role on every node until it is removed", async () => {
     const clients = await Promise.all(

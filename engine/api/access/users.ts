@@ -3,6 +3,7 @@ import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import { ROLES } from "../../security/identity.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { credentialRights } from "../../state/access/owner-rights.ts";
+import { hasWorkers } from "../../state/access/remove-workers.ts";
 import { teamsWith } from "../../state/access/team.ts";
 import { USER } from "../../state/access/user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
@@ -45,9 +46,12 @@ export const setUser: Handler<"setUser"> = async (context, caller, request) => {
 export const removeUser: Handler<"removeUser"> = async (context, caller, { name }) => {
   const rejection = rejectUserName(context.replica.view, name);
   if (rejection !== null) return err(rejection);
-  // A cluster at feature level 1 has no users and does not know the command.
   const { view } = context.replica;
-  if (!view.records(USER).has(name) && teamsWith(view, name).length === 0) {
+  const hasState =
+    view.records(USER).has(name) ||
+    teamsWith(view, name).length > 0 ||
+    hasWorkers(view, `user/${name}`);
+  if (!hasState && !otherUsers(context, caller, view).some((one) => one.name === name)) {
     return err(rejectionError({ kind: "unknown-user", name }));
   }
   const subject = `removing user ${name}`;
@@ -60,10 +64,8 @@ export const removeUser: Handler<"removeUser"> = async (context, caller, { name 
     const paused = await proposeOne(context, caller, { body, subject });
     if (!paused.ok) return paused;
   }
-  return proposeOne(context, caller, {
-    body: { kind: "remove-user", name },
-    subject,
-  });
+  if (!hasState) return ok({ index: replica.view.appliedIndex });
+  return proposeOne(context, caller, { body: { kind: "remove-user", name }, subject });
 };
 
 /**

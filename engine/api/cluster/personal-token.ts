@@ -3,8 +3,7 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { PERSONAL_LEVEL } from "../../model/feature-level.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
 import { outranks } from "../../security/identity.ts";
-import { CREDENTIAL } from "../../state/access/credential.ts";
-import { USER } from "../../state/access/user.ts";
+import { roleOfUser } from "../../state/access/role-of-user.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
@@ -41,16 +40,6 @@ function lesserCredential(
   if (principal.kind !== "user" || credential === null) return "a caller without a credential";
   if (teamNameOf(principal.name) !== null) return "a team's credential";
   if (credential.kind !== "certificate") return "a token or session";
-  const recorded = view.records(USER).get(principal.name)?.role;
-  const now = platform.clock.now();
-  // Without a role on record, each of the user's credentials has its own.
-  const roles = recorded
-    ? [recorded]
-    : [...view.records(CREDENTIAL).values()]
-        .filter(
-          ({ user, revoked, expiresAt }) => user === principal.name && !revoked && expiresAt > now,
-        )
-        .flatMap(({ role }) => role || []);
-  const higher = roles.find((role) => outranks(role, principal.role));
-  return higher === undefined ? null : `a certificate without your role ${higher}`;
+  const role = roleOfUser(view, principal.name, { now: platform.clock.now() });
+  return role && outranks(role, principal.role) ? `a certificate without your role ${role}` : null;
 }

@@ -2,7 +2,7 @@ import { commandLine } from "../../model/job-fields/item-rules.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
-import { RESTRICTED_LABEL } from "../../model/restricted.ts";
+import { LESSER_LABEL, RESTRICTED_LABEL } from "../../model/restricted.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { PROJECT_LABEL } from "../../state/quotas/quota.ts";
 import { DEBUG_LABEL, DEBUG_NAME_PREFIX } from "./debug-mark.ts";
@@ -13,7 +13,7 @@ const SESSION_MILLIS_MIN = 12 * HOUR_MILLIS;
 const NAME_LENGTH_MAX = 100;
 
 /** Other labels would put the debug job into the selections of its original. */
-const KEPT_LABELS: ReadonlySet<string> = new Set([PROJECT_LABEL, RESTRICTED_LABEL]);
+const KEPT_LABELS: ReadonlySet<string> = new Set([PROJECT_LABEL, RESTRICTED_LABEL, LESSER_LABEL]);
 
 /**
  * The spec of a job that has the sandbox of `job`, whose task ran with `spec`, and idles in it for

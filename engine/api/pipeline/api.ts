@@ -29,6 +29,7 @@ import type {
 } from "../../platform/result-reader.ts";
 import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
 import { isPersonalCaller } from "../../security/personal-binding.ts";
+import { UnlistedCertificates } from "../access/unlisted-certificates.ts";
 import { FollowBlobs } from "../blobs/follow-blobs.ts";
 import { readChanges } from "../changes/get-changes.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";
@@ -194,6 +195,7 @@ function operations(
   const waits = new UserGate(USER_LIMITS.waits, "calls that wait for jobs");
   const userStreams = new UserGate(USER_LIMITS.streams, "open streams");
   const personalCalls = new UserGate(PERSONAL_CALLS_MAX, "open calls to the leader");
+  const unlisted = new UnlistedCertificates(context);
   const methods = new Map([...METHODS].map(([path, one]) => [path, noted(counted(one, waits))]));
   const call: Api["call"] = async (path, original, request) => {
     const method = methods.get(path);
@@ -208,7 +210,8 @@ function operations(
     const rejection = rejectCall(path, method, request.length);
     if (method === undefined || rejection !== null) return err(rejection ?? unknownMethod(path));
     const caller = admitted.value;
-    return answered({ context, longLived, original, personalCalls }, method, { caller, request });
+    const answering = { context, longLived, original, personalCalls, unlisted };
+    return answered(answering, method, { caller, request });
   };
   const submitJobs = declaredMethod(JobsService.submitJobs);
   const streams = new Gate(SUBMIT_STREAMS_MAX);
@@ -275,15 +278,19 @@ type Answering = {
   /** The caller as authenticated, who is authorized again while a call waits. */
   readonly original: Caller;
   readonly personalCalls: UserGate;
+  readonly unlisted: UnlistedCertificates;
 };
 
 function answered(
-  { context, longLived, original, personalCalls }: Answering,
+  { context, longLived, original, personalCalls, unlisted }: Answering,
   method: Method,
   { caller, request }: { readonly caller: Caller; readonly request: Buffer },
 ): Promise<Result<Uint8Array, NlError>> {
+  const listing = unlisted.list(caller);
   if (method.runsOn === "leader") {
     const run = () => callAtLeader(context, method, { caller, request });
+    // Only these calls wait for it, because they need a quorum anyway.
+    if (listing !== null) return listing.then(run);
     return isPersonalCaller(caller.principal) ? personalCalls.answer(caller, run) : run();
   }
   if (!method.waits) return method.run(context, caller, request);

@@ -138,8 +138,10 @@ export function rejectFormer(
   const isMember = !wasRemoved(view, nodeId) && matchesRecord(personal, node);
   if (isMember && !(node && ignoresRemoval(view, node, now))) return null;
   const code = RELAYED.get(path);
-  if (code === undefined) return rejectionError({ kind: "removed-node", nodeId });
-  return nlError(code, `node ${nodeId} has left this cluster`, "try another node: --addr");
+  if (code !== undefined)
+    return nlError(code, `node ${nodeId} has left this cluster`, "try another node: --addr");
+  const removed = rejectionError({ kind: "removed-node", nodeId });
+  return personal === undefined ? removed : { ...removed, hint: "add a new one: nl worker up" };
 }
 
 /** The time after the deadline of its removal in which a personal worker must stop its tasks. */

@@ -4,13 +4,13 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { notYourUpload } from "../../state/access/rejection.ts";
-import { isRestrictedSpec, restrictSpec } from "../../state/access/restricted-spec.ts";
+import { markOf, markSpec, strongestMark } from "../../state/access/restricted-spec.ts";
 import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import type { Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
 import { blobsOf } from "../../state/uploads/pinned-uploads.ts";
 import { ownerName } from "../access/as-owner.ts";
-import { isAdmin } from "../access/node-account.ts";
+import { isAdmin, markFor } from "../access/node-account.ts";
 import { ENTRY_SPEC_BYTES_MAX } from "../jobs/submit/submit-job.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -46,8 +46,9 @@ export async function jobsWithValues(
   const author = { state: context.replica.view, principal };
   const denied = rejectSecrets(author, { secrets }, schedule.mayUseAll && isAdmin(caller));
   if (denied !== null) return err(rejectionError(denied));
-  const isRestricted = !isAdmin(caller) || schedule.jobs.some(({ spec }) => isRestrictedSpec(spec));
-  return ok(isRestricted ? jobs.map((job) => ({ ...job, spec: restrictSpec(job.spec) })) : jobs);
+  const stored = schedule.jobs.map(({ spec }) => markOf(spec));
+  const mark = strongestMark([markFor(caller, context.replica.view), ...stored]);
+  return ok(jobs.map((job) => ({ ...job, spec: markSpec(job.spec, mark) })));
 }
 
 export function rejectOwnValues(

@@ -32,6 +32,7 @@ import { whenFromWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { isSameWork } from "../../state/access/is-same-work.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
+import { markSpec } from "../../state/access/restricted-spec.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { type DefaultValues, NO_DEFAULTS } from "../../state/defaults/job-defaults.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
@@ -44,7 +45,7 @@ import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedule
 import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { inNameOf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel, rejectProject } from "../access/errors.ts";
-import { mayStartAll, rejectStart, restrictFor } from "../access/node-account.ts";
+import { markFor, mayStartAll, rejectStart } from "../access/node-account.ts";
 import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
 import { badSpec } from "../http/input.ts";
@@ -357,7 +358,8 @@ function ownedAfter(
     source,
   }: Pick<Schedule, "jobs" | "source"> & { readonly known: Schedule | undefined },
 ): Result<{ readonly owner: Caller; readonly jobs: readonly ScheduledJob[] }, NlError> {
-  const marked = jobs.map((job) => ({ ...job, spec: restrictFor(caller, job.spec) }));
+  const mark = markFor(caller, view);
+  const marked = jobs.map((job) => ({ ...job, spec: markSpec(job.spec, mark) }));
   const own = ok({ owner: caller, jobs: marked });
   if (known === undefined || isOwner(caller, known)) return own;
   const isSame = ({ name, spec }: ScheduledJob): boolean =>

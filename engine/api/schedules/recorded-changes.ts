@@ -10,7 +10,7 @@ import { UNDO_LEVEL } from "../../model/feature-level.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
 import type { Owned } from "../../security/ownership.ts";
-import { isRestrictedSpec } from "../../state/access/restricted-spec.ts";
+import { isRestrictedSpec, markOf } from "../../state/access/restricted-spec.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { historyOf, RUN_HISTORY, type RunHistory } from "../../state/runs/run-history.ts";
@@ -154,6 +154,8 @@ const isStored = ({ replica: { view }, data }: ApiContext, hash: string): boolea
 /** A token with a lower role can store such jobs in an administrator's name (ADR-0030). */
 function wouldGainNodeAccount(view: ClusterView, caller: Caller, before: Schedule): boolean {
   if (!isAdmin(caller)) return false;
+  if (before.jobs.some(({ spec }) => markOf(spec) === "lesser" && SpecMessage.decode(spec).here))
+    return true;
   const specs = before.jobs
     .filter(({ spec }) => isRestrictedSpec(spec))
     .map(({ spec }) => SpecMessage.encode(withoutRestriction(SpecMessage.decode(spec))).finish());

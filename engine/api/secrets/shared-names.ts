@@ -1,8 +1,7 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { secretsOfTarget } from "../../model/job-spec.ts";
-import { credentialRights } from "../../state/access/owner-rights.ts";
-import { USER } from "../../state/access/user.ts";
+import { roleOfUser } from "../../state/access/role-of-user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { NODE_RECEIVER } from "../../state/events/node-receiver.ts";
 import { DEFAULT_RECEIVERS } from "../../state/notifications/default-receivers.ts";
@@ -79,7 +78,5 @@ export function defaultAdminUsers(
 
 /** For a secret that does not record the role that it was set with. */
 function hasAdminOwner(replica: ApiContext["replica"], secret: Secret): boolean {
-  const name = ownerName(secret);
-  const role = replica.view.records(USER).get(name)?.role;
-  return role ? role === "admin" : credentialRights(replica.view, name, replica.time()).mayBeAdmin;
+  return roleOfUser(replica.view, ownerName(secret), { now: replica.time() }) === "admin";
 }

@@ -47,6 +47,7 @@ test.each([
   [["desk", "desk"], "repeated host name"],
   ["desk,", "empty or repeated"],
   [["desk", "my box"], "must be a host name"],
+  [Array.from({ length: 400 }, (_, at) => `desk-${at}`), "at most 255 characters"],
   [["desk", 7], "machine.1"],
 ])("machine rejects %j", (machine, message) => {
   expect(JSON.stringify(parse({ here: "/srv", machine }))).toContain(message);

@@ -559,7 +559,11 @@ export const JOB_FIELDS = {
     name: "machine",
     default: "",
     level: 5,
-    format: { pattern: /^[!-~]{1,255}$/, message: "must be a host name", hint: "machine: build-1" },
+    format: {
+      pattern: /^[!-~]{1,255}$/,
+      message: "must be a host name, or a list of them with at most 255 characters in all",
+      hint: "machine: build-1",
+    },
     acceptsList: true,
     description:
       "Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own",

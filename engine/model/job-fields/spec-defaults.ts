@@ -1,6 +1,7 @@
 import {
   GPUS_HERE_LEVEL,
   HERE_FILES_LEVEL,
+  LESSER_LEVEL,
   MACHINES_LEVEL,
   MAIL_LEVEL,
   PIPELINES_LEVEL,
@@ -11,6 +12,7 @@ import {
 import { INPUTS_VARIABLE, type JobSpec, type Notify, STDOUT_RESULT } from "../job-spec.ts";
 import { hasSeveralMachines } from "../machine-list.ts";
 import { MAILTO, TO_NONE, urlSecretOf } from "../notifications/receiver.ts";
+import { isLesser } from "../restricted.ts";
 import { defaultAmong, type Field, type Fields, type Values } from "./field.ts";
 import { type KeysWith, NEWER_FIELDS, valueIn, withValue } from "./field-list.ts";
 import { hasLayout } from "./item-values.ts";
@@ -37,7 +39,7 @@ export const defaultMaxBackoffMillis = (backoffMillis: number): number =>
 
 type NewerKey = KeysWith<{ level: number }>;
 
-type LevelledSpec = Pick<JobSpec, NewerKey | "resources" | "command">;
+type LevelledSpec = Pick<JobSpec, NewerKey | "resources" | "command" | "labels">;
 
 /** What a client program passes: it may have been written before the newer fields existed. */
 export type SubmittedSpec = Omit<JobSpec, NewerKey> & Partial<Pick<JobSpec, NewerKey>>;
@@ -82,7 +84,7 @@ function optionsLevel(spec: LevelledSpec): number {
 
 /** The lowest feature level that supports every field that the spec sets. */
 export function levelOfSpec(spec: LevelledSpec): number {
-  let highest = optionsLevel(spec);
+  let highest = Math.max(optionsLevel(spec), isLesser(spec) ? LESSER_LEVEL : 1);
   for (const entry of NEWER_FIELDS) {
     const { field } = entry;
     const value = valueIn(spec, entry) ?? field.default;

@@ -33,6 +33,11 @@ export class ElectionTrigger {
     return this.#mayCampaign !== null;
   }
 
+  /** A held node polls `mayCampaign` at every tick. */
+  get quietTicks(): number {
+    return this.isHeld ? 0 : this.#raft.quietTicks();
+  }
+
   /** The peers that `mayCampaign` waits for are known only once the committed log is applied. */
   onApplied(index: Index): void {
     if (this.#mayCampaign === null || index < this.#raft.commit || !this.#mayCampaign()) return;

@@ -1,6 +1,6 @@
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isUserOf, type Secret } from "../secrets/secret.ts";
-import { CREDENTIAL } from "./credential.ts";
+import { roleOfCredentials } from "./role-of-user.ts";
 import { USER, type UserRole } from "./user.ts";
 
 /** An upper bound: it takes rights away from a job or schedule, and never adds any. */
@@ -16,20 +16,16 @@ export function ownerRights(view: Users, principal: string): OwnerRights {
   const user = view.records(USER).get(principal.replace("user/", ""));
   if (user?.disabled) return { maySubmit: false, mayBeAdmin: false };
   // Without a role on record, the credential that created the work decides.
-  return rightsOf([user?.role || "admin"]);
+  return rightsOf(user?.role || "admin");
 }
 
 /** The rights that a user's recorded credentials grant. Used once the user record is removed. */
-export function credentialRights(view: Users, name: string, now: number): OwnerRights {
-  const valid = [...view.records(CREDENTIAL).values()].filter(
-    ({ user, revoked, expiresAt }) => user === name && !revoked && expiresAt > now,
-  );
-  return rightsOf(valid.map(({ role }) => role || "viewer"));
-}
+export const credentialRights = (view: Users, name: string, now: number): OwnerRights =>
+  rightsOf(roleOfCredentials(view, name, { now }) ?? "viewer");
 
-const rightsOf = (roles: readonly UserRole[]): OwnerRights => ({
-  maySubmit: roles.some((role) => role !== "viewer"),
-  mayBeAdmin: roles.includes("admin"),
+const rightsOf = (role: UserRole): OwnerRights => ({
+  maySubmit: role !== "viewer",
+  mayBeAdmin: role === "admin",
 });
 
 /**

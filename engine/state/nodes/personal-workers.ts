@@ -29,7 +29,10 @@ export const isPersonalWorker = (view: ClusterView, id: Holder): boolean =>
 
 /** False if the node is a personal worker, and such jobs are not its owner's jobs with `here`. */
 export const mayReceive = ({ owner }: NodeRecord, requirements: NodeRequirements): boolean =>
-  owner === undefined || (requirements.hereLevel !== undefined && requirements.principal === owner);
+  owner === undefined ||
+  (requirements.hereLevel !== undefined &&
+    requirements.principal === owner &&
+    !requirements.isLesser);
 
 export const workersOf = (view: ClusterView, principal: string): readonly NodeRecord[] =>
   [...view.nodes.values()].filter(({ owner }) => owner === principal);

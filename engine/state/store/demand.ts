@@ -5,6 +5,7 @@ import { levelOfSpec } from "../../model/job-fields/spec-defaults.ts";
 import type { DriverChoice, JobSpec, Placement } from "../../model/job-spec.ts";
 import { hasSeveralMachines, listedMachines } from "../../model/machine-list.ts";
 import { PLAIN_FOR_EVERYONE } from "../../model/node/plain-access.ts";
+import { isLesser } from "../../model/restricted.ts";
 import { isRestrictedSpec } from "../access/restricted-spec.ts";
 import { readTenure, type Tenure } from "../jobs/node-tenure.ts";
 import { placementOf } from "../jobs/placement.ts";
@@ -46,6 +47,8 @@ export type NodeRequirements = {
   readonly mayPruneCache?: boolean;
   /** Set only for a job with `here`: the feature level that a personal worker needs for it. */
   readonly hereLevel?: number | undefined;
+  /** An administrator's lesser credential has submitted it, so no personal worker gets it. */
+  readonly isLesser?: boolean;
 };
 
 /** It includes the job's size, because a machine that is too small is skipped. */
@@ -160,6 +163,7 @@ function readRequirements(
     prunes,
     driver,
     isRestricted,
+    isLesser(decoded.value),
     principal,
     labels,
     claims,
@@ -180,6 +184,7 @@ function readRequirements(
     placement,
     mayPruneCache: prunes,
     hereLevel,
+    isLesser: isLesser(decoded.value),
   };
   recentRequirements.set(key, requirements);
   return { requirements, key };

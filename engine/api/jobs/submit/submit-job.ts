@@ -28,8 +28,8 @@ import type { EncodedSubmission } from "./submission.ts";
 
 /** A log entry holds 512 KiB; some of it is the command's own frame. */
 export const ENTRY_SPEC_BYTES_MAX = 500 * 1024;
-/** Id, tags and lengths of one job in a command, and its restricted mark. */
-const JOB_FRAME_BYTES = 56;
+/** Id, tags and lengths of one job in a command, and its marks. */
+const JOB_FRAME_BYTES = 76;
 /** Applying one entry must stay well below the 5 ms that a turn may spend on it. */
 export const ENTRY_JOBS_MAX = 1_024;
 
