@@ -124,7 +124,7 @@ test("a repair keeps the files of the failed job, and the history names them", a
   expect(repaired).toMatchObject({ code: 0 });
   expect(readFileSync(`${here}/merged`, "utf8")).toBe("1\n2\n");
   const history = (await nl("schedule history repair")).stdout;
-  expect(history).toContain("fetch kept files of a failed attempt");
+  expect(history).toContain("fetch passed on files of a failed attempt: 1.csv");
 });
 
 test("a link that leads out of the inputs fails the step, but no failure handler", async () => {

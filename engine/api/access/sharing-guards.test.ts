@@ -8,7 +8,9 @@ import { assert } from "../../lib/assert.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { FEATURE_LEVEL, SHARING_LEVEL } from "../../model/feature-level.ts";
+import { EMPTY_REPORT, NO_FILES } from "../../model/file-report.ts";
 import { hereNote } from "../../model/legacy/names-in-note.ts";
+import { HIDDEN_NAME } from "../../model/notes/private-names.ts";
 import { isRestricted } from "../../model/restricted.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import type { Role } from "../../security/identity.ts";
@@ -78,39 +80,51 @@ async function finishedRun(
   };
 }
 
-test.each([[["load"]], [["load", "report"]]])(
-  "only readers of %j learn its file names",
-  async (steps) => {
-    const world = new SharingWorld(1);
-    const { cluster } = world;
-    await world.setMembers(["bea"]);
-    await world.define({ ...SHARED, isHere: true, steps });
-    const backfill = { ...DAY, backfillId: world.newId() };
-    value(await cluster.call(world.as("ann"), SchedulesService.backfillSchedule, backfill));
-    world.advanceBackfill();
-    const kinds = ["touched", "older", "link", "resumed"] as const;
-    world.work(() => {}, 0, {
-      detail: kinds.map((kind) => hereNote(kind, ["salary: a.pdf"], 1)).join("; "),
-    });
-    const showsNames = async (name: string) => {
-      const caller = world.as(name, "submitter");
-      const run = value(await cluster.call(caller, SchedulesService.getRun, { name: NAME }));
-      const answers = [
-        run.flow,
-        run.steps,
-        value(await cluster.call(caller, SchedulesService.getSchedule, { name: NAME })),
-        value(await cluster.call(caller, HistoryService.listScheduleRuns, { name: NAME })),
-        value(await cluster.call(caller, SchedulesService.listSchedules, {})),
-        value(await cluster.call(caller, FlowsService.listFlows, {})),
-      ];
-      return answers.map((answer) => JSON.stringify(answer).includes("salary"));
-    };
-
-    expect(await showsNames("eve")).not.toContain(true);
-    for (const reader of ["ann", "bea"])
-      expect(await showsNames(reader)).toEqual([true, true, true, true, false, false]);
+const NAME_IN_NOTES = {
+  detail: (["touched", "older", "link", "resumed"] as const)
+    .map((kind) => hereNote(kind, ["salary: a.pdf"], 1))
+    .join("; "),
+};
+const NAME_IN_REPORT = {
+  detail: `artifacts: kept from an earlier attempt: ${HIDDEN_NAME}`,
+  fileReport: {
+    ...EMPTY_REPORT,
+    patterns: [NO_FILES],
+    groups: [{ kind: "resumed", count: 1, names: ["salary: a.pdf"] }],
+    detailNames: ["salary: a.pdf"],
   },
-);
+};
+
+test.each([
+  ["notes", NAME_IN_NOTES],
+  ["report", NAME_IN_REPORT],
+])("only readers of a step learn the file names in its %s", async (_, facts) => {
+  const world = new SharingWorld(1);
+  const { cluster } = world;
+  await world.setMembers(["bea"]);
+  await world.define({ ...SHARED, isHere: true });
+  const backfill = { ...DAY, backfillId: world.newId() };
+  value(await cluster.call(world.as("ann"), SchedulesService.backfillSchedule, backfill));
+  world.advanceBackfill();
+  world.work(() => {}, 0, facts);
+  const showsNames = async (name: string) => {
+    const caller = world.as(name, "submitter");
+    const run = value(await cluster.call(caller, SchedulesService.getRun, { name: NAME }));
+    const answers = [
+      run.flow,
+      run.steps,
+      value(await cluster.call(caller, SchedulesService.getSchedule, { name: NAME })),
+      value(await cluster.call(caller, HistoryService.listScheduleRuns, { name: NAME })),
+      value(await cluster.call(caller, SchedulesService.listSchedules, {})),
+      value(await cluster.call(caller, FlowsService.listFlows, {})),
+    ];
+    return answers.map((answer) => JSON.stringify(answer).includes("salary"));
+  };
+
+  expect(await showsNames("eve")).not.toContain(true);
+  for (const reader of ["ann", "bea"])
+    expect(await showsNames(reader)).toEqual([true, true, true, true, false, false]);
+});
 
 test("an administrator who may not start a shared here job is told to join its team", async () => {
   const { world, backfill, rerunJob } = await finishedRun({ isHere: true, steps: ["load"] });

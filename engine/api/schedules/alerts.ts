@@ -10,6 +10,7 @@ import {
   type ScheduleHealth,
 } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { leftoversOf } from "../../state/runs/leftover-remarks.ts";
 import { runsBefore } from "../../state/runs/read-runs.ts";
 import { hasStarted } from "../../state/runs/run-state.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
@@ -29,13 +30,13 @@ export function healthMessage(
   return {
     lastSuccessAt: health.lastSuccessAt ?? 0,
     missedRuns: missed + refused + stuck,
-    alerts: alertMessages(health, namesFiles).map((alert) => withPresentDetail(view, alert)),
+    alerts: alertMessages(view, health, namesFiles).map((alert) => withPresentDetail(view, alert)),
   };
 }
 
 export const activeAlerts = (view: ClusterView): ScheduleAlert[] =>
   [...view.records(SCHEDULE_HEALTH).values()]
-    .flatMap((health) => alertMessages(health, false))
+    .flatMap((health) => alertMessages(view, health, false))
     .sort((a, b) => a.since - b.since)
     .slice(0, STATUS_ALERTS_MAX)
     .map((alert) => withPresentDetail(view, alert));
@@ -59,9 +60,19 @@ function lastFailure(view: ClusterView, schedule: Schedule): string {
   return `; last failure: ${what} of ${date}; to see it: nl flow show ${schedule.id} --date ${date}`;
 }
 
-const alertMessages = ({ id, alerts }: ScheduleHealth, namesFiles: boolean): ScheduleAlert[] =>
-  alerts.map((alert) => ({
+function alertMessages(
+  view: ClusterView,
+  { id, alerts, incidents }: ScheduleHealth,
+  namesFiles: boolean,
+): ScheduleAlert[] {
+  const withFiles = ({ kind, detail }: ScheduleHealth["alerts"][number]): string => {
+    const jobId = incidents?.find((one) => one.kind === kind && one.detail === detail)?.jobId;
+    const files = kind === "leftovers" && jobId ? leftoversOf(view, jobId) : "";
+    return files === "" ? detail : `${detail} (${files})`;
+  };
+  return alerts.map((alert) => ({
     schedule: id,
     ...alert,
-    detail: namesFiles ? alert.detail : withoutFileNames(alert.detail),
+    detail: namesFiles ? withFiles(alert) : withoutFileNames(alert.detail),
   }));
+}

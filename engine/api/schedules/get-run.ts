@@ -76,7 +76,7 @@ export const getRun: Handler<"getRun"> = async (context, caller, { name, date })
     timezone: zoneOfRun(run) || source.timezone,
     principal: schedule?.principal ?? "",
     ...runInfo(view, run, jobs),
-    ...remarksOfRun(run, owned !== undefined && maySeeValues(caller, owned)),
+    ...remarksOfRun(view, run, owned !== undefined && maySeeValues(caller, owned)),
     runChanges: jobs[0] && changesOfJob(view, jobs[0]),
   });
   const steps = jobs.map((job) => stepMessage(view, caller, job));

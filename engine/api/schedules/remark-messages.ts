@@ -3,6 +3,7 @@ import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
 import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
+import { filesOfRemark } from "../../state/runs/leftover-remarks.ts";
 import { runForJob } from "../../state/runs/read-runs.ts";
 import { isEmptyRerun } from "../../state/runs/run-state.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
@@ -10,12 +11,15 @@ import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 type Remarked = Pick<FlowInfo, "isCursorHeld" | "remarks">;
 
 export function remarksOfRun(
+  view: ClusterView,
   { schedule, remarks, isCursorHeld }: ScheduledRun,
   namesFiles: boolean,
 ): Remarked {
   const message = (one: Remark) => {
     const text = remarkText(schedule, one);
-    return namesFiles ? text : { ...text, message: withoutFileNames(text.message) };
+    if (!namesFiles) return { ...text, message: withoutFileNames(text.message) };
+    const files = filesOfRemark(view, one);
+    return files === undefined ? text : { ...text, message: `${text.message}: ${files}` };
   };
   return remarks === undefined ? {} : { isCursorHeld, remarks: { items: remarks.map(message) } };
 }
@@ -32,8 +36,9 @@ export function remarksOfFlow(
     .find(Boolean);
   const run = job && runForJob(view, job);
   if (run === undefined) return {};
-  if (run.flowId === flow.id) return { ...remarksOfRun(run, namesFiles), isEmpty: run.isEmpty };
+  if (run.flowId === flow.id)
+    return { ...remarksOfRun(view, run, namesFiles), isEmpty: run.isEmpty };
   if (!isEmptyRerun(run, flow.id)) return {};
   const remarks = run.remarks?.filter(({ kind }) => kind === "empty-rerun");
-  return remarksOfRun({ ...run, remarks, isCursorHeld: undefined }, namesFiles);
+  return remarksOfRun(view, { ...run, remarks, isCursorHeld: undefined }, namesFiles);
 }

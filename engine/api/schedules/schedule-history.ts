@@ -44,7 +44,7 @@ export function scheduleHistory(
     if (run === undefined) break;
     const folded = foldsEmpty && run.isEmpty ? emptyRunsUpTo(view, run) : {};
     const values = (run.carry?.startedIndex ?? 0) > valuesSince && carriedFields(view, run);
-    const remarks = remarksOfRun(run, Number.isFinite(valuesSince));
+    const remarks = remarksOfRun(view, run, Number.isFinite(valuesSince));
     entries.push({ ...firingMessage(view, schedule, run), ...remarks, ...folded, ...values });
     until = folded.emptySince ?? run.at;
   }

@@ -108,7 +108,7 @@ function resultOf(view: ClusterView, run: ScheduledRun): StateFinding {
     return { state: qualifier(run) ?? state, reason };
   }
   if (state !== "completed") return { state: "failed", reason: failureText(run) };
-  const [held] = (obstacleOf(run) && remarksOfRun(run, false).remarks?.items) ?? [];
+  const [held] = (obstacleOf(run) && remarksOfRun(view, run, false).remarks?.items) ?? [];
   const reason = held?.message ?? (isRunRepaired(view, run) ? "repaired" : "");
   return { state: qualifier(run) ?? state, reason };
 }

@@ -78,8 +78,10 @@ export function reviewSchedule(watched: Watched, clockAt: UnixMillis): AlertRevi
     if (detail) changes.push({ kind: alert.kind, state: "resolved", detail, jobId: "" });
     return !detail;
   });
-  for (const { kind, detail, jobId } of unreportedIncidents(health))
-    begin(kind, () => detail, jobId);
+  for (const { kind, detail, jobId } of unreportedIncidents(health)) {
+    if (kind === "leftovers") changes.push({ kind, state: "firing", detail, jobId: "" });
+    else begin(kind, () => detail, jobId);
+  }
   for (const [kind, check] of Object.entries(CONDITIONS))
     begin(kind as AlertKind, () => check(watched));
   begin("done_by", () => late);
@@ -106,7 +108,7 @@ export function nextReviewAt(watched: Watched): number {
 }
 
 function resolution(watched: Watched, alert: Alert): string | false {
-  const outlastsPause = alert.kind === "running_for" || alert.kind === "keep";
+  const outlastsPause = ["running_for", "keep", "leftovers"].includes(alert.kind);
   if (watched.schedule.paused && !outlastsPause) return "the schedule was paused";
   return RESOLUTIONS[alert.kind](watched, alert);
 }

@@ -44,6 +44,9 @@ const afterHeldRerun = ({ cause, schedule }: Facts): string =>
     ? `the next run repeats its range; to start it now: nl schedule run ${schedule}`
     : `this rerun does not advance ${cause}`;
 
+const declareResumes = (step: string): string =>
+  `set resumes: true if ${step} continues with such files, or resumes: false if it starts afresh`;
+
 const TEXTS = {
   /** `others` is the step that lists the items of `cause`, and then as for `leftOut`. */
   "empty-array": ({ others: [source, ...others], ...facts }: Facts) => ({
@@ -108,6 +111,23 @@ const TEXTS = {
   "blank-cursor": ({ step, schedule }: Facts) => ({
     message: `${step} replaced the cursor with null or ""`,
     remedy: `use empty_on_exit for a run without rows, and correct it: nl schedule run ${schedule} --previous-result VALUE`,
+  }),
+  /** In this and the next three, `cause` is the job whose report names the files. */
+  "resumed-leftovers": ({ step }: Facts) => ({
+    message: `${step} passed on files of a failed attempt`,
+    remedy: `they may be incomplete; ${declareResumes(step)}`,
+  }),
+  "omitted-leftovers": ({ step }: Facts) => ({
+    message: `${step} did not pass on files that unsuccessful work has left`,
+    remedy: `if the next step needs them, repair their run; ${declareResumes(step)}`,
+  }),
+  "earlier-files": ({ step }: Facts) => ({
+    message: `${step} left the files of an earlier run with that run`,
+    remedy: `repair that run, or ${declareResumes(step)}`,
+  }),
+  "touched-files": ({ step }: Facts) => ({
+    message: `${step} did not pass on files whose size and modification time are unchanged`,
+    remedy: `if ${step} has written them again, let it touch them`,
   }),
   /** `cause` counts and names those of `step`. `others` are further steps that left some. */
   "killed-processes": ({ step, cause, others }: Facts) => ({

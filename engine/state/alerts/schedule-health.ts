@@ -72,7 +72,7 @@ export type Incident = {
   readonly kind: "missed" | "refused" | "failing" | "leftovers";
   readonly at: number;
   readonly detail: string;
-  /** The job that has failed, or empty. */
+  /** The job that has failed or has the leftovers, or empty. */
   readonly jobId: JobId | "";
   /** The log index of its entry. */
   readonly index: number;
@@ -148,12 +148,13 @@ export const healthOf = (view: ClusterView, name: string, now: UnixMillis): Sche
     alerts: [],
   };
 
-/** The incidents that no message and no active alert covers. */
+/** The incidents that no message and no active alert covers. Each run has leftovers of its own. */
 export const unreportedIncidents = ({
   incidents = [],
   reviewedIndex = 0,
   alerts,
 }: ScheduleHealth): readonly Incident[] =>
   incidents.filter(
-    ({ kind, index }) => index > reviewedIndex && !alerts.some((one) => one.kind === kind),
+    ({ kind, index }) =>
+      index > reviewedIndex && (kind === "leftovers" || !alerts.some((one) => one.kind === kind)),
   );

@@ -1,5 +1,7 @@
 import { utcTime } from "../../lib/local-time.ts";
 import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
+import type { JobId } from "../../model/ids.ts";
+import { remarkText } from "../../model/notes/run-remarks.ts";
 import type { MissKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import { pausedMillis } from "../cluster/pause.ts";
@@ -13,7 +15,8 @@ import {
   noteScheduleChangeBefore12,
 } from "../legacy/alerts/watch-schedule.ts";
 import { countsForRun, currentFlow } from "../lineage/latest-runs.ts";
-import { runForJob, runsBefore } from "../runs/read-runs.ts";
+import { raisesAlert } from "../runs/leftover-remarks.ts";
+import { lastSuccess, runForJob, runsBefore } from "../runs/read-runs.ts";
 import { firingAt } from "../runs/record-firing.ts";
 import { historyKey, presentSchedule } from "../runs/run-history.ts";
 import { hasDoneWork, hasRemark, hasStarted } from "../runs/run-state.ts";
@@ -177,6 +180,31 @@ function noteMissedTimes(applying: Applying, before: Schedule, command: FireSche
   const detail = `missed the run of ${utcTime(missedAt)}${later}: it could not be started in time`;
   const at = jobIds.length === 0 ? instant : missedAt;
   noteMiss(applying, before, { kind: "missed", count, at, detail });
+}
+
+/** Call when a run has its result. A completed run sends no other message about its leftovers. */
+export function noteLeftovers(applying: Applying, run: ScheduledRun): void {
+  const { state, at } = applying;
+  const schedule = presentSchedule(state, historyKey(run));
+  const remarks = run.remarks?.filter(raisesAlert) ?? [];
+  const [first] = remarks;
+  if (schedule === undefined || first === undefined) return;
+  const jobId = first.cause as JobId;
+  const health = healthOf(state, schedule.id, at);
+  // The rerun of a later step concludes the run again.
+  if (health.incidents?.some((one) => one.jobId === jobId)) return;
+  // This incident would replace that of a run which has ended since the leader's last review.
+  const previous = unreportedIncidents(health).find(({ kind }) => kind === "leftovers");
+  if (previous) applyAlertChange(applying, schedule, { ...previous, state: "firing", jobId: "" });
+  const messages = remarks.map((one) => remarkText(schedule.id, one).message).join("; ");
+  const { remedy } = remarkText(schedule.id, first);
+  noteIncident(applying, schedule, {
+    kind: "leftovers",
+    // The success of a later time does not end the alert about a repair that follows it.
+    at: Math.max(run.at, lastSuccess(state, schedule)?.at ?? 0),
+    detail: `in the run of ${utcTime(run.at)}, ${messages}; ${remedy}; to list the files: nl inspect ${jobId}`,
+    jobId,
+  });
 }
 
 /** Counts the runs that did not start. */

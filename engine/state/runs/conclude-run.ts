@@ -17,6 +17,7 @@ import {
   partialInput,
 } from "./flow-work.ts";
 import { wouldMoveCursor } from "./held-cursor.ts";
+import { leftoverRemarks } from "./leftover-remarks.ts";
 import { changedStep } from "./own-definition.ts";
 import { attemptFacts } from "./run-attempts.ts";
 import {
@@ -80,6 +81,7 @@ function concludeWork(applying: Applying, ended: ScheduledRun, result: RunResult
   return withRemarks({ ...carried, heldBy, isCursorHeld: isCursorHeld || undefined }, [
     ...obstacles,
     ...notes,
+    ...leftoverRemarks(state, result),
     ...emptyRepetitions(state, run, steps),
     ...retriedReruns(state, completed),
     ...storedRemarks(state, carried, { carrier, steps }),

@@ -1,9 +1,15 @@
 import { expect, test } from "bun:test";
+import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
+import { healthMessage } from "../../../engine/api/schedules/alerts.ts";
 import { earlierRuns } from "../../../engine/executor/earlier-runs.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { EMPTY_REPORT, type FileReport, NO_FILES } from "../../../engine/model/file-report.ts";
+import { hereNote } from "../../../engine/model/legacy/names-in-note.ts";
 import type { AttemptPeriod } from "../../../engine/platform/task-host.ts";
-import { EMPTY, FAILED, POLL, ScriptedLoad, STEP } from "./scripted-load.ts";
+import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
+import { ALICE } from "../api-cluster.ts";
+import { successOf } from "../loads/load-cluster.ts";
+import { CARRY, EMPTY, FAILED, POLL, ScriptedLoad, STEP } from "./scripted-load.ts";
 
 type Script = Parameters<ScriptedLoad["settle"]>[0];
 
@@ -86,4 +92,91 @@ test("a failed run has leftovers after its jobs have been deleted", async () => 
   for (const jobId of [...nl.state.jobs.keys()]) nl.apply({ kind: "remove-job", jobId });
 
   expect(periodsAfter(load, [])).toEqual([[], [1]]);
+});
+
+const withGroup = (kind: string): Script => ({
+  fetch: reporting({ groups: [{ kind, count: 2, names: ["salary.csv"] }] }),
+  write: "1",
+});
+const createCarrying = (fetch: object = {}) =>
+  createLoad(fetch, { write: { ...CARRY, after: "fetch" } });
+const sent = ({ subjects }: ScriptedLoad): readonly string[] =>
+  subjects.flatMap((one) => (one.kind === "alert" ? `${one.alert.kind} ${one.alert.state}` : []));
+
+test.each([
+  ["resumed", "passed on files of a failed attempt"],
+  ["omitted", "did not pass on files"],
+])("each run with %s leftovers sends an alert, and moves the cursor", async (kind, words) => {
+  const load = await createCarrying();
+
+  load.passHours(2, withGroup(kind));
+
+  expect(load.cursor).toBe("1");
+  expect(load.alerts()).toContain(`fetch ${words}`);
+  expect(load.alerts()).toMatch(/resumes: true .* resumes: false .*\(salary.csv and 1 more\)$/);
+  expect(sent(load)).toEqual(["leftovers firing", "leftovers firing"]);
+  const forOthers = [load.subjects, healthMessage(load.cluster.nl.state, "load")];
+  expect(JSON.stringify(forOthers)).not.toContain("salary");
+
+  load.passHours(1, { write: "2" });
+  expect(sent(load).slice(2)).toEqual(["leftovers resolved"]);
+});
+
+test.each([
+  ["earlier", {}],
+  ["touched", { resumes: false }],
+])("%s files are a note without a message", async (kind, fields) => {
+  const load = await createCarrying(fields);
+
+  load.passHours(1, withGroup(kind));
+
+  expect(load.text()).toMatch(/^completed; fetch .*: salary.csv and 1 more$/);
+  expect([load.cursor, ...sent(load)]).toEqual(["1"]);
+});
+
+test.each<[string, object, object | undefined]>([
+  ["resumes: true", { resumes: true }, undefined],
+  ["resumes: false", { resumes: false }, undefined],
+  ["no later step", {}, { write: STEP }],
+  [
+    "only a failure handler",
+    {},
+    { write: { ...STEP, after: [{ job: "fetch", when: "failure" }] } },
+  ],
+])("with %s, leftovers cause no note and no message", async (_, fields, others) => {
+  const load = await createLoad(fields, others);
+
+  load.passHours(1, withGroup("resumed"));
+
+  expect([load.text(), ...sent(load)]).toEqual(["completed"]);
+});
+
+test("a finally step does not count as following", async () => {
+  const steps = { jobs: { fetch: FETCH }, finally: { write: STEP } };
+  const load = await ScriptedLoad.create({ notify: "command", ...steps });
+
+  load.passHours(1, withGroup("resumed"));
+
+  expect([load.text(), ...sent(load)]).toEqual(["completed"]);
+});
+
+test("the alert about a backfill outlasts an earlier success of a later time, and is sent once", async () => {
+  const load = await createLoad();
+  load.passHours(2);
+  await load.backfill(1, 1, withGroup("resumed"));
+  const ids = { flow: load.run(1).flowId ?? "", newFlowId: load.cluster.newId() };
+  const request = RerunFlowRequest.fromPartial({ ...ids, options: { fromSteps: ["write"] } });
+
+  successOf(await rerunFlow(load.cluster.context, ALICE, request));
+  load.settle({});
+
+  expect(sent(load)).toEqual(["leftovers firing"]);
+});
+
+test("an attempt on a worker of release 1.4.0 raises the alert by its note", async () => {
+  const load = await createLoad();
+
+  load.passHours(1, { fetch: { exitCode: 0, detail: hereNote("resumed", ["1.csv"], 1) } });
+
+  expect(load.alerts()).toMatch(/^leftovers: .*\(1.csv\)$/);
 });
