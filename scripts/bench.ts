@@ -7,6 +7,7 @@ import { benchDocker } from "./bench/docker.ts";
 import { benchEdits } from "./bench/edits.ts";
 import { benchFailover } from "./bench/failover.ts";
 import { benchHistory } from "./bench/history.ts";
+import { benchIdleSchedules } from "./bench/idle-schedules.ts";
 import { reportJobRates } from "./bench/job-rate.ts";
 import { Lab } from "./bench/lab/lab.ts";
 import { runLoadProgram } from "./bench/lab/load-program.ts";
@@ -33,7 +34,7 @@ import { benchWatch } from "./bench/watch.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|edits|transfers|large-file|disk-guard|watch|nodes|workers|personal|measuring|memory|burst|snapshot|failover|soak|slow-disk|top|history|schedules|records [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|edits|transfers|large-file|disk-guard|watch|nodes|workers|personal|measuring|memory|burst|snapshot|failover|soak|slow-disk|top|history|schedules|idle-schedules|records [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -65,6 +66,7 @@ const BENCHES = new Map([
   ["history", benchHistory],
   ["records", benchRecords],
   ["schedules", benchSchedules],
+  ["idle-schedules", benchIdleSchedules],
 ]);
 
 /** The benchmarks whose rounds are too long for the usual number. */
@@ -77,6 +79,7 @@ const ROUNDS = new Map([
   ["nodes", "3"],
   ["personal", "2"],
   ["release", "6"],
+  ["idle-schedules", "10"],
 ]);
 
 // Give in-process replicas the same runtime settings as a real node.

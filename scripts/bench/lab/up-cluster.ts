@@ -67,6 +67,7 @@ export async function up(
     readonly name: string;
     readonly binary: string | null;
     readonly driver: string;
+    readonly nodes?: number;
     /** Of every connection to a node. */
     readonly roundTripMillis?: number;
     /** Node settings, as NAME=VALUE. */
@@ -83,6 +84,7 @@ export async function up(
   };
   lab.onClose(down);
   const words = ["up", "--data", root, "--port-base", `${port}`, "--driver", options.driver];
+  if (options.nodes !== undefined) words.push("--nodes", `${options.nodes}`);
   const { roundTripMillis = 0, variables = [] } = options;
   const isDelayed = roundTripMillis > 0;
   const start = async (...settings: readonly string[]): Promise<number> => {
