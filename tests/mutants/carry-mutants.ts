@@ -5,26 +5,27 @@ const RUN_RESULT = "engine/state/runs/run-result.ts";
 const CONCLUDE = "engine/state/runs/conclude-run.ts";
 const NOTES = "engine/state/runs/run-notes.ts";
 const EMPTY_FLOW = "engine/state/runs/empty-flow.ts";
-const HELD_ALERT = "engine/state/legacy/alerts/held-alert.ts";
 const LAST_RUNS = "engine/state/retention/last-runs.ts";
-const DEADLINE = "engine/state/legacy/alerts/deadline-alert.ts";
+const DEADLINE = "engine/leader/schedules/deadline.ts";
 
 /** The tests for what the random histories cannot see, or seldom reach. */
 const DETECTORS: Readonly<Record<string, string>> = {
-  C2: "rare-histories",
-  C8: "rare-histories",
-  C9: "rare-histories",
-  C10: "stored-values",
-  C11: "stored-values",
-  C17: "rare-histories",
-  C18: "rare-histories",
-  C32: "polls",
+  C2: "loads/rare-histories",
+  C8: "loads/rare-histories",
+  C9: "loads/rare-histories",
+  C10: "loads/stored-values",
+  C11: "loads/stored-values",
+  C17: "loads/rare-histories",
+  C18: "loads/rare-histories",
+  C26: "remarks/held-work",
+  C30: "remarks/empty-runs",
+  C32: "loads/polls",
 };
 
 const mutant = (id: string, what: string, ...edits: readonly Edit[]): Mutant => ({
   id,
   what,
-  detectedBy: { tests: `tests/lineage/loads/${DETECTORS[id] ?? "loads"}.test.ts` },
+  detectedBy: { tests: `tests/lineage/${DETECTORS[id] ?? "loads/loads"}.test.ts` },
   edits,
 });
 
@@ -121,39 +122,24 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
   }),
   mutant("C16", "a deadline alerts on a day without scheduled times", {
     file: DEADLINE,
-    find: "return recorded !== undefined && recorded.at >= since;",
-    replace: "return true;",
+    find: "if (dueAt === undefined) return { deadline:",
+    replace: 'if (dueAt === undefined) return { late: "no run", deadline:',
   }),
   mutant("C17", "any success of the day ends a deadline's alert", {
     file: DEADLINE,
-    find: "(hasTurnedEmpty ? from : lateAt)",
-    replace: "from",
+    find: " && has(polled, lateAt, hasEndedWell)",
+    replace: "",
   }),
   mutant("C18", "a day between two deadlines always has 24 hours", {
     file: "engine/leader/legacy/passed-deadline.ts",
     find: "at, from, dueAt, dueDateFrom",
     replace: "at: from + DAY_MILLIS, from, dueAt, dueDateFrom",
   }),
-  mutant("C19", "the cursor never advances", {
-    file: CONCLUDE,
-    find: "heldBy ? run : finishCarrying",
-    replace: "true ? run : finishCarrying",
-  }),
   mutant("C20", "every run with a poll is empty", {
     file: EMPTY_FLOW,
     find: "if (!steps.some(isEmptyPoll)) return false;",
     replace:
       "if (pollsOf(view, flow, steps).length > 0) return true;\n  if (!steps.some(isEmptyPoll)) return false;",
-  }),
-  mutant("C21", "every schedule is stuck", {
-    file: HELD_ALERT,
-    find: "if (heldWork === undefined || schedule.paused) return null;",
-    replace: 'if (heldWork === undefined) return schedule.paused ? null : "held";',
-  }),
-  mutant("C22", "every deadline alerts", {
-    file: DEADLINE,
-    find: "isInTime(view, schedule, { run, from }) ?",
-    replace: "false ?",
   }),
   mutant("C23", "one of two awaited files is a success", {
     file: EMPTY_FLOW,
@@ -174,11 +160,6 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
     file: NOTES,
     find: "remarks.length === 0 ? undefined : remarks",
     replace: "undefined",
-  }),
-  mutant("C27", "held work raises no alert", {
-    file: HELD_ALERT,
-    find: "heldWork === undefined || schedule.paused",
-    replace: "true",
   }),
   mutant("C28", "a backfill receives a cursor from after its time", {
     file: "engine/state/runs/backfill-cursor.ts",
@@ -205,15 +186,10 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
     find: "start < startFor(at)",
     replace: "false",
   }),
-  mutant("C33", "yesterday's late file meets today's deadline", {
-    file: DEADLINE,
-    find: "return isLateWork ?",
-    replace: "return false ?",
-  }),
   mutant("C34", "one failed poll misses the deadline", {
     file: DEADLINE,
-    find: "run.at < lastPolledAt(view, schedule)",
-    replace: "false",
+    find: 'isSuccessful(outcome) || outcome === "empty"',
+    replace: "isSuccessful(outcome)",
   }),
   mutant("C35", "a dependent stays stuck after later polls have caught up", {
     file: "engine/state/schedules/needed-run.ts",

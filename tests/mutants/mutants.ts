@@ -1,4 +1,5 @@
 import { AHEAD_MUTANTS } from "./ahead-mutants.ts";
+import { ALERT_MUTANTS } from "./alert-mutants.ts";
 import { BUCKET_MUTANTS } from "./bucket-mutants.ts";
 import { CARRY_MUTANTS } from "./carry-mutants.ts";
 import { COPY_MUTANTS } from "./copy-mutants.ts";
@@ -46,6 +47,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RERUN_MUTANTS,
   ...HISTORY_MUTANTS,
   ...CARRY_MUTANTS,
+  ...ALERT_MUTANTS,
   ...DISK_MUTANTS,
   ...EFFECT_MUTANTS,
   ...WORK_MUTANTS,

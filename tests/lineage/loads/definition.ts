@@ -11,6 +11,7 @@ export type Definition = {
   readonly timezone: string;
   /** In minutes. */
   readonly doneBy: number | null;
+  readonly doneFrom?: string;
   readonly overlap: string;
   readonly catchUp: string;
   /** A number of runs, or a period that outlasts the history. */
@@ -36,7 +37,7 @@ export function documentsOf(definition: Definition): Readonly<Record<string, obj
 }
 
 function loadDocument(definition: Definition): object {
-  const { times, timezone, doneBy, overlap, catchUp, keep } = definition;
+  const { times, timezone, doneBy, doneFrom, overlap, catchUp, keep } = definition;
   return {
     cron: cronOf(times),
     timezone,
@@ -45,7 +46,9 @@ function loadDocument(definition: Definition): object {
     team: TEAM_NAME,
     notify: "command",
     ...(keep !== null && { keep }),
-    ...(doneBy !== null && { alert: { done_by: timeOfDay(doneBy) } }),
+    ...(doneBy !== null && {
+      alert: { done_by: timeOfDay(doneBy), ...(doneFrom && { done_from: doneFrom }) },
+    }),
     ...jobFields(definition),
   };
 }

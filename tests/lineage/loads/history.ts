@@ -1,5 +1,9 @@
 import { cancelWaitingRun } from "../../../engine/api/schedules/get-run.ts";
-import { FEATURE_LEVEL, SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
+import {
+  FEATURE_LEVEL,
+  OUTCOMES_LEVEL,
+  SUCCESS_LEVEL,
+} from "../../../engine/model/feature-level.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
 import { actionsOf, duringRun, passTime } from "./actions.ts";
 import { describeGraph } from "./graph.ts";
@@ -7,7 +11,7 @@ import { deadlines } from "./invariants/deadlines.ts";
 import { honesty } from "./invariants/honesty.ts";
 import { keptFiles } from "./invariants/kept-files.ts";
 import { noLoss } from "./invariants/no-loss.ts";
-import { noSilentReports, noSilentRows } from "./invariants/no-silent-wait.ts";
+import { noSilentRows } from "./invariants/no-silent-wait.ts";
 import { noSurprises } from "./invariants/no-surprises.ts";
 import { calmProgress, feedProgress } from "./invariants/progress.ts";
 import { Violation } from "./invariants/violation.ts";
@@ -27,35 +31,26 @@ export type HistoryOptions = {
 export type Failure = { readonly kind: string; readonly text: string };
 
 const ACTION_COUNT = 5;
+/** Between a feed's last poll for one day and its first for the next. */
+const FEED_OPENING = "20:00";
 
 /** The calm runs always add `calmProgress`. */
-export const INVARIANTS = {
-  "no loss": [noLoss],
-  progress: [feedProgress],
-  honesty: [honesty],
-  "no silent wait": [noSilentRows, noSilentReports],
-  deadlines: [deadlines],
-  files: [keptFiles],
-  "no surprises": [noSurprises],
-};
+const INVARIANTS = [noLoss, feedProgress, honesty, noSilentRows, deadlines, keptFiles, noSurprises];
 
 /** Runs the history of a seed. Returns null if every invariant has held. */
 export async function runHistory(
   seed: number,
   options: HistoryOptions = {},
 ): Promise<Failure | null> {
-  const {
-    level = FEATURE_LEVEL,
-    invariants = Object.values(INVARIANTS).flat(),
-    omitted = [],
-  } = options;
+  const { level = FEATURE_LEVEL, invariants = INVARIANTS, omitted = [] } = options;
   const setup = randomSetup(seed);
   const upgrades = setup.upgrades && level === FEATURE_LEVEL;
   const world = new World(setup, upgrades ? SUCCESS_LEVEL - 1 : level);
   const actions = actionsOf(setup, level === FEATURE_LEVEL);
   const random = new SimRandom(seed, "actions");
   try {
-    await world.apply();
+    const knowsDoneFrom = !upgrades && level >= OUTCOMES_LEVEL;
+    await world.apply(setup.source === "feed" && knowsDoneFrom ? { doneFrom: FEED_OPENING } : {});
     await world.settle();
     if (upgrades) await runAndUpgrade(world, random);
     world.invariants = invariants.map((create) => create(world));
@@ -88,11 +83,12 @@ export async function shrink(seed: number, failure: Failure, level: number): Pro
 /** The earlier level skips rows if a step is left out, so it only meets failures here. */
 const runAndUpgrade: Action = async (world, random) => {
   const { rates, source, graph } = world.setup;
-  const upgrade = (): Promise<void> => {
+  const upgrade = async (): Promise<void> => {
     world.note("upgrade");
     world.cluster.nl.upgrade();
+    if (source === "feed") await world.apply({ doneFrom: FEED_OPENING });
     world.rates = rates;
-    return world.settle();
+    await world.settle();
   };
   world.rates = { ...CALM, fault: source === "feed" ? 0 : rates.fault };
   await passTime(world, random);

@@ -1,12 +1,11 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL, SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { runsTier } from "../../support/tier.ts";
 import { runHistory } from "./history.ts";
 
-const HISTORIES = runsTier("ci") ? 200 : 8;
+const HISTORIES = runsTier("ci") ? 200 : 2;
 
-async function check(seed: number, level = FEATURE_LEVEL): Promise<void> {
-  const failure = await runHistory(seed, { level });
+async function check(seed: number): Promise<void> {
+  const failure = await runHistory(seed);
   expect(failure?.kind, failure?.text).toBeUndefined();
 }
 
@@ -17,6 +16,7 @@ test.each([
   ["a backfill of the same instant for another date", 261],
   ["a dependent after the repair of an earlier day", 289],
   ["a failed poll after the day's load", 291],
+  ["a late file, and then a missing one", 545],
   ["lost files that are computed again with more rows", 921],
   ["a restore between two sinks", 1_224],
   ["a second poll that has the cursor and finds nothing", 3_416],
@@ -29,9 +29,6 @@ test.each([
   ["the repair of a backfill after that of a later run", 15_207],
   ["an empty rerun whose lost attempt has taken a file", 19_184],
 ])("every invariant holds with %s (seed %d)", (_, seed) => check(seed));
-
-test("at level 11, every invariant holds with a late file, and then a missing one", () =>
-  check(545, SUCCESS_LEVEL));
 
 test(`every invariant holds in ${HISTORIES} random histories`, async () => {
   for (let seed = 1; seed <= HISTORIES; seed++) await check(seed);

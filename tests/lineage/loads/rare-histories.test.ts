@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
-import { SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
+import { OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { ALICE } from "../api-cluster.ts";
 import { HOUR } from "../weeks/definition.ts";
 import { FRIDAYS, ZONE } from "./calendar.ts";
@@ -57,7 +57,7 @@ async function createLoad(level: number, fields: object, codes: readonly number[
   };
 }
 
-describe.each([SUCCESS_LEVEL - 1, SUCCESS_LEVEL])("at level %d", (level) => {
+describe.each([SUCCESS_LEVEL, OUTCOMES_LEVEL])("at level %d", (level) => {
   test("the cursor stays if only one of two sinks has followed a second read", async () => {
     const { pass, rerun, cursor } = await createLoad(level, {}, [0, 0, 1]);
     pass(1);

@@ -66,8 +66,8 @@ export class World {
   readonly programs: Programs;
   readonly log: LogLine[] = [];
   readonly trace: string[] = [];
-  /** The times of `report` that a command has named as released. */
-  readonly released = new Set<number>();
+  /** The times of `load` at which an array had no items. */
+  readonly emptyArrays = new Set<number>();
   invariants: readonly Invariant[] = [];
   definition: Definition;
   rates: Rates;
@@ -86,7 +86,7 @@ export class World {
       ...setup,
       level,
       run: (task) => this.#run(task),
-      listItems: () => this.#listItems(),
+      listItems: ({ at }) => this.#listItems(at),
       onMessage: (subject) => this.#onMessage(subject),
     });
   }
@@ -118,10 +118,8 @@ export class World {
   }
 
   noteEffects(effects: readonly RunEffect[]): void {
-    for (const { kind, instants, message } of effects) {
+    for (const { kind, message } of effects)
       if (kind !== "outcome" && kind !== "shared") this.note(`  ${kind}: ${message}`);
-      if (kind === "released") for (const at of instants) this.released.add(at);
-    }
   }
 
   /** Stops at each time of a schedule, and before and at each deadline. */
@@ -189,9 +187,11 @@ export class World {
     return exit;
   }
 
-  #listItems(): readonly string[] {
+  #listItems(at: number): readonly string[] {
     const items = this.programs.listItems();
-    if (items.length === 0) this.note("    an array is empty");
+    if (items.length > 0) return items;
+    this.note("    an array is empty");
+    this.emptyArrays.add(at);
     return items;
   }
 

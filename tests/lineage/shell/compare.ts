@@ -12,7 +12,7 @@ const BATCH_SIZE = 200;
 export async function* compareSeeds(
   { from, count }: { readonly from: number; readonly count: number },
   level: number,
-): AsyncGenerator<Failure> {
+): AsyncGenerator<Failure, undefined> {
   for (let first = from; first < from + count; first += BATCH_SIZE) {
     const length = Math.min(BATCH_SIZE, from + count - first);
     const scenarios = Array.from({ length }, (_, index) => randomScenario(first + index));

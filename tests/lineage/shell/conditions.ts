@@ -3,9 +3,10 @@ import { DEADLINE_HOUR, isPeriod, isWithin, type Scenario, START } from "./scena
 import type { Work, WorkLog } from "./work-log.ts";
 
 /** For an alert such as `load failing`. An alert that is not listed must not be active. */
-export type Expected = ReadonlyMap<string, "must" | "may">;
+export type Expected = ReadonlyMap<string, NonNullable<Verdict>>;
 
-type Verdict = "must" | "may" | null;
+/** An alert that `continues` must not begin, but its work is still undelivered. */
+type Verdict = "must" | "may" | "continues" | null;
 
 /** What a user knows at one moment. */
 type Knowledge = {
@@ -94,11 +95,12 @@ function deadline({ scenario, log, now, times }: Knowledge): Verdict {
   if (!flow.polls) return since.some(({ work }) => hasLoaded(work)) ? null : "must";
   const loads = times.flatMap((one) => (hasLoaded(one.work) ? log.latestOf(one.at) : []));
   const files = rows.flatMap((row) => (row.dueAt >= at ? row.at : []));
-  const hasFile = loads.some((load) => load.rows.some((row) => files.includes(row)));
-  if (hasFile) return since.some(({ work }) => work !== null && work !== "failed") ? null : "may";
-  // Nobody outside the job can distinguish an older file that was loaded in the awaited one's period.
   const opensAt = at - (alerts.opensAtMidnight ? DEADLINE_HOUR * HOUR : EARLY_MILLIS);
-  return loads.some((load) => load.now >= opensAt) ? "may" : "must";
+  // Outside the job, nobody can see which file a run has loaded. A run stands for its own time.
+  const withFile = loads.filter((load) => load.rows.some((row) => files.includes(row)));
+  if (!withFile.some(({ task }) => task.at >= opensAt))
+    return loads.some((load) => load.now >= opensAt) ? "may" : "must";
+  return since.some(({ work }) => work !== null && work !== "failed") ? null : "may";
 }
 
 function noNode({ scenario, now, times }: Knowledge): Verdict {
@@ -112,10 +114,14 @@ function heldRows({ scenario, log, times }: Knowledge): Verdict {
   const since = times.slice(times.findLastIndex(({ work }) => work === "done") + 1);
   const held = since.filter(({ work }) => isUnfinished(work));
   const spansDay = (some: typeof held) => (some.at(-1)?.at ?? 0) - (some[0]?.at ?? 0) >= DAY;
-  if (scenario.flow.cursor !== "carry" || !spansDay(held)) return null;
+  if (scenario.flow.cursor !== "carry" || held.length === 0) return null;
+  if (!spansDay(held)) return "continues";
   // The rerun of a time that was done holds nothing, and neither does a run without rows.
+  // With `no_success_for`, the user has chosen how long an input may be missing.
   const hasRows = (at: number) => log.latestOf(at).some(({ rows }) => rows.length > 0);
-  const isCertain = since.every(({ work }) => work !== "scratch");
+  const isCertain =
+    since.every(({ work }) => work !== "scratch") &&
+    (scenario.alerts.noSuccessMillis === null || held.every(({ work }) => work === "partial"));
   return isCertain && spansDay(held.filter(({ at }) => hasRows(at))) ? "must" : "may";
 }
 

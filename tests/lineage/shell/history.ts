@@ -91,8 +91,11 @@ export class History {
   }
 
   settle(): void {
+    const count = this.#messages.length;
     this.#mayElect();
     this.cluster.settle();
+    // An alert whose cause has already passed ends at the leader's next review.
+    if (this.#messages.length > count) this.settle();
   }
 
   #stops(): readonly Stop[] {
@@ -152,12 +155,14 @@ export class History {
     const count = log.attempts.length;
     const before = expectedAlerts(scenario, log, nl.now);
     await act();
-    const ended = new Set(log.attempts.slice(count).map(({ task }) => task.at));
-    for (const at of ended) this.#repeats.onEnd(at);
+    const final = log.attempts
+      .slice(count)
+      .filter((one) => log.latestOf(one.task.at).includes(one));
+    for (const { task } of final) this.#repeats.onEnd(task.at);
     const due = scenario.times.filter((at) => this.#checkedAt < at && at < nl.now);
     const interval = {
       messages: this.#messages.splice(0),
-      failed: [...ended].filter((at) => log.workOf(at) === "failed"),
+      failed: final.flatMap(({ task, result }) => (result === "failed" ? task.at : [])),
       missed: missedTimes({ scenario, times: due.map((at) => ({ at, work: log.workOf(at) })) }),
       hasDeadline: nextHour([DEADLINE_HOUR], this.#checkedAt) < nl.now,
       before,

@@ -61,8 +61,7 @@ export class MessageCheck {
     if (begins === this.active.has(alert))
       yield { promise: "messages", what: `${alert} ${begins ? "begins" : "ends"} twice`, detail };
     const hasCause =
-      before.has(alert) ||
-      after.has(alert) ||
+      [before, after].some((one) => (one.get(alert) ?? "continues") !== "continues") ||
       this.#required(interval).includes(alert) ||
       (alert === "report stuck" && failed.length > 0);
     if (begins && !hasCause) yield { promise: "quiet", what: `${alert} has no cause`, detail };

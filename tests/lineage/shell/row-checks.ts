@@ -1,5 +1,5 @@
 import { upstreamOf } from "./flow.ts";
-import { type Scenario, timeText } from "./scenario.ts";
+import { nextHour, type Scenario, timeText } from "./scenario.ts";
 import type { Delivered } from "./script.ts";
 import type { Violation } from "./violation.ts";
 import type { Attempt, WorkLog } from "./work-log.ts";
@@ -7,13 +7,30 @@ import type { Attempt, WorkLog } from "./work-log.ts";
 /** Each sink has every row that sh has delivered to it. */
 export function* lostRows(scenario: Scenario, log: WorkLog, bySh: Delivered): Generator<Violation> {
   for (const [sink, rows] of bySh) {
-    if (sink === "report" && !scenario.hasReport) continue;
     const missing = [...rows.difference(log.sinks.get(sink) ?? new Set())];
-    const lost = missing.filter((row) => !isPassedByEmptyArray(scenario, log, { sink, row }));
-    const what = sink === "report" ? "a dependent did not run" : "a sink lacks rows";
+    const [what, lost] =
+      sink === "report"
+        ? ["a dependent did not run", missing.filter((at) => lacksReport(scenario, log, at))]
+        : [
+            "a sink lacks rows",
+            missing.filter((row) => !isPassedByEmptyArray(scenario, log, { sink, row })),
+          ];
     if (lost.length > 0)
       yield { promise: "no loss", what, detail: `${sink}: ${lost.map(timeText)}` };
   }
+}
+
+/** The repair of a poll can find newer rows. Their report may have any time up to the next one. */
+function lacksReport(
+  { hasReport, flow, incidents, hours }: Scenario,
+  log: WorkLog,
+  at: number,
+): boolean {
+  const repairs = incidents.filter((one) => one.kind === "repair").filter((one) => one.at === at);
+  const until = flow.polls && repairs[0] ? nextHour(hours, repairs[0].now) : at;
+  return (
+    hasReport && ![...(log.sinks.get("report") ?? [])].some((one) => at <= one && one <= until)
+  );
 }
 
 /**

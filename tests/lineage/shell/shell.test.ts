@@ -1,15 +1,33 @@
 import { expect, test } from "bun:test";
-import { OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
-import { compareSeeds } from "./compare.ts";
+import { FEATURE_LEVEL, OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
+import { runsTier } from "../../support/tier.ts";
+import { compareSeeds, explain } from "./compare.ts";
 
-test.each([
+const SHORT_COUNT = runsTier("ci") ? 250 : 20;
+const HISTORIES = runsTier("release") ? 20_000 : SHORT_COUNT;
+const COUNT = Math.min(HISTORIES, 500);
+const FIRST_SEEDS = Array.from({ length: HISTORIES / COUNT }, (_, index) => 1 + index * COUNT);
+
+const FORMER_FAILURES = [
   ["a rerun with another target", 176, "no loss: a sink lacks rows"],
   ["a rerun with a longer timeout", 20, "no repeat: finished rows are read again"],
   ["a wait for a concurrency key", 33, "quiet: load stuck has no cause"],
   ["an outage at a deadline", 1, "messages: no load done_by"],
   ["a file that arrives in the evening", 6, "recovery: load done_by remains"],
-])("the rules of level 11 break a promise after %s (seed %d)", async (_, from, kind) => {
+] as const;
+
+async function check(from: number, count: number): Promise<void> {
+  const { value: failure } = await compareSeeds({ from, count }, FEATURE_LEVEL).next();
+  expect(failure?.kind, failure && (await explain(failure, FEATURE_LEVEL))).toBeUndefined();
+}
+
+test.each(FIRST_SEEDS)(`every promise holds in ${COUNT} histories from seed %d`, (from) =>
+  check(from, COUNT),
+);
+
+test.each(FORMER_FAILURES)("only level 11 breaks a promise after %s", async (_, from, kind) => {
   const failures = await Array.fromAsync(compareSeeds({ from, count: 1 }, OUTCOMES_LEVEL - 1));
 
   expect(failures.map((failure) => failure.kind)).toContain(kind);
+  await check(from, 1);
 });

@@ -53,13 +53,13 @@ export class WorkLog {
     this.#latest.delete(at);
   }
 
-  /** Null if no step of that time has run. */
+  /** Null until a step of that time has failed, or its rows have been read. */
   workOf(at: number): Work | null {
     const latest = this.latestOf(at);
     const isClosed = (test: (step: Step) => boolean) =>
       latest.some(({ step, result }) => result === "closed" && test(step));
-    if (latest.length === 0) return null;
     if (latest.some(({ result }) => result === "failed")) return "failed";
+    if (!latest.some(({ step }) => step.kind === "read")) return null;
     if (isClosed(({ kind }) => kind === "read")) return "idle";
     if (isClosed(isSecondInput)) return "unpaired";
     if (latest.some(({ isScratch }) => isScratch)) return "scratch";

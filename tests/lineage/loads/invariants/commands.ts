@@ -18,15 +18,14 @@ const OFFSET_HOURS: Readonly<Record<string, number>> = { "Asia/Tokyo": 9, "Europ
 export const dateIn = (timezone: string, at: number): string =>
   new Date(at + (OFFSET_HOURS[timezone] ?? 0) * 3_600_000).toISOString().slice(0, 10);
 
-/** It leaves no date unloaded, and repeats none that has succeeded without naming it. */
+/** It leaves no date unloaded, and its preview names each successful date that it repeats. */
 export function checkLoadBackfill({ programs }: World, backfill: DailyBackfill): void {
   for (const { date, hasRun, isNamed, skip } of datesOf(backfill, "load")) {
     if (hasRun === skip)
       throw new Violation("no surprises", "a backfill differs from its preview", date);
-    if (isNamed) continue;
     if (!programs.source.published.has(date))
       throw new Violation("no surprises", "a backfill left a date unloaded", date);
-    if (hasRun && backfill.succeeded.has(date) && !backfill.isRerun)
+    if (hasRun && backfill.succeeded.has(date) && !backfill.isRerun && !isNamed)
       throw new Violation("no surprises", "a backfill repeated a date", date);
   }
 }

@@ -1,36 +1,26 @@
-import { type LogLine, rowsOf } from "../programs.ts";
-import { hasCursor, type Row } from "../sources.ts";
-import { type Invariant, remarkOf, rowsText, type World } from "../world.ts";
+import { isCompleted, type LogLine, rowsOf } from "../programs.ts";
+import { hasCursor } from "../sources.ts";
+import { type Invariant, rowsText, type World } from "../world.ts";
 import { Violation } from "./violation.ts";
 
 /**
- * After the calm runs, each sink has every numbered row, without a repair. A row that is missing
- * from an inbox was taken by a run that had a failure message or a remark.
+ * After the calm runs, each sink has every numbered row, without a repair. Reading an inbox removes
+ * its rows, so there a script too loses those of a run whose steps fail or skip the others.
  */
 export function noLoss(world: World): Invariant {
   const { source, sinks } = world.programs;
-  const takenBy = new Map<Row, number>();
-  const reported = new Set<Row>();
-  const report = (at: number | undefined): void => {
-    for (const [row, runAt] of takenBy) if (runAt === at) reported.add(row);
-  };
-  const take = (line: LogLine): void => {
-    for (const row of rowsOf(line)) takenBy.set(row, line.task.at);
+  const isUndisturbed = ({ task }: LogLine): boolean => {
+    const own = world.log.filter((one) => one.task.at === task.at && one.task.schedule === "load");
+    const readers = own.filter((one) => one.task.name === task.name);
+    return own.every(isCompleted) && readers.length === 1 && !world.emptyArrays.has(task.at);
   };
   return {
-    observe({ lines, runs, messages }) {
-      for (const line of lines) take(line);
-      for (const { job } of messages) report(job?.scheduled?.at);
-      for (const run of runs)
-        if (remarkOf(run) !== "" || run.state !== "completed") report(run.instant);
-    },
     finish() {
-      const lastRead = world.log.findLast(({ kind }) => kind === "read")?.task.at ?? 0;
-      const isOwed = (row: Row): boolean =>
-        hasCursor(source.kind)
-          ? Number(row.id) <= lastRead
-          : source.kind === "inbox" && takenBy.has(row) && !reported.has(row);
-      const lost = new Set(source.rows.filter(isOwed)).difference(sinks.delivered());
+      const reads = world.log.filter(({ kind }) => kind === "read");
+      const owed = hasCursor(source.kind)
+        ? source.rows.filter(({ id }) => Number(id) <= (reads.at(-1)?.task.at ?? 0))
+        : reads.filter(isUndisturbed).flatMap(rowsOf);
+      const lost = new Set(owed).difference(sinks.delivered());
       if (lost.size > 0) throw new Violation("no loss", "rows never arrived", rowsText(lost));
     },
   };

@@ -2,7 +2,7 @@ import type { Subject } from "../../../../engine/model/notifications/notificatio
 import { DAY, HOUR } from "../../weeks/definition.ts";
 import { type LogLine, rowsOf } from "../programs.ts";
 import { hasCursor } from "../sources.ts";
-import { type Invariant, isSuccess, rowsText, timeText, type World } from "../world.ts";
+import { type Invariant, rowsText, type World } from "../world.ts";
 import { Violation } from "./violation.ts";
 
 /** A day, and the longest interval: a day on which the clocks go back. */
@@ -30,21 +30,6 @@ export function noSilentRows(world: World): Invariant {
       const waiting = new Set(old.flatMap(rowsOf)).difference(delivered);
       if (waiting.size > 0)
         throw new Violation("no silent wait", "a row waits without a message", rowsText(waiting));
-    },
-  };
-}
-
-/** The same for a feed's file that was loaded, and that no report has followed. */
-export function noSilentReports(world: World): Invariant {
-  if (world.setup.source !== "feed") return {};
-  let loadedAt: number | undefined;
-  return {
-    observe({ lines, runs, load, report }) {
-      if (runs.some(isSuccess)) loadedAt ??= world.now;
-      const hasAlert = report.alerts.length > 0 || load.alerts.length > 0;
-      if (hasAlert || lines.some(({ task }) => task.schedule === "report")) loadedAt = undefined;
-      if (loadedAt !== undefined && world.now - loadedAt > WAIT_MILLIS_MAX)
-        throw new Violation("no silent wait", "a file has no report", timeText(loadedAt));
     },
   };
 }

@@ -1,0 +1,50 @@
+import type { Edit, Mutant } from "./mutant.ts";
+
+const DUE_ALERTS = "engine/leader/schedules/due-alerts.ts";
+const DEADLINE = "engine/leader/schedules/deadline.ts";
+
+const mutant = (id: string, what: string, edit: Edit): Mutant => ({
+  id,
+  what,
+  detectedBy: { tests: "tests/lineage/shell/shell.test.ts" },
+  edits: [edit],
+});
+
+/** Bugs by which a schedule is noisier, quieter or less exact than a script under cron. */
+export const ALERT_MUTANTS: readonly Mutant[] = [
+  mutant("AL1", "no alert ever begins", {
+    file: DUE_ALERTS,
+    find: "if (detail !== undefined) changes.push(",
+    replace: "if (false) changes.push(",
+  }),
+  mutant("AL2", "every schedule is stuck", {
+    file: DUE_ALERTS,
+    find: "stuckTime(watched, PRESENT_TIMES)?.detail",
+    replace: '"stuck"',
+  }),
+  mutant("AL3", "every deadline alerts", {
+    file: DEADLINE,
+    find: "if (isDeadlineMet(",
+    replace: "if (false && isDeadlineMet(",
+  }),
+  mutant("AL4", "the cursor never advances", {
+    file: "engine/state/runs/conclude-run.ts",
+    find: "heldBy ? run : finishCarrying",
+    replace: "true ? run : finishCarrying",
+  }),
+  mutant("AL5", "NL_PREVIOUS_AT never advances", {
+    file: "engine/state/runs/carry.ts",
+    find: "if (!carries(definition)) return { previousAt };",
+    replace: "if (!carries(definition)) return {};",
+  }),
+  mutant("AL6", "a held cursor raises no alert", {
+    file: "engine/state/alerts/owed-times.ts",
+    find: "heldCursor(view, schedule)",
+    replace: "undefined",
+  }),
+  mutant("AL7", "a late file meets the next deadline despite done_from", {
+    file: DEADLINE,
+    find: "doneFrom === undefined ?",
+    replace: "true ?",
+  }),
+];
