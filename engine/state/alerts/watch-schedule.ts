@@ -183,7 +183,7 @@ function noteMissedTimes(applying: Applying, before: Schedule, command: FireSche
 }
 
 /** Call when a run has its result. A completed run sends no other message about its leftovers. */
-export function noteLeftovers(applying: Applying, run: ScheduledRun): void {
+export function noteRunFiles(applying: Applying, run: ScheduledRun): void {
   const { state, at } = applying;
   const schedule = presentSchedule(state, historyKey(run));
   const remarks = run.remarks?.filter(raisesAlert) ?? [];

@@ -1,14 +1,14 @@
 import { OUTCOMES_LEVEL, RUN_RECORDS_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { newestWithin } from "../../model/limits.ts";
-import { noteLeftovers } from "../alerts/watch-schedule.ts";
+import { noteRunFiles } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { noteHeldWork, releaseWork } from "../legacy/alerts/held-work.ts";
-import { noteLeftovers as noteLeftoversBefore12 } from "../legacy/alerts/leftovers-alert.ts";
+import { noteLeftovers } from "../legacy/alerts/leftovers-alert.ts";
 import { isInProgress } from "../lineage/flow-outcome.ts";
 import { earlierNeeds } from "../schedules/needed-run.ts";
 import { releaseValues, valueId } from "./carried-value.ts";
@@ -101,10 +101,10 @@ export function recordJobEnd(applying: Applying, job: Job): void {
 function putResult(applying: Applying, run: ScheduledRun, result: RunResult): void {
   const concluded = concludeRun(applying, withResult(applying.state, run, result), result);
   putRun(applying, concluded);
-  if (applying.state.featureLevel >= OUTCOMES_LEVEL) noteLeftovers(applying, concluded);
+  if (applying.state.featureLevel >= OUTCOMES_LEVEL) noteRunFiles(applying, concluded);
   else {
     noteHeldWork(applying, concluded);
-    noteLeftoversBefore12(applying, concluded);
+    noteLeftovers(applying, concluded);
   }
 }
 

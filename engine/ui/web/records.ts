@@ -40,7 +40,7 @@ export function jobFromRecord(record: JobRow & Partial<JobDetail>): Job {
   };
 }
 
-const attemptFromRecord = (record: AttemptRecord): Attempt => ({
+const attemptFromRecord = ({ files: _, ...record }: AttemptRecord): Attempt => ({
   ...record,
   ...usageFromRecord(record),
   memoryBytes: record.memoryBytes ?? undefined,

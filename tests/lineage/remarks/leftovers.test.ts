@@ -173,6 +173,16 @@ test("the alert about a backfill outlasts an earlier success of a later time, an
   expect(sent(load)).toEqual(["leftovers firing"]);
 });
 
+test("the alert of a manual run stays although its schedule is paused", async () => {
+  const jobs = { fetch: FETCH, write: { ...STEP, after: "fetch" } };
+  const load = await ScriptedLoad.create({ paused: true, notify: "command", jobs });
+
+  successOf(await load.start({}, withGroup("resumed")));
+  load.passHours(1);
+
+  expect(sent(load)).toEqual(["leftovers firing"]);
+});
+
 test("an attempt on a worker of release 1.4.0 raises the alert by its note", async () => {
   const load = await createLoad();
 
