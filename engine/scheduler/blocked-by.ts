@@ -44,4 +44,4 @@ function stepAhead(view: ClusterView, job: Job): Job | undefined {
   return undefined;
 }
 
-const named = ({ id, spec }: Job): string => `${specOf(spec).name || "job"} (${id})`;
+export const named = ({ id, spec }: Job): string => `${specOf(spec).name || "job"} (${id})`;

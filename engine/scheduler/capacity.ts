@@ -26,12 +26,21 @@ export type Capacity = {
   readonly memory: MemoryPool;
   /** Higher than the value of every node whose last job was assigned earlier. */
   turn: number;
-  /** Reserved for a job further ahead in the queue that fits nowhere yet. */
-  isReserved: boolean;
+  /** A job further ahead in the queue that fits nowhere yet. */
+  reservedFor: Job | null;
+  /** That job lets nothing else start here. */
+  isExclusive: boolean;
+  /** What reservations leave to jobs of no schedule. Infinite without one. */
+  spareSlots: number;
+  spareCpuMillis: number;
 };
 
 /** The memory that the nodes of one machine share. */
-type MemoryPool = { freeBytes: number; readonly members: Capacity[] };
+export type MemoryPool = {
+  freeBytes: number;
+  spareBytes: number;
+  readonly members: Capacity[];
+};
 
 export const demandOf = ({ spec, principal }: Job): Demand => spec.demandOf(principal);
 
@@ -55,7 +64,11 @@ export function capacitiesOf(
   const capacities = nodes.map((node): Capacity => {
     const held = view.heldOn(node.id);
     const poolId = memoryPoolId(node);
-    const memory = pools.get(poolId) ?? { freeBytes: node.memoryBytes, members: [] };
+    const memory = pools.get(poolId) ?? {
+      freeBytes: node.memoryBytes,
+      spareBytes: Number.POSITIVE_INFINITY,
+      members: [],
+    };
     if (poolId !== "") pools.set(poolId, memory);
     const capacity: Capacity = {
       node,
@@ -70,7 +83,10 @@ export function capacitiesOf(
       freeMemoryBytes: node.memoryBytes - held.memoryBytes,
       memory,
       turn: held.turn,
-      isReserved: false,
+      reservedFor: null,
+      isExclusive: false,
+      spareSlots: Number.POSITIVE_INFINITY,
+      spareCpuMillis: Number.POSITIVE_INFINITY,
     };
     memory.freeBytes -= held.memoryBytes;
     memory.members.push(capacity);
@@ -90,4 +106,7 @@ export function take(capacity: Capacity, demand: Demand): void {
   capacity.freeCpuMillis -= demand.cpuMillis;
   capacity.freeMemoryBytes -= demand.memoryBytes;
   capacity.memory.freeBytes -= demand.memoryBytes;
+  capacity.spareSlots -= 1;
+  capacity.spareCpuMillis -= demand.cpuMillis;
+  capacity.memory.spareBytes -= demand.memoryBytes;
 }

@@ -45,6 +45,10 @@ export class FairShare {
     }
   }
 
+  get hasShares(): boolean {
+    return this.#jobsPerShare !== null;
+  }
+
   mayHaveMore(job: Job): boolean {
     if (this.#freeParallel(job) <= 0) return false;
     return this.#subjectsOf(job).every(

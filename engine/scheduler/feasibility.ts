@@ -20,8 +20,7 @@ export type Obstacle =
   | { readonly kind: "too-small"; readonly missing: Missing }
   | { readonly kind: "full"; readonly missing: Missing }
   | UnitObstacle
-  | TenureObstacle
-  | { readonly kind: "reserved" };
+  | TenureObstacle;
 
 /** The missing amount, in the resource's unit. */
 export type Missing =
@@ -34,8 +33,7 @@ export function obstacleFor(capacity: Capacity, demand: Demand): Obstacle | null
   const permanent = permanentObstacle(capacity, demand);
   if (permanent !== null) return permanent;
   const missing = missingNow(capacity, demand);
-  if (missing !== null) return { kind: "full", missing };
-  return capacity.isReserved ? { kind: "reserved" } : null;
+  return missing === null ? null : { kind: "full", missing };
 }
 
 const missingNow = (capacity: Capacity, demand: Demand): Missing | null =>

@@ -2,8 +2,9 @@ import type { NodeRecord } from "../state/cluster-state.ts";
 import type { Demand, NodeRequirements } from "../state/store/demand.ts";
 import type { Least } from "../state/store/waiting-kinds.ts";
 import { CandidateNodes } from "./candidate-nodes.ts";
-import { type Capacity, take } from "./capacity.ts";
+import { type Capacity, demandOf, take } from "./capacity.ts";
 import { closedTo, hasDriver, NAME_LABEL, unsuitedFor } from "./feasibility.ts";
+import type { Reservation } from "./reservation.ts";
 import { UnsuitedRows } from "./unsuited-rows.ts";
 
 /** The capacity available to one plan, reduced as the plan assigns jobs. */
@@ -12,10 +13,9 @@ export class FreeCapacity {
   /** Read when the first job needs it. */
   #labels: ReadonlySet<string> | null = null;
   readonly #openings = new Map<NodeRequirements, CandidateNodes>();
-  readonly #none = new CandidateNodes([]);
+  readonly #openingsForRuns = new Map<NodeRequirements, CandidateNodes>();
+  readonly #none = new CandidateNodes([], false);
   readonly #unsuited: UnsuitedRows;
-  #last: { readonly requirements: NodeRequirements; readonly openings: CandidateNodes } | null =
-    null;
   /** Nodes that could take some job, if it were small enough. */
   #openCount: number;
   #turn: number;
@@ -32,23 +32,25 @@ export class FreeCapacity {
   /** False when no node would accept any of these even if it were idle. */
   suit(row: readonly Least[]): boolean {
     if (this.#unsuited.has(row)) return false;
-    if (row.some(({ requirements }) => !this.for(requirements).isNone)) return true;
+    if (row.some(({ requirements, isScheduled }) => !this.for(requirements, isScheduled).isNone))
+      return true;
     this.#unsuited.add(row);
     return false;
   }
 
-  /** A hundred thousand pending jobs cost nothing while every node is full or reserved. */
+  /** A hundred thousand pending jobs cost nothing while every node is full or reserved exclusively. */
   get isNone(): boolean {
     return this.#openCount === 0;
   }
 
   /** The candidate nodes for jobs with these requirements. */
-  for(requirements: NodeRequirements): CandidateNodes {
-    // Kinds with the same requirements are usually adjacent.
-    if (this.#last?.requirements === requirements) return this.#last.openings;
+  for(requirements: NodeRequirements, isScheduled: boolean): CandidateNodes {
+    const known = isScheduled ? this.#openingsForRuns : this.#openings;
+    let openings = known.get(requirements);
+    if (openings !== undefined) return openings;
     if (!this.#isOffered(requirements)) return this.#none;
-    const openings = this.#openings.get(requirements) ?? this.#find(requirements);
-    this.#last = { requirements, openings };
+    openings = new CandidateNodes(this.#find(requirements), isScheduled);
+    known.set(requirements, openings);
     return openings;
   }
 
@@ -64,18 +66,27 @@ export class FreeCapacity {
    * Reserves a node for a job that fits nowhere yet. If the job lacks memory, that includes the
    * nodes that share it, where later jobs would take whatever becomes free.
    */
-  keep(capacity: Capacity, demand: Demand): void {
-    const { freeBytes, members } = capacity.memory;
-    for (const member of freeBytes < demand.memoryBytes ? members : [capacity]) {
-      if (member.isReserved || !takesSomeJobs(member)) continue;
-      member.isReserved = true;
-      if (member.freeSlots > 0) this.#openCount -= 1;
-      this.#onLess(member);
-    }
+  keep(reservation: Reservation): void {
+    const { job, capacity, spare } = reservation;
+    const { memory } = capacity;
+    capacity.spareSlots = Math.min(capacity.spareSlots, spare.slots);
+    capacity.spareCpuMillis = Math.min(capacity.spareCpuMillis, spare.cpuMillis);
+    memory.spareBytes = Math.min(memory.spareBytes, spare.memoryBytes);
+    const lacksMemory = memory.freeBytes < demandOf(job).memoryBytes;
+    for (const member of lacksMemory ? memory.members : [capacity]) this.#mark(member, reservation);
+    for (const member of memory.members) this.#onLess(member);
+  }
+
+  #mark(capacity: Capacity, { job, isExclusive }: Reservation): void {
+    if (capacity.isExclusive || !takesSomeJobs(capacity)) return;
+    if (capacity.reservedFor === null || job.scheduled !== null) capacity.reservedFor = job;
+    capacity.isExclusive = isExclusive;
+    if (isExclusive && capacity.freeSlots > 0) this.#openCount -= 1;
   }
 
   #onLess(capacity: Capacity): void {
     for (const openings of this.#openings.values()) openings.onLess(capacity);
+    for (const openings of this.#openingsForRuns.values()) openings.onLess(capacity);
   }
 
   /** Rejects, without scanning the nodes, the many jobs that need something that no node has. */
@@ -87,16 +98,14 @@ export class FreeCapacity {
     return principal !== "" || needs.every(({ label }) => labels.has(label));
   }
 
-  #find(requirements: NodeRequirements): CandidateNodes {
+  #find(requirements: NodeRequirements): readonly Capacity[] {
     const attemptable = this.#attemptable(requirements);
     const suited = this.#capacities.filter(
       (capacity) => capacity.node.slots > 0 && unsuitedFor(capacity, attemptable) === null,
     );
     // A job that may prune a cache can be any job, so a low disk is its last resort.
     const spacious = suited.filter(({ isLowOnDisk }) => !isLowOnDisk);
-    const openings = new CandidateNodes(spacious.length > 0 ? spacious : suited);
-    this.#openings.set(requirements, openings);
-    return openings;
+    return spacious.length > 0 ? spacious : suited;
   }
 
   /**

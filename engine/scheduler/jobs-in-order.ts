@@ -11,13 +11,15 @@ export type Head = {
   readonly others: Iterator<QueuedJob>;
 };
 
+type IsOpen = (demand: Omit<Demand, "key">, isScheduled: boolean) => boolean;
+
 /**
  * Iterates the queue in order, skipping closed kinds of demand with one check per kind instead of
  * one per job. A closed kind stays closed, and so does every kind that needs more.
  */
 export class JobsInOrder {
   readonly #rows: Iterator<KindRow<QueuedJob>>;
-  readonly #isOpen: (demand: Least) => boolean;
+  readonly #isOpen: IsOpen;
   readonly #mayHaveMore: (job: QueuedJob) => boolean;
   readonly #suit: (row: readonly Least[]) => boolean;
   readonly #heads = new Heap<Head>((a, b) => isBefore(a.job, b.job));
@@ -27,7 +29,7 @@ export class JobsInOrder {
   constructor(
     { due, rows }: ReadyKinds<QueuedJob>,
     may: {
-      readonly isOpen: (demand: Least) => boolean;
+      readonly isOpen: IsOpen;
       readonly mayHaveMore: (job: QueuedJob) => boolean;
       /** False when no node would accept any of them even if it were idle. */
       readonly suit: (row: readonly Least[]) => boolean;
@@ -70,14 +72,15 @@ export class JobsInOrder {
   }
 
   #mayCome(demand: Demand, job: QueuedJob): boolean {
-    return this.#mayHaveMore(job) && this.#isOpen(demand);
+    return this.#mayHaveMore(job) && this.#isOpen(demand, job.scheduled !== null);
   }
 
   #coming(): WaitingKind<QueuedJob> | undefined {
     while (this.#position === this.#row.length) {
       const { done, value: row } = this.#rows.next();
       if (done === true) return undefined;
-      this.#row = this.#suit(row.least) && row.least.some(this.#isOpen) ? row.kinds : [];
+      const isOpen = (least: Least): boolean => this.#isOpen(least, least.isScheduled);
+      this.#row = this.#suit(row.least) && row.least.some(isOpen) ? row.kinds : [];
       this.#position = 0;
     }
     return this.#row[this.#position];

@@ -160,7 +160,9 @@ describe("nodes on one machine", () => {
   });
 
   test("keep its memory for a large job that waits", () => {
-    expect(placedNodes(local(), "least-loaded", [sized(6), sized(6), sized(1)])).toBe("n1");
+    const jobs = [sized(6), sized(9), sized(1), sized(1)];
+
+    expect(placedNodes(local(), "least-loaded", jobs)).toBe("n1 n2");
   });
 
   test("share nothing with other machines, other cgroups or nodes of an earlier version", () => {

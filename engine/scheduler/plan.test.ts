@@ -188,13 +188,25 @@ describe("plan: in which order", () => {
     expect(placed(planFor(cluster))).toEqual(["3.1 n1", "2.1 n1", "4.1 n1"]);
   });
 
-  test("a job that fits nowhere reserves a node, so later small jobs use only the others", () => {
+  test("a job that fits nowhere reserves a node, so later jobs that would delay it use the others", () => {
     const cluster = clusterOf({ cpuMillis: 4_000 }, { cpuMillis: 2_000 });
     cluster.start(1, needs(1_000), 1);
     cluster.submit(2, needs(4_000));
     for (let number = 3; number <= 8; number++) cluster.submit(number, needs(1_000));
 
     expect(placed(planFor(cluster))).toEqual(["3.1 n2", "4.1 n2"]);
+  });
+
+  test("later jobs start on a reserved node while the waiting job would fit next to them", () => {
+    const cluster = clusterOf({ slots: 8 });
+    cluster.start(1, needs(2_000));
+    cluster.submit(2, needs(3_000));
+    for (let number = 3; number <= 6; number++) cluster.submit(number, needs(500));
+
+    expect(placed(carryOut(cluster))).toEqual(["3.1 n1", "4.1 n1"]);
+    expect(placed(carryOut(cluster))).toEqual([]);
+    cluster.finish(1, 0);
+    expect(placed(carryOut(cluster))).toEqual(["2.1 n1"]);
   });
 
   test("small jobs that keep coming do not starve a big one", () => {
@@ -402,7 +414,13 @@ describe("plan: every cluster", () => {
       const demand = isHad
         ? wants
         : { ...wants, requirements: { ...wants.requirements, drivers: [] } };
-      const fitting = capacities.filter((capacity) => obstacleFor(capacity, demand) === null);
+      const fitting = capacities.filter(
+        (capacity) =>
+          obstacleFor(capacity, demand) === null &&
+          capacity.spareSlots > 0 &&
+          capacity.spareCpuMillis >= demand.cpuMillis &&
+          capacity.memory.spareBytes >= demand.memoryBytes,
+      );
       const best = bestOf(fitting, { job: one, demand }, "least-loaded");
       if (best !== undefined) {
         take(best, demand);
@@ -411,12 +429,15 @@ describe("plan: every cluster", () => {
       }
       const kept = closestTo(
         capacities.filter(
-          (capacity) => !capacity.isReserved && permanentObstacle(capacity, demand) === null,
+          (capacity) => !capacity.reservedFor && permanentObstacle(capacity, demand) === null,
         ),
         demand,
       );
       if (kept === undefined || keptCount === keptMax) continue;
-      kept.isReserved = true;
+      kept.reservedFor = one;
+      kept.spareSlots = kept.node.slots - 1;
+      kept.spareCpuMillis = kept.node.cpuMillis - demand.cpuMillis;
+      kept.memory.spareBytes = kept.node.memoryBytes - demand.memoryBytes;
       keptCount += 1;
     }
     return placements;

@@ -1,10 +1,9 @@
 import type { AttemptId, JobId, NodeId, UnixMillis } from "../model/ids.ts";
 import type { Placement } from "../model/job-spec.ts";
-import type { ClusterView, NodeRecord, QueuedJob } from "../state/cluster-state.ts";
+import type { ClusterView, Job, NodeRecord, QueuedJob } from "../state/cluster-state.ts";
 import type { Assignment } from "../state/command.ts";
 import { grownMemoryOf } from "../state/jobs/attempts/grow-memory.ts";
 import type { Demand } from "../state/store/demand.ts";
-import type { Least } from "../state/store/waiting-kinds.ts";
 import type { UpcomingRun } from "./ahead/awaited-nodes.ts";
 import { planAhead, type Turnover } from "./ahead/plan-ahead.ts";
 import { QueuedAttempts } from "./ahead/queued-attempts.ts";
@@ -15,7 +14,8 @@ import { FairShare } from "./fair-share.ts";
 import { FreeCapacity } from "./free-capacity.ts";
 import { HeldBackJobs } from "./inputs/held-back-jobs.ts";
 import { type Head, JobsInOrder } from "./jobs-in-order.ts";
-import { bestOf, closestTo, commonScore } from "./ranking.ts";
+import { bestOf, commonScore } from "./ranking.ts";
+import { Reservations } from "./reservation.ts";
 import { Turns } from "./turns.ts";
 
 export type PlanInput = Pick<AvoidInput, "avoidances" | "retryWaitMillis"> & {
@@ -62,7 +62,9 @@ export type Plan = {
 
 type Draft = {
   readonly input: PlanInput;
+  readonly capacities: readonly Capacity[];
   readonly freeCapacity: FreeCapacity;
+  readonly reservations: Reservations;
   readonly assignments: Assignment[];
   readonly placed: Map<JobId, QueuedJob>;
   readonly queued: QueuedAttempts;
@@ -82,24 +84,52 @@ const PASSED_MAX = 1_024;
 
 /**
  * Decides which pending jobs start where, by priority, then submission, except for `Turns`. A job that
- * fits nowhere now reserves the node that is closest to fitting it, so that later, smaller jobs use
- * only the other nodes and cannot starve it.
+ * fits nowhere now reserves the node that is closest to fitting it, so that later, smaller jobs
+ * cannot starve it (`Reservations`).
  *
  * A plan keeps no state: a reservation lasts for one plan, and the next plan derives it again.
  * Assignments that are still being committed count as taken, so no capacity is given out twice.
  * No running job is stopped.
  *
  * For example, two nodes have 8 GiB each, of which n1 has 5 free and n2 has 2. The queue has a job
- * of 6 GiB, and then many of 1 GiB. The large job reserves n1, and two small jobs start on n2. When
- * a job on n1 ends, its memory is therefore still free for the large job.
+ * of 6 GiB, and then many of 1 GiB. The large job reserves n1, so only two small jobs start there.
+ * When the earlier jobs on n1 have ended, 6 GiB are therefore free for the large job.
  */
 export function plan(input: PlanInput): Plan {
+  const { capacities, assignments, placed, shares, units, avoided } = fillSlots(input);
+  const ahead = planAhead(input, { capacities, assignments, placed, shares, units, avoided });
+  const dueAt = Math.min(input.view.nextDueAt(input.now) ?? Infinity, avoided.opensAt);
+  return {
+    assignments: [...assignments, ...ahead.assignments],
+    recalls: ahead.recalls,
+    trials: avoided.trials,
+    nextDueAt: dueAt === Infinity ? null : (dueAt as UnixMillis),
+  };
+}
+
+/** The other jobs whose reservations keep a job off nodes. Empty if a plan would start it. */
+export function reservationsAgainst(input: PlanInput, jobId: JobId): ReadonlyMap<NodeId, Job> {
+  const { capacities, placed } = fillSlots(input);
+  const found = new Map<NodeId, Job>();
+  if (placed.has(jobId)) return found;
+  for (const { node, reservedFor, memory } of capacities) {
+    const jobs = [reservedFor, ...memory.members.map((member) => member.reservedFor)];
+    const other = jobs.find((one) => one !== null && one.id !== jobId);
+    if (other) found.set(node.id, other);
+  }
+  return found;
+}
+
+function fillSlots(input: PlanInput): Draft {
   const capacities = capacitiesOf(input, nodesInUse(input.view));
   const heldBack = new HeldBackJobs(input.view);
+  const shares = new FairShare(input.view, capacities, input.inFlight);
   const draft: Draft = {
     input,
+    capacities,
     freeCapacity: new FreeCapacity(capacities),
-    shares: new FairShare(input.view, capacities, input.inFlight),
+    reservations: new Reservations(input.view, shares.hasShares),
+    shares,
     units: new CountedUnits(input.view, input.inFlight),
     avoided: new AvoidedNodes(input, capacities, heldBack),
     heldBack,
@@ -112,16 +142,8 @@ export function plan(input: PlanInput): Plan {
     passedCount: 0,
   };
   do fill(draft);
-  while (draft.shares.giveTheRest());
-  const { assignments, placed, shares, units, avoided } = draft;
-  const ahead = planAhead(input, { capacities, assignments, placed, shares, units, avoided });
-  const dueAt = Math.min(input.view.nextDueAt(input.now) ?? Infinity, avoided.opensAt);
-  return {
-    assignments: [...assignments, ...ahead.assignments],
-    recalls: ahead.recalls,
-    trials: avoided.trials,
-    nextDueAt: dueAt === Infinity ? null : (dueAt as UnixMillis),
-  };
+  while (shares.giveTheRest());
+  return draft;
 }
 
 /** A personal worker costs a plan nothing while its owner has no unfinished job. */
@@ -133,7 +155,7 @@ function fill(draft: Draft): void {
   if (isFull(draft)) return;
   const kinds = draft.input.view.readyKinds(draft.input.now);
   const jobs = new JobsInOrder(kinds, {
-    isOpen: (demand) => isOpen(draft, demand),
+    isOpen: (demand, isScheduled) => isOpen(draft, demand, isScheduled),
     suit: (row) => draft.freeCapacity.suit(row),
     mayHaveMore: (job) => draft.shares.mayHaveMore(job),
   });
@@ -149,7 +171,8 @@ function fill(draft: Draft): void {
 /** Settles the jobs of the same owner whose turn comes before that of the job at `position`. */
 function lendPosition(draft: Draft, turns: Turns, position: QueuedJob): void {
   for (let head = turns.next(position); head && !isFull(draft); head = turns.next(position)) {
-    if (isOpen(draft, head.demand)) takeTurn(draft, turns, { head, position });
+    if (isOpen(draft, head.demand, head.job.scheduled !== null))
+      takeTurn(draft, turns, { head, position });
     if (turns.isServed(head.job)) turns.advance(head);
   }
 }
@@ -171,10 +194,10 @@ const isFull = ({ freeCapacity: capacities, assignments, input }: Draft): boolea
   capacities.isNone || assignments.length >= input.limits.assignmentsMax;
 
 /** False when no job with this demand can be placed or reserve a node. */
-function isOpen(draft: Draft, demand: Least): boolean {
+function isOpen(draft: Draft, demand: Omit<Demand, "key">, isScheduled: boolean): boolean {
   if (draft.units.areExhaustedFor(demand.requirements)) return false;
-  const openings = draft.freeCapacity.for(demand.requirements);
-  return openings.mayFit(demand) || (mayKeep(draft) && openings.mayHold(demand));
+  const openings = draft.freeCapacity.for(demand.requirements, isScheduled);
+  return openings.mayFit(demand) || (mayKeep(draft) && openings.mayReserve(demand));
 }
 
 const mayKeep = ({ keptCount, input }: Draft): boolean => keptCount < input.limits.keptMax;
@@ -242,7 +265,7 @@ function tryAssign(draft: Draft, job: QueuedJob, demand: Demand): boolean {
 
 function bestFor(draft: Draft, job: QueuedJob, demand: Demand): Capacity | undefined {
   const { policy, unanswering } = draft.input;
-  const openings = draft.freeCapacity.for(demand.requirements);
+  const openings = draft.freeCapacity.for(demand.requirements, job.scheduled !== null);
   if (!openings.mayFit(demand)) return undefined;
   const lastResorts = draft.avoided.lastResorts(job);
   const isLikeOthers =
@@ -285,13 +308,15 @@ function unlessAll(
 
 /** Reserves the node that is closest to having enough capacity for the job. */
 function keep(draft: Draft, job: QueuedJob, demand: Demand): boolean {
-  const openings = draft.freeCapacity.for(demand.requirements);
+  const openings = draft.freeCapacity.for(demand.requirements, job.scheduled !== null);
   if (draft.units.awaitUnits(openings, demand) || !mayKeep(draft)) return false;
-  const holding = openTo(draft, job, openings.holding(demand));
-  const capacity = closestTo(draft.units.fitting(holding, demand.requirements), demand);
-  if (capacity === undefined) return false;
-  draft.units.setAside(capacity.node, demand.requirements);
-  draft.freeCapacity.keep(capacity, demand);
+  const reservable = openTo(draft, job, openings.reservable(demand));
+  const fitting = draft.units.fitting(reservable, demand.requirements);
+  const unreserved = fitting.filter(({ reservedFor }) => reservedFor === null);
+  const reservation = draft.reservations.choose(job, unreserved.length > 0 ? unreserved : fitting);
+  if (reservation === undefined) return false;
+  draft.units.setAside(reservation.capacity.node, demand.requirements);
+  draft.freeCapacity.keep(reservation);
   draft.keptCount += 1;
   return true;
 }

@@ -53,7 +53,10 @@ export class Turns {
     const key = peerKey(first.job);
     return heads.reduce(
       (best, head) =>
-        peerKey(head.job) === key && this.#comesFirst(head.job, best.job) && mayStart(head)
+        peerKey(head.job) === key &&
+        head.job.anchor === undefined &&
+        this.#comesFirst(head.job, best.job) &&
+        mayStart(head)
           ? head
           : best,
       first,
@@ -66,7 +69,7 @@ export class Turns {
   }
 
   serve(job: QueuedJob): void {
-    if (this.#heads.size === 0) return;
+    if (this.#heads.size === 0 || job.anchor !== undefined) return;
     this.#served.add(job.id);
     this.#taken.set(takenKey(job), this.#view.owners.turns.newest + this.#served.size);
   }
@@ -77,7 +80,9 @@ export class Turns {
     if (done !== true) this.#add({ job, demand, others });
   }
 
+  /** A due run has its own position. If it took turns, it would use up those of a waiting job. */
   #add(head: Head): void {
+    if (head.job.anchor !== undefined) return;
     const heads = this.#headsLike(head.job);
     heads.push(head);
     this.#heads.set(peerKey(head.job), heads);

@@ -12,7 +12,7 @@ import { mayReceive } from "../state/nodes/personal-workers.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../state/quotas/quota.ts";
 import type { Demand, NodeRequirements } from "../state/store/demand.ts";
 import { workerCause } from "./awaited-worker.ts";
-import { blockedBy } from "./blocked-by.ts";
+import { blockedBy, named } from "./blocked-by.ts";
 import { type Capacity, capacitiesOf, demandOf } from "./capacity.ts";
 import {
   closestNode,
@@ -38,6 +38,7 @@ import { inputObstacle } from "./inputs/input-obstacle.ts";
 import { machineSlots } from "./machine-slots.ts";
 import { MissingUnits } from "./missing-units.ts";
 import { startPosition } from "./order/next-starts.ts";
+import { PLAN_LIMITS, reservationsAgainst } from "./plan.ts";
 import { tenureCause, tenureReason } from "./tenure-obstacle.ts";
 
 /** Why a job is waiting: a summary, and the obstacle on each node. */
@@ -60,6 +61,8 @@ type WhyInput = AvoidInput & {
 type Cause = Pick<Waiting, "words" | "remedy" | "nodeChange">;
 
 type Reasons = Omit<Waiting, "position"> & { readonly isForCapacity: boolean };
+
+const HAS_CAPACITY = "has capacity";
 
 /** Explains many jobs at one point in time. Jobs with the same demand share their reasons. */
 export class WhyWaiting {
@@ -94,6 +97,19 @@ export class WhyWaiting {
     if (kept !== null) return { words: kept, position: 0, nodes: [] };
     const { isForCapacity, ...reasons } = this.#withAvoided(job, this.#reasonsForJob(job));
     return { ...reasons, position: isForCapacity ? startPosition(view, jobId, now) : 0 };
+  }
+
+  /** Also names the jobs that have reserved free capacity. That costs a plan, so lists omit it. */
+  inDetail(jobId: JobId): Waiting | null {
+    const waiting = this.of(jobId);
+    if (!waiting?.nodes.some(({ reason }) => reason === HAS_CAPACITY)) return waiting;
+    const rest = { unanswering: this.#input.suspects, inFlight: [], limits: PLAN_LIMITS };
+    const others = reservationsAgainst({ ...this.#input, ...rest, policy: "least-loaded" }, jobId);
+    const nodes = waiting.nodes.map(({ nodeId, reason }) => {
+      const other = reason === HAS_CAPACITY ? others.get(nodeId) : undefined;
+      return { nodeId, reason: other ? `is reserved for ${named(other)}` : reason };
+    });
+    return { ...waiting, nodes };
   }
 
   /** The short form of the reason; empty when the job is not waiting. */
@@ -273,7 +289,7 @@ function reasonsFor(capacities: readonly Capacity[], demand: Demand, units: Miss
   }));
   const nodes = obstacles.map(({ gap, obstacle }) => ({
     nodeId: gap.node.id,
-    reason: obstacle === null ? "has capacity" : allReasons(obstacle, gap),
+    reason: obstacle === null ? HAS_CAPACITY : allReasons(obstacle, gap),
   }));
   const open = obstacles.filter(({ capacity }) => closedTo(capacity) === null);
   const isForCapacity = open.some(({ obstacle }) => obstacle === null || obstacle.kind === "full");
@@ -371,8 +387,6 @@ export function reasonFor(obstacle: Obstacle): string {
       return obstacle.reason;
     case "temporary":
       return tenureReason(obstacle);
-    case "reserved":
-      return "is reserved for a job ahead in the queue";
     default:
       return unreachable(obstacle);
   }

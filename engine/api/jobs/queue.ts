@@ -37,7 +37,7 @@ export const explainJob = withView<"explainJob">(({ context, view, request }) =>
   if (!job.ok) return job;
   const { id, state } = job.value;
   const why = whyWaiting(context);
-  const waiting = why.of(id);
+  const waiting = why.inDetail(id);
   return ok({
     id,
     state,

@@ -45,7 +45,7 @@ export class JobOwners {
     const live = Number(isCounted(job)) - Number(before !== null && isCounted(before));
     const running = Number(isOnNode(job)) - Number(before !== null && isOnNode(before));
     this.#countJob(job, live, running);
-    if (running > 0) this.turns.take(job);
+    if (running > 0 && job.anchor === undefined) this.turns.take(job);
     if (live < 0 && this.#jobs.has(job.principal)) this.turns.forgetArray(job);
     else if (live < 0) this.turns.forgetOwner(job.principal);
   }

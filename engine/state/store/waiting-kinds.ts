@@ -4,7 +4,7 @@ import { SortedChunks } from "./sorted-chunks.ts";
 
 type Compare<Position> = (a: Position, b: Position) => number;
 
-/** A group of jobs with the same owner, project, array and demand. */
+/** A group of jobs with the same owner, project, array and demand, all scheduled or all not. */
 export type WaitingKind<J> = {
   readonly demand: Demand;
   /** The group's first job in queue order. */
@@ -25,6 +25,7 @@ export type Least = {
   readonly requirements: NodeRequirements;
   readonly cpuMillis: number;
   readonly memoryBytes: number;
+  readonly isScheduled: boolean;
 };
 
 /** When all jobs differ, most groups have one job, so the list of others is created lazily. */
@@ -32,6 +33,7 @@ export type Owned = {
   readonly principal: string;
   readonly spec: { readonly project: string };
   readonly links?: { readonly array: string } | null;
+  readonly scheduled?: object | null;
 };
 
 class Kind<J extends Position, Position> implements WaitingKind<J> {
@@ -123,20 +125,29 @@ export class WaitingKinds<J extends Position & Owned, Position> {
   }
 }
 
-/** The key includes the owner and the array, so that their limits do not block other jobs. */
-const waitingKindKey = ({ key }: Demand, { principal, spec, links }: Owned): string =>
-  `${principal} ${spec.project} ${links?.array ?? ""} ${key}`;
+/**
+ * The key includes the owner and the array, so that their limits do not block other jobs. Scheduled
+ * runs are apart, because they may use capacity that is reserved against other jobs.
+ */
+const waitingKindKey = ({ key }: Demand, { principal, spec, links, scheduled }: Owned): string =>
+  `${principal} ${spec.project} ${links?.array ?? ""} ${scheduled ? "run" : ""} ${key}`;
 
-function leastOf(kinds: readonly { readonly demand: Demand }[]): readonly Least[] {
-  const least = new Map<NodeRequirements, Least>();
-  for (const { demand } of kinds) {
+function leastOf(kinds: readonly WaitingKind<Owned>[]): readonly Least[] {
+  const [ofRuns, ofOthers] = [
+    new Map<NodeRequirements, Least>(),
+    new Map<NodeRequirements, Least>(),
+  ];
+  for (const { demand, first } of kinds) {
     const { requirements, cpuMillis, memoryBytes } = demand;
+    const isScheduled = Boolean(first.scheduled);
+    const least = isScheduled ? ofRuns : ofOthers;
     const known = least.get(requirements) ?? demand;
     least.set(requirements, {
       requirements,
       cpuMillis: Math.min(known.cpuMillis, cpuMillis),
       memoryBytes: Math.min(known.memoryBytes, memoryBytes),
+      isScheduled,
     });
   }
-  return [...least.values()];
+  return [...ofOthers.values(), ...ofRuns.values()];
 }
