@@ -24,7 +24,7 @@ import { Objects, PASSWORD } from "../testing/user-objects.ts";
 const PLAIN_FIELDS = `known_version
   command cron cursor driver entrypoint gpus image items labels message network node_id note
   on_lost overlap path placement prefer pull request_pem require result role search signal since_revision
-  done_by done_from
+  done_by done_from accept state
   previous_result states status stdin timezone variable when workdir artifacts devices content source target
   format here machine umask given_limits explicit reserve result_format description approve verify`.split(
   /\s+/,
