@@ -56,6 +56,7 @@ export class RepeatCheck {
   readonly #scenario: Scenario;
   readonly #log: WorkLog;
   readonly #finished = new Set<number>();
+  #finishedAt = 0;
 
   constructor(scenario: Scenario, log: WorkLog) {
     this.#scenario = scenario;
@@ -67,7 +68,9 @@ export class RepeatCheck {
     const work = this.#log.workOf(at);
     const isFinished =
       work === "done" || (work === "partial" && this.#scenario.flow.cursor === "time");
-    if (!isFinished) return;
+    // As in the script, a time that the cursor has passed cannot move it.
+    if (!isFinished || at < this.#finishedAt) return;
+    this.#finishedAt = at;
     for (const { rows } of this.#log.latestOf(at)) for (const row of rows) this.#finished.add(row);
   }
 
