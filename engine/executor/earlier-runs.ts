@@ -1,3 +1,4 @@
+import type { JobSpec } from "../model/job-spec.ts";
 import type { AttemptPeriod, EarlierWork } from "../platform/task-host.ts";
 import type { Attempt, ClusterView, Job } from "../state/cluster-state.ts";
 import { flowById } from "../state/flows/flow.ts";
@@ -93,7 +94,7 @@ function workOf(view: ClusterView, run: ScheduledRun, job: Job): readonly Work[]
   if (jobs.length === 0 && !run.isEmpty && run.startedAt !== null && run.finishedAt !== null) {
     // The step's jobs have been deleted, or had another name.
     const period = { from: run.startedAt - LEAD_MILLIS_MIN, to: run.finishedAt };
-    return [{ period, isSameTime, hasFailed, foundNothing: false }];
+    return [{ period, isSameTime, hasFailed, foundNothing: foundNothingIn(view, run, job) }];
   }
   return jobs.flatMap((one) =>
     attemptsOf(view, one, job).flatMap((attempt) =>
@@ -101,18 +102,31 @@ function workOf(view: ClusterView, run: ScheduledRun, job: Job): readonly Work[]
         period,
         isSameTime,
         hasFailed: hasFailed || attempt.exitCode !== 0,
-        foundNothing: hasCollected(attempt) && attempt.fileReport?.hadMatches === false,
+        foundNothing: hadNoMatch(attempt),
       })),
     ),
   );
 }
 
-const hasCollected = ({ fileReport }: Attempt): boolean => Boolean(fileReport?.patterns.length);
+const hadNoMatch = ({ fileReport }: Attempt): boolean =>
+  Boolean(fileReport?.patterns.length) && fileReport?.hadMatches === false;
+
+/** Whether a step of any name has found no match for the job's patterns in its directory. */
+function foundNothingIn(view: ClusterView, run: ScheduledRun, { spec }: Job): boolean {
+  const filesOf = ({ here, artifacts }: JobSpec): string => JSON.stringify([here, artifacts]);
+  return jobsAt(view, run)
+    .filter((one) => filesOf(specOf(one.spec)) === filesOf(specOf(spec)))
+    .some(({ id }) => view.attemptsOf(id).some(hadNoMatch));
+}
+
+const jobsAt = (view: ClusterView, run: ScheduledRun): readonly Job[] =>
+  [...(view.scheduledJobs(historyKey(run)).byTime.get(run.at) ?? [])].flatMap(
+    (id) => view.jobs.get(id) ?? [],
+  );
 
 /** Newest first. Of an array, the elements with the job's index. */
 function jobsOfStep(view: ClusterView, run: ScheduledRun, { spec, links }: Job): readonly Job[] {
-  return [...(view.scheduledJobs(historyKey(run)).byTime.get(run.at) ?? [])]
-    .flatMap((id) => view.jobs.get(id) ?? [])
+  return jobsAt(view, run)
     .filter((one) => !one.links?.array && specOf(one.spec).name === specOf(spec).name)
     .map((one) => (links?.array ? view.element(one.id, links.index) : undefined) ?? one)
     .reverse();

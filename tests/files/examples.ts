@@ -23,6 +23,11 @@ export const EXAMPLES: readonly History[] = [
     carries: true,
     nights: [{ failure: "within", isRepaired: true }, {}],
   },
-  { writer: "cp -n", names: "dated", cleanup: "drain", nights: [{ failure: "load" }, {}] },
+  {
+    writer: "cp -n",
+    names: "dated",
+    cleanup: "drain",
+    nights: [{ failure: "load" }, { isRenamed: true }],
+  },
   { writer: "rename", names: "dated", nights: [{}, { failure: "after" }, {}] },
 ];
