@@ -6,6 +6,7 @@ import { COPY_MUTANTS } from "./copy-mutants.ts";
 import { DATA_MUTANTS } from "./data-mutants.ts";
 import { DISK_MUTANTS } from "./disk-mutants.ts";
 import { EFFECT_MUTANTS } from "./effect-mutants.ts";
+import { FILE_MUTANTS } from "./file-mutants.ts";
 import { HISTORY_MUTANTS } from "./history-mutants.ts";
 import { LEASE_MUTANTS } from "./lease-mutants.ts";
 import { MACHINE_MUTANTS } from "./machine-mutants.ts";
@@ -51,4 +52,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...DISK_MUTANTS,
   ...EFFECT_MUTANTS,
   ...WORK_MUTANTS,
+  ...FILE_MUTANTS,
 ];
