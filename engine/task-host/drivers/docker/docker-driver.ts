@@ -272,7 +272,10 @@ export class DockerDriver implements TaskDriver {
   /** Most daemons support everything, which the probe job proves by itself. Null if it fails. */
   async #tryBest(docker: Dockerode, life: DaemonLife): Promise<DaemonCapabilities | null> {
     const signal = AbortSignal.timeout(TRIAL_MILLIS);
-    const imageId = (await findImage(docker, this.#defaultImage, signal))?.id ?? null;
+    const found = await findImage(docker, this.#defaultImage, signal);
+    // An image's own user is given its files under a rootless daemon too, so it proves no IDs.
+    if (found?.user) return null;
+    const imageId = found?.id ?? null;
     const image = await probeImage(imageId, () => unlessAborted(signal, anyImage(docker)));
     const guess = { host: this.#host, imageId: image.id, users: this.#users, signal };
     const capabilities = await unlessAborted(signal, guessCapabilities(docker, guess));

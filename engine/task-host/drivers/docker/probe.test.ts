@@ -28,6 +28,7 @@ let attached: ServerResponse | null = null;
 let prunes: string[] = [];
 let isRemoved = false;
 let hasDefaultImage = false;
+let imageUser = "";
 /** The lines of a container's `uid_map` and `gid_map`. */
 let idMap: (options: ContainerCreateOptions) => readonly string[];
 let images: readonly string[] = [];
@@ -40,7 +41,7 @@ beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), "nl-trial-"));
   [engine, securityOptions, startCount, rejection] = ["Engine", [], 0, () => ""];
   images = ["sha256:1"];
-  cgroupDriver = "systemd";
+  [cgroupDriver, imageUser] = ["systemd", ""];
   idMap = () => [NODE_IDS];
   [hasDefaultImage, mayWrite, prunes] = [false, true, []];
   const answers: Readonly<Record<string, (body: string) => readonly [number, unknown]>> = {
@@ -50,7 +51,7 @@ beforeEach(async () => {
     "/images/json": () => [200, images.map((Id) => ({ Id }))],
     "/images/alpine:latest/json": () => [
       hasDefaultImage ? 200 : 404,
-      { Id: "sha256:1", Config: {} },
+      { Id: "sha256:1", Config: { User: imageUser } },
     ],
     "/containers/create": (body) => {
       made = JSON.parse(body);
@@ -219,6 +220,21 @@ test.each([
 
   expect(found?.isRootless).toBe(isRootless);
   expect([1, 2000].map((id) => nodeId(found?.remappedIds?.uids ?? [], id))).toEqual(owners);
+});
+
+test("a default image with a user of its own does not hide that the daemon is rootless", async () => {
+  [hasDefaultImage, imageUser] = [true, "4321"];
+  idMap = () => [`0 ${OWN} 1`, "1 9000 65536"];
+  const driver = new DockerDriver({ hostKey: "test", directory });
+  const ids = { attemptId: "testtesttest.1" as AttemptId, fence: 1, clusterId: "c" };
+  const launch = { ...ids, ...EMPTY_SANDBOX, directory, env: {}, spec: plainSpec(["x"]) };
+  const gate = { mayStart: () => false, signal: new AbortController().signal };
+
+  await driver.probe();
+  imageUser = "";
+  await driver.start({ ...launch, isOwnAccount: true, onOutput: () => undefined }, gate);
+
+  expect(made).toMatchObject({ Cmd: ["x"], User: "0:0" });
 });
 
 test("a daemon that cannot run nl's init runs jobs with its own, and reports that", async () => {
