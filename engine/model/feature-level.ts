@@ -177,6 +177,9 @@ export const NEWEST_FILES_LEVEL = 12;
 /** From this level on, no personal worker gets the work of an administrator's lesser credential. */
 export const LESSER_LEVEL = 12;
 
+/** From this level on, a job that fails to start tries its next listed machine. */
+export const NEXT_MACHINE_LEVEL = 12;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

@@ -4,7 +4,7 @@ import type { ClusterView, Job, NodeRecord } from "../state/cluster-state.ts";
 import type { Assignment } from "../state/command.ts";
 import { CLUSTER_DEFAULTS, JOB_DEFAULTS } from "../state/defaults/job-defaults.ts";
 import { awaitsExemptionEnd } from "../state/nodes/lease-exemption.ts";
-import type { Demand } from "../state/store/demand.ts";
+import { type Demand, demandOfJob } from "../state/store/demand.ts";
 import { MachineChoice } from "./machine-choice.ts";
 
 /** A node's free capacity. Mutable and private to one plan, which reduces it as it assigns jobs. */
@@ -42,7 +42,7 @@ export type MemoryPool = {
   readonly members: Capacity[];
 };
 
-export const demandOf = ({ spec, principal }: Job): Demand => spec.demandOf(principal);
+export const demandOf = (job: Job): Demand => demandOfJob(job);
 
 /** Every node's capacity after live attempts and pending assignments, ordered by node ID. */
 export function capacitiesOf(

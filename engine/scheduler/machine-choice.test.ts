@@ -1,8 +1,10 @@
-import { expect, test } from "bun:test";
-import { MACHINES_LEVEL } from "../model/feature-level.ts";
+import { describe, expect, test } from "bun:test";
+import { MACHINES_LEVEL, NEXT_MACHINE_LEVEL } from "../model/feature-level.ts";
 import { levelOfSpec } from "../model/job-fields/spec-defaults.ts";
 import type { RegisterNode } from "../state/command.ts";
 import { slotKeyOf } from "../state/jobs/attempts/assigned-ahead.ts";
+import { decodeState } from "../state/snapshot/state-loader.ts";
+import { encodeState } from "../state/snapshot/state-walk.ts";
 import { addPersonalWorker } from "../state/testing/personal-worker.ts";
 import { job, node, specWith } from "../state/testing/test-cluster.ts";
 import { matchingNodes } from "./matching-nodes.ts";
@@ -87,6 +89,62 @@ test("a retry stays on the first machine", () => {
   cluster.wait(7_000);
 
   expect(plannedNodes(cluster)).toEqual([node(DESK)]);
+});
+
+describe("a job that does not start", () => {
+  /** The nodes of its attempts, if none of them starts. */
+  function triedNodes(cluster: PlannedCluster, change = {}): readonly number[] {
+    cluster.submit(1, { ...LISTED, ...change });
+    while (cluster.fill().length > 0) {
+      cluster.report(1, { end: "not-started" });
+      cluster.wait(60_000);
+    }
+    expect(cluster.job(1)).toMatchObject({ state: "failed", reason: "not-started" });
+    return cluster.state.attemptsOf(job(1)).map(({ nodeId }) => Number(nodeId.slice(1)));
+  }
+
+  test("tries each machine once for each retry", () => {
+    const retries = { ...specWith().retries, count: 1 };
+
+    expect(triedNodes(machines())).toEqual([DESK, SPARE]);
+    expect(triedNodes(machines(), { retries })).toEqual([DESK, SPARE, DESK, SPARE]);
+  });
+
+  test("fails at once with once, at an earlier level, or if the other machine is lost", () => {
+    const earlier = new PlannedCluster(
+      [on("other"), on("spare"), on("desk")],
+      NEXT_MACHINE_LEVEL - 1,
+    );
+    const alone = machines();
+    alone.mark(SPARE, "lost");
+
+    expect(triedNodes(machines(), { once: true })).toEqual([DESK]);
+    expect(triedNodes(earlier)).toEqual([DESK]);
+    expect(triedNodes(alone)).toEqual([DESK]);
+  });
+
+  test("ends although the other machine turns out not to suit it", () => {
+    const cluster = new PlannedCluster([
+      on("other"),
+      { ...on("spare"), memoryBytes: 1 },
+      on("desk"),
+    ]);
+
+    expect(triedNodes(cluster)).toEqual([DESK, DESK]);
+  });
+
+  test("moves alone, and also after a snapshot", () => {
+    const cluster = machines();
+    cluster.batch("alice", [1, 2], LISTED);
+    cluster.fill();
+
+    cluster.report(1, { end: "not-started" });
+
+    const loaded = decodeState(encodeState(cluster.state));
+    if (!loaded.ok) throw new Error(loaded.error);
+    const { assignments } = plan({ ...cluster.input, view: loaded.value });
+    expect(assignments.map(({ nodeId }) => nodeId)).toEqual([node(SPARE), node(DESK)]);
+  });
 });
 
 test("after the first machine returns, the second keeps its job, but gets none ahead", () => {

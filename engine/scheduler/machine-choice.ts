@@ -18,7 +18,8 @@ const UNDISTURBED = {
  *
  * Invariants: it is the first listed machine with a node that could run the job when idle, and that
  * is neither lost nor drained. Load never changes the choice, so two copies of a directory are not
- * used in turns. Only new attempts follow it: a running job stays where it is.
+ * used in turns. Only new attempts follow it: a running job stays where it is. After a failed start,
+ * the job's own list has that machine last (`demandOfJob`).
  *
  * Example: a job lists desk and spare. While desk is full, or silent for a few seconds, the job
  * waits. Once desk is marked as lost, it starts on spare. After desk returns, the next job starts there.

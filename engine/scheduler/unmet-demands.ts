@@ -46,13 +46,15 @@ export function idleNodes(
     }
     return closest;
   };
+  const findSuitable = (demand: Demand): readonly NodeRecord[] =>
+    nodes
+      .filter((one) => obstacleOn(one, demand) === null)
+      .flatMap(({ node }) => view.nodes.get(node.id) ?? []);
   const known = new Map<string, string>();
+  const suitable = new Map<string, readonly NodeRecord[]>();
   return {
     unmet: (demand) => known.getOrInsertComputed(demand.key, () => describe(demand)),
-    suitableFor: (demand) =>
-      nodes
-        .filter((one) => obstacleOn(one, demand) === null)
-        .flatMap(({ node }) => view.nodes.get(node.id) ?? []),
+    suitableFor: (demand) => suitable.getOrInsertComputed(demand.key, () => findSuitable(demand)),
   };
 }
 

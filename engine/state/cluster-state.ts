@@ -89,6 +89,8 @@ export type Job = {
   readonly rerunCause?: RerunCause | undefined;
   /** For a job of a due run: the position in the queue that it directly follows. */
   readonly anchor?: Anchor | undefined;
+  /** The listed machines that have just failed to start it, and now come last. */
+  readonly failedMachines?: readonly string[] | undefined;
 };
 
 /** The fields that a job has after its first assignment, or once it has finished. */

@@ -7,7 +7,6 @@ import { OUTSIDE_SANDBOX } from "../../model/redacted.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import type { AttemptReport, CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
-import { specOf } from "../../state/jobs/spec-of.ts";
 import { fractionOf } from "../../state/snapshot/record-hash.ts";
 import { job, node, reportOf, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
 import { PLAN_LIMITS, plan } from "../plan.ts";
@@ -298,29 +297,27 @@ describe("failures that are not a node's", () => {
   });
 });
 
-test("separate jobs that exit with an error on one node are only reported", () => {
+test("separate jobs that exit with an error do not count against their node", () => {
   const world = new World(3, onN1(FAILS));
   world.submit(100);
 
   world.run();
 
-  expect(world.input.avoidances).toEqual([]);
-  expect(world.report).toEqual({
-    evidence: "20 of its last 20 jobs failed, against 0 of 8 on other nodes",
-    isFailing: false,
-    scopes: [],
-  });
+  expect([world.report, world.input.avoidances]).toEqual([undefined, []]);
 });
 
-test("jobs that could run on no other node do not count against theirs", () => {
-  const world = new World(3, (_, { spec }) => (specOf(spec).name === "check" ? FAILS : WORKS));
-  world.submit(12);
-  world.submit(30, { name: "check", require: ["node=n1"] });
+test.each([
+  { require: ["node=n1"], isFailing: undefined },
+  { require: ["node"], isFailing: true },
+])("failed starts count only if another node suits the job: $require", ({ require, isFailing }) => {
+  const world = new World(3, onN1(NO_VOLUME));
+  world.submit(30, { require });
+  world.submit(4, { require: ["node=n2"] });
 
   world.run();
 
-  expect(world.count(({ state }) => state === "failed")).toBe(30);
-  expect(world.report).toBeUndefined();
+  expect(world.failed).toBeGreaterThan(3);
+  expect(world.report?.isFailing).toBe(isFailing);
 });
 
 describe("a retry", () => {

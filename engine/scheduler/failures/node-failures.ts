@@ -6,9 +6,10 @@ import { ABANDONED_ENDS, type AttemptEnd } from "../../model/run-facts.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { demandOf } from "../capacity.ts";
+import { type IdleNodes, idleNodes } from "../unmet-demands.ts";
 import type { Avoidance } from "./avoided-nodes.ts";
 import { programScope, startScope } from "./failure-scope.ts";
-import { RecentOutcomes } from "./recent-outcomes.ts";
 import { FAILURES_KEPT_MILLIS, Streaks, type Verdict } from "./streaks.ts";
 
 type AttemptChanged = Extract<Fact, { readonly kind: "attempt-changed" }>;
@@ -31,7 +32,8 @@ const START_FAILURES: ReadonlySet<AttemptEnd | null> = new Set<AttemptEnd>([
  */
 export class NodeFailures {
   readonly #scopes = new Map<string, Streaks>();
-  readonly #recent = new RecentOutcomes();
+  /** Read when the first failure among some facts needs it. */
+  #idle: IdleNodes | null = null;
 
   onFacts(facts: readonly Fact[], view: ClusterView): void {
     this.#expire(view.appliedAt);
@@ -40,6 +42,7 @@ export class NodeFailures {
       if (fact.kind !== "attempt-changed") continue;
       if (fact.state === "exited" || this.#scopes.size > 0) this.#onAttempt(fact, view);
     }
+    this.#idle = null;
   }
 
   onTrials(trials: readonly Avoidance[], now: number): void {
@@ -48,7 +51,6 @@ export class NodeFailures {
 
   clear(nodeId: NodeId): void {
     for (const streaks of this.#scopes.values()) streaks.forget(nodeId);
-    this.#recent.forget(nodeId);
   }
 
   avoidances(now: number): readonly Avoidance[] {
@@ -61,9 +63,6 @@ export class NodeFailures {
   /** For each node with remarkable failures, the strongest and then the latest evidence. */
   reports(now: number): ReadonlyMap<NodeId, FailureReport> {
     const reports = new Map<NodeId, FailureReport>();
-    for (const [nodeId, evidence] of this.#recent.clusters(now)) {
-      reports.set(nodeId, { evidence, isFailing: false, scopes: [] });
-    }
     for (const { nodeId, scope, streak, isStrict, isProven } of this.#verdicts(now)) {
       if (!isStrict) continue;
       const known = reports.get(nodeId);
@@ -98,9 +97,10 @@ export class NodeFailures {
   }
 
   #onExit(attempt: Attempt, job: Job, view: ClusterView): void {
-    const { nodeId, end, exitCode, startedAt, fence: firstFence } = attempt;
+    const { nodeId, end, startedAt, fence: firstFence } = attempt;
     const failure = { firstFence, failedAt: view.appliedAt };
     if (startedAt === null && START_FAILURES.has(end)) {
+      if (!this.#hadChoice(job, nodeId, view)) return;
       const owner = job.principal.replace(/^user\//, "");
       const evidence = `attempts of ${owner} did not start: ${startDetail(attempt)}`;
       // A missing image is more often misspelled than absent from one node.
@@ -111,26 +111,25 @@ export class NodeFailures {
     if (end === null || ABANDONED_ENDS.has(end)) return;
     // A short task's first report is its exit.
     this.#onStart(attempt, job);
-    const isFailure = end !== "exited" || exitCode !== 0;
-    if (programScope(job) === "") this.#onSeparateExit(job, nodeId, { isFailure, view });
-    else if (!isFailure) this.#scopes.get(programScope(job))?.onSuccess(nodeId);
-    else {
+    if (programScope(job) !== "") this.#onElementExit(attempt, job, view);
+  }
+
+  #onElementExit(attempt: Attempt, job: Job, view: ClusterView): void {
+    const { nodeId, end, exitCode, fence: firstFence } = attempt;
+    if (end === "exited" && exitCode === 0) this.#scopes.get(programScope(job))?.onSuccess(nodeId);
+    else if (this.#hadChoice(job, nodeId, view)) {
       const array = specOf(job.spec).name || programScope(job);
       const how = end === "exited" ? `exit ${exitCode}` : attempt.signal || end;
       const evidence = `elements of ${array} failed in a row (${job.id}: ${how})`;
-      const streaks = this.#open(job, programScope, view);
-      streaks.onFailure(nodeId, { ...failure, evidence, isOfNode: false });
+      const failure = { firstFence, failedAt: view.appliedAt, evidence, isOfNode: false };
+      this.#open(job, programScope, view).onFailure(nodeId, failure);
     }
   }
 
-  /** The other nodes may never have run a job that is tied to some, so it compares nothing. */
-  #onSeparateExit(
-    job: Job,
-    nodeId: NodeId,
-    { isFailure, view }: { readonly isFailure: boolean; readonly view: ClusterView },
-  ): void {
-    const { here, require } = specOf(job.spec);
-    if (here === "" && require.length === 0) this.#recent.note(nodeId, isFailure, view.appliedAt);
+  /** A job that only one node suits would fail there whether or not the node is at fault. */
+  #hadChoice(job: Job, nodeId: NodeId, view: ClusterView): boolean {
+    this.#idle ??= idleNodes(view);
+    return this.#idle.suitableFor(demandOf(job)).some(({ id }) => id !== nodeId);
   }
 
   /** Scopes cost nothing until a job fails. A new one learns from the attempts that are under way. */

@@ -5,6 +5,7 @@ import {
   LINEAGE_LEVEL,
   MAINTENANCE_LEVEL,
   NEEDS_LEVEL,
+  NEXT_MACHINE_LEVEL,
   RECEIVED_INPUT_LEVEL,
   STORE_LEVEL,
   V1_LEVEL,
@@ -106,6 +107,7 @@ type JobFields = {
   readonly followedIndex?: Index | undefined;
   readonly rerunCause?: RerunCause | undefined;
   readonly anchor?: Anchor | undefined;
+  readonly failedMachines?: readonly string[] | undefined;
 };
 
 export type AttemptFields = {
@@ -153,6 +155,7 @@ export const JOB_FIELDS = new LaterFields<JobFields>({
   followedIndex: omittable(LINEAGE_LEVEL, number<Index>()),
   rerunCause: omittable(LINEAGE_LEVEL, word<RerunCause>()),
   anchor: omittable(ANCHOR_LEVEL, group<Anchor>({ submittedAt: number(), queueKey: number() })),
+  failedMachines: omittable(NEXT_MACHINE_LEVEL, list(word())),
 });
 
 export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({

@@ -100,6 +100,25 @@ export function readDemand(spec: Uint8Array, principal: string): Demand {
   return remembered(`${key} ${cpuMillis} ${memoryBytes}`, cpuMillis, memoryBytes, requirements);
 }
 
+type Demanding = {
+  readonly spec: { demandOf(principal: string): Demand };
+  readonly principal: string;
+  readonly failedMachines?: readonly string[] | undefined;
+};
+
+/** The demand of the job's spec, in which the machines that have failed to start it come last. */
+export function demandOfJob({ spec, principal, failedMachines }: Demanding): Demand {
+  const demand = spec.demandOf(principal);
+  const { machines } = demand.requirements;
+  if (failedMachines === undefined || machines === undefined) return demand;
+  const names = [
+    ...machines.names.filter((one) => !failedMachines.includes(one)),
+    ...failedMachines,
+  ];
+  const requirements = { ...demand.requirements, machines: { ...machines, names } };
+  return remembered(`${demand.key} ${names}`, demand.cpuMillis, demand.memoryBytes, requirements);
+}
+
 function plainRequirements(spec: Uint8Array, driver: DriverChoice): KeyedRequirements {
   return isRestrictedSpec(spec)
     ? { requirements: RESTRICTED_REQUIREMENTS[driver], key: `${driver} restricted` }

@@ -29,6 +29,7 @@ import type { SnapshotEnd } from "../snapshot/snapshot-records.ts";
 import { StateHash } from "../snapshot/state-hash.ts";
 import { type StateMark, StateMarks } from "../snapshot/state-marks.ts";
 import type { StateStart } from "../state-start.ts";
+import { demandOfJob } from "./demand.ts";
 import { type ExpiredJob, ExpiredJobs } from "./expired-jobs.ts";
 import { FinishedJobs } from "./finished-jobs.ts";
 import { JobOwners } from "./job-owners.ts";
@@ -81,7 +82,7 @@ export class StateStore implements ClusterView {
   readonly hasJobOfFlow = this.relations.hasJobOfFlow.bind(this.relations);
   readonly scheduledJobs = this.relations.scheduled.of.bind(this.relations.scheduled);
   readonly needs = new NeedsIndex();
-  readonly #queue = new PendingQueue<StoredJob>((job) => job.spec.demandOf(job.principal));
+  readonly #queue = new PendingQueue<StoredJob>(demandOfJob);
   readonly owners = new JobOwners();
   readonly slotQueues = new SlotQueues();
   readonly waits = new JobWaits();
@@ -391,7 +392,7 @@ export class StateStore implements ClusterView {
     };
     // More fields would enlarge every job.
     const ofRun = job.runCause ?? job.rerunCause ?? job.followedIndex;
-    const rare = job.item ?? job.cancelledBy ?? job.approval ?? ofRun;
+    const rare = job.item ?? job.cancelledBy ?? job.approval ?? job.failedMachines ?? ofRun;
     const stored = rare === undefined ? fields : { ...job, ...fields };
     this.#nextOrdinal = ordinal + 1;
     this.#specs.count(job.spec, 1, job.item);

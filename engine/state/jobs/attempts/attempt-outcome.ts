@@ -43,6 +43,8 @@ export type Charges = {
   readonly exceedsLimit: boolean;
   /** The attempt ran out of memory, and the next one can have more. */
   readonly getsMoreMemory: boolean;
+  /** From feature level 12: it did not start, and another listed machine is available. */
+  readonly hasNextMachine?: boolean;
 };
 
 /** The job's next state. */
@@ -118,6 +120,11 @@ function exitOutcome(
   if (charges.getsMoreMemory) {
     const { failures, losses } = charges;
     return { kind: "again", cause: "out-of-memory", failures, losses, delayMillis: 0 };
+  }
+
+  if (charges.hasNextMachine) {
+    const { failures, losses } = charges;
+    return { kind: "again", cause: "retry", failures, losses, delayMillis: 0 };
   }
 
   const failures = charges.failures + 1;

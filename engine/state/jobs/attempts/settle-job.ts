@@ -15,12 +15,15 @@ import { isParked } from "../../store/pending-queue.ts";
 import type { StoredJob } from "../../store/state-store.ts";
 import { specOf } from "../spec-of.ts";
 import { attemptOutcome, type Ending, type Verdict } from "./attempt-outcome.ts";
+import { failedMachinesAfter } from "./failed-machines.ts";
 import { grownSpec } from "./grow-memory.ts";
 
 /** Updates a job after its latest attempt has ended. */
 export function settleJob(applying: Applying, attempt: Attempt, ending: Ending): void {
-  const job = applying.state.jobs.get(attempt.jobId);
-  assert(job !== undefined, "an attempt belongs to a job");
+  const before = applying.state.jobs.get(attempt.jobId);
+  assert(before !== undefined, "an attempt belongs to a job");
+  const failedMachines = failedMachinesAfter(applying.state, before, attempt);
+  const job = failedMachines === before.failedMachines ? before : { ...before, failedMachines };
   // For a late result, usage was already recorded when the node was lost.
   if (job.state !== "pending") addUsage(applying, job, attempt);
   const { run } = job;
@@ -41,6 +44,7 @@ export function settleJob(applying: Applying, attempt: Attempt, ending: Ending):
       applying.state.featureLevel >= LARGE_FILES_LEVEL &&
       attempt.detail.startsWith(OVER_LIMIT_DETAIL),
     getsMoreMemory: grown !== null,
+    hasNextMachine: failedMachines !== undefined,
   };
   const verdict = attemptOutcome(specOf(job.spec), charges, ending);
   applying.putJob(
