@@ -930,6 +930,12 @@ export type Attempt = {
       readonly names: ReadonlyArray<string>;
     }>;
   };
+  /** How each limit that the job specifies was enforced: kernel or none */
+  readonly limits?: {
+    readonly memory?: string;
+    readonly cpu?: string;
+    readonly pids?: string;
+  };
 };
 
 export type Flow = {

@@ -5576,6 +5576,17 @@ components:
             - patterns
             - notWritten
           additionalProperties: {}
+        limits:
+          description: "How each limit that the job specifies was enforced: kernel or none"
+          type: object
+          properties:
+            memory:
+              type: string
+            cpu:
+              type: string
+            pids:
+              type: string
+          additionalProperties: {}
       required:
         - id
         - number
@@ -7942,7 +7953,7 @@ components:
             additionalProperties: {}
         state:
           type: string
-          description: "One of failed, alerting, running, waiting, paused, held, completed, empty, skipped, new"
+          description: "One of failed, alerting, held, running, waiting, completed, empty, skipped, new, paused"
         stateReason:
           type: string
           description: "Such as the failed step, or the names of the alerts"
@@ -8434,7 +8445,7 @@ components:
             additionalProperties: {}
         state:
           type: string
-          description: "One of failed, alerting, running, waiting, paused, held, completed, empty, skipped, new"
+          description: "One of failed, alerting, held, running, waiting, completed, empty, skipped, new, paused"
         stateReason:
           type: string
           description: "Such as the failed step, or the names of the alerts"
@@ -9482,6 +9493,7 @@ components:
                   - skipped-range
                   - stale-artifact
                   - unchecked-pipe
+                  - unenforced-memory
                   - unexpanded-text
                   - unknown-need
                   - unset-result

@@ -10,6 +10,7 @@ import {
   noteDeletedDependencies,
 } from "../jobs/submit/note-deleted-dependencies.ts";
 import { chosenId, printId } from "../jobs/submit/run-job.ts";
+import { warnOfMemory } from "../jobs/submit/warn-of-memory.ts";
 import { outputFormat } from "../print/print.ts";
 import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
 import { readFlowFile } from "./flow-file.ts";
@@ -59,10 +60,11 @@ export const flowRun = command({
       const flowId = chosenId(invocation);
       await uploads.send(client);
       const request = { flowId, name, description, jobs, scheduled, onlyStep };
-      const { plan } = orFail(await client.submitFlow(request));
+      const { plan, memoryWarning } = orFail(await client.submitFlow(request));
       const accept = acceptAt(file.whole, ["schedules", name]);
       for (const warning of warningTexts(stepWarnings(jobs), { accept }))
         world.err(`warning: ${cleanLine(warning)}\n`);
+      warnOfMemory(memoryWarning, world, accept);
       if (jobs.some(({ spec }) => spec.carry)) world.err(CARRY_NOTE);
       await noteDeletedDependencies({ after: externalDependencies(jobs) }, client, world);
       printId(flowId, outputFormat(invocation), world);

@@ -1,5 +1,4 @@
 import type { Client, Job } from "../../engine/client/client.ts";
-import { unlimitedFields } from "../../engine/model/here.ts";
 import { jobDetail } from "../../engine/records/job-record.ts";
 import type { JobDetail } from "../../engine/records/job-schema.ts";
 import { jobUsageRecord } from "../../engine/records/live-usage-record.ts";
@@ -58,10 +57,6 @@ async function printJob(
   if (job !== undefined) await usage.load([job]);
   const data = job === undefined ? null : detailOf(job, usage);
   printData(data, [job?.id ?? ""], { invocation, world });
-  const unlimited = data?.spec ? unlimitedFields(data.spec) : [];
-  if (unlimited.length > 0 && isForPeople(outputFormat(invocation))) {
-    world.err(`nl: these defaults do not apply to a job with here: ${unlimited.join(", ")}\n`);
-  }
   return 0;
 }
 

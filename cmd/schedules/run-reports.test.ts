@@ -31,18 +31,6 @@ test.each(["nightly", "a1b2"])("nl explain knows the schedule %s without jobs", 
   expect(err).toContain("not_found");
 });
 
-test("nl inspect names the defaults that do not limit a job with here", async () => {
-  const { out: id } = await repository.nl(["submit", "--here", "--memory", "256Mi", "--", "x"]);
-
-  const plain = await repository.nl(["inspect", id.trim()]);
-  const json = await repository.nl(["inspect", id.trim(), "-o", "json"]);
-
-  expect(plain.err).toBe(
-    "nl: these defaults do not apply to a job with here: cpuMillis, pids, timeoutMillis\n",
-  );
-  expect([json.out, json.err]).toEqual([plain.out, ""]);
-});
-
 test("nl team set without members names the command that ends a team", async () => {
   const set = repository.nl(["team", "set", "data", "--members", ""]);
 

@@ -18,7 +18,10 @@ const UPLOAD = { upload: directory };
 const flow = (jobs: object): object => ({ defaults: { run: "true" }, jobs });
 
 /** The warnings that need a cluster are in `cmd/apply`. */
-const EXAMPLES: Record<Exclude<WarningName, "no-failover" | "no-node">, object> = {
+const EXAMPLES: Record<
+  Exclude<WarningName, "no-failover" | "no-node" | "unenforced-memory">,
+  object
+> = {
   "approval-result": { jobs: { a: { approve: "Go?", result: "r.json" } } },
   "common-exit-code": { run: "true", empty_on_exit: 1 },
   "docker-timeout": { run: "docker exec app clean", timeout: "1m" },

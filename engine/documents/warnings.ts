@@ -29,6 +29,7 @@ export const WARNINGS = {
   "skipped-range": { summary: "`NL_PREVIOUS_AT` can pass a skipped step" },
   "stale-artifact": { summary: "The upload already contains an artifact" },
   "unchecked-pipe": { summary: "A pipe hides a failed dump or restore" },
+  "unenforced-memory": { summary: "A node cannot enforce `memory`" },
   "unexpanded-text": { summary: "`$NAME` or `~` stays text" },
   "unknown-need": { summary: "A need is not in the validated files" },
   "unset-result": { summary: "A step does not receive a result that it names" },

@@ -2,6 +2,7 @@ import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { Index } from "../model/ids.ts";
 import { capabilityLabels } from "../model/node/driver-capabilities.ts";
+import { limitLabels } from "../model/node/limit-enforcement.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import type { RegisterNode } from "../state/command.ts";
 import type { ExecutorOptions } from "./executor.ts";
@@ -88,7 +89,11 @@ export class Registration {
     const { drivers } = this.#tasks;
     if (drivers === null) return null;
     const usable = drivers.filter((driver) => driver.usable);
-    const labels = { ...registration.labels, ...capabilityLabels(usable) };
+    const labels = {
+      ...registration.labels,
+      ...capabilityLabels(usable),
+      ...limitLabels(drivers),
+    };
     return { ...registration, nodeId, labels, drivers: usable.map((driver) => driver.name) };
   }
 }

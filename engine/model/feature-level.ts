@@ -180,6 +180,9 @@ export const LESSER_LEVEL = 12;
 /** From this level on, a job that fails to start tries its next listed machine. */
 export const NEXT_MACHINE_LEVEL = 12;
 
+/** From this level on, an attempt records how its limits were enforced. */
+export const ENFORCEMENT_LEVEL = 12;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

@@ -122,12 +122,6 @@ export function enforcedLimit(
   return isEnforced ? value : Number.POSITIVE_INFINITY;
 }
 
-/** The limits for which the spec has only a default that is not enforced. */
-export const unlimitedFields = (
-  spec: Pick<JobSpec, "here" | "givenLimits"> & Limits,
-): readonly Limit[] =>
-  LIMITS.filter((limit) => !Number.isFinite(enforcedLimit(spec, limit, spec[limit])));
-
 /** Other variables may hold credentials, and a job's variables are stored in the cluster. */
 export const INHERITED_VARIABLE =
   /^(?:PATH|HOME|LANG|LANGUAGE|LC_[A-Z]+|TZ|VIRTUAL_ENV|CONDA_(?:PREFIX|DEFAULT_ENV)|PYENV_(?:ROOT|VERSION))$/;

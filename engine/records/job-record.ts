@@ -68,8 +68,14 @@ export const jobDetail = (job: Job): JobDetail => ({
 const jobDisplayName = ({ spec }: Job): string =>
   spec === undefined || spec.name === "" ? (spec?.command ?? []).join(" ") : spec.name;
 
-const attemptRecord = ({ receivedInput: _, files, ...attempt }: Attempt): AttemptRecord => ({
+const attemptRecord = ({
+  receivedInput: _,
+  files,
+  limits,
+  ...attempt
+}: Attempt): AttemptRecord => ({
   ...attempt,
+  ...(limits && { limits }),
   ...(files && { files: filesRecord(files) }),
   ...usedRecord(attempt),
   memoryBytes: attempt.memoryBytes ?? null,

@@ -82,6 +82,10 @@ const attempt = z
       .record(text, z.array(text))
       .describe("The ids of the GPUs (gpu) and named units that a live attempt holds"),
     files: files.optional().describe("What became of the matches of `artifacts`"),
+    limits: z
+      .strictObject({ memory: text.optional(), cpu: text.optional(), pids: text.optional() })
+      .optional()
+      .describe("How each limit that the job specifies was enforced: kernel or none"),
   } satisfies ShapeOf<Omit<Attempt, "receivedInput">>)
   .meta({ id: "Attempt" });
 

@@ -128,6 +128,8 @@ export const ATTEMPT_CAUSES = [
 ] as const;
 
 export type Attempt = RunFacts & {
+  /** From `enforcementText`. Absent if the job specifies no limit, or if it is unknown. */
+  readonly limits?: string | undefined;
   readonly id: AttemptId;
   readonly jobId: JobId;
   readonly number: number;

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { LiveCluster, value } from "../../../engine/api/testing/live-cluster.ts";
 import type { Client } from "../../../engine/client/client.ts";
+import type { FakeTaskHost } from "../../../engine/executor/testing/fake-task-host.ts";
 import type { UnixMillis } from "../../../engine/model/ids.ts";
 import { saveIdentity } from "../../../engine/security/certificates/certificate-files.ts";
 import { issueClientCertificate } from "../../../engine/security/certificates/certificates.ts";
@@ -37,6 +38,11 @@ export class Repository {
     }
     await cluster.leader();
     return repository;
+  }
+
+  /** The task host of the only node. */
+  get tasks(): FakeTaskHost {
+    return this.#cluster.nodes[0]?.tasks as FakeTaskHost;
   }
 
   /** Replaces a directory with these files, and returns its path. */

@@ -31,6 +31,7 @@ import { reportWaiting } from "./report-waiting.ts";
 import { RunOutput } from "./run-output.ts";
 import { sendInput } from "./send-input.ts";
 import { isIdGiven, orReject } from "./spec-values.ts";
+import { warnOfMemory } from "./warn-of-memory.ts";
 
 export type RunJob = CommandContext & {
   readonly detach: boolean;
@@ -167,6 +168,7 @@ export async function submitted(
     const hint = `check with nl inspect ${jobId}, or retry safely with --id ${jobId}`;
     throw new NlFailure({ ...result.error, hint });
   }
+  if (result?.ok) warnOfMemory(result.value.memoryWarning, world);
   if (result !== undefined) return orFail(result);
   throw new Interrupted(
     `no response from the cluster; the job may still start. To cancel it: nl cancel ${jobId}`,

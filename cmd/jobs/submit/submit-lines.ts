@@ -11,6 +11,7 @@ import { ProgressLine } from "../../print/progress-line.ts";
 import { type Completion, parseLine, type Source } from "./job-lines.ts";
 import { RejectedLines } from "./rejected-lines.ts";
 import type { SpecChange } from "./spec-values.ts";
+import { warnOfMemory } from "./warn-of-memory.ts";
 
 const BATCH = 512;
 /** Concurrent batches could be reordered, and jobs must queue in line order. */
@@ -62,6 +63,7 @@ class Submitting {
   #reported: Promise<void> = Promise.resolve();
   #submitted = 0;
   #rejected = 0;
+  #memoryWarning: string | undefined;
   #lost: { readonly error: NlError; readonly fromLine: number } | null = null;
 
   constructor(client: Submitter, options: Options) {
@@ -104,6 +106,7 @@ class Submitting {
     this.#progress.clear();
     const { world, format } = this.#options;
     this.#rejections.print();
+    warnOfMemory(this.#memoryWarning, world);
     world.err(`${this.#counts()}\n`);
     if (this.#lost !== null) {
       const { error, fromLine } = this.#lost;
@@ -130,7 +133,8 @@ class Submitting {
       this.#lose(lines[0]?.number ?? 0, answer.error);
       return;
     }
-    answer.value.forEach(({ jobId, failure }, at) => {
+    answer.value.forEach(({ jobId, failure, memoryWarning }, at) => {
+      this.#memoryWarning ??= memoryWarning;
       const number = lines[at]?.number ?? 0;
       if (failure === undefined) this.#accept(number, jobId);
       else this.#reject(number, failure.code, failure.message);

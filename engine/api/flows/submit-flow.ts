@@ -6,6 +6,7 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import { isJobId, type JobId, type UnixMillis } from "../../model/ids.ts";
 import { flowParameters } from "../../model/run-parameters.ts";
+import { unenforcedMemory } from "../../scheduler/unenforced-memory.ts";
 import { isSameWork } from "../../state/access/is-same-work.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { SubmittedFlow } from "../../state/command.ts";
@@ -18,6 +19,7 @@ import { needsLevel } from "../access/errors.ts";
 import { filterInSlices, runInSlices, type Sliced } from "../history/slices.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import type { Caller } from "../pipeline/caller.ts";
+import { authorOf } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { keptParameters } from "../reruns/current-definition.ts";
@@ -84,9 +86,11 @@ function withOptions(
 
 async function submitNew(context: ApiContext, caller: Caller, flow: SubmittedFlow): Submitting {
   const submitted = await proposeFlow(context, { caller, mayUseAll: mayUseAll(caller) }, flow);
-  return submitted.ok && submitted.value.existed && !isAsBefore(context.replica.view, flow)
-    ? err(flowConflict(flow.flowId))
-    : submitted;
+  if (!submitted.ok) return submitted;
+  const { view } = context.replica;
+  if (submitted.value.existed && !isAsBefore(view, flow)) return err(flowConflict(flow.flowId));
+  const memoryWarning = unenforcedMemory(view, flow.jobs, authorOf(caller.principal));
+  return ok({ ...submitted.value, memoryWarning });
 }
 
 type Trial = SubmitFlowRequest & {

@@ -5,6 +5,7 @@ import type {
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
+import { parseEnforcement } from "../../model/node/limit-enforcement.ts";
 import { parseReceiver, TO_NONE } from "../../model/notifications/receiver.ts";
 import { REDACTED, redactDetail } from "../../model/redacted.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
@@ -209,6 +210,7 @@ function attemptMessage(attempt: Attempt, view: ClusterView, job: Job): AttemptM
     throttledMillis: attempt.throttledMillis ?? undefined,
     memoryBytes: attempt.memoryBytes ?? undefined,
     files: attemptFiles(attempt, specMessage(job.spec)),
+    limits: attempt.limits === undefined ? undefined : parseEnforcement(attempt.limits),
   };
 }
 

@@ -1,6 +1,7 @@
 import type { Approval } from "../../model/approval.ts";
 import {
   ANCHOR_LEVEL,
+  ENFORCEMENT_LEVEL,
   FILE_REPORT_LEVEL,
   LINEAGE_LEVEL,
   MAINTENANCE_LEVEL,
@@ -119,6 +120,7 @@ export type AttemptFields = {
   readonly imageDigest?: string | undefined;
   readonly receivedInput?: string | undefined;
   readonly fileReport?: FileReport | undefined;
+  readonly limits?: string | undefined;
 };
 
 const fileReport = group<FileReport>({
@@ -167,4 +169,5 @@ export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({
   imageDigest: omittable(V1_LEVEL, word()),
   receivedInput: omittable(RECEIVED_INPUT_LEVEL, text()),
   fileReport: omittable(FILE_REPORT_LEVEL, fileReport),
+  limits: omittable(ENFORCEMENT_LEVEL, word()),
 });

@@ -79,7 +79,8 @@ export class DriverLadder {
     const statuses = this.all().map(async (driver) => {
       const { name } = driver;
       const rejection = this.#rejection(name);
-      if (rejection !== null) return { name, usable: false, detail: rejection, limits: [] };
+      if (rejection !== null)
+        return { name, usable: false, detail: rejection, limits: driver.limits?.() ?? [] };
       const probe = await this.#probe(name);
       const { status, runsUnnamed } = probe;
       if (name === "docker") this.#isDockerReported = status.usable && runsUnnamed;

@@ -209,6 +209,8 @@ export interface TaskDriver {
 
   /** The capabilities that it lacks now, besides those that its probe shows. */
   lacks?(): readonly Capability[];
+  /** The limits that it enforces, if they are known without a probe. */
+  limits?(): readonly string[];
 
   /**
    * Starts the task. Nothing runs until `mayStart`, called immediately before the task starts, has

@@ -11,6 +11,7 @@ import { FEATURE_LEVEL } from "../../../model/feature-level.ts";
 import { isJobId, type JobId } from "../../../model/ids.ts";
 import { mayNotify } from "../../../model/notifications/notification-settings.ts";
 import type { Applied } from "../../../replica/replica.ts";
+import { unenforcedMemory } from "../../../scheduler/unenforced-memory.ts";
 import type { CommandBody, Outcome, SubmittedJob } from "../../../state/command.ts";
 import type { DefaultValues } from "../../../state/defaults/job-defaults.ts";
 import { rejectionError } from "../../../state/rejection-table.ts";
@@ -18,6 +19,7 @@ import { defaultsFor } from "../../defaults/fill-defaults.ts";
 import { rejectSecretUrls, targetsWithSecrets } from "../../notifications/admit-target.ts";
 import { auditDenial, isDenial } from "../../pipeline/admit-caller.ts";
 import type { Caller } from "../../pipeline/caller.ts";
+import { authorOf } from "../../pipeline/caller.ts";
 import type { ApiContext } from "../../pipeline/context.ts";
 import { overloaded, proposeError, type Unproposed } from "../../pipeline/errors.ts";
 import { propose, proposeOne } from "../../pipeline/propose.ts";
@@ -48,7 +50,13 @@ export async function submitJob(
     body: submission([admitted.value], mayUseAll(caller)),
     subject: `the submission of job ${jobId}`,
   });
-  return submitted.ok ? ok({ jobId, ...submitted.value }) : submitted;
+  if (!submitted.ok) return submitted;
+  const memoryWarning = unenforcedMemory(
+    context.replica.view,
+    [admitted.value],
+    authorOf(caller.principal),
+  );
+  return ok({ jobId, ...submitted.value, memoryWarning });
 }
 
 /** Many jobs in few entries; each job is answered on its own, in the order of the request. */
@@ -68,6 +76,14 @@ export async function submitJobs(
       });
     }),
   );
+  const admitted = entries.flat().map(({ job }) => job);
+  const memoryWarning = unenforcedMemory(
+    context.replica.view,
+    admitted,
+    authorOf(caller.principal),
+  );
+  const first = outcomes.find(({ failure }) => failure === undefined);
+  if (first !== undefined && memoryWarning !== undefined) first.memoryWarning = memoryWarning;
   return ok({ outcomes });
 }
 

@@ -1,6 +1,8 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
+import { warningTexts } from "../../../documents/warnings.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { pickTriggers } from "../../../model/triggers/triggers.ts";
+import { unenforcedMemory } from "../../../scheduler/unenforced-memory.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { definitionVersion } from "../../../state/runs/definition-version.ts";
 import { BACKFILL } from "../../../state/schedules/backfill.ts";
@@ -34,6 +36,7 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
   const unplaceable = [
     ...unplaceableJobs(view, body, principal),
     ...unusableMachines(view, body, principal),
+    ...unlimitedMemory(view, body, principal),
   ];
   const before = view.records(SCHEDULE).get(body.name);
   const wanted = { ...body.order, id: body.name, principal };
@@ -93,6 +96,14 @@ export function removalEffects(view: ClusterView, of: Schedule): RunEffect[] {
     ...remainingValue(view, of),
     ...strandedByRemoval(view, of),
   ];
+}
+
+function unlimitedMemory(view: ClusterView, put: PutSchedule, principal: string): RunEffect[] {
+  const warning = unenforcedMemory(view, put.order.jobs, principal);
+  if (warning === undefined) return [];
+  const sentence = `schedule ${put.name}: ${warning}`;
+  const messages = warningTexts([{ name: "unenforced-memory", sentence }], put.order);
+  return messages.map((message) => ({ kind: "memory", schedule: put.name, instants: [], message }));
 }
 
 function endedBackfill(view: ClusterView, { id }: Schedule): RunEffect[] {

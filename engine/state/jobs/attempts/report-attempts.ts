@@ -22,6 +22,7 @@ import { recordResult } from "../../runs/carry.ts";
 import { isQueued, slotKeyOf } from "./assigned-ahead.ts";
 import { isFinished, mayBecome } from "./attempt-lifecycle.ts";
 import { isLateResult } from "./late-result.ts";
+import { withLimits } from "./record-limits.ts";
 import { settleJob } from "./settle-job.ts";
 
 type ReportAttempts = {
@@ -78,7 +79,7 @@ const isDraining = (applying: Applying, { nodeId }: AttemptReport): boolean =>
   (applying.state.nodes.get(nodeId)?.drain ?? null) !== null;
 
 function take(applying: Applying, before: Attempt, report: AttemptReport): void {
-  const attempt = merged(before, report, applying.state.featureLevel);
+  const attempt = withLimits(applying.state, merged(before, report, applying.state.featureLevel));
   applying.putAttempt(attempt);
   if (isFinished(attempt) && !isFinished(before) && !isQueued(before))
     passSlotOn(applying, attempt);

@@ -58,10 +58,14 @@ export class ProcessDriver implements TaskDriver {
   async probe(): Promise<DriverProbe> {
     const outcome = await probeSandbox(this.#sandbox, this.#hostDirectory);
     const usable = outcome.kind === "passed";
-    const limits = this.#cgroups?.limits ?? this.#sandbox.ownLimits;
+    const limits = this.limits();
     const detail = usable ? this.#describe(limits) : outcome.detail;
     const status = { name: this.name, usable, detail, limits };
     return { status, runsUnnamed: usable, hasTimedOut: outcome.kind === "interrupted" };
+  }
+
+  limits(): readonly string[] {
+    return this.#cgroups?.limits ?? this.#sandbox.ownLimits;
   }
 
   lacks(): readonly Capability[] {

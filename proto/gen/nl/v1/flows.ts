@@ -66,7 +66,11 @@ export interface SubmitFlowResponse {
   existed: boolean;
   jobs: FlowJobId[];
   /** For a rerun or `only_step`, unless the flow existed. */
-  plan?: RerunPlan | undefined;
+  plan?:
+    | RerunPlan
+    | undefined;
+  /** Set if a node that suits a step cannot enforce the memory that it specifies. */
+  memoryWarning?: string | undefined;
 }
 
 export interface RerunPlan {
@@ -525,7 +529,7 @@ export const NamedSpec: MessageFns<NamedSpec> = {
 };
 
 function createBaseSubmitFlowResponse(): SubmitFlowResponse {
-  return { flowId: "", index: 0, existed: false, jobs: [], plan: undefined };
+  return { flowId: "", index: 0, existed: false, jobs: [], plan: undefined, memoryWarning: undefined };
 }
 
 export const SubmitFlowResponse: MessageFns<SubmitFlowResponse> = {
@@ -544,6 +548,9 @@ export const SubmitFlowResponse: MessageFns<SubmitFlowResponse> = {
     }
     if (message.plan !== undefined) {
       RerunPlan.encode(message.plan, writer.uint32(42).fork()).join();
+    }
+    if (message.memoryWarning !== undefined) {
+      writer.uint32(50).string(message.memoryWarning);
     }
     return writer;
   },
@@ -601,6 +608,14 @@ export const SubmitFlowResponse: MessageFns<SubmitFlowResponse> = {
             message.plan = RerunPlan.decode(reader, reader.uint32());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.memoryWarning = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -623,6 +638,7 @@ export const SubmitFlowResponse: MessageFns<SubmitFlowResponse> = {
     message.existed = object.existed ?? false;
     message.jobs = object.jobs?.map((e) => FlowJobId.fromPartial(e)) || [];
     message.plan = (object.plan !== undefined && object.plan !== null) ? RerunPlan.fromPartial(object.plan) : undefined;
+    message.memoryWarning = object.memoryWarning ?? undefined;
     return message;
   },
 };

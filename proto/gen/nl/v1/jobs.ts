@@ -41,7 +41,11 @@ export interface SubmitJobResponse {
   /** True if a job with this id and the same spec already existed. */
   existed: boolean;
   /** From RerunJob. */
-  remainder?: Remainder | undefined;
+  remainder?:
+    | Remainder
+    | undefined;
+  /** Set if a node that suits the job cannot enforce the memory that it specifies. */
+  memoryWarning?: string | undefined;
 }
 
 /** What is left to do in a run if the rerun that was just submitted completes. */
@@ -109,7 +113,11 @@ export interface SubmitOutcome {
   index: number;
   existed: boolean;
   /** Set if this job was rejected. */
-  failure: Failure | undefined;
+  failure:
+    | Failure
+    | undefined;
+  /** As in SubmitJobResponse, but about any job of the request. Only its first accepted job has it. */
+  memoryWarning?: string | undefined;
 }
 
 export interface SubmitStreamRequest {
@@ -425,7 +433,18 @@ export interface Attempt {
     | string
     | undefined;
   /** Absent without artifacts, below feature level 12, and for an attempt on an earlier release. */
-  files?: AttemptFiles | undefined;
+  files?:
+    | AttemptFiles
+    | undefined;
+  /** Absent if the job specifies no limit, below feature level 12, and on an earlier release. */
+  limits?: AttemptLimits | undefined;
+}
+
+/** How each limit that the job specifies was enforced: kernel or none. */
+export interface AttemptLimits {
+  memory?: string | undefined;
+  cpu?: string | undefined;
+  pids?: string | undefined;
 }
 
 export interface ListJobsRequest {
@@ -866,7 +885,7 @@ export const SubmitJobRequest: MessageFns<SubmitJobRequest> = {
 };
 
 function createBaseSubmitJobResponse(): SubmitJobResponse {
-  return { jobId: "", index: 0, existed: false, remainder: undefined };
+  return { jobId: "", index: 0, existed: false, remainder: undefined, memoryWarning: undefined };
 }
 
 export const SubmitJobResponse: MessageFns<SubmitJobResponse> = {
@@ -882,6 +901,9 @@ export const SubmitJobResponse: MessageFns<SubmitJobResponse> = {
     }
     if (message.remainder !== undefined) {
       Remainder.encode(message.remainder, writer.uint32(34).fork()).join();
+    }
+    if (message.memoryWarning !== undefined) {
+      writer.uint32(42).string(message.memoryWarning);
     }
     return writer;
   },
@@ -931,6 +953,14 @@ export const SubmitJobResponse: MessageFns<SubmitJobResponse> = {
             message.remainder = Remainder.decode(reader, reader.uint32());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.memoryWarning = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -954,6 +984,7 @@ export const SubmitJobResponse: MessageFns<SubmitJobResponse> = {
     message.remainder = (object.remainder !== undefined && object.remainder !== null)
       ? Remainder.fromPartial(object.remainder)
       : undefined;
+    message.memoryWarning = object.memoryWarning ?? undefined;
     return message;
   },
 };
@@ -1524,7 +1555,7 @@ export const SubmitNewerRequest: MessageFns<SubmitNewerRequest> = {
 };
 
 function createBaseSubmitOutcome(): SubmitOutcome {
-  return { jobId: "", index: 0, existed: false, failure: undefined };
+  return { jobId: "", index: 0, existed: false, failure: undefined, memoryWarning: undefined };
 }
 
 export const SubmitOutcome: MessageFns<SubmitOutcome> = {
@@ -1540,6 +1571,9 @@ export const SubmitOutcome: MessageFns<SubmitOutcome> = {
     }
     if (message.failure !== undefined) {
       Failure.encode(message.failure, writer.uint32(34).fork()).join();
+    }
+    if (message.memoryWarning !== undefined) {
+      writer.uint32(42).string(message.memoryWarning);
     }
     return writer;
   },
@@ -1589,6 +1623,14 @@ export const SubmitOutcome: MessageFns<SubmitOutcome> = {
             message.failure = Failure.decode(reader, reader.uint32());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.memoryWarning = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1612,6 +1654,7 @@ export const SubmitOutcome: MessageFns<SubmitOutcome> = {
     message.failure = (object.failure !== undefined && object.failure !== null)
       ? Failure.fromPartial(object.failure)
       : undefined;
+    message.memoryWarning = object.memoryWarning ?? undefined;
     return message;
   },
 };
@@ -3820,6 +3863,7 @@ function createBaseAttempt(): Attempt {
     imageDigest: undefined,
     receivedInput: undefined,
     files: undefined,
+    limits: undefined,
   };
 }
 
@@ -3899,6 +3943,9 @@ export const Attempt: MessageFns<Attempt> = {
     }
     if (message.files !== undefined) {
       AttemptFiles.encode(message.files, writer.uint32(1026).fork()).join();
+    }
+    if (message.limits !== undefined) {
+      AttemptLimits.encode(message.limits, writer.uint32(1034).fork()).join();
     }
     return writer;
   },
@@ -4116,6 +4163,14 @@ export const Attempt: MessageFns<Attempt> = {
             message.files = AttemptFiles.decode(reader, reader.uint32());
             continue;
           }
+          case 129: {
+            if (tag !== 1034) {
+              break;
+            }
+
+            message.limits = AttemptLimits.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4162,6 +4217,88 @@ export const Attempt: MessageFns<Attempt> = {
     message.files = (object.files !== undefined && object.files !== null)
       ? AttemptFiles.fromPartial(object.files)
       : undefined;
+    message.limits = (object.limits !== undefined && object.limits !== null)
+      ? AttemptLimits.fromPartial(object.limits)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseAttemptLimits(): AttemptLimits {
+  return { memory: undefined, cpu: undefined, pids: undefined };
+}
+
+export const AttemptLimits: MessageFns<AttemptLimits> = {
+  encode(message: AttemptLimits, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.memory !== undefined) {
+      writer.uint32(10).string(message.memory);
+    }
+    if (message.cpu !== undefined) {
+      writer.uint32(18).string(message.cpu);
+    }
+    if (message.pids !== undefined) {
+      writer.uint32(26).string(message.pids);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AttemptLimits {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAttemptLimits();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.memory = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.cpu = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.pids = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<AttemptLimits>): AttemptLimits {
+    return AttemptLimits.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<AttemptLimits>): AttemptLimits {
+    const message = createBaseAttemptLimits();
+    message.memory = object.memory ?? undefined;
+    message.cpu = object.cpu ?? undefined;
+    message.pids = object.pids ?? undefined;
     return message;
   },
 };

@@ -181,7 +181,7 @@ export interface PutScheduleResponse {
 export interface RunEffect {
   /**
    * "dropped", "owed", "repeated", "released", "held", "stale", "running", "paused", "unplaceable",
-   * "expiring", "kept", "unreported", "carried", "shared", "volume", "machine"
+   * "expiring", "kept", "unreported", "carried", "shared", "volume", "machine", "memory"
    */
   kind: string;
   /** The schedule of the runs, which may be one that needs the changed one. */
