@@ -138,8 +138,13 @@ export class Waiting {
       if (only !== undefined) throw nlFailure("refused", sentence, SEE_STATUS);
       steps.reportFailure(sentence);
     }
+    this.#checkQuorum(liveIds.length);
+  }
+
+  #checkQuorum(liveCount: number): void {
+    const { root, cluster, only } = this.options;
     const nodes = cluster.nodes.length + this.#joined.length;
-    const running = liveIds.length === 0 ? 0 : liveIds.length + this.#joined.length;
+    const running = liveCount === 0 ? 0 : liveCount + this.#joined.length;
     const missing = missingQuorum({ nodes, voters: this.#voterCount, running });
     if (missing === null) return;
     const { quorum, all } = missing;
