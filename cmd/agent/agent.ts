@@ -140,7 +140,7 @@ type Serving = {
   readonly world: World;
 };
 
-/** The exit code of a server that has yielded to its successor; null for any other node. */
+/** The exit code of a node that has yielded to a successor or another copy; null for any other node. */
 function rejectSuperseded(options: Serving): number | null {
   const reason = readSuperseded(options.directory);
   return reason === null ? null : reportFailure({ reason, error: null, isRejected: true }, options);

@@ -1,6 +1,7 @@
 import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { AttemptId, NodeId } from "../model/ids.ts";
+import { INSTANCE_IS_COPY, instanceOf } from "../model/node/instance.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { ControlLink } from "../platform/control-link.ts";
 import type { HostLink, HostOrders, TaskStart, WorkerBeat } from "../platform/host-link.ts";
@@ -36,7 +37,7 @@ export type RemoteExecutorOptions = {
   >;
   /** Receives the current list of servers. */
   readonly onServers: (servers: readonly LinkedNode[]) => void;
-  /** Called if the cluster permanently rejects this node, because it was removed or is too old. */
+  /** Called if the cluster permanently rejects this node, because it was removed, is too old or is a copy. */
   readonly onRejected: (rejection: NlError) => void;
   /** Only for a temporary worker. */
   readonly departure?: Departure | undefined;
@@ -62,6 +63,7 @@ export class RemoteExecutor {
   readonly #earlyStarts: EarlyStarts;
   readonly #reportDelay: ReportDelay;
   readonly #hostLease: HostLease;
+  readonly #instance: string | undefined;
   #isRunning = false;
   #isRegistered = false;
   #isRegistering = false;
@@ -76,6 +78,8 @@ export class RemoteExecutor {
   #removing = 0;
   /** The reloadable settings, as last reported to the leader. */
   #reportedSettings = "";
+  #loggedRejection = "";
+  #challenge: string | undefined;
   #ledAtMillis = Number.NEGATIVE_INFINITY;
   /** Attempts that the host rejects, to be reported in the next heartbeat. */
   #rejected: readonly TaskStatus[] = [];
@@ -84,6 +88,7 @@ export class RemoteExecutor {
 
   constructor(options: RemoteExecutorOptions) {
     this.#options = options;
+    this.#instance = instanceOf(options.registration);
     this.#hostLease = new HostLease(options);
     this.#pendingStarts = new PendingStarts(options, this.#tasks);
     this.#earlyStarts = new EarlyStarts(this.#tasks, this.#pendingStarts);
@@ -106,7 +111,8 @@ export class RemoteExecutor {
   /** Call after `stop`. The leader would otherwise assign jobs until it notices the silence. */
   announceStop(done: () => void): void {
     const { link, nodeId } = this.#options;
-    if (this.#isRegistered) link.holdTasks({ nodeId, tasks: [], agent: null }, () => done());
+    const beat = { nodeId, instance: this.#instance, tasks: [], agent: null };
+    if (this.#isRegistered) link.holdTasks(beat, () => done());
     else done();
   }
 
@@ -182,15 +188,18 @@ export class RemoteExecutor {
       this.#isRegistering = false;
       this.#isRegistered = registered.ok;
       if (registered.ok) {
+        this.#loggedRejection = "";
         this.#listen();
         return;
       }
       const { code, message, hint } = registered.error;
-      if (code === "refused") {
+      if (code === "refused" || code === INSTANCE_IS_COPY) {
         onRejected(registered.error);
         return;
       }
-      logger.log("warn", `not registered: ${message}`, { hint });
+      if (message !== this.#loggedRejection)
+        logger.log("warn", `not registered: ${message}`, { hint });
+      this.#loggedRejection = message;
       this.#later(() => this.#register());
     });
   }
@@ -261,8 +270,9 @@ export class RemoteExecutor {
       queued: this.#queued.attemptIds(),
       leaseBoundIndex: this.#hostLease.boundIndex,
       leaveWithinMillis: departure?.leaveWithinMillis,
+      challenge: this.#challenge,
     };
-    link.holdTasks({ nodeId, tasks, agent }, (answer) => {
+    link.holdTasks({ nodeId, instance: this.#instance, tasks, agent }, (answer) => {
       if (!this.#isRunning) return;
       if (!this.isLed) this.#withdrawStarts();
       const isGranted = answer.ok && answer.value.granted;
@@ -293,6 +303,7 @@ export class RemoteExecutor {
     const { termAfterMillis } = settings;
     const { servers, stops, declines, settled, starts } = orders;
     onServers(servers);
+    this.#challenge = orders.challenge;
     this.#hasStarts = starts.length > 0;
     this.#hostLease.observe(orders.exemption);
     this.#hostLease.renew(sentAtMillis, servers);

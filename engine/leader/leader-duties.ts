@@ -21,6 +21,7 @@ import { ObserveNodes } from "./events/observe-nodes.ts";
 import { HandOver } from "./hand-over.ts";
 import { Heartbeats, noLeader } from "./heartbeats.ts";
 import { type LeaderDutiesOptions, Leadership } from "./leadership.ts";
+import { NodeInstances } from "./leases/node-instances.ts";
 import { RemoveTemporaryWorkers } from "./leases/remove-temporary-workers.ts";
 import { SleepLog } from "./leases/sleep-log.ts";
 import { lossesOf } from "./losses/losses-of.ts";
@@ -67,6 +68,7 @@ export function createLeaderDuties(options: LeaderDutiesOptions): LeaderDuties {
 type Duties = {
   readonly leadership: Leadership;
   readonly nodes: WatchNodes;
+  readonly instances: NodeInstances;
   readonly temporary: RemoveTemporaryWorkers;
   readonly disks: NodeDisks;
   readonly heartbeats: Heartbeats;
@@ -121,16 +123,19 @@ class RunningDuties implements LeaderDuties {
   }
 
   holdTasks(sent: HostBeat, done: Done<Orders, NlError>): void {
-    if (this.#duties === null) {
+    const duties = this.#duties;
+    if (duties === null) {
       this.#reject(done);
       return;
     }
-    const { replica } = this.#options;
-    const beat = boundedBeat(replica.view, sent, replica.time());
-    if (beat.agent !== null)
-      this.hearDisk(beat.nodeId, beat.agent.lowDisk, beat.agent.lowDiskCause);
-    this.#duties.temporary.onHeartbeat(beat);
-    this.#duties.workerSessions.receive(beat, done);
+    duties.instances.receive(sent, done, (respond) => {
+      const { replica } = this.#options;
+      const beat = boundedBeat(replica.view, sent, replica.time());
+      if (beat.agent !== null)
+        this.hearDisk(beat.nodeId, beat.agent.lowDisk, beat.agent.lowDiskCause);
+      duties.temporary.onHeartbeat(beat);
+      duties.workerSessions.receive(beat, respond);
+    });
   }
 
   report(reports: readonly AttemptReport[], done: Done<Index, NlError>): void {
@@ -140,11 +145,12 @@ class RunningDuties implements LeaderDuties {
 
   register(node: RegisterNode, done: Done<Index, NlError>): void {
     const duties = this.#duties;
-    if (duties === null) {
-      this.#reject(done);
+    const rejection = duties?.instances.rejectRegistration(node);
+    if (duties === null || rejection) {
+      this.#reject(done, rejection);
       return;
     }
-    duties.leadership.propose({ kind: "register-node", node }, (proposed) => {
+    duties.instances.register(node, (proposed) => {
       if (!proposed.ok) {
         done(err(proposeError(proposed.error)));
         return;
@@ -160,7 +166,11 @@ class RunningDuties implements LeaderDuties {
   }
 
   syncBlobs(report: BlobReport, done: Done<BlobOrders, NlError>): void {
-    if (this.#duties === null) this.#reject(done);
+    const rejection = this.#duties?.instances.rejectCall(
+      report.changes.holder as NodeId,
+      report.instance,
+    );
+    if (this.#duties === null || rejection) this.#reject(done, rejection);
     else this.#duties.blobs.sync(boundedBlobReport(this.#options.replica.view, report), done);
   }
 
@@ -182,6 +192,7 @@ class RunningDuties implements LeaderDuties {
             : duties.disks.causeOf(nodeId),
         isPeerDown: inactive.has(nodeId),
         failures: reports.get(nodeId),
+        hasCopy: duties.instances.hasCopy(nodeId),
         beat,
       });
     }
@@ -249,7 +260,17 @@ class RunningDuties implements LeaderDuties {
       hasFreeSpace: (id) => (id === nodeId ? !isDiskLow() : disks.hasFreeSpace(id)),
     });
     const workerSessions = new WorkerSessions(leadership, heartbeats, reports);
-    const watching = { nodes, temporary, disks, lowOnDisk, heartbeats, reports, workerSessions };
+    const instances = new NodeInstances(leadership, nodes);
+    const watching = {
+      nodes,
+      instances,
+      temporary,
+      disks,
+      lowOnDisk,
+      heartbeats,
+      reports,
+      workerSessions,
+    };
     const others = { handOver, members, level, events, notifying, backfills, schedules, alerts };
     this.#duties = { leadership, ...watching, placing, fanOut, feed, inputs, blobs, ...others };
     schedules.start();
@@ -297,7 +318,13 @@ class RunningDuties implements LeaderDuties {
     duties.backfills.onFacts(facts);
     for (const fact of facts) {
       if (fact.kind === "node-removed") {
-        for (const duty of [duties.nodes, duties.disks, duties.heartbeats, duties.blobs]) {
+        for (const duty of [
+          duties.nodes,
+          duties.instances,
+          duties.disks,
+          duties.heartbeats,
+          duties.blobs,
+        ]) {
           duty.onNodeRemoved(fact.nodeId);
         }
       }
@@ -307,7 +334,7 @@ class RunningDuties implements LeaderDuties {
     }
   }
 
-  #reject<T>(done: Done<T, NlError>): void {
-    this.#options.timers.soon(() => done(err(noLeader())));
+  #reject<T>(done: Done<T, NlError>, rejection?: NlError | null): void {
+    this.#options.timers.soon(() => done(err(rejection ?? noLeader())));
   }
 }

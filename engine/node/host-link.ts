@@ -8,6 +8,7 @@ import {
   certificateDirectory,
   loadNodeIdentity,
 } from "../security/certificates/certificate-files.ts";
+import { directoryInstance } from "../task-host/lease/machine-labels.ts";
 import { AnyServer } from "../transport/grpc/any-server.ts";
 import { bunClock } from "./bun-platform.ts";
 
@@ -42,5 +43,8 @@ export function linkOfHost(hostDirectory: string, servers: () => readonly Linked
     }
     return answer;
   };
-  return createHostLink(call);
+  const link = createHostLink(call);
+  // The directory may be moved while the host runs.
+  const instance = directoryInstance(dirname(hostDirectory));
+  return { holdTasks: (beat, done) => link.holdTasks({ ...beat, instance }, done) };
 }

@@ -36,6 +36,8 @@ type Options = Pick<NodeParts, "identity" | "directory" | "config" | "disk" | "l
   readonly tasks: ArtifactReader & OutputReader;
   readonly link: BlobLink;
   readonly call: CallServer;
+  /** Absent on a server. */
+  readonly instance?: string | undefined;
   /** Null on a server. */
   readonly servers: (() => readonly BlobSource[]) | null;
   /** The hashes of the uploads that must not be evicted. */
@@ -87,7 +89,13 @@ export function createNodeData(options: Options): NodeData {
   const isServer = options.servers === null;
   const pollMillis = personalOwner(directory) === null ? WORKER_POLL_MILLIS : PERSONAL_POLL_MILLIS;
   const settings = { ...BLOB_DEFAULTS, ...(isServer ? {} : { pollMillis }) };
-  const shared = { ...options, store, control: createBlobControl(nodeId, call), settings, servers };
+  const shared = {
+    ...options,
+    store,
+    control: createBlobControl(nodeId, call, options.instance),
+    settings,
+    servers,
+  };
   const keeper: BlobKeeper = new BlobKeeper({
     ...shared,
     holder: nodeId,

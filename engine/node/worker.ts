@@ -10,17 +10,30 @@ import { preferRelay } from "../blobs/prefer-relay.ts";
 import { Departure } from "../executor/departure.ts";
 import { RemoteExecutor } from "../executor/remote-executor.ts";
 import { personalPollMillis } from "../executor/settings.ts";
+import type { NlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { NOBODY } from "../model/ids.ts";
+import {
+  INSTANCE_IS_COPY,
+  INSTANCE_LABEL,
+  INSTANCE_MUST_WAIT,
+  instanceOf,
+} from "../model/node/instance.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
 import type { Clock } from "../platform/clock.ts";
+import type { ControlLink } from "../platform/control-link.ts";
 import type { Random } from "../platform/random.ts";
 import type { TaskAccess } from "../platform/task-access.ts";
 import type { TaskHost } from "../platform/task-host.ts";
 import type { Timers } from "../platform/timers.ts";
 import { proofLabels } from "../security/machine-proof.ts";
 import type { RegisterNode } from "../state/command.ts";
-import { machineLabels, machineProofs } from "../task-host/lease/machine-labels.ts";
+import { markSuperseded, supersededPath } from "../storage/small-files/recovery-files.ts";
+import {
+  directoryInstance,
+  machineLabels,
+  machineProofs,
+} from "../task-host/lease/machine-labels.ts";
 import { AnyServer } from "../transport/grpc/any-server.ts";
 import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
 import { GrpcServer } from "../transport/grpc/grpc-server.ts";
@@ -74,16 +87,15 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   const failed = Promise.withResolvers<Awaited<RunningNode["failed"]>>();
   const call: CallServer = (path, request) => anyServer.call(path, request);
   const link = new GrpcBlobLink({ credentials: channelOf(tls) });
-  const storing = {
+  const machine = parts.machine ?? describeMachine(directory);
+  const store = createNodeData({
+    ...parts,
+    ...platform,
+    instance: instanceOf(machine),
     tasks: parts.worker,
     link: preferRelay(link, platform.clock),
     call,
     servers: () => servers.list,
-  };
-  const store = createNodeData({
-    ...parts,
-    ...platform,
-    ...storing,
     neededUploads: () => new Set(),
   });
   const server = new GrpcServer({ tls, timers: platform.timers });
@@ -92,15 +104,15 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   const executor = new RemoteExecutor({
     departure,
     idlePollMillis: idlePollMillis(parts),
-    ...executing(parts, call),
+    ...executing(parts, call, machine),
+    controlLink: registering(call, tunnels),
     taskHost: store.withJobData(parts.worker),
     ...platform,
     onServers: (list) => {
       servers.learn(list);
       tunnels.setServers(servers.list);
     },
-    onRejected: ({ message, hint }) =>
-      failed.resolve({ reason: `${message} (${hint})`, error: null, isRejected: true }),
+    onRejected: (rejection) => failed.resolve(onRejected(directory, rejection)),
   });
   const stopping = new AbortController();
   const api = workerApi(parts, {
@@ -139,6 +151,27 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
       link.close();
     },
   };
+}
+
+/** While another instance may be running, the servers must reach that one. Orders reopen the tunnels. */
+function registering(call: CallServer, tunnels: TunnelDialler): Pick<ControlLink, "register"> {
+  const link = createControlLink(call);
+  return {
+    register: (node, done) =>
+      link.register(node, (registered) => {
+        if (!registered.ok && registered.error.code === INSTANCE_MUST_WAIT) tunnels.setServers([]);
+        done(registered);
+      }),
+  };
+}
+
+/** A copy marks its directory, or it would replace the original during that one's next restart. */
+function onRejected(directory: string, { code, message, hint }: NlError) {
+  const isCopy = code === INSTANCE_IS_COPY;
+  const other = `; to run it here instead, stop it there and delete ${supersededPath(directory)}`;
+  const reason = `${message} (${hint}${isCopy ? other : ""})`;
+  if (isCopy) markSuperseded(directory, reason);
+  return { reason, error: null, isRejected: true };
 }
 
 /** A cluster that is down delays the stop only briefly. */
@@ -191,13 +224,12 @@ function openHealth({ config, httpAddress, directory }: WorkerParts, isLed: () =
 }
 
 /** The executor's view of this machine, and its link to the cluster. */
-function executing(parts: WorkerParts, call: CallServer) {
+function executing(parts: WorkerParts, call: CallServer, machine: Machine) {
   const { identity, config, disk, logger } = parts;
   return {
     nodeId: identity.nodeId,
-    registration: registrationOf(parts, parts.machine ?? describeMachine(parts.directory)),
+    registration: registrationOf(parts, machine),
     link: createHostLink(call),
-    controlLink: createControlLink(call),
     logger,
     stats: () => ({
       ...machineLoad(),
@@ -233,15 +265,19 @@ const workerApi = (
     isServer: (nodeId) => servers.list.some((server) => server.nodeId === nodeId),
   });
 
-const describeMachine = (directory: string): Machine => ({
-  cpuMillis: availableParallelism() * 1000,
-  memoryBytes: memoryBytes(),
-  labels: {
-    ...machineLabels(directory),
-    ...memoryLabels(),
-    ...(personalOwner(directory) && proofLabels(machineProofs())),
-  },
-});
+function describeMachine(directory: string): Machine {
+  const instance = directoryInstance(directory);
+  return {
+    cpuMillis: availableParallelism() * 1000,
+    memoryBytes: memoryBytes(),
+    labels: {
+      ...machineLabels(directory),
+      ...(instance && { [INSTANCE_LABEL]: instance }),
+      ...memoryLabels(),
+      ...(personalOwner(directory) && proofLabels(machineProofs())),
+    },
+  };
+}
 
 const registrationOf = (
   { identity, config, rpcAddress, version }: WorkerParts,

@@ -8,6 +8,8 @@ import type { Declined, TaskRequest, TaskSecret, TaskStatus, TaskStop } from "./
 /** What a node without replicated state reports to the leader. */
 export type HostBeat = {
   readonly nodeId: NodeId;
+  /** The caller's instance of the node. Absent for an earlier version. */
+  readonly instance?: string | undefined;
   /** Running tasks, and finished ones whose result the cluster may not know yet. */
   readonly tasks: readonly TaskStatus[];
   /** Null when the caller is a task host whose agent is down. It gets no new work. */
@@ -30,6 +32,8 @@ export type WorkerBeat = {
   readonly leaseBoundIndex?: number;
   /** A temporary worker requests its removal, and allows its jobs this time to finish. */
   readonly leaveWithinMillis?: number | undefined;
+  /** The `challenge` of the latest orders. */
+  readonly challenge?: string | undefined;
 };
 
 export type TaskStart = { readonly request: TaskRequest; readonly secrets: readonly TaskSecret[] };
@@ -45,6 +49,8 @@ export type HostOrders = {
   /** False when this leader does not renew the node's lease now, so it will expire. */
   readonly granted: boolean;
   readonly exemption?: Exemption | undefined;
+  /** Another instance claims the node. The agent repeats this, to prove that it still runs. */
+  readonly challenge?: string | undefined;
   readonly starts: readonly TaskStart[];
   /** A start that is queued in one of these must wait for its turn. */
   readonly queues: readonly QueueOrder[];

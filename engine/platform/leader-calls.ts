@@ -24,6 +24,8 @@ export type NodeContact = {
   /** The node is a server that does not respond to Raft. */
   readonly isPeerDown: boolean;
   readonly failures: FailureReport | undefined;
+  /** A copy of the node's data directory was recently rejected. */
+  readonly hasCopy?: boolean | undefined;
 };
 
 /**

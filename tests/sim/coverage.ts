@@ -1,4 +1,5 @@
 import { BUCKET_MINIMA, type BucketCounter } from "./bucket/bucket-coverage.ts";
+import { CLONES_MINIMA, type ClonesCounter } from "./clones/clones-coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
 import { LEASE_MINIMA, type LeaseCounter } from "./lease/lease-coverage.ts";
 import { MACHINES_MINIMA, type MachinesCounter } from "./machines/machines-coverage.ts";
@@ -7,7 +8,13 @@ import { STORE_MINIMA, type StoreCounter } from "./store/store-coverage.ts";
 
 /** How often each fault and situation occurred in one run. Too little coverage fails a batch. */
 export type Coverage = Record<
-  Fault | StoreCounter | BucketCounter | LeaseCounter | MachinesCounter | PersonalCounter,
+  | Fault
+  | StoreCounter
+  | BucketCounter
+  | ClonesCounter
+  | LeaseCounter
+  | MachinesCounter
+  | PersonalCounter,
   number
 > & {
   /** Jobs that completed on a temporary worker. */
@@ -106,6 +113,7 @@ export const noCoverage = (): Coverage => ({
   ...zeros(FAULTS),
   ...zeros(Object.keys(STORE_MINIMA) as StoreCounter[]),
   ...zeros(Object.keys(BUCKET_MINIMA) as BucketCounter[]),
+  ...zeros(Object.keys(CLONES_MINIMA) as ClonesCounter[]),
   ...zeros(Object.keys(LEASE_MINIMA) as LeaseCounter[]),
   ...zeros(Object.keys(MACHINES_MINIMA) as MachinesCounter[]),
   ...zeros(Object.keys(PERSONAL_MINIMA) as PersonalCounter[]),

@@ -1,6 +1,7 @@
 import { brokenProfile } from "./broken/broken-profile.ts";
 import { carryProfile } from "./carry/carried-count.ts";
 import { clockProfile } from "./clocks/clock-profile.ts";
+import { createClonesWorld } from "./clones/clones-world.ts";
 import { CoreSimulation } from "./core/core-simulation.ts";
 import { eventsProfile } from "./events/node-events.ts";
 import { leaseProfile } from "./lease/lease-profile.ts";
@@ -37,6 +38,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   keep: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, keepProfile),
   machines: createMachinesWorld,
   personal: createPersonalWorld,
+  clones: createClonesWorld,
   records: createRecordsWorld,
   temporary: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, temporaryProfile),
   // Must fail: it shows that the checkers detect lost fsyncs.

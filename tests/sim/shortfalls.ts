@@ -1,4 +1,5 @@
 import { BUCKET_MINIMA } from "./bucket/bucket-coverage.ts";
+import { CLONES_MINIMA } from "./clones/clones-coverage.ts";
 import { MODEL_FAULTS } from "./core/core-faults.ts";
 import type { Coverage } from "./coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
@@ -137,6 +138,7 @@ const MINIMA: Readonly<Record<string, Minima>> = {
   lease: { seedMillis: 10_000, medians: { finished: 8 }, totals: LEASE_MINIMA },
   machines: { seedMillis: 2_000, medians: { joins: 1 }, totals: MACHINES_MINIMA },
   personal: { seedMillis: 2_000, medians: { personalRuns: 2 }, totals: PERSONAL_MINIMA },
+  clones: { seedMillis: 2_000, medians: { finished: 8 }, totals: CLONES_MINIMA },
   temporary: { seedMillis: 20_000, medians: { joins: 200, temporaryRuns: 100 }, totals: {} },
   sqlite: {
     seedMillis: 7_000,

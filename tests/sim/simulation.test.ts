@@ -62,6 +62,11 @@ describe("whole nodes", () => {
       expect(reports.every(({ coverage }) => coverage.personalRuns > 0)).toBe(true);
     }));
 
+  test("run no attempt on two copies of a worker, and take no reboot for a copy", () =>
+    checkLayer("clones", 3, (reports) => {
+      expect(reports.every(({ coverage }) => coverage.rejectedCopies > 0)).toBe(true);
+    }));
+
   test("start one run for each trigger while leaders change", () =>
     checkLayer("triggers", 6, (reports) => {
       expect(total(reports, "fired")).toBeGreaterThan(60);

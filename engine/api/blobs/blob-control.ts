@@ -5,11 +5,15 @@ import { answer, type CallServer } from "../nodes/control-link.ts";
 import { manifestFromWire, ordersFromWire, reportToWire } from "./blob-wire.ts";
 
 /** How the store of a node reaches the servers. */
-export function createBlobControl(nodeId: NodeId, call: CallServer): BlobControl {
+export function createBlobControl(
+  nodeId: NodeId,
+  call: CallServer,
+  instance?: string,
+): BlobControl {
   const { syncBlobs, getInputs } = BlobsService;
   return {
     sync: (report, done) => {
-      const request = syncBlobs.requestSerialize(reportToWire(nodeId, report));
+      const request = syncBlobs.requestSerialize(reportToWire(nodeId, { ...report, instance }));
       answer(call(syncBlobs.path, request), done, (bytes) =>
         ordersFromWire(syncBlobs.responseDeserialize(bytes)),
       );

@@ -114,6 +114,7 @@ export class DigestCache {
         lowDiskCause: node.lowDiskCause,
         isPeerDown: node.peerDown,
         failures: node.failures,
+        hasCopy: node.hasCopy,
       });
     }
     return contacts;

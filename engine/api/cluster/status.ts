@@ -16,6 +16,7 @@ import { clusterEvents } from "../diagnosis/cluster-events.ts";
 import { deliveryWarnings } from "../notifications/delivery-warnings.ts";
 import { nodeReceiverWarnings } from "../notifications/node-receiver.ts";
 import type { Handler } from "../operations/handler.ts";
+import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader } from "../pipeline/errors.ts";
 import { activeAlerts } from "../schedules/alerts.ts";
@@ -31,7 +32,7 @@ const RECENT_EVENTS = 20;
 
 /** Returns this node's local view immediately, even without a leader or with a damaged log. */
 export const getStatus: Handler<"getStatus"> = (context, caller) => {
-  return Promise.resolve(ok(statusMessage(context, isAdmin(caller))));
+  return Promise.resolve(ok(statusMessage(context, caller)));
 };
 
 /**
@@ -54,10 +55,11 @@ export const getDigest: Handler<"getDigest"> = async (context, caller, request) 
     lowDisk: contact.lowOnDisk,
     lowDiskCause: contact.lowDiskCause,
     peerDown: contact.isPeerDown,
+    hasCopy: contact.hasCopy || undefined,
     unreachable: [...(unreachable.get(nodeId) ?? [])],
     failures: contact.failures && { ...contact.failures, scopes: [...contact.failures.scopes] },
   }));
-  return ok({ status: statusMessage(context, isAdmin(caller)), nodes });
+  return ok({ status: statusMessage(context, caller), nodes });
 };
 
 /** Waits for the heartbeat round of the next tick: a once-a-second poll needs no extra round. */
@@ -68,7 +70,7 @@ async function isStillLeader({ replica, leadership }: ApiContext): Promise<boole
   return isConfirmed && leadership.leads;
 }
 
-export function statusMessage(context: ApiContext, isForAdmin = false): ClusterStatus {
+export function statusMessage(context: ApiContext, caller?: Caller): ClusterStatus {
   const { replica, leadership } = context;
   const status = replica.status();
   const { view } = replica;
@@ -97,7 +99,7 @@ export function statusMessage(context: ApiContext, isForAdmin = false): ClusterS
     digestAgeMillis: known?.ageMillis ?? 0,
     ready: isReady(context, status),
     stateHash: view.stateHash(),
-    warnings: warnings(context, status, { peers, isForAdmin }),
+    warnings: warnings(context, status, { peers, caller }),
     alerts: activeAlerts(view),
     nextRun: nextRuns(view, context.platform.clock.now(), 1)[0],
     awaitingApproval: view.waits.forApproval.size || undefined,
@@ -141,8 +143,9 @@ function isReady(context: ApiContext, status: ReplicaStatus): boolean {
 function warnings(
   context: ApiContext,
   status: ReplicaStatus,
-  { peers, isForAdmin }: { readonly peers: readonly PeerStatus[]; readonly isForAdmin: boolean },
+  { peers, caller }: { readonly peers: readonly PeerStatus[]; readonly caller: Caller | undefined },
 ): string[] {
+  const isForAdmin = caller !== undefined && isAdmin(caller);
   const found = [...context.warnings()];
   if (status.stopped !== "") found.push(status.stopped);
   const uptimeMillis = context.platform.clock.monotonicMillis() - context.startedAtMillis;
@@ -153,6 +156,7 @@ function warnings(
   found.push(...deliveryWarnings(context.replica.view, context.platform.clock.now(), isForAdmin));
   found.push(...nodeReceiverWarnings(context.replica.view));
   found.push(...failoverWarnings(context.digests, peers));
+  found.push(...copyWarnings(context, caller));
   found.push(...clockWarnings(context, status, peers));
   const aheadMillis = context.replica.timeAheadMillis();
   if (aheadMillis > 0) {
@@ -163,6 +167,19 @@ function warnings(
     );
   }
   return found;
+}
+
+/** A personal worker concerns only its owner and administrators. */
+function copyWarnings({ digests, replica }: ApiContext, caller: Caller | undefined): string[] {
+  const isConcerned = (owner: string | undefined): boolean =>
+    owner === undefined ||
+    (caller !== undefined && (isAdmin(caller) || authorOf(caller.principal) === owner));
+  return [...digests.contacts()]
+    .filter(([id, { hasCopy }]) => hasCopy && isConcerned(replica.view.nodes.get(id)?.owner))
+    .map(
+      ([id]) =>
+        `a second copy of node ${id} was started and rejected; a cloned machine must join as a new node (nl help nodes)`,
+    );
 }
 
 /** Only the leader compares the clocks. Other servers infer its verdict from what it reports. */

@@ -77,10 +77,11 @@ export function createControlLink(call: CallServer): ControlLink {
 export function createHostLink(call: CallServer): HostLink {
   const { path, requestSerialize, responseDeserialize } = HostsService.holdTasks;
   return {
-    holdTasks: ({ nodeId, tasks, agent }, done) => {
+    holdTasks: ({ nodeId, instance, tasks, agent }, done) => {
       const reports = tasks.map((task) => taskToWire(nodeId, task));
       const request = {
         nodeId,
+        instance,
         tasks: reports,
         agent:
           agent === null ? undefined : { leaseBoundIndex: 0, ...agent, queued: [...agent.queued] },
@@ -100,6 +101,7 @@ function ordersFromWire(wire: HoldTasksResponse): HostOrders {
   return {
     granted: wire.granted,
     exemption: wire.exemption,
+    challenge: wire.challenge,
     starts,
     queues: wire.queues.map(({ holders, queued }) => ({
       holders: holders as AttemptId[],

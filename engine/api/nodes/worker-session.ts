@@ -20,17 +20,18 @@ export const holdTasks: Handler<"holdTasks"> = async (context, caller, request) 
   if (!tasks.ok) return tasks;
   const nodeId = request.nodeId as NodeId;
   const agent = request.agent && { ...request.agent, queued: request.agent.queued as AttemptId[] };
-  const beat = { nodeId, tasks: tasks.value, agent: agent ?? null };
+  const beat = { nodeId, instance: request.instance, tasks: tasks.value, agent: agent ?? null };
   const ordered = await new Promise<Parameters<HoldDone>[0]>((resolve) =>
     context.duties.holdTasks(beat, resolve),
   );
   if (!ordered.ok) return ordered;
-  const { granted, exemption, starts, stops, declines, settled, queues } = ordered.value;
+  const { granted, exemption, challenge, starts, stops, declines, settled, queues } = ordered.value;
   context.olderWorkers.prune(context);
   const ready = await Promise.all(starts.map((start) => withInputs(context, nodeId, start)));
   return ok({
     granted,
     exemption,
+    challenge,
     stops: [...stops],
     declines: [...declines],
     settled: [...settled],

@@ -34,7 +34,7 @@ export function boundedBeat(view: ClusterView, beat: HostBeat, now: UnixMillis):
     return boundedTask(task, attempt ?? { assignedAt: now, startedAt: null }, now);
   });
   return {
-    nodeId,
+    ...beat,
     tasks,
     agent: agent && {
       ...agent,

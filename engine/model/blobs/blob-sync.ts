@@ -78,6 +78,8 @@ export type BlobReport = {
   readonly space?: StoreSpace | undefined;
   /** The `ticket` of the previous response. Absent for a node of an earlier version. */
   readonly ticket?: string | undefined;
+  /** A worker's instance of its node. Absent for an earlier version. */
+  readonly instance?: string | undefined;
 };
 
 /** The leader's response, sent after the reported changes are committed. */

@@ -28,7 +28,6 @@ export type AbsenceStore = {
 };
 
 const RECOVERIES = "recoveries";
-const SUPERSEDED = "superseded";
 
 export const readRecoveries = (directory: string): readonly Recovery[] =>
   matches(join(directory, RECOVERIES), /^(\S+) (\d+)\n/gm).map(([, formerStoreId = "", at]) => ({
@@ -69,16 +68,18 @@ export function absenceFile(directory: string): AbsenceStore {
   };
 }
 
-/** Why the server in this directory has yielded; null if it has not. */
+export const supersededPath = (directory: string): string => join(directory, "superseded");
+
+/** Why the node in this directory has yielded to a successor or to another copy; null if it has not. */
 export const readSuperseded = (directory: string): string | null =>
-  tryReadFile(join(directory, SUPERSEDED)) || null;
+  tryReadFile(supersededPath(directory)) || null;
 
 /** If the disk is full, the next start asks the members again. */
 export const markSuperseded = (directory: string, reason: string): void =>
-  void succeeds(() => replaceFile(join(directory, SUPERSEDED), reason));
+  void succeeds(() => replaceFile(supersededPath(directory), reason));
 
 export const unmarkSuperseded = (directory: string): void =>
-  rmSync(join(directory, SUPERSEDED), { force: true });
+  rmSync(supersededPath(directory), { force: true });
 
 const matches = (path: string, line: RegExp): readonly RegExpExecArray[] => [
   ...(tryReadFile(path) ?? "").matchAll(line),

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { readlinkSync, realpathSync, statSync } from "node:fs";
 import { hostname } from "node:os";
+import { orNull } from "../../lib/result.ts";
 import type { NodeLabels } from "../../model/constraints.ts";
 import { BOOT_LABEL, machineIdLabels, nodeDirectory } from "../../model/node/machine-id.ts";
 import { tryReadFile } from "../../storage/small-files/try-read-file.ts";
@@ -35,6 +36,18 @@ export function machineLabels(directory: string, system?: System): NodeLabels {
   } catch {
     return {};
   }
+}
+
+/**
+ * Equal for the agents and task hosts that use one directory in one boot, in whatever namespace and
+ * by whatever path. Absent if the system has no boot id.
+ */
+export function directoryInstance(directory: string): string | undefined {
+  const instance = orNull(() => {
+    const { dev, ino } = statSync(directory, { bigint: true });
+    return digest([bootId(), `${dev}`, `${ino}`]);
+  });
+  return instance ?? undefined;
 }
 
 /** Equal for nodes whose equal GPU ids mean the same GPU. */

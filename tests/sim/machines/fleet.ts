@@ -19,7 +19,20 @@ import { SimNetwork } from "../world/network.ts";
 import type { SimProcess } from "../world/sim-process.ts";
 import { SimRandom } from "../world/sim-random.ts";
 import { VirtualTime } from "../world/virtual-time.ts";
-import { type Site, type SiteNode, siteAddress, siteLabels } from "./site.ts";
+import {
+  type Site,
+  type SiteNode,
+  siteAddress,
+  siteInstance,
+  siteLabels,
+  workerLabels,
+} from "./site.ts";
+
+type WorkerOptions = {
+  readonly personal?: PersonalParts | undefined;
+  readonly copyOf?: NodeId;
+  readonly onCopy?: () => void;
+};
 
 /** Whole nodes on machines that they may share. It begins as `nl up` does, on one machine. */
 export class Fleet {
@@ -92,24 +105,33 @@ export class Fleet {
   }
 
   addWorker(site: Site, personal?: PersonalParts): SiteNode {
+    const node = this.installWorker(site, { personal });
+    this.start(node);
+    return node;
+  }
+
+  /** With `copyOf`, the machine has the certificate of that node. */
+  installWorker(site: Site, { personal, copyOf, onCopy }: WorkerOptions): SiteNode {
     const { cluster, store } = this;
-    const { nodeId, peerId } = workerIds(this.#nodes.filter(({ worker }) => worker).length);
-    const machine = this.#machine({ nodeId, peerId }, null);
+    const ids = workerIds(this.#nodes.filter(({ worker }) => worker).length);
+    const [nodeId, peerId] = [copyOf ?? ids.nodeId, ids.peerId];
+    const machine = this.#machine({ nodeId, peerId }, null, site);
     const worker = new SimWorker({
       cluster,
       store,
       peerId,
       machine,
       personal,
-      random: new SimRandom(this.#seed, nodeId),
+      onCopy,
+      random: new SimRandom(this.#seed, ids.nodeId),
       logger: traceLogger(cluster.observer, nodeId),
       get labels() {
-        return siteLabels(site, nodeId);
+        return workerLabels(site, nodeId);
       },
     });
-    this.#nodes.push({ nodeId, peerId, site, machine, worker });
-    worker.start();
-    return this.#node(nodeId);
+    const node = { nodeId, peerId, site, machine, worker };
+    this.#nodes.push(node);
+    return node;
   }
 
   start({ peerId, machine, worker }: SiteNode): void {
@@ -151,18 +173,26 @@ export class Fleet {
   }
 
   #installServer({ nodeId, peerId }: Member, site: Site, bootstrap: Uint8Array | null): void {
-    const machine = this.#machine({ nodeId, peerId }, bootstrap);
+    const machine = this.#machine({ nodeId, peerId }, bootstrap, site);
     this.#nodes.push({ nodeId, peerId, site, machine, worker: null });
   }
 
-  #machine(ids: Pick<Member, "nodeId" | "peerId">, bootstrap: Uint8Array | null): Machine {
+  #machine(
+    ids: Pick<Member, "nodeId" | "peerId">,
+    bootstrap: Uint8Array | null,
+    site: Site,
+  ): Machine {
     const { nodeId, peerId } = ids;
     const { time, observer } = this.cluster;
     const random = new SimRandom(this.#seed, `machine ${nodeId}`);
+    const link = simHostLink(this.cluster, peerId, random);
     return new Machine({
       nodeId,
       bootstrap,
-      link: simHostLink(this.cluster, peerId, random),
+      link: {
+        holdTasks: (beat, done) =>
+          link.holdTasks({ ...beat, instance: siteInstance(site, nodeId) }, done),
+      },
       time,
       random,
       unpack: (request) => this.store.unpack(nodeId, request),

@@ -1,5 +1,6 @@
 import type { NodeLabels } from "../../../engine/model/constraints.ts";
 import type { NodeId, PeerId } from "../../../engine/model/ids.ts";
+import { INSTANCE_LABEL } from "../../../engine/model/node/instance.ts";
 import { machineIdLabels } from "../../../engine/model/node/machine-id.ts";
 import type { Machine } from "../node/machine.ts";
 import type { SimWorker } from "../node/sim-worker.ts";
@@ -24,6 +25,14 @@ export const siteLabels = ({ name, bootCount }: Site, nodeId: NodeId): NodeLabel
   "nl.machine": name,
   "nl.account/user/sim:admin": "",
   ...machineIdLabels(`${name} ${bootCount}`, { account: "sim", directory: nodeId }),
+});
+
+export const siteInstance = ({ name, bootCount }: Site, nodeId: NodeId): string =>
+  `${name} ${bootCount} ${nodeId}`;
+
+export const workerLabels = (site: Site, nodeId: NodeId): NodeLabels => ({
+  ...siteLabels(site, nodeId),
+  [INSTANCE_LABEL]: siteInstance(site, nodeId),
 });
 
 export const siteAddress = ({ name }: Site, peerId: number): string => `${name}:${7170 + peerId}`;

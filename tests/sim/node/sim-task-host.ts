@@ -175,6 +175,17 @@ export class SimTaskHost {
     this.#emit({ kind: "disconnected", detail: "the task host is gone" });
   }
 
+  /** Takes the journal of another host, as a snapshot of its disk has it now. */
+  copyJournal(original: SimTaskHost): void {
+    const lost = {
+      phase: "exited",
+      end: "agent-fault",
+      finishedAt: this.#options.clock.now(),
+    } as const;
+    for (const task of original.#statuses())
+      this.#declined.set(task.attemptId, task.phase === "exited" ? task : { ...task, ...lost });
+  }
+
   /** Programs that start during this time do not end before it has passed. */
   stall(millis: number): void {
     this.#stalledUntilMillis = this.#options.time.now + millis;

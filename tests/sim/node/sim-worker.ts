@@ -6,6 +6,7 @@ import type { NodeLabels } from "../../../engine/model/constraints.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type AttemptId, NOBODY, type NodeId, type PeerId } from "../../../engine/model/ids.ts";
+import { INSTANCE_IS_COPY, instanceOf } from "../../../engine/model/node/instance.ts";
 import type { Clock } from "../../../engine/platform/clock.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { HostBeat, HostLink, HostOrders } from "../../../engine/platform/host-link.ts";
@@ -56,6 +57,8 @@ type Options = {
   readonly labels: NodeLabels;
   readonly temporary?: TemporaryParts | undefined;
   readonly personal?: PersonalParts | undefined;
+  /** The leader has rejected it as a copy. */
+  readonly onCopy?: (() => void) | undefined;
 };
 
 /** The leader's orders, and what a checker expects the node to learn from them. */
@@ -67,6 +70,7 @@ export class SimWorker {
   readonly peerId: PeerId;
   readonly #options: Options;
   #process: SimProcess | null = null;
+  #executor: RemoteExecutor | null = null;
   #isRetired = false;
 
   constructor(options: Options) {
@@ -83,6 +87,12 @@ export class SimWorker {
     this.#options.cluster.observer.traceLine(() => `${this.machine.nodeId} is killed`);
     this.#process?.die();
     this.#process = null;
+  }
+
+  /** Stops the agent as a service manager does. */
+  stop(): void {
+    if (this.#process !== null) this.#executor?.announceStop(() => {});
+    this.crash();
   }
 
   /** The node has left the cluster, and its machine is switched off. */
@@ -113,7 +123,9 @@ export class SimWorker {
     const shared = { nodeId, clock, timers, logger };
     const ports = store.open({ nodeId, peerId, process, machine }, call);
     const taskHost = machine.host.connect(process);
-    const data = startWorkerData({ ...shared, taskHost }, ports, { cluster, call });
+    const instance = instanceOf(this.#options);
+    const sync: typeof ports.sync = (report, done) => ports.sync({ ...report, instance }, done);
+    const data = startWorkerData({ ...shared, taskHost }, { ...ports, sync }, { cluster, call });
     let withdrawn: readonly AttemptId[] = [];
     const holdTasks: HostLink["holdTasks"] = (beat, done) =>
       call<HeartbeatReply>(
@@ -124,7 +136,7 @@ export class SimWorker {
         },
         (leader, answer) => serve(leader, personal?.forgeBeat(beat) ?? beat, answer),
       );
-    new RemoteExecutor({
+    this.#executor = new RemoteExecutor({
       ...shared,
       registration: {
         ...registrationOf(nodeId, NOBODY),
@@ -144,14 +156,17 @@ export class SimWorker {
       stats: () => ({ memoryUsedBytes: 0, cpuUsedMillis: 0, lowDisk: false }),
       onServers: () => {},
       departure: temporary?.createDeparture(clock),
-      onRejected: ({ message }) => {
+      onRejected: ({ code, message }) => {
+        const { onCopy } = this.#options;
+        if (code === INSTANCE_IS_COPY && onCopy !== undefined) return onCopy();
         if (personal !== undefined) return;
         if (temporary !== undefined) return temporary.onRejected();
         throw new PropertyViolated("members stay", `${nodeId} is rejected: ${message}`);
       },
       idlePollMillis: personal && personalPollMillis(EXECUTOR_SETTINGS),
       settings: EXECUTOR_SETTINGS,
-    }).start();
+    });
+    this.#executor.start();
   }
 }
 

@@ -15,6 +15,7 @@ import {
   parseAttemptId,
   type UnixMillis,
 } from "../../../engine/model/ids.ts";
+import { instanceOf } from "../../../engine/model/node/instance.ts";
 import type { HostBeat, HostOrders } from "../../../engine/platform/host-link.ts";
 import type { TaskStatus } from "../../../engine/platform/task-host.ts";
 import type { Principal } from "../../../engine/security/identity.ts";
@@ -123,7 +124,10 @@ export class LyingWorker implements PersonalParts {
     };
     this.#call?.<BlobOrders>(
       (orders) => orders.ok && onOrders(orders.value),
-      ({ duties }, answer) => duties.syncBlobs(report, answer),
+      ({ duties, replica }, answer) => {
+        const node = replica.view.nodes.get(this.#options.nodeId);
+        duties.syncBlobs({ ...report, instance: node && instanceOf(node) }, answer);
+      },
     );
   }
 

@@ -61,6 +61,8 @@ export interface SyncBlobsRequest {
     | undefined;
   /** The personal workers from which the caller is copying. It takes no more of their blobs meanwhile. */
   busySources: string[];
+  /** A worker's instance of its node. Absent for a node of an earlier version. */
+  instance?: string | undefined;
 }
 
 export interface SuspectCopy {
@@ -229,6 +231,7 @@ function createBaseSyncBlobsRequest(): SyncBlobsRequest {
     ticket: undefined,
     largeCopy: undefined,
     busySources: [],
+    instance: undefined,
   };
 }
 
@@ -281,6 +284,9 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
     }
     for (const v of message.busySources) {
       writer.uint32(154).string(v!);
+    }
+    if (message.instance !== undefined) {
+      writer.uint32(1522).string(message.instance);
     }
     return writer;
   },
@@ -426,6 +432,14 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
             message.busySources.push(reader.string());
             continue;
           }
+          case 190: {
+            if (tag !== 1522) {
+              break;
+            }
+
+            message.instance = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -463,6 +477,7 @@ export const SyncBlobsRequest: MessageFns<SyncBlobsRequest> = {
     message.ticket = object.ticket ?? undefined;
     message.largeCopy = object.largeCopy ?? undefined;
     message.busySources = object.busySources?.map((e) => e) || [];
+    message.instance = object.instance ?? undefined;
     return message;
   },
 };

@@ -516,6 +516,8 @@ export interface NodeDigest {
     | undefined;
   /** The servers that respond to the leader, but to which this server cannot connect. */
   unreachable: string[];
+  /** A copy of the node's data directory was recently rejected. */
+  hasCopy?: boolean | undefined;
 }
 
 export interface FailureReport {
@@ -4966,6 +4968,7 @@ function createBaseNodeDigest(): NodeDigest {
     failures: undefined,
     lowDiskCause: undefined,
     unreachable: [],
+    hasCopy: undefined,
   };
 }
 
@@ -4994,6 +4997,9 @@ export const NodeDigest: MessageFns<NodeDigest> = {
     }
     for (const v of message.unreachable) {
       writer.uint32(490).string(v!);
+    }
+    if (message.hasCopy !== undefined) {
+      writer.uint32(1520).bool(message.hasCopy);
     }
     return writer;
   },
@@ -5075,6 +5081,14 @@ export const NodeDigest: MessageFns<NodeDigest> = {
             message.unreachable.push(reader.string());
             continue;
           }
+          case 190: {
+            if (tag !== 1520) {
+              break;
+            }
+
+            message.hasCopy = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5102,6 +5116,7 @@ export const NodeDigest: MessageFns<NodeDigest> = {
       : undefined;
     message.lowDiskCause = object.lowDiskCause ?? undefined;
     message.unreachable = object.unreachable?.map((e) => e) || [];
+    message.hasCopy = object.hasCopy ?? undefined;
     return message;
   },
 };

@@ -30,7 +30,11 @@ export interface HoldTasksRequest {
   /** Live tasks, and finished ones whose outcome the cluster may not have yet. */
   tasks: AttemptReport[];
   /** Absent if the caller is a task host, which gets no new jobs. */
-  agent: WorkerBeat | undefined;
+  agent:
+    | WorkerBeat
+    | undefined;
+  /** The caller's instance of the node. Absent for a node of an earlier version. */
+  instance?: string | undefined;
 }
 
 export interface WorkerBeat {
@@ -50,7 +54,11 @@ export interface WorkerBeat {
   /** The log index of the newest lease without an exemption that the task hosts have applied. */
   leaseBoundIndex: number;
   /** A temporary worker requests its removal, and allows its jobs this time to finish. */
-  leaveWithinMillis?: number | undefined;
+  leaveWithinMillis?:
+    | number
+    | undefined;
+  /** The `challenge` of the latest response. */
+  challenge?: string | undefined;
 }
 
 export interface HoldTasksResponse {
@@ -67,7 +75,11 @@ export interface HoldTasksResponse {
   servers: LeaseServer[];
   /** An attempt that is queued in one of these must wait for its turn. */
   queues: QueueOrder[];
-  exemption: LeaseExemption | undefined;
+  exemption:
+    | LeaseExemption
+    | undefined;
+  /** Another instance claims the node. The agent repeats this, to prove that it still runs. */
+  challenge?: string | undefined;
 }
 
 /** Attempts that hold slots, and those that take over these slots, in order. */
@@ -91,7 +103,7 @@ export interface TaskDecline {
 }
 
 function createBaseHoldTasksRequest(): HoldTasksRequest {
-  return { nodeId: "", tasks: [], agent: undefined };
+  return { nodeId: "", tasks: [], agent: undefined, instance: undefined };
 }
 
 export const HoldTasksRequest: MessageFns<HoldTasksRequest> = {
@@ -104,6 +116,9 @@ export const HoldTasksRequest: MessageFns<HoldTasksRequest> = {
     }
     if (message.agent !== undefined) {
       WorkerBeat.encode(message.agent, writer.uint32(26).fork()).join();
+    }
+    if (message.instance !== undefined) {
+      writer.uint32(1522).string(message.instance);
     }
     return writer;
   },
@@ -145,6 +160,14 @@ export const HoldTasksRequest: MessageFns<HoldTasksRequest> = {
             message.agent = WorkerBeat.decode(reader, reader.uint32());
             continue;
           }
+          case 190: {
+            if (tag !== 1522) {
+              break;
+            }
+
+            message.instance = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -167,6 +190,7 @@ export const HoldTasksRequest: MessageFns<HoldTasksRequest> = {
     message.agent = (object.agent !== undefined && object.agent !== null)
       ? WorkerBeat.fromPartial(object.agent)
       : undefined;
+    message.instance = object.instance ?? undefined;
     return message;
   },
 };
@@ -182,6 +206,7 @@ function createBaseWorkerBeat(): WorkerBeat {
     queued: [],
     leaseBoundIndex: 0,
     leaveWithinMillis: undefined,
+    challenge: undefined,
   };
 }
 
@@ -213,6 +238,9 @@ export const WorkerBeat: MessageFns<WorkerBeat> = {
     }
     if (message.leaveWithinMillis !== undefined) {
       writer.uint32(1448).uint64(message.leaveWithinMillis);
+    }
+    if (message.challenge !== undefined) {
+      writer.uint32(1522).string(message.challenge);
     }
     return writer;
   },
@@ -302,6 +330,14 @@ export const WorkerBeat: MessageFns<WorkerBeat> = {
             message.leaveWithinMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 190: {
+            if (tag !== 1522) {
+              break;
+            }
+
+            message.challenge = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -328,6 +364,7 @@ export const WorkerBeat: MessageFns<WorkerBeat> = {
     message.queued = object.queued?.map((e) => e) || [];
     message.leaseBoundIndex = object.leaseBoundIndex ?? 0;
     message.leaveWithinMillis = object.leaveWithinMillis ?? undefined;
+    message.challenge = object.challenge ?? undefined;
     return message;
   },
 };
@@ -342,6 +379,7 @@ function createBaseHoldTasksResponse(): HoldTasksResponse {
     servers: [],
     queues: [],
     exemption: undefined,
+    challenge: undefined,
   };
 }
 
@@ -370,6 +408,9 @@ export const HoldTasksResponse: MessageFns<HoldTasksResponse> = {
     }
     if (message.exemption !== undefined) {
       LeaseExemption.encode(message.exemption, writer.uint32(1442).fork()).join();
+    }
+    if (message.challenge !== undefined) {
+      writer.uint32(1522).string(message.challenge);
     }
     return writer;
   },
@@ -451,6 +492,14 @@ export const HoldTasksResponse: MessageFns<HoldTasksResponse> = {
             message.exemption = LeaseExemption.decode(reader, reader.uint32());
             continue;
           }
+          case 190: {
+            if (tag !== 1522) {
+              break;
+            }
+
+            message.challenge = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -478,6 +527,7 @@ export const HoldTasksResponse: MessageFns<HoldTasksResponse> = {
     message.exemption = (object.exemption !== undefined && object.exemption !== null)
       ? LeaseExemption.fromPartial(object.exemption)
       : undefined;
+    message.challenge = object.challenge ?? undefined;
     return message;
   },
 };

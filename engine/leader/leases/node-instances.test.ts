@@ -1,0 +1,240 @@
+import { describe, expect, test } from "bun:test";
+import { runsTier } from "../../../tests/support/tier.ts";
+import type { Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
+import { NOBODY, type NodeId } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { INSTANCE_IS_COPY, INSTANCE_LABEL, INSTANCE_MUST_WAIT } from "../../model/node/instance.ts";
+import { BOOT_LABEL } from "../../model/node/machine-id.ts";
+import type { Done } from "../../platform/completion.ts";
+import type { Orders } from "../../platform/leader-calls.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { specWith } from "../../state/testing/test-cluster.ts";
+import { LedCluster, numbered, registration } from "../testing/led-cluster.ts";
+
+const W1 = "w1" as NodeId;
+const IDLE = { memoryUsedBytes: 0, cpuUsedMillis: 0, version: "", lowDisk: false, queued: [] };
+
+/** The calls of one instance of w1. That of an earlier version names only its boot. */
+class Instance {
+  readonly #cluster: LedCluster;
+  readonly #boot: string;
+  readonly #instance: string | undefined;
+  #challenge: string | undefined;
+
+  constructor(cluster: LedCluster, boot: string, { isEarlier = false } = {}) {
+    this.#cluster = cluster;
+    this.#boot = boot;
+    this.#instance = isEarlier ? undefined : `${boot} directory`;
+  }
+
+  register(): string {
+    const instance = this.#instance && { [INSTANCE_LABEL]: this.#instance };
+    const labels = { [BOOT_LABEL]: this.#boot, ...instance };
+    const worker = { peerId: NOBODY, roles: ["worker"], labels } as const;
+    const node = { ...registration(W1, FEATURE_LEVEL), ...worker };
+    const answer = this.#call((done) => this.#cluster.leading().duties.register(node, done));
+    return answer.ok ? "registered" : answer.error.code;
+  }
+
+  /** Returns the seconds until it is registered. */
+  keepRegistering(): number {
+    const { world } = this.#cluster;
+    const startMillis = world.clock.monotonicMillis();
+    for (let tries = 0; tries < 200 && this.register() === INSTANCE_MUST_WAIT; tries++);
+    expect(this.register()).toBe("registered");
+    return Math.floor((world.clock.monotonicMillis() - startMillis) / 1_000);
+  }
+
+  /** Null if it is rejected. */
+  beat(caller: "agent" | "task host" = "agent"): Orders | null {
+    const answer = this.#call<Orders>((done) => this.send(caller, 0, done));
+    if (answer.ok && caller === "agent") this.#challenge = answer.value.challenge;
+    return answer.ok ? answer.value : null;
+  }
+
+  send(caller: "agent" | "task host", waitMillis: number, done: Done<Orders, NlError>): void {
+    const agent = caller === "agent" ? { ...IDLE, waitMillis, challenge: this.#challenge } : null;
+    const beat = { nodeId: W1, instance: this.#instance, tasks: [], agent };
+    this.#cluster.leading().duties.holdTasks(beat, done);
+  }
+
+  #call<T>(send: (done: Done<T, NlError>) => void): Result<T, NlError> {
+    const answers: Result<T, NlError>[] = [];
+    send((answer) => answers.push(answer));
+    this.#cluster.world.advance(200);
+    if (answers[0] === undefined) throw new Error("the leader has not answered");
+    return answers[0];
+  }
+}
+
+function running(options = {}) {
+  const cluster = new LedCluster(3);
+  const first = new Instance(cluster, "first", options);
+  first.register();
+  first.beat();
+  return { cluster, first, second: new Instance(cluster, "second") };
+}
+
+function submit(cluster: LedCluster, change: Partial<JobSpec> = {}): void {
+  const spec = encodeSpec(specWith({ driver: "plain", ...change }));
+  const body = { kind: "submit-jobs", jobs: [{ jobId: numbered(1), spec }] } as const;
+  cluster.leader().replica.propose({ principal: "user/alice:admin", body }, () => {});
+  cluster.world.advance(200);
+}
+
+function changeLeader(cluster: LedCluster): void {
+  const next = cluster.nodes.find((node) => node !== cluster.leader());
+  if (next !== undefined) cluster.leader().replica.transferLeader(next.peerId, () => {});
+  cluster.world.advance(500);
+}
+
+const hasCopy = (cluster: LedCluster) => cluster.leading().duties.contacts().get(W1)?.hasCopy;
+
+describe("a copy", () => {
+  test("gets no orders, is rejected once the original has answered, and is reported for an hour", () => {
+    const { cluster, first, second } = running();
+
+    const before = [second.register(), second.beat(), second.beat("task host")];
+    const granted = [first.beat()?.granted, first.beat()?.granted];
+
+    expect([before, granted]).toEqual([
+      [INSTANCE_MUST_WAIT, null, null],
+      [true, true],
+    ]);
+    expect([second.register(), second.register()]).toEqual([INSTANCE_IS_COPY, INSTANCE_IS_COPY]);
+    expect(hasCopy(cluster)).toBe(true);
+    if (!runsTier("release")) return;
+    cluster.world.advance(3_600_000);
+    expect(hasCopy(cluster)).toBe(false);
+  });
+
+  test("of an earlier version gets the only code for which it stops", () => {
+    const { cluster, first } = running();
+    const earlier = new Instance(cluster, "second", { isEarlier: true });
+
+    earlier.register();
+    first.beat();
+    first.beat();
+
+    expect([earlier.register(), earlier.beat()]).toEqual(["refused", null]);
+  });
+
+  test("that replaces a silent original ends that one's open poll without orders", () => {
+    const { cluster, first, second } = running();
+    const answers: boolean[] = [];
+    first.send("agent", 60_000, (answer) => answers.push(answer.ok));
+
+    second.keepRegistering();
+    submit(cluster);
+
+    expect([answers, second.beat()?.starts.length, first.beat()]).toEqual([[false], 1, null]);
+  });
+
+  test("does not start an attempt that outlives the lease, and that the original received", () => {
+    const { cluster, first, second } = running();
+    submit(cluster, { onLost: "wait" });
+    expect(first.beat()?.starts).toHaveLength(1);
+
+    second.keepRegistering();
+
+    expect(second.beat()).toMatchObject({ starts: [], declines: [{ end: "agent-fault" }] });
+  });
+});
+
+describe("no copy:", () => {
+  test("a restart registers at once, also with a live attempt", () => {
+    const { cluster, first } = running();
+    submit(cluster);
+    first.beat();
+
+    expect(new Instance(cluster, "first").register()).toBe("registered");
+  });
+
+  test("an upgrade and its rollback register at once, and the earlier task host keeps its lease", () => {
+    const { cluster, first: earlier } = running({ isEarlier: true });
+    const upgraded = new Instance(cluster, "first");
+    submit(cluster);
+    earlier.beat();
+
+    const upgrade = [upgraded.register(), earlier.beat("task host")?.granted];
+    const rollback = [earlier.register(), upgraded.beat("task host")?.granted];
+
+    expect(upgrade).toEqual(["registered", true]);
+    expect(rollback).toEqual(["registered", true]);
+  });
+
+  test("a reboot registers at once after an announced stop", () => {
+    const { first, second } = running();
+
+    first.beat("task host");
+
+    expect(second.register()).toBe("registered");
+  });
+
+  test("a reboot of the leader's own machine registers at once", () => {
+    const { cluster, second } = running();
+
+    cluster.rebooted.add(W1);
+
+    expect(second.register()).toBe("registered");
+  });
+
+  test("a power cut waits 10 s, and then starts what was assigned meanwhile", () => {
+    const { cluster, second } = running();
+    submit(cluster);
+
+    expect(second.keepRegistering()).toBeWithin(9, 12);
+    expect(second.beat()?.starts).toHaveLength(1);
+  });
+
+  test("a reboot during an attempt waits until the node is lost", () => {
+    const { cluster, first, second } = running();
+    submit(cluster);
+    first.beat();
+
+    expect(second.keepRegistering()).toBeWithin(29, 32);
+    expect(hasCopy(cluster)).toBe(false);
+  });
+
+  test("calls from before a reboot prove nothing, however late they arrive", () => {
+    const { cluster, first, second } = running();
+
+    for (let i = 0; i < 10; i++) {
+      expect(second.register()).toBe(INSTANCE_MUST_WAIT);
+      first.send("agent", 0, () => {});
+      cluster.world.advance(2_000);
+    }
+
+    second.keepRegistering();
+    expect(hasCopy(cluster)).toBe(false);
+  });
+
+  test("a directory that has moved to another disk waits for the previous task host", () => {
+    const { cluster, first, second } = running();
+    submit(cluster);
+    first.beat();
+
+    for (let i = 0; i < 20; i++) {
+      first.beat("task host");
+      expect(second.register()).toBe(INSTANCE_MUST_WAIT);
+      cluster.world.advance(2_000);
+    }
+
+    second.keepRegistering();
+  });
+
+  test("a new leader waits again, and accepts no challenge of the previous one", () => {
+    const { cluster, first, second } = running();
+    second.register();
+    first.beat();
+    changeLeader(cluster);
+    const third = new Instance(cluster, "third");
+
+    third.register();
+    first.send("agent", 0, () => {});
+
+    expect(third.keepRegistering()).toBeWithin(9, 12);
+  });
+});

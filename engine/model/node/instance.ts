@@ -1,0 +1,21 @@
+import type { NodeLabels } from "../constraints.ts";
+import type { ErrorCode } from "../error-code.ts";
+import { BOOT_LABEL } from "./machine-id.ts";
+
+/** Names a worker's data directory during one boot of its machine (ADR-0143). */
+export const INSTANCE_LABEL = "nl.machine-id/instance";
+
+/** The leader's answers to a registration, which has these codes for no other reason. */
+export const INSTANCE_MUST_WAIT: ErrorCode = "wrong_state";
+export const INSTANCE_IS_COPY: ErrorCode = "job_conflict";
+
+type Labelled = { readonly labels: NodeLabels };
+
+/** Absent for a server, and for a worker of an earlier version. */
+export const instanceOf = ({ labels }: Labelled): string | undefined => labels[INSTANCE_LABEL];
+
+/** A worker that returns to an earlier version names only its boot. */
+export function isSameInstance(registered: Labelled, caller: Labelled): boolean {
+  const label = instanceOf(caller) === undefined ? BOOT_LABEL : INSTANCE_LABEL;
+  return registered.labels[label] === caller.labels[label];
+}
