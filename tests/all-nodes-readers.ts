@@ -40,6 +40,7 @@ export const ALL_NODES_READERS: Readonly<Record<string, readonly string[]>> = {
   "They or their callers check the owner": [
     "api/access/node-account",
     "api/access/rotate-authority",
+    "scheduler/bind-assignments",
     "scheduler/capacity",
     "scheduler/plan",
     "state/nodes/personal-workers",

@@ -68,6 +68,7 @@ const UNKNOWN_GRACE_MILLIS = 10_000;
  *
  * - Nothing is decided until the task host has listed all its tasks.
  * - A task is started, or removed as unknown, only with `mayAct`: a valid lease and a current state.
+ * - No task starts while an unwanted one runs, whose key or capacity it may have taken over.
  * - Only an attempt that the log shows as `assigned` gets a new task, so none starts twice.
  *
  * For example, an agent restarts, and finds a running task with the fence 900 while it has applied
@@ -77,10 +78,13 @@ const UNKNOWN_GRACE_MILLIS = 10_000;
 export function reconcile(input: ReconcileInput): readonly Action[] {
   if (!input.isListed) return [];
   const actions: Action[] = [];
+  const forStarts = hasUnwantedTask(input.tasks, input.attempts)
+    ? { ...input, mayAct: false }
+    : input;
   for (const wanted of input.attempts.values()) {
     if (wanted.phase !== "live") continue;
     const task = input.tasks.get(wanted.attempt.id);
-    if (task === undefined) actions.push(...withoutTask(input, wanted));
+    if (task === undefined) actions.push(...withoutTask(forStarts, wanted));
     else actions.push(...withTask(input, wanted, task));
   }
   for (const task of input.tasks.values()) {
@@ -88,6 +92,23 @@ export function reconcile(input: ReconcileInput): readonly Action[] {
     if (wanted?.phase !== "live") actions.push(...notLive(input, wanted, task));
   }
   return actions;
+}
+
+/** Whether a task still runs although its attempt has ended, as after the absence of its node. */
+export const hasUnwantedTask = (
+  tasks: ReconcileInput["tasks"],
+  attempts: ReconcileInput["attempts"],
+): boolean =>
+  tasks
+    .values()
+    .some(
+      ({ attemptId, phase }) => phase !== "exited" && isGivenUp(attempts.get(attemptId)?.attempt),
+    );
+
+/** The leader has ended it without an exit status. A stale heartbeat also lists tasks that have one. */
+function isGivenUp(attempt: Attempt | undefined): boolean {
+  if (attempt === undefined || attempt.state === "lost") return true;
+  return attempt.end === "cancelled" && attempt.exitCode === null && attempt.signal === "";
 }
 
 /**

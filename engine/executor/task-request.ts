@@ -30,7 +30,9 @@ export function taskRequest(
     if (cause !== null) return failingRequest(request, cause);
     const sharing = isInBacklog(view, job, attempt) && { backlog: principal };
     const reportsFiles = view.featureLevel >= FILE_REPORT_LEVEL;
-    const task = { ...request, ...sharing, spec: taskSpec(view, job, spec), reportsFiles };
+    // Task hosts of every version let a task with `wait` outlive the lease.
+    const own = taskSpec(view, job, attempt.isBound ? { ...spec, onLost: "wait" } : spec);
+    const task = { ...request, ...sharing, spec: own, reportsFiles };
     if (spec.here === "" || spec.artifacts.length === 0) return task;
     const runs = reportsFiles && earlierRuns(view, job);
     return { ...task, ...runs, earlierAttempts: earlierAttempts(view, job) };

@@ -47,5 +47,5 @@ function wantedAttempt(
 }
 
 /** The node was marked as lost but no newer attempt exists, so a result is still accepted. */
-const isAwaited = (attempt: Attempt, job: Job): boolean =>
+export const isAwaited = (attempt: Attempt, job: Job): boolean =>
   attempt.state === "lost" && job.state === "pending" && job.run?.attempt === attempt.number;

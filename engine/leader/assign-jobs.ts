@@ -1,5 +1,6 @@
 import { STORE_LEVEL } from "../model/feature-level.ts";
 import type { UnixMillis } from "../model/ids.ts";
+import { bindAssignments } from "../scheduler/bind-assignments.ts";
 import type { NodeFailures } from "../scheduler/failures/node-failures.ts";
 import { PLAN_LIMITS, type PlanInput, plan } from "../scheduler/plan.ts";
 import { STORE_SHORTAGE } from "../state/blobs/store-shortage.ts";
@@ -107,7 +108,10 @@ export class AssignJobs {
       this.#propose({ kind: "recall-attempts", attemptIds: recalls.slice(0, RECALLS_MAX) });
     } else if (assignments.length > 0) {
       this.#failures.onTrials(made.trials, this.#now());
-      this.#propose({ kind: "assign-attempts", assignments });
+      this.#propose({
+        kind: "assign-attempts",
+        assignments: bindAssignments(replica.view, assignments),
+      });
     }
   }
 

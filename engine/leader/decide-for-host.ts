@@ -1,5 +1,6 @@
 import {
   declineOf,
+  hasUnwantedTask,
   type ReconcileInput,
   reconcile,
   type WantedAttempt,
@@ -64,7 +65,7 @@ export function decideForHost(
   const kept = new Set(agent?.queued);
   const isKept = ({ attempt }: WantedAttempt): boolean => isQueued(attempt) && kept.has(attempt.id);
   const due = missing.filter((one) => mayStart(one) && !isKept(one));
-  const starts = firstRequests(view, due);
+  const starts = hasUnwantedTask(tasks, wanted) ? [] : firstRequests(view, due);
   const declines = missing.filter((one) => !mayStart(one)).map(({ attempt }) => declineOf(attempt));
   return { starts, stops, declines, settled, queues: queueOrdersOf(view, nodeId), reports };
 }

@@ -227,7 +227,7 @@ class RunningDuties implements LeaderDuties {
     const inputs = new AwaitInputs(leadership, { suspects, onChange: () => placing.planSoon() });
     const blobs = new ManageBlobs(leadership, { suspects, lowOnDisk });
     const placing = new AssignJobs(leadership, this.#failures, () => ({
-      suspects: nodes.suspects,
+      suspects: nodes.closed,
       unanswering: unreachablePeers(this.#options.replica),
       lowOnDisk: lowOnDisk(),
       hasInputs: (job) => inputs.mayStart(job),

@@ -16,6 +16,8 @@ export type LeaderSettings = {
   readonly temporaryKeptMillis: number;
   /** Time without a heartbeat after which a node terminates its tasks, unless they set their own. */
   readonly leaseMillis: number;
+  /** Time after the grace period to collect the files of a cancelled task, and report its end. */
+  readonly cancelReportMillis: number;
   /** Interval between checks for silent nodes. */
   readonly watchMillis: number;
   /** How long a node's problem must last to begin an alert, and be absent to resolve it. */
@@ -59,6 +61,7 @@ export const LEADER_DEFAULTS: LeaderSettings = {
   lostMillis: 30_000,
   temporaryKeptMillis: LIMITS.temporaryWorkerMillis,
   leaseMillis: 15_000,
+  cancelReportMillis: 120_000,
   watchMillis: 1_000,
   nodeAlertMillis: 15_000,
   ownStallMillis: 1_000,

@@ -3,9 +3,10 @@ import type { Index, NodeId } from "../model/ids.ts";
 import type { Heartbeat } from "../platform/control-link.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import type { Leadership } from "./leadership.ts";
+import { ignoredCancellations } from "./leases/ignored-cancellations.ts";
 import type { RemoveTemporaryWorkers } from "./leases/remove-temporary-workers.ts";
+import { ReturningNodes } from "./leases/returning-nodes.ts";
 import { StoppedAttempts } from "./leases/stopped-attempts.ts";
-import { ignoredCancellations } from "./personal/ignored-cancellations.ts";
 
 type Heard = {
   atMillis: number;
@@ -27,12 +28,13 @@ export class WatchNodes {
   /** The index up to which a proposed `lost` may still be applied; null if not known yet. */
   readonly #lostProposed = new Map<NodeId, Index | null>();
   readonly #stopped: StoppedAttempts;
+  readonly #returning = new ReturningNodes();
   readonly #temporary: RemoveTemporaryWorkers;
   readonly #startedAtMillis: number;
   #suspects: ReadonlySet<NodeId> = new Set();
   #checkedAtMillis: number;
 
-  /** `onChange` is called when the set of suspects changes. */
+  /** `onChange` is called when `closed` changes. */
   constructor(leadership: Leadership, temporary: RemoveTemporaryWorkers, onChange: () => void) {
     this.#temporary = temporary;
     this.#leadership = leadership;
@@ -40,7 +42,15 @@ export class WatchNodes {
     this.#stopped = new StoppedAttempts(leadership);
     this.#startedAtMillis = this.#now();
     this.#checkedAtMillis = this.#startedAtMillis;
+    for (const { id, liveness } of leadership.options.replica.view.nodes.values()) {
+      if (liveness === "lost") this.#returning.onLost(id);
+    }
     this.#check();
+  }
+
+  /** The nodes that get no attempts: the suspects, and those whose return is not complete. */
+  get closed(): ReadonlySet<NodeId> {
+    return this.#suspects.union(this.#returning.ids);
   }
 
   get suspects(): ReadonlySet<NodeId> {
@@ -50,6 +60,7 @@ export class WatchNodes {
   hear(beat: Heartbeat): void {
     this.#heard.set(beat.nodeId, { atMillis: this.#now(), beat, isAgentDown: false });
     if (this.#suspects.has(beat.nodeId)) this.#refreshSuspects();
+    if (this.#returning.hear(beat, this.#leadership.options.replica.view)) this.#onChange();
   }
 
   /** A node whose task host makes contact is not lost, but gets no new jobs. */
@@ -99,11 +110,13 @@ export class WatchNodes {
   onNodeChanged(nodeId: NodeId): void {
     const node = this.#leadership.options.replica.view.nodes.get(nodeId);
     if (node?.liveness !== "alive") this.#lostProposed.delete(nodeId);
+    if (node?.liveness === "lost") this.#returning.onLost(nodeId);
     this.#refreshSuspects();
   }
 
   onNodeRemoved(nodeId: NodeId): void {
     this.#heard.delete(nodeId);
+    this.#returning.onRemoved(nodeId);
     this.#lostProposed.delete(nodeId);
   }
 
@@ -113,7 +126,7 @@ export class WatchNodes {
     this.#discountOwnStall();
     for (const node of this.#leadership.options.replica.view.nodes.values()) {
       if (node.registered && this.#silentMillis(node.id) >= lostMillis) this.#lose(node);
-      if (node.owner !== undefined) this.#enforceCancellations(node);
+      if (node.owner !== undefined || node.liveness === "lost") this.#enforceCancellations(node);
       if (node.isTemporary) this.#temporary.onSilence(node, this.#silentMillis(node.id));
     }
     this.#refreshSuspects();
@@ -123,7 +136,8 @@ export class WatchNodes {
   #enforceCancellations(node: NodeRecord): void {
     const { replica, settings } = this.#leadership.options;
     if (this.#now() - this.#startedAtMillis < settings.lostMillis) return;
-    const [reports] = reportCalls(ignoredCancellations(replica.view, node, replica.time()));
+    const times = { now: replica.time(), reportMillis: settings.cancelReportMillis };
+    const [reports] = reportCalls(ignoredCancellations(replica.view, node, times));
     if (reports) this.#leadership.propose({ kind: "report-attempts", reports }, () => {});
   }
 

@@ -180,6 +180,9 @@ export const LESSER_LEVEL = 12;
 /** From this level on, a job that fails to start tries its next listed machine. */
 export const NEXT_MACHINE_LEVEL = 12;
 
+/** From this level on, an attempt that no other machine could run outlives the lease. */
+export const BOUND_LEVEL = 12;
+
 /** From this level on, an attempt records how its limits were enforced. */
 export const ENFORCEMENT_LEVEL = 12;
 

@@ -145,6 +145,8 @@ export type Attempt = RunFacts & {
   readonly ahead: "" | "queued" | "promoted";
   /** Its node is to decline it, unless it has started. */
   readonly isRecalled: boolean;
+  /** No other machine could run the job, so its task outlives the lease (ADR-0141). */
+  readonly isBound?: boolean | undefined;
 };
 
 /** A spec as its canonical bytes, interned: equal specs share one record. */

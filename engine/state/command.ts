@@ -61,6 +61,8 @@ export type Assignment = {
   readonly isAhead?: boolean;
   /** The memory that the plan assumed, if the job's memory has grown. */
   readonly grownMemoryBytes?: number | undefined;
+  /** No other machine could run the job. */
+  readonly isBound?: boolean | undefined;
 };
 
 export type AttemptReport = RunFacts & {

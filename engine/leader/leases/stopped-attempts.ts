@@ -37,7 +37,9 @@ export class StoppedAttempts {
   #waitMillis(attempt: Attempt): number {
     const { replica, settings } = this.#leadership.options;
     const { onLost, lostAfterMillis } = attemptSpec(replica.view, attempt);
-    if (onLost === "wait") return Number.POSITIVE_INFINITY;
+    // On the servers' machine, the leader can stop a bound task, and another node can take over.
+    const awaitsMachine = attempt.isBound && !mayBeExempt(replica.view, attempt.nodeId);
+    if (onLost === "wait" || awaitsMachine) return Number.POSITIVE_INFINITY;
     return settings.lostMillis + DRIFT_MARGIN * Math.max(0, lostAfterMillis - settings.leaseMillis);
   }
 

@@ -1,6 +1,7 @@
 import type { Approval } from "../../model/approval.ts";
 import {
   ANCHOR_LEVEL,
+  BOUND_LEVEL,
   ENFORCEMENT_LEVEL,
   FILE_REPORT_LEVEL,
   LINEAGE_LEVEL,
@@ -121,6 +122,7 @@ export type AttemptFields = {
   readonly receivedInput?: string | undefined;
   readonly fileReport?: FileReport | undefined;
   readonly limits?: string | undefined;
+  readonly isBound?: boolean | undefined;
 };
 
 const fileReport = group<FileReport>({
@@ -170,4 +172,5 @@ export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({
   receivedInput: omittable(RECEIVED_INPUT_LEVEL, text()),
   fileReport: omittable(FILE_REPORT_LEVEL, fileReport),
   limits: omittable(ENFORCEMENT_LEVEL, word()),
+  isBound: omittable(BOUND_LEVEL, flag()),
 });

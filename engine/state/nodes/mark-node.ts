@@ -1,10 +1,12 @@
 import { assert } from "../../lib/assert.ts";
-import { V1_LEVEL } from "../../model/feature-level.ts";
+import { BOUND_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { Applying } from "../applying.ts";
 import type { Attempt, ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
+import { isQueued } from "../jobs/attempts/assigned-ahead.ts";
+import { passSlotOn } from "../jobs/attempts/report-attempts.ts";
 import { settleJob } from "../jobs/attempts/settle-job.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
@@ -44,13 +46,14 @@ export const LOSE_ATTEMPTS: LogCommand<LoseAttempts, "loseAttempts"> = {
   apply: applyLoseAttempts,
 };
 
-/**
- * Whether the attempt's task may still run when its node is marked as lost. With `on_lost: wait`,
- * only the node's own report ends it, even if the job is being cancelled.
- */
-export function outlivesLease(view: ClusterView, attempt: Attempt): boolean {
+/** Whether the attempt's task may still run when its node is marked as lost. */
+export const outlivesLease = (view: ClusterView, attempt: Attempt): boolean =>
+  extendsLease(view, attempt) || mayBeExempt(view, attempt.nodeId);
+
+/** Whether the task continues without a leader, on any node: for a time, or without limit. */
+export function extendsLease(view: ClusterView, attempt: Attempt): boolean {
   const { onLost, lostAfterMillis } = attemptSpec(view, attempt);
-  return onLost === "wait" || lostAfterMillis > 0 || mayBeExempt(view, attempt.nodeId);
+  return attempt.isBound === true || onLost === "wait" || lostAfterMillis > 0;
 }
 
 export function attemptSpec(view: ClusterView, attempt: Attempt): JobSpec {
@@ -83,8 +86,8 @@ function applyLoseAttempts(applying: Applying, { nodeId, attemptIds }: LoseAttem
 }
 
 function lose(applying: Applying, nodeId: NodeId, hasStopped: (attempt: Attempt) => boolean): void {
-  for (const attempt of applying.state.liveAttempts(nodeId)) {
-    if (!hasStopped(attempt)) continue;
+  const stopped = applying.state.liveAttempts(nodeId).filter(hasStopped);
+  for (const attempt of stopped) {
     const lost: Attempt = {
       ...attempt,
       state: "lost",
@@ -93,6 +96,10 @@ function lose(applying: Applying, nodeId: NodeId, hasStopped: (attempt: Attempt)
     };
     applying.putAttempt(lost);
     settleJob(applying, lost, { kind: "node-lost" });
+  }
+  // A bound attempt stays in its queue, where it may wait for the slot of one that was not bound.
+  if (applying.state.featureLevel >= BOUND_LEVEL) {
+    for (const attempt of stopped) if (!isQueued(attempt)) passSlotOn(applying, attempt);
   }
   reviewExemption(applying);
 }

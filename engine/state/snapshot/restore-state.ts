@@ -15,7 +15,7 @@ import { settleJob } from "../jobs/attempts/settle-job.ts";
 import { adoptAlerts } from "../legacy/alerts/adopt-alerts.ts";
 import { beginImport, canImport, importRuns } from "../legacy/import-runs.ts";
 import { restoreRetention } from "../nodes/adopt-retention.ts";
-import { attemptSpec } from "../nodes/mark-node.ts";
+import { extendsLease } from "../nodes/mark-node.ts";
 import { BACKFILL } from "../schedules/backfill.ts";
 import { ordinalOf } from "../store/pending-queue.ts";
 import { ACCESS_KINDS } from "../store/record-kinds.ts";
@@ -151,16 +151,11 @@ function endAttempts(saved: ClusterState, bootstrap: Bootstrap): void {
       const detail = `node ${node.id} is not in the restored cluster`;
       const lost: Attempt = { ...attempt, state: "lost", finishedAt: at, detail };
       applying.putAttempt(lost);
+      // A task that goes on without a leader on its old node must not run elsewhere.
       settleJob(applying, lost, {
-        kind: mayStillRun(saved, attempt) ? "node-removed" : "node-lost",
+        kind: extendsLease(saved, attempt) ? "node-removed" : "node-lost",
       });
     }
   }
   followJobs(applying);
-}
-
-/** Whether the task goes on without a leader on its old node, so that it must not run elsewhere. */
-function mayStillRun(state: ClusterState, attempt: Attempt): boolean {
-  const { onLost, lostAfterMillis } = attemptSpec(state, attempt);
-  return onLost === "wait" || lostAfterMillis > 0;
 }

@@ -1,4 +1,4 @@
-import { STORE_LEVEL } from "../../../model/feature-level.ts";
+import { BOUND_LEVEL, STORE_LEVEL } from "../../../model/feature-level.ts";
 import { attemptId, type JobId, type NodeId } from "../../../model/ids.ts";
 import { NOTHING_RAN } from "../../../model/run-facts.ts";
 import type { Applying } from "../../applying.ts";
@@ -108,6 +108,7 @@ function assign(applying: Applying, { job, node, assignment }: Chosen): void {
     isRecalled: false,
     memoryBytes: job.spec.hasMemoryMax ? memoryOf(job.spec) : null,
     ...NOTHING_RAN,
+    ...(assignment.isBound && applying.state.featureLevel >= BOUND_LEVEL && { isBound: true }),
   };
   applying.putJob({
     ...withFollowed(applying.state, job),
@@ -146,4 +147,5 @@ const assignmentFromWire = (assignment: WireAssignment): Assignment => ({
   cause: parseEnum(ATTEMPT_CAUSES, assignment.cause),
   ...(assignment.ahead ? { isAhead: true } : {}),
   grownMemoryBytes: assignment.grownMemoryBytes,
+  isBound: assignment.isBound,
 });

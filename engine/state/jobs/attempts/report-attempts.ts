@@ -113,7 +113,7 @@ function take(applying: Applying, before: Attempt, report: AttemptReport): void 
 }
 
 /** The first attempt that is queued for the slot gets it. Its node may have started it already. */
-function passSlotOn({ state }: Applying, { jobId, nodeId, number }: Attempt): void {
+export function passSlotOn({ state }: Applying, { jobId, nodeId, number }: Attempt): void {
   const job = state.slotQueues.queuedOn(nodeId) === 0 ? undefined : state.jobs.get(jobId);
   if (job === undefined) return;
   const [first] = state.slotQueues.on(nodeId).get(slotKeyOf(job, number) ?? "")?.queued ?? [];

@@ -369,7 +369,11 @@ export interface Assignment {
   /** The attempt waits on its node for the slot of a similar job; since feature level 6. */
   ahead: boolean;
   /** The memory that the plan assumed, if the job's memory has grown. */
-  grownMemoryBytes?: number | undefined;
+  grownMemoryBytes?:
+    | number
+    | undefined;
+  /** No other machine could run the job, so its task outlives the lease; since feature level 12. */
+  isBound?: boolean | undefined;
 }
 
 /** Requests that nodes decline attempts that were assigned ahead; since feature level 6. */
@@ -4438,7 +4442,7 @@ export const AssignAttempts: MessageFns<AssignAttempts> = {
 };
 
 function createBaseAssignment(): Assignment {
-  return { jobId: "", number: 0, nodeId: "", cause: "", ahead: false, grownMemoryBytes: undefined };
+  return { jobId: "", number: 0, nodeId: "", cause: "", ahead: false, grownMemoryBytes: undefined, isBound: undefined };
 }
 
 export const Assignment: MessageFns<Assignment> = {
@@ -4460,6 +4464,9 @@ export const Assignment: MessageFns<Assignment> = {
     }
     if (message.grownMemoryBytes !== undefined) {
       writer.uint32(72).uint64(message.grownMemoryBytes);
+    }
+    if (message.isBound !== undefined) {
+      writer.uint32(80).bool(message.isBound);
     }
     return writer;
   },
@@ -4525,6 +4532,14 @@ export const Assignment: MessageFns<Assignment> = {
             message.grownMemoryBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.isBound = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4548,6 +4563,7 @@ export const Assignment: MessageFns<Assignment> = {
     message.cause = object.cause ?? "";
     message.ahead = object.ahead ?? false;
     message.grownMemoryBytes = object.grownMemoryBytes ?? undefined;
+    message.isBound = object.isBound ?? undefined;
     return message;
   },
 };
