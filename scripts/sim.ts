@@ -18,7 +18,7 @@ const PROGRESS_EVERY = 500;
 const SHRUNK_MAX = 2;
 /** The core is by far the fastest. */
 const LAYER_SHARES = {
-  core: 0.586,
+  core: 0.576,
   clocks: 0.02,
   keep: 0.02,
   zones: 0.02,
@@ -28,6 +28,7 @@ const LAYER_SHARES = {
   lease: 0.02,
   machines: 0.02,
   personal: 0.02,
+  bound: 0.01,
   triggers: 0.02,
   pauses: 0.02,
   events: 0.02,

@@ -16,6 +16,7 @@ export type Mutant = {
     | "lease"
     | "machines"
     | "personal"
+    | "bound"
     | "triggers"
     | "zones"
     | "clocks"

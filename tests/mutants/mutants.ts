@@ -1,5 +1,6 @@
 import { AHEAD_MUTANTS } from "./ahead-mutants.ts";
 import { ALERT_MUTANTS } from "./alert-mutants.ts";
+import { BOUND_MUTANTS } from "./bound-mutants.ts";
 import { BUCKET_MUTANTS } from "./bucket-mutants.ts";
 import { CARRY_MUTANTS } from "./carry-mutants.ts";
 import { COPY_MUTANTS } from "./copy-mutants.ts";
@@ -44,6 +45,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LEASE_MUTANTS,
   ...MACHINE_MUTANTS,
   ...PERSONAL_MUTANTS,
+  ...BOUND_MUTANTS,
   ...TRIGGER_MUTANTS,
   ...RERUN_MUTANTS,
   ...HISTORY_MUTANTS,

@@ -1,3 +1,4 @@
+import { BOUND_MINIMA, type BoundCounter } from "./bound/bound-coverage.ts";
 import { BUCKET_MINIMA, type BucketCounter } from "./bucket/bucket-coverage.ts";
 import { CLONES_MINIMA, type ClonesCounter } from "./clones/clones-coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
@@ -11,6 +12,7 @@ export type Coverage = Record<
   | Fault
   | StoreCounter
   | BucketCounter
+  | BoundCounter
   | ClonesCounter
   | LeaseCounter
   | MachinesCounter
@@ -117,6 +119,7 @@ export const noCoverage = (): Coverage => ({
   ...zeros(Object.keys(LEASE_MINIMA) as LeaseCounter[]),
   ...zeros(Object.keys(MACHINES_MINIMA) as MachinesCounter[]),
   ...zeros(Object.keys(PERSONAL_MINIMA) as PersonalCounter[]),
+  ...zeros(Object.keys(BOUND_MINIMA) as BoundCounter[]),
   temporaryRuns: 0,
   elections: 0,
   crashes: 0,

@@ -1,3 +1,4 @@
+import { createBoundWorld } from "./bound/bound-world.ts";
 import { brokenProfile } from "./broken/broken-profile.ts";
 import { carryProfile } from "./carry/carried-count.ts";
 import { clockProfile } from "./clocks/clock-profile.ts";
@@ -39,6 +40,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   machines: createMachinesWorld,
   personal: createPersonalWorld,
   clones: createClonesWorld,
+  bound: createBoundWorld,
   records: createRecordsWorld,
   temporary: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, temporaryProfile),
   // Must fail: it shows that the checkers detect lost fsyncs.

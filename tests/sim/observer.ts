@@ -58,6 +58,7 @@ export class Observer {
   readonly #deletions = new Map<JobId, number>();
   readonly #running = new Map<AttemptId, TaskEvent>();
   #factsSeenTo = 0 as Index;
+  #checkers: readonly Checker[] = [];
   #call: Calls = callsOf([]);
 
   constructor(options: {
@@ -115,7 +116,12 @@ export class Observer {
   }
 
   use(checkers: readonly Checker[]): void {
+    this.#checkers = checkers;
     this.#call = callsOf(checkers);
+  }
+
+  add(checker: Checker): void {
+    this.use([...this.#checkers, checker]);
   }
 
   booted(peer: PeerId): void {

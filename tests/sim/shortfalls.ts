@@ -1,3 +1,4 @@
+import { BOUND_MINIMA } from "./bound/bound-coverage.ts";
 import { BUCKET_MINIMA } from "./bucket/bucket-coverage.ts";
 import { CLONES_MINIMA } from "./clones/clones-coverage.ts";
 import { MODEL_FAULTS } from "./core/core-faults.ts";
@@ -139,6 +140,7 @@ const MINIMA: Readonly<Record<string, Minima>> = {
   machines: { seedMillis: 2_000, medians: { joins: 1 }, totals: MACHINES_MINIMA },
   personal: { seedMillis: 2_000, medians: { personalRuns: 2 }, totals: PERSONAL_MINIMA },
   clones: { seedMillis: 2_000, medians: { finished: 8 }, totals: CLONES_MINIMA },
+  bound: { seedMillis: 10_000, medians: { finished: 15 }, totals: BOUND_MINIMA },
   temporary: { seedMillis: 20_000, medians: { joins: 200, temporaryRuns: 100 }, totals: {} },
   sqlite: {
     seedMillis: 7_000,

@@ -67,6 +67,11 @@ describe("whole nodes", () => {
       expect(reports.every(({ coverage }) => coverage.rejectedCopies > 0)).toBe(true);
     }));
 
+  test("S21: start a job with one machine once, and keep its result through an absence", () =>
+    checkLayer("bound", 3, (reports) => {
+      expect(total(reports, "lostNodes")).toBeGreaterThan(3);
+    }));
+
   test("start one run for each trigger while leaders change", () =>
     checkLayer("triggers", 6, (reports) => {
       expect(total(reports, "fired")).toBeGreaterThan(60);

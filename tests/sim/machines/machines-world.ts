@@ -61,7 +61,7 @@ function machinesProfile(random: SimRandom): NodeProfile {
   };
 }
 
-const createNemesis = ({ cluster }: Fleet, random: SimRandom, limits: Limits): Nemesis =>
+export const createNemesis = ({ cluster }: Fleet, random: SimRandom, limits: Limits): Nemesis =>
   new Nemesis({
     cluster,
     random,

@@ -9,7 +9,7 @@ import { type Site, type SiteNode, siteAddress, sitesOf } from "./site.ts";
 
 const HOLD = { credentialId: "token/hold", expiresAt: 8e15 as UnixMillis };
 
-export function joinServer({ fleet, client }: Scene, site: Site): void {
+export function joinServer({ fleet, client }: Pick<Scene, "fleet" | "client">, site: Site): void {
   const { members, coverage } = fleet.cluster.observer;
   const nodeId = `n${members.length + 1}` as NodeId;
   const token = { tokenId: nodeId, secretHash: "hash" };

@@ -2,6 +2,7 @@ import { type AttemptId, type JobId, parseAttemptId } from "../../../../engine/m
 import type { AttemptState } from "../../../../engine/state/cluster-state.ts";
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
 import { type Checker, must } from "../../checker.ts";
+import { isUnconfirmedCancel } from "./unconfirmed-cancel.ts";
 
 const NAME = "tasks end first";
 
@@ -10,6 +11,7 @@ const FINISHED: ReadonlySet<AttemptState> = new Set(["exited", "declined", "lost
 /**
  * The log records an attempt as finished only when its task is not running and never will be (S19), and a
  * declined attempt never ran. Dependent jobs, reruns, cancellation and removal all rely on this.
+ * The only exception is a cancellation whose record says so.
  */
 export function tasksEndFirst(): Checker {
   const started = new Set<AttemptId>();
@@ -30,9 +32,10 @@ export function tasksEndFirst(): Checker {
         started.delete(attemptId);
       }
     },
-    onAttemptState: (attemptId, state) => {
+    onAttemptState: (attemptId, state, view) => {
       if (!FINISHED.has(state)) return;
-      must(!running.has(attemptId), NAME, () => `${attemptId} is ${state} while its task runs`);
+      const isTrue = !running.has(attemptId) || isUnconfirmedCancel(view, attemptId);
+      must(isTrue, NAME, () => `${attemptId} is ${state} while its task runs`);
       const isDenied = state === "declined" && started.has(attemptId);
       must(!isDenied, NAME, () => `${attemptId} is declined although its task ran`);
       finished.set(attemptId, state);
