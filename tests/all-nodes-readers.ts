@@ -33,6 +33,7 @@ export const ALL_NODES_READERS: Readonly<Record<string, readonly string[]>> = {
     "leader/blobs/evacuate-nodes",
     "leader/blobs/repair-queue",
     "leader/reconcile-members",
+    "leader/schedules/absences",
     "leader/watch-nodes",
     "node/object-store/store-session",
     "state/cluster/redeem-join-token",

@@ -8,7 +8,7 @@ import type { CommandContext } from "../cli/world.ts";
 import { printRecord } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 
-/** Prints the waiting runs of a schedule with `needs`, which have no jobs. False if there are none. */
+/** Prints the runs that wait for needs or absent nodes, and so have no jobs. False if there are none. */
 export async function explainSchedule(
   client: Client,
   name: string,
@@ -28,7 +28,8 @@ export async function explainSchedule(
     runs.set(run.instant, { ...run, outcome: "waiting", jobs: [], flowState: "" });
   }
   const waiting = [...runs.values()].sort((a, b) => a.instant - b.instant);
-  if (!definition?.triggers?.needs.length || waiting.length === 0) return false;
+  const hasNoJobs = definition?.triggers?.needs.length || found.value.waitingRuns.length;
+  if (!definition || !hasNoJobs || waiting.length === 0) return false;
   const fields = waiting.flatMap((run) => [
     [`${name} ${zonedTime(run.instant, definition.timezone)}`, firingText(run)] as const,
     ...(run.remedy === "" ? [] : [["", run.remedy] as const]),

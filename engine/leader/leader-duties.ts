@@ -219,7 +219,10 @@ class RunningDuties implements LeaderDuties {
     this.#end();
     const leadership = new Leadership(term, this.#options);
     const temporary = new RemoveTemporaryWorkers(leadership);
-    const nodes = new WatchNodes(leadership, temporary, () => placing.planSoon());
+    const nodes = new WatchNodes(leadership, temporary, () => {
+      placing.planSoon();
+      schedules.onNodesChanged();
+    });
     const disks = new NodeDisks(() => placing.planSoon());
     const { nodeId, isDiskLow } = this.#options;
     const lowOnDisk = () => (isDiskLow() ? new Set([...disks.low, nodeId]) : disks.low);
@@ -247,7 +250,7 @@ class RunningDuties implements LeaderDuties {
     const handOver = new HandOver(leadership, nodes, disks);
     const members = new ReconcileMembers(leadership);
     const level = new RaiseLevel(leadership);
-    const schedules = new FireSchedules(leadership);
+    const schedules = new FireSchedules(leadership, nodes, this.#sleeps);
     const alerts = new WatchSchedules(leadership);
     const backfills = new RunBackfills(leadership);
     new CollectJobs(leadership).start();

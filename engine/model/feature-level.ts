@@ -186,6 +186,9 @@ export const BOUND_LEVEL = 12;
 /** From this level on, an attempt records how its limits were enforced. */
 export const ENFORCEMENT_LEVEL = 12;
 
+/** From this level on, a schedule's times wait while its nodes are away. */
+export const DEFERRAL_LEVEL = 12;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

@@ -28,6 +28,9 @@ export type Overlap = (typeof OVERLAPS)[number];
 /** The highest `catchUpMax`, which means no limit: released clients send it for `catch_up: all`. */
 export const CATCH_UP_ALL = 100;
 
+/** A firing later than this counts as missed. A leader change takes only seconds. */
+export const LATE_MILLIS_MAX = 60_000;
+
 /** Limit on the runs that one backfill has in progress. */
 export const BACKFILL_PARALLEL_MAX = 100;
 

@@ -157,7 +157,7 @@ export const schedule = scheduleFields.meta({ id: "Schedule" });
 
 export const scheduleWithNextRuns = scheduleFields.extend({
   next: z.array(time),
-  waitingRuns: z.array(waitingRun).describe("Runs that wait for their needs"),
+  waitingRuns: z.array(waitingRun).describe("Runs that wait for their needs or nodes"),
   incompleteUntil: time.describe("Runs up to this time may be missing from the history").optional(),
 });
 

@@ -5,8 +5,9 @@ import { teamNameOf } from "../model/users/team-name.ts";
 import { scheduleJobs } from "../state/alerts/schedule-jobs.ts";
 import type { ClusterView, Job, NodeRecord } from "../state/cluster-state.ts";
 import { workersOf } from "../state/nodes/personal-workers.ts";
-import { SCHEDULE } from "../state/schedules/schedule.ts";
-import type { NodeRequirements } from "../state/store/demand.ts";
+import { isAway } from "../state/schedules/absence.ts";
+import { SCHEDULE, type Schedule } from "../state/schedules/schedule.ts";
+import { type Demand, type NodeRequirements, readDemand } from "../state/store/demand.ts";
 import { demandOf } from "./capacity.ts";
 import { isOutdated } from "./feasibility.ts";
 
@@ -33,12 +34,25 @@ export function workerCause(node: NodeRecord, problem: "offline" | "outdated"): 
 export function detailWithWorker(view: ClusterView, alert: ScheduleAlert): string {
   const schedule = view.records(SCHEDULE).get(alert.schedule);
   const applies = view.featureLevel >= PERSONAL_LEVEL && WAITING_KINDS.includes(alert.kind);
-  const jobs = schedule && applies ? scheduleJobs(view, schedule).filter(needsNode) : [];
-  for (const requirements of new Set(jobs.map((job) => demandOf(job).requirements))) {
+  if (schedule === undefined || !applies) return alert.detail;
+  const demands = scheduleJobs(view, schedule).filter(needsNode).map(demandOf);
+  const cause = firstCause(view, demands) ?? workerOfAbsence(view, schedule);
+  return cause === null ? alert.detail : `${alert.detail}; a job ${cause.words}: ${cause.remedy}`;
+}
+
+/** The personal worker for which the times of a schedule are deferred. */
+export function workerOfAbsence(view: ClusterView, schedule: Schedule): Cause | null {
+  const jobs = isAway(schedule) ? schedule.jobs : [];
+  const demands = jobs.map(({ spec }) => readDemand(spec, schedule.principal));
+  return firstCause(view, demands);
+}
+
+function firstCause(view: ClusterView, demands: readonly Demand[]): Cause | null {
+  for (const requirements of new Set(demands.map((one) => one.requirements))) {
     const cause = awaitedWorker(view, requirements);
-    if (cause !== null) return `${alert.detail}; a job ${cause.words}: ${cause.remedy}`;
+    if (cause !== null) return cause;
   }
-  return alert.detail;
+  return null;
 }
 
 /** An array is running while its elements wait. */

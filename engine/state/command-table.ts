@@ -53,6 +53,7 @@ import { SET_DEFAULT_RECEIVERS } from "./notifications/set-default-receivers.ts"
 import { SET_QUOTA } from "./quotas/set-quota.ts";
 import { SET_RESOURCE } from "./resources/set-resource.ts";
 import { MAINTAIN_RUNS } from "./runs/maintain-runs.ts";
+import { NOTE_ABSENCE } from "./schedules/absence.ts";
 import { ADVANCE_BACKFILL } from "./schedules/advance-backfill.ts";
 import { BACKFILL_STEPS } from "./schedules/backfill-steps.ts";
 import { CANCEL_WAITING_RUN } from "./schedules/cancel-waiting-run.ts";
@@ -116,6 +117,7 @@ export const COMMANDS = {
   cancelWaitingRun: CANCEL_WAITING_RUN,
   reviewAlerts: REVIEW_ALERTS,
   setAlerts: SET_ALERTS,
+  noteAbsence: NOTE_ABSENCE,
 
   putTemplate: PUT_TEMPLATE,
   removeTemplate: REMOVE_TEMPLATE,

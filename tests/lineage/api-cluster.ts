@@ -4,6 +4,7 @@ import { KeyedQueue } from "../../engine/api/pipeline/keyed-queue.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import { ok } from "../../engine/lib/result.ts";
 import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
+import type { NodeId } from "../../engine/model/ids.ts";
 import { NO_NOTIFICATIONS } from "../../engine/model/notifications/notification-settings.ts";
 import type { Change } from "../../engine/state/apply.ts";
 import type { Command, CommandBody } from "../../engine/state/command.ts";
@@ -11,6 +12,7 @@ import type { Fact } from "../../engine/state/fact.ts";
 import { restoreState } from "../../engine/state/snapshot/restore-state.ts";
 import { decodeState } from "../../engine/state/snapshot/state-loader.ts";
 import { encodeState } from "../../engine/state/snapshot/state-walk.ts";
+import { addPersonalWorker } from "../../engine/state/testing/personal-worker.ts";
 import { nodeInfo, TestCluster } from "../../engine/state/testing/test-cluster.ts";
 
 export const ALICE: Caller = {
@@ -75,6 +77,11 @@ export class ApiCluster {
     this.#cluster.entries.length = 0;
     this.onFacts(change.facts, body);
     return change;
+  }
+
+  /** Alice's, on the machine of `AT_DESK`. */
+  addPersonalWorker(): NodeId {
+    return addPersonalWorker(this.#cluster, "user/alice").nodeId;
   }
 
   wait(millis: number): void {

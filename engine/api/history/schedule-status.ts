@@ -106,7 +106,7 @@ function lateness(facts: ScheduleFacts, unfinished: readonly ScheduledRun[]): Fi
 function delayOf({ view, schedule, now }: ScheduleFacts, run: ScheduledRun): string {
   if (awaitsResume(view, schedule, run.at)) return "";
   if (run.state === "waiting")
-    return isLongWait(view, run.at, now) ? `waiting ${waitOf(view, run)}` : "";
+    return isLongWait(view, run.at, now) ? `waiting ${waitOf(view, schedule, run)}` : "";
   const waits = jobsOfRun(view, run).map((job) => waitingSince(job, spansOf(view, job, now)));
   if (waits.some((since) => since !== null && isLongWait(view, since, now))) {
     return "waiting for a node";
@@ -115,7 +115,7 @@ function delayOf({ view, schedule, now }: ScheduleFacts, run: ScheduledRun): str
   if (run.finishedAt !== null || run.submittedAt === null) return "";
   const usual = usualMillis(view, schedule);
   if (usual === undefined || !isLongRun(now - run.submittedAt, usual)) return "";
-  const wait = waitOf(view, run);
+  const wait = waitOf(view, schedule, run);
   return `${wait === "" ? "still running" : `waiting ${wait}`}; usually takes ${formatDuration(usual)}`;
 }
 

@@ -10,6 +10,7 @@ import { HISTORY_PAGE_MAX } from "../../model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { valueText } from "../../state/runs/carried-value.ts";
 import { historyOf } from "../../state/runs/run-history.ts";
+import { isAway } from "../../state/schedules/absence.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { maySeeValues, valuesSince } from "../jobs/redact-job.ts";
 import type { Handler } from "../operations/handler.ts";
@@ -68,7 +69,9 @@ function scheduleResponse(
   const carried = detail === "all" ? carriedMessage(view, schedule) : undefined;
   const message = { ...scheduleMessage(schedule, view, detail), history, carried };
   const incompleteUntil = historyOf(view, schedule)?.unknownUntil || undefined;
-  const waitingRuns = (schedule.blocked ?? []).map(({ at }) => waitingRun(view, schedule, at));
+  const blocked = (schedule.blocked ?? []).map(({ at }) => at);
+  const queued = isAway(schedule) ? schedule.waiting : [];
+  const waitingRuns = [...queued, ...blocked].map((at) => waitingRun(view, schedule, at));
   return {
     schedule: message,
     next: [...next],

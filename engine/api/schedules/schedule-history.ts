@@ -16,7 +16,7 @@ import { needsStatus } from "../../state/schedules/needs-status.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
 import { isRunRepaired } from "../history/repairs.ts";
-import { AWAITED_RESUME, awaitsResume } from "./queued-run.ts";
+import { queuedFor } from "./queued-run.ts";
 import { remarksOfRun } from "./remark-messages.ts";
 
 /** The latest `limit` scheduled times before `before`. */
@@ -80,7 +80,7 @@ function firingMessage(view: ClusterView, schedule: Schedule, run: ScheduledRun)
   };
   if (hasStarted(run)) return { ...time, ...resultFields(view, run), detail: "" };
   const blocked = blockedRun(schedule, run.at);
-  const recorded = awaitsResume(view, schedule, run.at) ? AWAITED_RESUME : (run.detail ?? "");
+  const recorded = queuedFor(view, schedule, run.at) ?? run.detail ?? "";
   const detail = (blocked && needsStatus(view, schedule, blocked).detail) || recorded;
   return { ...time, detail, jobs: [], flowState: "" };
 }

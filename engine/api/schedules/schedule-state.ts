@@ -9,7 +9,7 @@ import { obstacleOf, outcomeOf } from "../../state/runs/run-outcome.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { isRunRepaired } from "../history/repairs.ts";
-import { AWAITED_RESUME, awaitsResume } from "./queued-run.ts";
+import { queuedFor } from "./queued-run.ts";
 import { remarksOfRun } from "./remark-messages.ts";
 
 /** `run` is the one that decides the state. */
@@ -70,9 +70,9 @@ export function activity(
   schedule: Schedule,
 ): Required<StateFinding> | undefined {
   const unfinished = unfinishedRuns(view, schedule);
-  const run = unfinished.findLast((one) => waitOf(view, one) === "") ?? unfinished[0];
+  const run = unfinished.findLast((one) => waitOf(view, schedule, one) === "") ?? unfinished[0];
   if (run === undefined) return undefined;
-  const reason = awaitsResume(view, schedule, run.at) ? `for ${AWAITED_RESUME}` : waitOf(view, run);
+  const reason = waitOf(view, schedule, run);
   return { state: reason === "" ? "running" : "waiting", reason, run };
 }
 
@@ -91,8 +91,9 @@ export function unfinishedRuns(view: ClusterView, schedule: Schedule): readonly 
 }
 
 /** What follows "waiting" for an unfinished run; empty if one of its jobs is running. */
-export function waitOf(view: ClusterView, run: ScheduledRun): string {
-  if (run.state === "waiting") return `for ${run.detail || "an earlier run"}`;
+export function waitOf(view: ClusterView, schedule: Schedule, run: ScheduledRun): string {
+  if (run.state === "waiting")
+    return `for ${queuedFor(view, schedule, run.at) ?? (run.detail || "an earlier run")}`;
   const jobs = jobsOfRun(view, run);
   if (jobs.some(({ state }) => state === "running" || state === "assigned")) return "";
   return jobs.some(awaitsApproval) ? "for approval" : "to start a job";

@@ -4,6 +4,7 @@ import { localTime } from "../../lib/local-time.ts";
 import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { withVersions } from "../../model/notes/run-changes.ts";
+import { workerOfAbsence } from "../../scheduler/awaited-worker.ts";
 import { owedTimes, stuckTime } from "../../state/alerts/owed-times.ts";
 import { healthOf, type Watched } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
@@ -22,6 +23,7 @@ import {
 } from "../../state/schedules/schedule.ts";
 import { knownTimezone, substitutesFor } from "../../state/schedules/substitutes.ts";
 import { dateOfRun } from "./find-run.ts";
+import { queuedFor } from "./queued-run.ts";
 
 /** What a time that is blocked or queued waits for, and what its owner can do about it. */
 export function waitingRun(view: ClusterView, schedule: Schedule, instant: UnixMillis): WaitingRun {
@@ -35,12 +37,13 @@ export function waitingRun(view: ClusterView, schedule: Schedule, instant: UnixM
         { schedule, instant },
         { ...status.needed, substitute: status.substitute },
       ),
+    !blocked && workerOfAbsence(view, schedule)?.remedy,
     schedule.paused && `nl schedule resume ${schedule.id}`,
   ].filter(Boolean);
   const cancel = `nl flow cancel ${schedule.id} --date ${dateOfRun(view, schedule, instant)}`;
   const remedies = release.length === 0 ? [] : [`to release it: ${release.join(", then ")}`];
-  const detail =
-    status?.detail || (schedule.paused ? "the schedule to be resumed" : "earlier runs");
+  const queued = queuedFor(view, schedule, instant) ?? "earlier runs";
+  const detail = status?.detail || (schedule.paused ? "the schedule to be resumed" : queued);
   const note =
     status?.kind === "stuck" && status.needed ? lostDateNote(view, schedule, status.needed) : "";
   return {

@@ -1,17 +1,26 @@
 import { wallTime } from "../../calendar/wall-clock.ts";
-import { ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
+import { DEFERRAL_LEVEL, ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
 import { mintJobId, type UnixMillis } from "../../model/ids.ts";
+import { LATE_MILLIS_MAX } from "../../model/schedule.ts";
 import { chooseAnchor } from "../../scheduler/order/choose-anchor.ts";
 import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
 import { changesPause, currentPause, pausesOf } from "../../state/cluster/pause.ts";
 import type { Fact } from "../../state/fact.ts";
+import { isAway, type NoteAbsence } from "../../state/schedules/absence.ts";
+import { surplusTimes } from "../../state/schedules/deferred-times.ts";
+import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
 import { isIdle } from "../../state/schedules/overlap.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
 import type { Leadership } from "../leadership.ts";
+import type { SleepLog } from "../leases/sleep-log.ts";
+import { Absences, type Contacts } from "./absences.ts";
 import { neededTimes } from "./needed-times.ts";
 import { type NextFiring, nextFiring } from "./next-firing.ts";
 import { WaitingRuns } from "./waiting-runs.ts";
+
+type Sleeps = Pick<SleepLog, "inactiveMillis">;
+type Firing = Extract<NextFiring, { kind: "fire" }>;
 
 /** Wall clocks can be set, so no timer is trusted for longer than this. */
 const POLL_MILLIS_MAX = 5_000;
@@ -36,9 +45,13 @@ export class FireSchedules {
   readonly #due = new Set<string>();
   #isCheckPending = false;
   readonly #waiting = new WaitingRuns();
+  readonly #absences: Absences;
+  readonly #sleeps: Sleeps;
 
-  constructor(leadership: Leadership) {
+  constructor(leadership: Leadership, contacts: Contacts, sleeps: Sleeps) {
     this.#leadership = leadership;
+    this.#absences = new Absences(leadership, contacts);
+    this.#sleeps = sleeps;
   }
 
   start(): void {
@@ -50,6 +63,14 @@ export class FireSchedules {
     const { view } = this.#leadership.options.replica;
     for (const name of this.#waiting.concerned(view, facts)) this.#checkIn(name, 0);
     if (facts.some(changesPause)) this.start();
+    if (facts.some(({ kind }) => kind === "node-changed" || kind === "node-removed"))
+      this.onNodesChanged();
+  }
+
+  /** Call it also when the set of silent nodes changes. */
+  onNodesChanged(): void {
+    this.#absences.onNodesChanged();
+    for (const name of this.#waiting.queued) this.#checkIn(name, 0);
   }
 
   #checkIn(name: string, millis: number): void {
@@ -93,28 +114,36 @@ export class FireSchedules {
     const next = this.#next(schedule, now);
     // The polls of all schedules coincide, so that an idle leader wakes up rarely.
     const pollMillis = POLL_MILLIS_MAX - (clock.monotonicMillis() % POLL_MILLIS_MAX);
-    if (next.kind === "fire") this.#fire(schedule, next);
+    const change = this.#absences.changeOf(schedule);
+    // An absence that concerns no run costs no entry.
+    if (change && (next.kind === "fire" || schedule.absence || !isIdle(replica.view, schedule)))
+      this.#propose(change);
+    else if (next.kind === "fire") this.#fire(schedule, next);
     else if (next.until === null) this.#checkIn(schedule.id, pollMillis);
     else this.#checkIn(schedule.id, Math.min(pollMillis, next.until - now));
   }
 
   #next(schedule: Schedule, now: UnixMillis): NextFiring {
     const { view } = this.#leadership.options.replica;
-    const mayDequeue = schedule.waiting.length > 0 && isIdle(view, schedule);
+    const mayDequeue = schedule.waiting.length > 0 && !isAway(schedule) && isIdle(view, schedule);
     const ownSince = view.records(SCHEDULE_HEALTH).get(schedule.id)?.watchedSince;
     const resumedAt = pausesOf(view).at(-1)?.endedAt;
     const watchedSince = resumedAt && resumedAt > (ownSince ?? 0) ? resumedAt : ownSince;
     const review = this.#waiting.nextReview(view, schedule);
+    const [surplus] = schedule.paused ? [] : surplusTimes(view, schedule, now);
+    if (surplus !== undefined) {
+      const times = { instant: surplus, nextAt: null, missedAt: null };
+      return { kind: "fire", starts: false, cause: "waiting", ...times };
+    }
     return review ?? nextFiring({ ...schedule, watchedSince }, now, mayDequeue);
   }
 
-  #fire(schedule: Schedule, next: Extract<NextFiring, { kind: "fire" }>): void {
+  #fire(schedule: Schedule, next: Firing): void {
     const { id: name, revision, jobs, timezone, lastAt } = schedule;
     const { random, replica } = this.#leadership.options;
     const { starts, kind: _, nextWall, ...instant } = next;
     const flowId = mintJobId((n) => random.below(n));
     const jobIds = starts ? firingIds(flowId, jobs.length) : [];
-    this.#proposed.add(name);
     const needs =
       next.cause === "due" ? neededTimes(replica.view, schedule, next.instant) : (next.needs ?? []);
     const hasWallTimes =
@@ -122,7 +151,25 @@ export class FireSchedules {
     const walls = hasWallTimes && { wallTime: wallTime(next.instant, timezone), nextWall, lastAt };
     const anchorId = starts ? chooseAnchor(replica.view, schedule, replica.time()) : undefined;
     const chosen = { ...instant, ...walls, jobIds, flowId, needs, anchorId, mayChangeAny: false };
-    this.#leadership.propose({ kind: "fire-schedule", name, revision, ...chosen }, (proposed) => {
+    const delayedAfter = this.#delayedAfter(schedule, next);
+    this.#propose({ kind: "fire-schedule", name, revision, ...chosen, delayedAfter });
+  }
+
+  /** A late run is itself a delay for the next time. */
+  #delayedAfter({ lastAt, jitterMillis }: Schedule, next: Firing): number | undefined {
+    const { replica } = this.#leadership.options;
+    if (replica.view.featureLevel < DEFERRAL_LEVEL || next.cause !== "due") return undefined;
+    const now = replica.clockTime();
+    const lateMillis = now - next.instant;
+    const isLate = next.missedAt !== null || lateMillis > LATE_MILLIS_MAX + jitterMillis;
+    if (isLate || this.#sleeps.inactiveMillis(lateMillis) > 0) return next.instant;
+    return this.#sleeps.inactiveMillis(now - lastAt) > 0 ? lastAt : undefined;
+  }
+
+  #propose(command: FireSchedule | NoteAbsence): void {
+    const { name } = command;
+    this.#proposed.add(name);
+    this.#leadership.propose(command, (proposed) => {
       this.#proposed.delete(name);
       if (!this.#leadership.hasEnded) this.#checkIn(name, proposed.ok ? 0 : RETRY_MILLIS);
     });

@@ -2,14 +2,12 @@ import { countInstants, lastInstants, nextInstant } from "../../calendar/instant
 import { afterLast, plannedInstant, plannedWall } from "../../calendar/planned-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
-import { CATCH_UP_ALL } from "../../model/schedule.ts";
+import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../model/schedule.ts";
+import { deferredTimes } from "../../state/schedules/deferred-times.ts";
 import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
 import { GRACE_MILLIS } from "../../state/schedules/put-schedule.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { fractionOf } from "../../state/snapshot/record-hash.ts";
-
-/** A firing later than this counts as missed. A leader change takes only seconds. */
-const LATE_MILLIS_MAX = 60_000;
 
 /** `watchedSince` is when the schedule was created, or it or the cluster last resumed, if that is recorded. */
 type Watched = Schedule & { readonly watchedSince?: UnixMillis | undefined };
@@ -30,15 +28,20 @@ export type NextFiring =
  * What the leader must propose for a schedule at `now`. Of the missed firings it starts the latest
  * `catchUpMax`, one after another.
  */
-export function nextFiring(schedule: Watched, now: UnixMillis, isIdle: boolean): NextFiring {
-  const { paused, waiting } = schedule;
-  const [waited] = waiting;
-  if (paused) return { kind: "wait", until: null };
+export function nextFiring(schedule: Watched, now: UnixMillis, mayDequeue: boolean): NextFiring {
+  const [waited] = schedule.waiting;
+  if (schedule.paused) return { kind: "wait", until: null };
+  if (waited === undefined || !mayDequeue) return nextDue(schedule, now);
+  // A time that is due may take the place of a deferred one.
+  const newer = deferredTimes(schedule).length > 0 ? nextDue(schedule, now) : null;
+  if (newer?.kind === "fire" && !isFull("waitingRuns", schedule.waiting.length)) return newer;
+  const instant = { instant: waited, nextAt: plannedInstant(schedule), missedAt: null } as const;
+  return { kind: "fire", starts: true, cause: "waiting", ...instant };
+}
+
+function nextDue(schedule: Watched, now: UnixMillis): NextFiring {
+  const { waiting } = schedule;
   const nextAt = plannedInstant(schedule);
-  if (waited !== undefined && isIdle) {
-    const instant = { instant: waited, nextAt, missedAt: null } as const;
-    return { kind: "fire", starts: true, cause: "waiting", ...instant };
-  }
   // A firing that does not fit in the queue would be skipped, so it stays undecided until it fits.
   const mustWait =
     isFull("waitingRuns", waiting.length) || isFull("blockedRuns", schedule.blocked?.length ?? 0);

@@ -25,6 +25,10 @@ export class WaitingRuns {
   readonly #queued = new Set<string>();
   readonly #settled = new Map<string, Settled>();
 
+  get queued(): ReadonlySet<string> {
+    return this.#queued;
+  }
+
   /** The names of the schedules whose next firing these facts may have changed. */
   concerned(view: ClusterView, facts: readonly Fact[]): ReadonlySet<string> {
     const names = new Set(

@@ -28,20 +28,21 @@ export function jobWaits(view: ClusterView, schedule: Schedule, now: number): re
   );
 }
 
-/** Whether nothing runs, and a job that was submitted before `since` waits for a node. */
+/** Whether nothing runs, and a job or a deferred time from before `since` waits for a node. */
 export function hasLackedNode(
   view: ClusterView,
   schedule: Schedule,
   { since, now }: { readonly since: number; readonly now: number },
 ): boolean {
   const waits = jobWaits(view, schedule, now);
+  const isOwed = (schedule.absence?.owedSince ?? since) < since;
   // The elements of a working array wait for a moment after each other.
   const lacksNode = (job: Job): boolean =>
     job.submittedAt < since &&
     (!job.links?.elements || lastStartOf(view, job) === null || hasStoppedNode(view, job));
   return (
     !waits.some(({ kind }) => kind === "running") &&
-    waits.some(({ kind, job }) => kind === "node" && lacksNode(job))
+    (isOwed || waits.some(({ kind, job }) => kind === "node" && lacksNode(job)))
   );
 }
 

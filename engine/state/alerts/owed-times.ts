@@ -28,8 +28,8 @@ import { lastStartOf, submittedWith } from "./schedule-jobs.ts";
  */
 export type OwedTime = {
   readonly at: number;
-  /** What stands for it: a run that waits for its needs, a job, or only its record. */
-  readonly kind: "blocked" | "job" | "record";
+  /** What stands for it: a run that waits for its needs, a job, an entry of the queue, or only its record. */
+  readonly kind: "blocked" | "job" | "queued" | "record";
   /** When this cause arose. */
   readonly since: number;
   readonly isStuck: boolean;
@@ -45,6 +45,7 @@ export function* owedTimes(watched: Watched, times: PresentTimes): Generator<Owe
   const isIdle = !waits.some(({ kind }) => kind === "running");
   for (const wait of waits)
     yield* wait.kind === "running" ? behindRun(watched, wait) : [owedByJob(watched, wait, isIdle)];
+  if (isIdle) yield* owedToAbsence(watched);
   yield* owedByRecords(watched);
 }
 
@@ -125,6 +126,17 @@ function isStarved(
     lastStartOf(view, job) === null &&
     starved.at >= schedule.lastAt;
   return hasReplaced || job.updatedIndex <= starved.index;
+}
+
+/** The work stays owed until the return, even if `catch_up: none` keeps no time in the queue. */
+function owedToAbsence({ schedule, health }: Watched): readonly OwedTime[] {
+  const { id, absence, waiting, lastAt } = schedule;
+  if (!absence?.owedSince) return [];
+  const { awaited, owedSince: since } = absence;
+  const [at = lastAt] = waiting;
+  const detail = `runs have been waiting since ${utcTime(since)} for ${awaited}; see: nl schedule history ${id}`;
+  const isStuck = (health.starved?.at ?? 0) > Math.max(since, health.watchedSince);
+  return [{ at, kind: waiting.length > 0 ? "queued" : "record", since, isStuck, detail }];
 }
 
 function* owedByRecords(watched: Watched): Generator<OwedTime> {

@@ -219,6 +219,12 @@ export function noteMiss(applying: Applying, schedule: Schedule, miss: Miss): vo
   noteIncident(applying, schedule, { kind, at, detail, jobId: "" });
 }
 
+/** Counts a missed time that begins no alert. */
+export function countMissed(applying: Applying, schedule: Schedule): void {
+  const { misses } = healthOf(applying.state, schedule.id, applying.at);
+  updateHealth(applying, schedule, { misses: { ...misses, missed: misses.missed + 1 } });
+}
+
 /** The leader's next review begins its alert, unless that is active. */
 function noteIncident(
   applying: Applying,

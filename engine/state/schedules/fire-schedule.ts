@@ -26,10 +26,12 @@ import { recordDropped, recorded } from "../runs/record-firing.ts";
 import { hasDoneWork } from "../runs/run-state.ts";
 import { recordedCalendar } from "../runs/scheduled-run.ts";
 import { recordWallTime } from "../runs/wall-times.ts";
+import { withOwedWork } from "./absence.ts";
 import { blockedRun, blockRun, unblocked, withheldRun } from "./blocked-runs.ts";
+import { deferredTimes, dropDeferred } from "./deferred-times.ts";
 import { needsReview, needsStatus } from "./needs-status.ts";
 import { activeJobs, isLive } from "./overlap.ts";
-import { overlapPolicy } from "./overlap-policy.ts";
+import { type Delay, deferral, overlapPolicy } from "./overlap-policy.ts";
 import { scheduledToWire } from "./put-schedule.ts";
 import { type NeededTime, SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
 import { startRun, withStartedRun } from "./start-run.ts";
@@ -66,8 +68,11 @@ export type FireSchedule = {
   readonly previousResult?: string | undefined;
   /** The waiting job behind which the run is queued. */
   readonly anchorId?: string | undefined;
+  /** For `due`: the new value of the schedule's field, after a pause or an outage. */
+  readonly delayedAfter?: number | undefined;
 };
 
+const QUEUE_FULL = "too many earlier runs were waiting";
 const CAUSES = ["due", "waiting", "asked", "needs"] as const;
 
 export const FIRE_SCHEDULE: LogCommand<FireSchedule, "fireSchedule"> = {
@@ -152,12 +157,16 @@ function reject(applying: Applying, schedule: Schedule, request: FireRequest): R
 
 function mayContinue({ state }: Applying, schedule: Schedule, request: FireRequest): boolean {
   const { cause, instant, needs: substitutes } = request.command;
+  if (dropsDeferred(schedule, request.command)) return true;
   if (cause === "waiting") return instant === schedule.waiting[0] && request.running.length === 0;
   const run = blockedRun(schedule, instant);
   return (
     run !== undefined && needsReview(run, needsStatus(state, schedule, { ...run, substitutes }))
   );
 }
+
+const dropsDeferred = (schedule: Schedule, { cause, jobIds, instant }: FireSchedule): boolean =>
+  cause === "waiting" && jobIds.length === 0 && deferredTimes(schedule).includes(instant);
 
 function rejectRun(
   { principal }: Applying,
@@ -181,9 +190,11 @@ function rejectRun(
 /** Advances the schedule, so that this time cannot fire again. */
 function advance(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {
   const { cause, instant, nextAt, missedAt } = command;
+  if (dropsDeferred(schedule, command)) return dropDeferred(applying, schedule, instant);
   if (cause === "waiting") return { ...schedule, waiting: schedule.waiting.slice(1) };
   if (cause !== "due") return schedule;
-  const next = { ...schedule, lastAt: instant, nextAt, nextWall: command.nextWall };
+  const { delayedAfter = schedule.delayedAfter } = command;
+  const next = { ...schedule, delayedAfter, lastAt: instant, nextAt, nextWall: command.nextWall };
   // A leader that had not yet applied the last firing reports that time as missed.
   if (missedAt === null || missedAt <= schedule.lastAt) return next;
   const { missedCount: count = 1, jobIds } = command;
@@ -223,12 +234,15 @@ function decide(applying: Applying, schedule: Schedule, request: FireRequest): S
   const { instant } = command;
   const backfilled = afterBackfill(applying, schedule, command);
   if (backfilled !== null) return backfilled;
-  const overlap = overlapPolicy(applying.state, schedule, {
+  const due = {
     instant,
     now: applying.at,
     hasWaitedForNeeds: command.cause === "needs",
     unfinished: running,
-  });
+  };
+  const overlap = overlapPolicy(applying.state, schedule, due);
+  const delay = deferral(applying.state, schedule, { ...due, overlap, cause: command.cause });
+  if (delay !== null) return defer(applying, schedule, { command, delay });
   const isBehindOthers = overlap === "queue" && command.cause !== "waiting" && waiting.length > 0;
   if (overlap === "allow" || (running.length === 0 && !isBehindOthers)) {
     return start(applying, schedule, command);
@@ -244,6 +258,26 @@ function decide(applying: Applying, schedule: Schedule, request: FireRequest): S
     return recorded(applying, schedule, skipped);
   const queued = { ...schedule, waiting: [...waiting, instant] };
   return recorded(applying, queued, { ...skipped, outcome: "waiting" });
+}
+
+function defer(
+  applying: Applying,
+  schedule: Schedule,
+  { command, delay }: { readonly command: FireSchedule; readonly delay: Delay },
+): Schedule {
+  const { instant } = command;
+  const firing = { instant, cause: runCause(schedule, command), detail: "an earlier run" };
+  if (isFull("waitingRuns", schedule.waiting.length))
+    return recorded(applying, schedule, { ...firing, outcome: "skipped", detail: QUEUE_FULL });
+  // With `none`, the time may become missed, and then nothing would take the place of that run.
+  if (schedule.overlap === "replace" && schedule.catchUpMax > 0) cancelRunning(applying, schedule);
+  const deferred = [...deferredTimes(schedule), ...(delay === "deferred" ? [instant] : [])];
+  const queued = {
+    ...schedule,
+    waiting: [...schedule.waiting, instant],
+    deferred: deferred.sort((a, b) => a - b),
+  };
+  return recorded(applying, withOwedWork(applying, queued), { ...firing, outcome: "waiting" });
 }
 
 /** A backfill can run a time before the schedule catches up with it. Null if none has. */
@@ -268,7 +302,7 @@ function afterBackfill(
 function replace(applying: Applying, schedule: Schedule, request: FireRequest): Schedule {
   const { command, running } = request;
   const { instant } = command;
-  for (const jobId of schedule.running) applyCancelJob(applying, { kind: "cancel-job", jobId });
+  cancelRunning(applying, schedule);
   if (!running.some((jobId) => isLive(applying.state, jobId))) {
     return start(applying, { ...schedule, running: [] }, command);
   }
@@ -280,6 +314,10 @@ function replace(applying: Applying, schedule: Schedule, request: FireRequest): 
   } as const;
   recordDropped(applying, schedule, { times: schedule.waiting, detail: "a later run replaced it" });
   return recorded(applying, { ...schedule, waiting: [instant] }, firing);
+}
+
+function cancelRunning(applying: Applying, { running }: Schedule): void {
+  for (const jobId of running) applyCancelJob(applying, { kind: "cancel-job", jobId });
 }
 
 function start(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {

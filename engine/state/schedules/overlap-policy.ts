@@ -1,20 +1,48 @@
-import { EDITS_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { DEFERRAL_LEVEL, EDITS_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Overlap } from "../../model/schedule.ts";
-import { pausedMillis } from "../cluster/pause.ts";
-import type { ClusterView, Job } from "../cluster-state.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { wasHeldUp } from "../legacy/held-up.ts";
 import { followedTime, runAt } from "../runs/read-runs.ts";
-import { historyKey } from "../runs/run-history.ts";
 import type { ScheduledRun } from "../runs/scheduled-run.ts";
+import { isAway } from "./absence.ts";
+import { deferredTimes, isSparedFromSkip } from "./deferred-times.ts";
+import type { FireSchedule } from "./fire-schedule.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
 
-type DueRun = {
+export type DueRun = {
   readonly instant: UnixMillis;
   readonly now: UnixMillis;
   readonly hasWaitedForNeeds: boolean;
   /** Includes the jobs of a backfill, which `Schedule.running` does not. */
   readonly unfinished: readonly JobId[];
 };
+
+/** `catch_up` can remove a time that is `deferred`, but not one that is only `queued`. */
+export type Delay = "deferred" | "queued";
+
+/**
+ * How a time joins the queue because of an absence, pause or outage. Null if `overlap`, which is the
+ * result of `overlapPolicy`, decides alone.
+ */
+export function deferral(
+  view: ClusterView,
+  schedule: Schedule,
+  { overlap, cause, ...due }: DueRun & Pick<FireSchedule, "cause"> & Pick<Schedule, "overlap">,
+): Delay | null {
+  if (overlap === "allow" || cause === "waiting") return null;
+  const isIdle = due.unfinished.length === 0;
+  // A run that passed an earlier time would make that one load the same rows again.
+  const isBehindDeferred = isIdle && deferredTimes(schedule).length > 0;
+  if (cause === "asked") return isBehindDeferred && !schedule.paused ? "queued" : null;
+  if (isAway(schedule) || isBehindDeferred) return delayOf(schedule, due.instant);
+  if (overlap !== "skip" || isIdle) return null;
+  return isSparedFromSkip(view, schedule, due.instant) ? "deferred" : null;
+}
+
+/** An earlier date that a repair has released from its needs is no candidate for `catch_up`. */
+const delayOf = ({ lastAt }: Schedule, at: UnixMillis): Delay =>
+  at < lastAt ? "queued" : "deferred";
 
 /** `skip` and `replace` are about a run that is still busy when the next one becomes due. */
 export function overlapPolicy(view: ClusterView, schedule: Schedule, due: DueRun): Overlap {
@@ -31,14 +59,15 @@ export function overlapPolicy(view: ClusterView, schedule: Schedule, due: DueRun
   return isCatchingUp || isBehindDelay(view, schedule, due) ? "queue" : overlap;
 }
 
-/** Whether only repairs and pauses of the cluster are the reason for the unfinished runs. */
+/** Whether only repairs are the reason for the unfinished runs. Below `DEFERRAL_LEVEL`, pauses count too. */
 function isBehindDelay(view: ClusterView, schedule: Schedule, due: DueRun): boolean {
   if (view.featureLevel < EDITS_LEVEL || schedule.overlap !== "skip") return false;
   const jobs = due.unfinished.flatMap((jobId) => view.jobs.get(jobId) ?? []);
   const runs = [...Map.groupBy(jobs, ({ scheduled }) => scheduled?.at)];
   const isDelayed = ([at, own]: (typeof runs)[number]): boolean =>
     at !== undefined &&
-    (followsRepair(view, schedule, at) || own.some((job) => wasHeldUp(view, job, due)));
+    (followsRepair(view, schedule, at) ||
+      (view.featureLevel < DEFERRAL_LEVEL && own.some((job) => wasHeldUp(view, job, due))));
   return runs.length > 0 && runs.every(isDelayed);
 }
 
@@ -66,18 +95,3 @@ function wasRepairedAfter(view: ClusterView, needed: Schedule, at: UnixMillis): 
 
 const isRepair = (run: ScheduledRun | undefined): boolean =>
   run?.rerunId !== undefined || run?.cause === "backfill";
-
-/**
- * A pause does not stop a job that has started. It explains an overlap until the job has had as
- * much time as the pause took from it, so that a job that hangs fills no queue.
- */
-function wasHeldUp(view: ClusterView, job: Job, { instant, now }: DueRun): boolean {
-  const at = job.scheduled?.at ?? now;
-  const assignedAt = job.state === "pending" ? now : view.attemptsOf(job.id).at(-1)?.assignedAt;
-  const lostMillis = job.reason === "blocked" ? 0 : pausedMillis(view, at, assignedAt ?? at);
-  return lostMillis > 0 && previousTime(view, job, instant) <= at + lostMillis;
-}
-
-function previousTime(view: ClusterView, { scheduled }: Job, instant: UnixMillis): number {
-  return (scheduled && followedTime(view, historyKey(scheduled), instant - 1)) ?? 0;
-}

@@ -1,6 +1,7 @@
 import {
   ACCEPT_LEVEL,
   CARRY_LEVEL,
+  DEFERRAL_LEVEL,
   KEEP_LEVEL,
   MAIL_LEVEL,
   NEEDS_LEVEL,
@@ -69,6 +70,16 @@ export type BlockedRun = {
   readonly reported: string;
 };
 
+/** Steps of a schedule are away: every node that suits them is silent, lost or drained. */
+export type Absence = {
+  /** Those nodes, as the words that follow "waiting for". */
+  readonly awaited: string;
+  /** All first steps are away, so no run could begin. */
+  readonly holdsFirstSteps: boolean;
+  /** When a time began to wait for them. It may have become missed since. */
+  readonly owedSince: UnixMillis | null;
+};
+
 /** The part of a schedule that its owner defines. */
 export type ScheduleSpec = Timing &
   Triggers &
@@ -102,6 +113,12 @@ export type Schedule = ScheduleSpec &
     readonly waiting: readonly UnixMillis[];
     /** Those of `waiting` that are manual runs. */
     readonly manualWaiting?: readonly UnixMillis[] | undefined;
+    /** Read it with `deferredTimes`: it can include times that have left `waiting`. */
+    readonly deferred?: readonly UnixMillis[] | undefined;
+    /** Noted only once it concerns a run. */
+    readonly absence?: Absence | undefined;
+    /** The scheduled time that preceded the end of the last absence, pause or outage. */
+    readonly delayedAfter?: number | undefined;
     /** Oldest first. Each is released by itself, so a failed date does not hold up later ones. */
     readonly blocked?: readonly BlockedRun[] | undefined;
     /** Set if its timing is a copy of that of the first schedule in `needs`. */
@@ -167,6 +184,12 @@ const BLOCKED_RUN = group<BlockedRun>({
   reported: text(),
 });
 
+const ABSENCE = group<Absence>({
+  awaited: text(),
+  holdsFirstSteps: flag(),
+  owedSince: optional(),
+});
+
 export const SCHEDULE = recordKind<Schedule>({
   name: "schedule",
   number: 30,
@@ -217,5 +240,8 @@ export const SCHEDULE = recordKind<Schedule>({
     remindMillis: omittable(REMINDERS_LEVEL, number()),
     accept: omittable(ACCEPT_LEVEL, word()),
     doneFrom: omittable(OUTCOMES_LEVEL, word()),
+    deferred: omittable(DEFERRAL_LEVEL, list(at)),
+    absence: omittable(DEFERRAL_LEVEL, ABSENCE),
+    delayedAfter: omittable(DEFERRAL_LEVEL, number()),
   },
 });

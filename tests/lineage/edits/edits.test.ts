@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { stuckDetail } from "../../../engine/api/schedules/waiting-run.ts";
-import { EDITS_LEVEL } from "../../../engine/model/feature-level.ts";
+import { DEFERRAL_LEVEL, EDITS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { SCHEDULE_HEALTH } from "../../../engine/state/alerts/schedule-health.ts";
 import { SCHEDULE, type Schedule } from "../../../engine/state/schedules/schedule.ts";
 import { EditedCluster } from "./edited-cluster.ts";
@@ -265,32 +265,40 @@ describe("with overlap: skip, a run", () => {
   });
 
   test.each([
-    ["stay pending", "completed"],
-    ["hang", "skipped"],
-  ] as const)("behind jobs that %s during a cluster pause is %s", async (behaviour, outcome) => {
-    const nl = await pipeline();
-    nl.jobs = { load: behaviour };
-    nl.until("01T18");
-    pause(nl, true);
-    nl.until("02T19");
+    ["stay pending", "completed", DEFERRAL_LEVEL - 1],
+    ["hang", "skipped", DEFERRAL_LEVEL - 1],
+    ["stay pending", "completed", DEFERRAL_LEVEL],
+    ["hang", "completed", DEFERRAL_LEVEL],
+  ] as const)(
+    "behind jobs that %s in a pause is %s at level %d",
+    async (behaviour, outcome, level) => {
+      const nl = await pipeline(daily(18), level);
+      nl.jobs = { load: behaviour };
+      nl.until("01T18");
+      pause(nl, true);
+      nl.until("02T19");
 
-    pause(nl, false);
-    nl.work();
+      pause(nl, false);
+      nl.work();
 
-    expect(finish(nl, "load")).toEqual(["completed", outcome]);
-  });
+      expect(finish(nl, "load")).toEqual(["completed", outcome]);
+    },
+  );
 
-  test("waits behind one that caught up after a cluster pause, but not for ever", async () => {
-    const nl = await pipeline();
+  test.each([
+    [DEFERRAL_LEVEL - 1, ["completed", "completed", "skipped"]],
+    [DEFERRAL_LEVEL, ["completed", "missed", "completed"]],
+  ])("behind one that hangs after a pause fills no queue at level %d", async (level, outcomes) => {
+    const nl = await pipeline(daily(18), level);
     nl.jobs = { load: "hang" };
     pause(nl, true);
     nl.until("02T17");
 
     pause(nl, false);
     nl.work();
-    nl.until("03T19");
+    nl.until("03T21");
 
-    expect(finish(nl, "load")).toEqual(["completed", "completed", "skipped"]);
+    expect(finish(nl, "load")).toEqual(outcomes);
   });
 });
 

@@ -80,10 +80,13 @@ export class LoadCluster {
   readonly context: ApiContext;
   /** How many more jobs of `load` the node takes. */
   jobsLeft = Number.POSITIVE_INFINITY;
+  /** While set, the node takes no job. */
+  isAway = false;
   readonly #options: ClusterOptions;
   readonly #random: SimRandom;
   #leader: Leader;
   #lastId = 0;
+  #isSilent = false;
 
   constructor(options: ClusterOptions) {
     this.#options = options;
@@ -146,6 +149,12 @@ export class LoadCluster {
       this.nl.apply({ kind: "drop-notices", ids: pending.map(({ id }) => id) });
   }
 
+  /** Whether the leader hears the node. */
+  setSilent(isSilent: boolean): void {
+    this.#isSilent = isSilent;
+    this.#leader.setSuspects(isSilent ? [node(1)] : []);
+  }
+
   changeLeader(fromSnapshot = true): void {
     if (fromSnapshot) this.nl.reload();
     this.#leader = this.#newLeader();
@@ -186,7 +195,9 @@ export class LoadCluster {
   }
 
   #newLeader(): Leader {
-    return new Leader(this.nl, this.#random, this.#options.settings);
+    const leader = new Leader(this.nl, this.#random, this.#options.settings);
+    if (this.#isSilent) leader.setSuspects([node(1)]);
+    return leader;
   }
 
   /** Jobs run one at a time, in any order. Returns whether one ran. */
@@ -196,7 +207,7 @@ export class LoadCluster {
       Array.from(this.#leader.turns());
       const [array] = nl.state.waits.forItems;
       const ready = [...nl.state.ready(nl.now)].filter(
-        ({ scheduled }) => this.jobsLeft > 0 || scheduled?.schedule !== "load",
+        ({ scheduled }) => !this.isAway && (this.jobsLeft > 0 || scheduled?.schedule !== "load"),
       );
       // The scheduler starts no step while its inputs are being computed again.
       const first = ready.find(({ rerunCause }) => rerunCause === "lost-files");

@@ -7,9 +7,10 @@ import { RunBackfills } from "../../../engine/leader/schedules/run-backfills.ts"
 import { LEADER_DEFAULTS, type LeaderSettings } from "../../../engine/leader/settings.ts";
 import { WatchSchedules } from "../../../engine/leader/watch-schedules.ts";
 import { assert } from "../../../engine/lib/assert.ts";
-import type { Term } from "../../../engine/model/ids.ts";
+import type { NodeId, Term } from "../../../engine/model/ids.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
 import type { Random } from "../../../engine/platform/random.ts";
+import { pausedMillis } from "../../../engine/state/cluster/pause.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import type { ApiCluster } from "../api-cluster.ts";
 
@@ -24,6 +25,8 @@ const TURNS_MAX = 100_000;
 export class Leader {
   readonly #nl: ApiCluster;
   readonly #timers = new Set<Timer>();
+  readonly #nodes = { suspects: new Set<NodeId>(), heard: () => [] };
+  readonly #schedules: FireSchedules;
   readonly #duties: readonly (FireSchedules | RunBackfills | WatchSchedules)[];
 
   constructor(nl: ApiCluster, random: Random, settings: Partial<LeaderSettings> = {}) {
@@ -50,16 +53,20 @@ export class Leader {
       planBackfillRun,
     } as unknown as LeaderDutiesOptions;
     const leadership = new Leadership(1 as Term, options);
-    this.#duties = [
-      new FireSchedules(leadership),
-      new RunBackfills(leadership),
-      new WatchSchedules(leadership),
-    ];
+    this.#schedules = new FireSchedules(leadership, this.#nodes, {
+      inactiveMillis: (millis) => pausedMillis(nl.state, nl.now - millis, nl.now),
+    });
+    this.#duties = [this.#schedules, new RunBackfills(leadership), new WatchSchedules(leadership)];
     after(0, () => {
       for (const duty of this.#duties) duty.start();
       new CollectJobs(leadership).start();
       maintainRunRecords(leadership);
     });
+  }
+
+  setSuspects(nodeIds: readonly NodeId[]): void {
+    this.#nodes.suspects = new Set(nodeIds);
+    this.#schedules.onNodesChanged();
   }
 
   onFacts(facts: readonly Fact[]): void {

@@ -4,6 +4,8 @@ import { localDate } from "../../../lib/local-time.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { followedTime, runAt } from "../../../state/runs/read-runs.ts";
+import { isAway } from "../../../state/schedules/absence.ts";
+import { surplusTimes } from "../../../state/schedules/deferred-times.ts";
 import { dependents } from "../../../state/schedules/needs-graph.ts";
 import { isIdle } from "../../../state/schedules/overlap.ts";
 import { type BlockedRun, SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
@@ -24,11 +26,14 @@ export function waitingEffects(edit: Edit): readonly RunEffect[] {
   const without = removed.length > 0 ? ` without ${removed.join(", ")}` : "";
   const start = `will stop waiting, and start${without}${after.paused ? " after the pause" : ""}`;
   const wait = `will keep waiting, now for ${after.needs?.join(", ")}; see nl explain ${after.id}`;
-  const mayDequeue = (one: Schedule): boolean => !one.paused && isIdle(view, one);
-  const dequeued = mayDequeue(after) && !mayDequeue(before) ? before.waiting : [];
+  const mayDequeue = (one: Schedule): boolean => !one.paused && !isAway(one) && isIdle(view, one);
+  const missed = surplusTimes(view, after, edit.now);
+  const kept = before.waiting.filter((at) => !missed.includes(at));
+  const dequeued = mayDequeue(after) && !mayDequeue(before) ? kept : [];
   return [
     ...effectOn(runs("ready"), "released", start),
     ...effectOn({ of: before, instants: dequeued }, "released", "will leave the queue, and start"),
+    ...effectOn({ of: before, instants: missed }, "dropped", "will stop waiting, and be missed"),
     ...effectOn(runs("skipped"), "dropped", "will stop waiting, and be skipped"),
     ...(added.length > 0 ? effectOn(runs("stuck", "waiting"), "held", wait) : []),
     ...added.flatMap((name) => skippedUntilFirstRun(edit, name)),

@@ -24,6 +24,7 @@ import {
   CancelWaitingRun,
   FireSchedule,
   MaintainRuns,
+  NoteAbsence,
   PauseSchedule,
   PutSchedule,
   RejectDelivery,
@@ -116,6 +117,7 @@ export interface Command {
     | { $case: "rejectDelivery"; value: RejectDelivery }
     | { $case: "reviewAlerts"; value: ReviewAlerts }
     | { $case: "setAlerts"; value: SetAlerts }
+    | { $case: "noteAbsence"; value: NoteAbsence }
     | { $case: "maintainRuns"; value: MaintainRuns }
     | { $case: "feedItems"; value: FeedItems }
     | { $case: "recallAttempts"; value: RecallAttempts }
@@ -906,6 +908,9 @@ export const Command: MessageFns<Command> = {
       case "setAlerts":
         SetAlerts.encode(message.kind.value, writer.uint32(1850).fork()).join();
         break;
+      case "noteAbsence":
+        NoteAbsence.encode(message.kind.value, writer.uint32(1858).fork()).join();
+        break;
       case "maintainRuns":
         MaintainRuns.encode(message.kind.value, writer.uint32(2322).fork()).join();
         break;
@@ -1497,6 +1502,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "setAlerts", value: SetAlerts.decode(reader, reader.uint32()) };
             continue;
           }
+          case 232: {
+            if (tag !== 1858) {
+              break;
+            }
+
+            message.kind = { $case: "noteAbsence", value: NoteAbsence.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 290: {
             if (tag !== 2322) {
               break;
@@ -1980,6 +1993,12 @@ export const Command: MessageFns<Command> = {
       case "setAlerts": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "setAlerts", value: SetAlerts.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "noteAbsence": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "noteAbsence", value: NoteAbsence.fromPartial(object.kind.value) };
         }
         break;
       }

@@ -229,7 +229,19 @@ export interface FireSchedule {
     | number
     | undefined;
   /** The waiting job behind which the run is queued. From feature level 11. */
-  anchorId?: string | undefined;
+  anchorId?:
+    | string
+    | undefined;
+  /** The scheduled time that preceded the end of a pause or an outage. From feature level 12. */
+  delayedAfter?: number | undefined;
+}
+
+/** Every node that suits a step of the schedule is silent, lost or drained. From feature level 12. */
+export interface NoteAbsence {
+  name: string;
+  /** Those nodes, in words. Empty after their return. */
+  awaited: string;
+  holdsFirstSteps: boolean;
 }
 
 export interface NeededTime {
@@ -1702,6 +1714,7 @@ function createBaseFireSchedule(): FireSchedule {
     wallTime: undefined,
     lastAt: undefined,
     anchorId: undefined,
+    delayedAfter: undefined,
   };
 }
 
@@ -1757,6 +1770,9 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     }
     if (message.anchorId !== undefined) {
       writer.uint32(666).string(message.anchorId);
+    }
+    if (message.delayedAfter !== undefined) {
+      writer.uint32(672).uint64(message.delayedAfter);
     }
     return writer;
   },
@@ -1910,6 +1926,14 @@ export const FireSchedule: MessageFns<FireSchedule> = {
             message.anchorId = reader.string();
             continue;
           }
+          case 84: {
+            if (tag !== 672) {
+              break;
+            }
+
+            message.delayedAfter = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1944,6 +1968,86 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     message.wallTime = object.wallTime ?? undefined;
     message.lastAt = object.lastAt ?? undefined;
     message.anchorId = object.anchorId ?? undefined;
+    message.delayedAfter = object.delayedAfter ?? undefined;
+    return message;
+  },
+};
+
+function createBaseNoteAbsence(): NoteAbsence {
+  return { name: "", awaited: "", holdsFirstSteps: false };
+}
+
+export const NoteAbsence: MessageFns<NoteAbsence> = {
+  encode(message: NoteAbsence, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.awaited !== "") {
+      writer.uint32(18).string(message.awaited);
+    }
+    if (message.holdsFirstSteps !== false) {
+      writer.uint32(24).bool(message.holdsFirstSteps);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NoteAbsence {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNoteAbsence();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.awaited = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.holdsFirstSteps = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NoteAbsence>): NoteAbsence {
+    return NoteAbsence.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NoteAbsence>): NoteAbsence {
+    const message = createBaseNoteAbsence();
+    message.name = object.name ?? "";
+    message.awaited = object.awaited ?? "";
+    message.holdsFirstSteps = object.holdsFirstSteps ?? false;
     return message;
   },
 };

@@ -1,0 +1,35 @@
+import { expect, test } from "bun:test";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { node } from "../../state/testing/test-cluster.ts";
+import { firingsOf, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
+import { LedCluster, registration } from "../testing/led-cluster.ts";
+
+test("a time waits for a silent node across a change of leader, and starts at its return", () => {
+  const cluster = new LedCluster(3);
+  for (const number of [1, 2, 3]) cluster.register(node(number), FEATURE_LEVEL);
+  const wait = (seconds: number, heard: readonly number[]): void => {
+    for (let left = seconds; left > 0; left--) {
+      cluster.world.advance(1_000);
+      for (const { duties } of cluster.led)
+        for (const one of heard) duties.register(registration(node(one), FEATURE_LEVEL), () => {});
+    }
+  };
+  const outcomes = () => firingsOf(cluster.leader().replica.view, "nightly").map((o) => o.outcome);
+  wait(1, [1, 2, 3]);
+  const { replica, peerId } = cluster.leader();
+  const at = (replica.time() + 12_000) as UnixMillis;
+  const jobs = [scheduledJob({ driver: "plain", require: [`node=${node(3)}`] })];
+  const body = { ...putNightly({ when: { kind: "at", at }, jobs }), nextAt: at };
+  replica.propose({ principal: "user/alice", body }, () => {});
+  wait(13, [1, 2]);
+  expect(outcomes()).toEqual(["waiting"]);
+
+  cluster.network.cut(peerId);
+  wait(20, [1, 2]);
+  expect([outcomes(), cluster.liveness(node(3))]).toEqual([["waiting"], "alive"]);
+
+  wait(1, [1, 2, 3]);
+  cluster.world.advance(100);
+  expect(outcomes()).toEqual(["started"]);
+});

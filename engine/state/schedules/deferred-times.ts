@@ -1,0 +1,64 @@
+import type { UnixMillis } from "../../model/ids.ts";
+import { isFull } from "../../model/limits.ts";
+import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../model/schedule.ts";
+import { countMissed } from "../alerts/watch-schedule.ts";
+import type { Applying } from "../applying.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { runsBefore } from "../runs/read-runs.ts";
+import { recorded } from "../runs/record-firing.ts";
+import { dependents } from "./needs-graph.ts";
+import type { Schedule } from "./schedule.ts";
+
+/** A deferred time waits in the schedule's queue, and `catch_up` decides whether it stays (ADR-0142). */
+
+/** Oldest first. */
+export const deferredTimes = ({ deferred = [], waiting }: Schedule): readonly UnixMillis[] =>
+  deferred.filter((at) => waiting.includes(at));
+
+/** Whether `skip` defers a time that meets an unfinished run, instead of skipping it. */
+export function isSparedFromSkip(view: ClusterView, schedule: Schedule, at: UnixMillis): boolean {
+  const { absence, delayedAfter, catchUpMax } = schedule;
+  if (delayedAfter === undefined) return false;
+  // An older time would otherwise run in place of the newest.
+  const replacesOlder = catchUpMax <= 1 && deferredTimes(schedule).length > 0;
+  if (absence !== undefined || replacesOlder) return true;
+  const previous = runsBefore(view, schedule, at).find(
+    ({ cause }) => cause !== "manual" && cause !== "webhook",
+  );
+  return (previous?.at ?? 0) <= delayedAfter;
+}
+
+/** The deferred times that `catch_up` does not keep, oldest first. Apply never calls it. */
+export function surplusTimes(
+  view: ClusterView,
+  schedule: Schedule,
+  now: number,
+): readonly UnixMillis[] {
+  const { catchUpMax, jitterMillis, overlap, waiting } = schedule;
+  const times = deferredTimes(schedule);
+  if (times.length === 0 || catchUpMax === CATCH_UP_ALL || overlap === "allow") return [];
+  if (catchUpMax === 0)
+    return times.filter((at) => at !== times.at(-1) || now - at > LATE_MILLIS_MAX + jitterMillis);
+  // The queue keeps an entry free for the next time.
+  if (overlap === "queue") return isFull("waitingRuns", waiting.length) ? times.slice(0, 1) : [];
+  return times.slice(0, -catchUpMax).filter((at) => !isAwaited(view, schedule, at));
+}
+
+/** Records that a deferred time will not start. It raises no alert, because `stuck` reports a long absence. */
+export function dropDeferred(applying: Applying, schedule: Schedule, at: UnixMillis): Schedule {
+  const detail =
+    schedule.absence === undefined
+      ? "it could not be started in time"
+      : "its nodes were offline or drained";
+  countMissed(applying, schedule);
+  const waiting = schedule.waiting.filter((one) => one !== at);
+  return recorded(applying, { ...schedule, waiting }, { instant: at, outcome: "missed", detail });
+}
+
+/** The newest time of a dependent schedule would be skipped without this one. */
+const isAwaited = (view: ClusterView, schedule: Schedule, at: UnixMillis): boolean =>
+  dependents(view, schedule).some(({ blocked, lastAt }) =>
+    blocked
+      ?.find((run) => run.at === lastAt)
+      ?.needs.some((needed) => needed.schedule === schedule.id && needed.at === at),
+  );

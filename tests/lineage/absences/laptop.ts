@@ -1,0 +1,134 @@
+import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { isJobFinished } from "../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
+import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
+import { node } from "../../../engine/state/testing/test-cluster.ts";
+import { ALICE } from "../api-cluster.ts";
+import { type Exit, LoadCluster, type Task } from "../loads/load-cluster.ts";
+
+/** A `silent` or `drained` node keeps its task, which makes no progress. A `lost` one starts it again. */
+export const ABSENCES = ["silent", "lost", "drained"] as const;
+export type Absence = (typeof ABSENCES)[number];
+
+/** One attempt. `previousAt` is 0 without `NL_PREVIOUS_AT`. */
+export type Start = Pick<Task, "schedule" | "at"> & {
+  readonly now: number;
+  readonly previousAt: number;
+  /** The carried result, which is the number of a time. */
+  readonly received: string | undefined;
+};
+
+export const MINUTE = 60_000;
+export const INTERVAL = 5 * MINUTE;
+export const EVERY_INTERVAL = { cron: "*/5 * * * *", run: "./load", notify: "command" };
+const MIDNIGHT = Date.UTC(2027, 0, 4);
+
+/** The scheduled times count from 1. */
+export const time = (number: number): number => MIDNIGHT + number * INTERVAL;
+export const numberOf = (at: number): number => (at - MIDNIGHT) / INTERVAL;
+
+/** Schedules whose only node comes and goes, with the real API and leader duties. */
+export class Laptop {
+  readonly cluster: LoadCluster;
+  readonly starts: Start[] = [];
+  /** Such as `load stuck firing`. */
+  readonly messages: string[] = [];
+  /** How long the node must be present to finish the next run of `load`. */
+  workMillis = 0;
+  #leftMillis = 0;
+  #absence: Absence | null = null;
+
+  constructor(level = FEATURE_LEVEL) {
+    this.cluster = new LoadCluster({
+      seed: 1,
+      level,
+      startAt: time(0.1),
+      settings: {},
+      run: (task) => this.#run(task),
+      listItems: () => [],
+      onMessage: (subject) => {
+        if (subject.kind !== "alert") return;
+        const { schedule, kind, state } = subject.alert;
+        this.messages.push(`${schedule} ${kind} ${state}`);
+      },
+    });
+  }
+
+  get isBusy(): boolean {
+    const { state } = this.cluster.nl;
+    const hasQueue = (state.records(SCHEDULE).get("load")?.waiting.length ?? 0) > 0;
+    return hasQueue || !state.jobs.values().every(isJobFinished);
+  }
+
+  /** The numbers of the times that have started, in that order. */
+  started(name = "load"): readonly number[] {
+    return this.starts.filter(({ schedule }) => schedule === name).map(({ at }) => numberOf(at));
+  }
+
+  /** The outcome that the history lists for a time, also among several that were missed together. */
+  async outcome(number: number, name = "load"): Promise<string | undefined> {
+    const { history } = await this.cluster.get(name, { historyLimit: 200 });
+    const covers = ({ instant, missedAfter = 0 }: (typeof history)[number]): boolean =>
+      Number.isInteger(number - numberOf(instant)) &&
+      instant <= time(number) &&
+      time(number) <= instant + missedAfter * INTERVAL;
+    const run = history.find(covers);
+    return run && (run.instant === time(number) ? run.outcome : "missed");
+  }
+
+  leave(absence: Absence): void {
+    const { cluster } = this;
+    const nodeId = node(1);
+    [this.#absence, cluster.isAway] = [absence, true];
+    if (absence === "silent") cluster.setSilent(true);
+    else if (absence === "lost") cluster.nl.apply({ kind: "mark-node", nodeId, liveness: "lost" });
+    else cluster.nl.apply({ kind: "drain-node", nodeId, deadlineMillis: 1e9, message: "" });
+  }
+
+  return(): void {
+    const { cluster } = this;
+    const [nodeId, absence] = [node(1), this.#absence];
+    [this.#absence, cluster.isAway] = [null, false];
+    if (absence === "silent") cluster.setSilent(false);
+    else if (absence === "lost") cluster.nl.apply({ kind: "mark-node", nodeId, liveness: "alive" });
+    else cluster.nl.apply({ kind: "undrain-node", nodeId });
+  }
+
+  pause(paused: boolean): void {
+    this.cluster.nl.apply({ kind: "pause-schedule", name: "load", paused, mayChangeAny: true });
+  }
+
+  runNow() {
+    const { cluster } = this;
+    const request = { name: "load", jobId: cluster.newId(), parameters: {} };
+    return runSchedule(cluster.context, ALICE, request);
+  }
+
+  /** Lets the leader and the node work until the time with this number, or a little longer. */
+  until(number: number): void {
+    const { cluster } = this;
+    while (cluster.nl.now < time(number)) {
+      const before = cluster.nl.now;
+      cluster.settle();
+      if (this.#absence !== null || this.#leftMillis <= 0) continue;
+      this.#leftMillis -= cluster.nl.now - before;
+      if (this.#leftMillis <= 0) cluster.finishRunning();
+    }
+  }
+
+  /** No server runs until the time with this number. */
+  outage(number: number): void {
+    this.cluster.nl.wait(time(number) - this.cluster.nl.now);
+    this.cluster.changeLeader();
+  }
+
+  #run({ schedule, at, env, carry }: Task): Exit | "running" {
+    const previousAt = Date.parse(env["NL_PREVIOUS_AT"] ?? "") || 0;
+    const received = env["NL_PREVIOUS_RESULT"];
+    this.starts.push({ schedule, at, previousAt, received, now: this.cluster.nl.now });
+    if (carry) return { exitCode: 0, carriedResult: `${numberOf(at)}` };
+    if (schedule !== "load" || this.workMillis === 0) return { exitCode: 0 };
+    this.#leftMillis = this.workMillis;
+    return "running";
+  }
+}
