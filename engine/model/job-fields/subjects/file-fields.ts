@@ -1,0 +1,106 @@
+import { type JobSpec, RESULT_FORMATS } from "../../job-spec.ts";
+import type { FieldTable } from "../field.ts";
+
+/** The files that a job receives and leaves. */
+export const FILE_FIELDS = {
+  files: {
+    type: "custom",
+    name: "files",
+    default: [],
+    level: 2,
+    description:
+      "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs",
+    customFlags: [
+      {
+        name: "copy",
+        value: "FILE:PATH",
+        repeats: true,
+        description: "Copy a small local file to PATH in the job",
+      },
+    ],
+  },
+  upload: {
+    type: "text",
+    name: "upload",
+    default: "",
+    level: 2,
+    format: {
+      pattern: /^[0-9a-f]{64}$/,
+      message: "must be the hash of an uploaded directory",
+      hint: "send a tar archive to /v1/uploads/HASH (nl help rest-api)",
+    },
+    description:
+      "Directory to upload as /work, relative to the job file; in the REST API, its hash",
+    customFlags: [
+      {
+        name: "upload",
+        value: "DIR",
+        description: "Directory, .tar or .tar.gz to upload as /work; respects .gitignore",
+      },
+    ],
+  },
+  volumes: {
+    type: "custom",
+    name: "volumes",
+    default: [],
+    level: 2,
+    description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`",
+    customFlags: [
+      {
+        name: "volume",
+        alias: "v",
+        value: "SOURCE:DIR[:ro]",
+        repeats: true,
+        description: "Mount a directory or volume of the node",
+      },
+    ],
+  },
+  secrets: {
+    type: "custom",
+    name: "secrets",
+    default: [],
+    level: 2,
+    description:
+      "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable",
+    customFlags: [
+      {
+        name: "secret",
+        value: "NAME[:VARIABLE]",
+        repeats: true,
+        description: "Provide a secret as a file in /run/secrets or as a variable",
+      },
+    ],
+  },
+  artifacts: {
+    type: "list",
+    name: "artifacts",
+    default: [],
+    maxItems: 64,
+    level: 2,
+    description: "Glob patterns of files to keep when the job finishes",
+    flag: { name: "artifact", value: "GLOB", description: "Files to keep after the job finishes" },
+  },
+  resumes: {
+    type: "custom",
+    name: "resumes",
+    default: undefined,
+    level: 12,
+    description:
+      "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)",
+  },
+  result: {
+    type: "custom",
+    name: "result",
+    default: "",
+    level: 3,
+    description:
+      "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)",
+  },
+  resultFormat: {
+    type: "choice",
+    choices: RESULT_FORMATS,
+    default: "json",
+    level: 7,
+    description: "How standard output is read if `result` is /dev/stdout",
+  },
+} as const satisfies Partial<FieldTable<JobSpec>>;

@@ -1,0 +1,55 @@
+import type { JobSpec } from "../../job-spec.ts";
+import type { FieldTable } from "../field.ts";
+import { MIB, TIB } from "./units.ts";
+
+/** What the submitter has specified or allowed. */
+export const SUBMISSION_FIELDS = {
+  unsafePlaceholders: {
+    type: "boolean",
+    name: "unsafe_placeholders",
+    default: false,
+    level: 7,
+    description: "Allow placeholders where an item or a parameter would run as code",
+    flag: { name: "unsafe-placeholders" },
+  },
+  givenLimits: {
+    type: "list",
+    default: [],
+    maxItems: 4,
+    level: 5,
+    format: {
+      pattern: /^(?:cpuMillis|memoryBytes|pids|timeoutMillis)$/,
+      message: "must name limits",
+      hint: "cpuMillis, memoryBytes, pids or timeoutMillis",
+    },
+    description: "Limits of a job with `here` that are enforced even at their default values",
+  },
+  explicit: {
+    type: "list",
+    default: [],
+    maxItems: 4,
+    // A version that ignores this field has no job defaults either.
+    level: 1,
+    format: {
+      pattern: /^(?:image|driver|memory|timeout)$/,
+      message: "must name job defaults",
+      hint: "image, driver, memory or timeout",
+    },
+    description: "Fields of a submission that the cluster's job defaults must not replace",
+  },
+  isOnLostExplicit: {
+    type: "boolean",
+    default: false,
+    // A version that ignores this field has no default for `on_lost` either.
+    level: 1,
+    description: "The cluster's job defaults must not replace the submission's `on_lost`",
+  },
+  submittedMemoryBytes: {
+    type: "size",
+    default: 0,
+    min: 6 * MIB,
+    max: 16 * TIB,
+    level: 6,
+    description: "The memory that a job was submitted with, once `memory_max` has raised it",
+  },
+} as const satisfies Partial<FieldTable<JobSpec>>;
