@@ -44,6 +44,8 @@ export const ALL_NODES_READERS: Readonly<Record<string, readonly string[]>> = {
     "scheduler/bind-assignments",
     "scheduler/capacity",
     "scheduler/plan",
+    "scheduler/unenforced-memory",
+    "state/jobs/attempts/failed-machines",
     "state/nodes/personal-workers",
   ],
   "They match a peer id, or run only below the level of personal workers": [

@@ -1,4 +1,5 @@
 import { assert } from "../../lib/assert.ts";
+import { FEATURE_LEVEL_FIRST } from "../../model/feature-level.ts";
 import { isFull } from "../../model/limits.ts";
 import { hashRecord } from "../snapshot/record-hash.ts";
 import type { StateHash } from "../snapshot/state-hash.ts";
@@ -76,4 +77,16 @@ export class KindTable<R extends SmallRecord> {
     this.index?.note(before, null);
     return this.#records.delete(id);
   }
+}
+
+/** A snapshot's trailer has the size of each kind of the first level, and the sum of the others. */
+export function countRecords(tables: readonly KindTable<SmallRecord>[]): {
+  readonly firstKinds: readonly number[];
+  readonly others: number;
+} {
+  const isFirst = ({ kind }: KindTable<SmallRecord>): boolean => kind.level === FEATURE_LEVEL_FIRST;
+  return {
+    firstKinds: tables.filter(isFirst).map(({ size }) => size),
+    others: tables.filter((table) => !isFirst(table)).reduce((sum, { size }) => sum + size, 0),
+  };
 }

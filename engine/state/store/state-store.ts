@@ -1,5 +1,4 @@
 import { assert } from "../../lib/assert.ts";
-import { FEATURE_LEVEL_FIRST } from "../../model/feature-level.ts";
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../../model/ids.ts";
 import { attemptId, following } from "../../model/ids.ts";
 import { BLOB } from "../blobs/blob.ts";
@@ -34,7 +33,7 @@ import { type ExpiredJob, ExpiredJobs } from "./expired-jobs.ts";
 import { FinishedJobs } from "./finished-jobs.ts";
 import { JobOwners } from "./job-owners.ts";
 import { JobTally } from "./job-tally.ts";
-import { KindTable } from "./kind-table.ts";
+import { countRecords, KindTable } from "./kind-table.ts";
 import { type Held, LiveAttempts } from "./live-attempts.ts";
 import { newestBelow } from "./newest-below.ts";
 import {
@@ -331,16 +330,13 @@ export class StateStore implements ClusterView {
 
   /** The values that a snapshot's trailer must match. */
   contents(): SnapshotEnd {
-    const tables = [...this.#tables.values()];
-    const isFirst = ({ kind }: KindTable<SmallRecord>): boolean =>
-      kind.level === FEATURE_LEVEL_FIRST;
-    const others = tables.filter((table) => !isFirst(table));
+    const { firstKinds, others } = countRecords([...this.#tables.values()]);
     return {
-      firstKinds: tables.filter(isFirst).map(({ size }) => size),
+      firstKinds,
       jobs: this.#jobs.size,
       attempts: this.#attempts.size,
       stateHash: this.stateHash(),
-      others: others.reduce((sum, { size }) => sum + size, this.#expired.size),
+      others: others + this.#expired.size,
     };
   }
 

@@ -20,12 +20,13 @@ const HOURLY = { cron: "0 * * * *", defaults: { run: "true" } };
 const POLL = { empty_on_exit: 99 };
 const CARRY = { result: "cursor.json", carry: true };
 
-/** Without `here`, which the CLI resolves. */
+/** Without `here`, which the CLI resolves, and `resumes`, which requires it. */
 function fromGuide(page: string, name: string): object {
   const text = readFileSync(join(import.meta.dir, `../../../cmd/help/${page}.md`), "utf8");
   const [, yaml = ""] = new RegExp(`\nschedules:\n(  ${name}:.*?)\`\`\``, "s").exec(text) ?? [];
   const json = JSON.stringify(Bun.YAML.parse(yaml));
-  return JSON.parse(json, (key, value) => (key === "here" ? undefined : value))[name];
+  const isOmitted = (key: string): boolean => key === "here" || key === "resumes";
+  return JSON.parse(json, (key, value) => (isOmitted(key) ? undefined : value))[name];
 }
 
 const EXAMPLES: Readonly<Record<string, Example>> = {
