@@ -46,6 +46,12 @@ function machine({ isOnlyVoter = false } = {}) {
     "lose-file": () => {
       file = null;
     },
+    "reach-all": () => {
+      seen.isPeerUnreachable = false;
+    },
+    "lose-member": () => {
+      seen.isPeerUnreachable = true;
+    },
     "jump-clock": () => world.jumpWall(3_600_000),
     recover: () => {
       seen.recoveredAt = clock.monotonicMillis();
@@ -73,6 +79,7 @@ test.each([
   "crash 60 recover 60 start 60 crash 60 start reach 5",
   "crash 60 recover 60 start lead 600 crash 5 start reach 5",
   "crash 60 recover 60 start follow 60 reach 2 lose-leader 5",
+  "reach-all 60 crash 60 recover 60 lose-member start lead 600 reach",
   "lose-leader 60 recover 60 crash start reach 5 reach 5",
 ])("a server that was absent at the recovery yields once: %s", (history) => {
   expect(machine().live(history)).toBe(1);
@@ -89,6 +96,9 @@ test.each([
   "lose-leader 60 recover 60 reach 60 lead reach 60",
   "crash 60 recover 60 start reach 2 follow 60 crash 5 start reach lead 60",
   "crash lose-file 60 recover 60 start reach lead 60",
+  // These recover a copy of the member's directory, while the member runs.
+  "reach-all 60 recover 60 crash 5 start lead 60 lose-member 60 reach 60 crash 5 start reach lead",
+  "reach-all 60 recover 60 crash 5 start lead 60 crash 5 lose-member start reach lead 60",
 ])("a server of a cluster that may never have been lost continues: %s", (history) => {
   expect(machine().live(history)).toBe(0);
 });

@@ -124,12 +124,21 @@ export class Succession {
     this.#options.store.write(absences);
   }
 
+  /**
+   * Only a stopped member can be recovered, so a complete cluster leaves the disk alone. It also
+   * proves that any earlier recovery was that of a copy, to which no server must yield.
+   */
+  #notePresence(): void {
+    const { store, isPeerUnreachable } = this.#options;
+    if (isPeerUnreachable()) store.touch();
+    else if (this.#absences.periods.length > 0) this.#save({ ...this.#absences, periods: [] });
+  }
+
   #pollLater(): void {
-    const { timers, clock, store, isPeerUnreachable } = this.#options;
+    const { timers, clock } = this.#options;
     this.#cancelPoll = timers.after(pollDelayMillis(clock.monotonicMillis(), POLL_MILLIS), () => {
       this.#pollLater();
-      // Only a stopped member can be recovered, so a complete cluster leaves the disk alone.
-      if (this.#leader !== NOBODY && isPeerUnreachable()) store.touch();
+      if (this.#leader !== NOBODY) this.#notePresence();
       this.#polls += 1;
       this.#decide();
     });
