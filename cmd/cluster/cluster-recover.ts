@@ -7,6 +7,7 @@ import { type ExaminedNode, examineNode, type Verdict } from "../../engine/offli
 import { mergeStores } from "../../engine/offline/merge-stores.ts";
 import { type Recovered, recoverNode } from "../../engine/offline/recover-node.ts";
 import { openStoppedNode } from "../../engine/offline/stopped-node.ts";
+import { readSuperseded } from "../../engine/storage/small-files/recovery-files.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -127,7 +128,9 @@ function hasIntactSibling(directory: string, nodeId: NodeId): boolean {
   const sibling = join(dirname(directory), nodeId);
   const [own, other] = [directoryOwner(directory), directoryOwner(sibling)];
   if (!own.ok || !other.ok || own.value.clusterId !== other.value.clusterId) return false;
-  return other.value.nodeId === nodeId && examineNode(sibling).verdict === "starts-whole";
+  // A server that has yielded to a successor does not start.
+  if (other.value.nodeId !== nodeId || readSuperseded(sibling) !== null) return false;
+  return examineNode(sibling).verdict === "starts-whole";
 }
 
 const rejection = (what: string, hint: string): NlFailure =>

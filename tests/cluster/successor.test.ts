@@ -90,7 +90,6 @@ test("a machine continues next to a test restore, and adds no row next to its su
   expect(await alone.exited).toBe(78);
   expect(alone.output()).toContain("recovered on n3");
 
-  renameSync(nodeDirectory(cluster.root, "n2"), lab.path("n2"));
   await succeeds("cluster", "recover", "--yes", "--dir", nodeDirectory(cluster.root, "n1"));
   await succeeds("up");
   await moreRows(1);
