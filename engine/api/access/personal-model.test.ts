@@ -2,7 +2,11 @@ import { expect, test } from "bun:test";
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
-import { PutScheduleRequest, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import {
+  PutScheduleRequest,
+  type PutScheduleResponse,
+  SchedulesService,
+} from "../../../proto/gen/nl/v1/schedules.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
@@ -73,10 +77,10 @@ class Office {
     return jobId;
   }
 
-  async store(caller: Caller, name: string): Promise<void> {
+  async store(caller: Caller, name: string): Promise<PutScheduleResponse> {
     const schedule = { name, everyMillis: 1e7, jobs: [{ name, spec: specToMessage(here(name)) }] };
     const request = PutScheduleRequest.fromPartial({ schedule });
-    value(await this.cluster.call(caller, SchedulesService.putSchedule, request));
+    return value(await this.cluster.call(caller, SchedulesService.putSchedule, request));
   }
 
   async run(caller: Caller, name: string): Promise<void> {
@@ -167,10 +171,11 @@ test.each(WAYS)(
   "her earlier schedule continues next to %s, after %s",
   async (lesser, promotion) => {
     const { office, bea, program } = await history("issue join promote", lesser, promotion);
-    await office.store(program, "earlier");
+    const { effects } = await office.store(program, "earlier");
 
     await office.run(bea, "earlier");
 
+    expect(effects).toEqual([]);
     expect(office.start()).toEqual(["earlier"]);
   },
 );
@@ -190,6 +195,17 @@ test("her own credential lifts the mark from a schedule", async () => {
 
   await office.store(bea, "stored");
   await office.run(bea, "stored");
+
+  expect(office.start()).toEqual(["stored"]);
+});
+
+test("once she is no administrator, any of her credentials lifts the mark", async () => {
+  const { office, program } = await history("issue join promote", "a token", "nl user set");
+  await office.store(program, "stored");
+  await office.cluster.administer(AccessService.setUser, { name: "bea", role: "submitter" });
+
+  await office.store(program, "stored");
+  await office.run(program, "stored");
 
   expect(office.start()).toEqual(["stored"]);
 });

@@ -10,7 +10,7 @@ import { definitionOf } from "../../records/definition.ts";
 import { sourceFields } from "../../records/schedule-definition.ts";
 import type { SourceRecord } from "../../records/schedule-schema.ts";
 import { isSameWork } from "../../state/access/is-same-work.ts";
-import { isRestrictedSpec } from "../../state/access/restricted-spec.ts";
+import { type Mark, markOf, strongestMark } from "../../state/access/restricted-spec.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { declaredTiming, hasOutdatedTimes } from "../../state/schedules/needs-graph.ts";
 import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.ts";
@@ -25,10 +25,9 @@ export function compareSchedule(
   const known = view.records(SCHEDULE).get(body.name);
   if (known === undefined) return { change: "created", fields: [] };
   const fields = [...differences(known, body)];
-  const hasMark = (jobs: readonly ScheduledJob[]) =>
-    jobs.some(({ spec }) => isRestrictedSpec(spec));
-  // Its owner lifts the restriction by setting it again with the admin role.
-  const isLifted = known.principal === author && hasMark(known.jobs) && !hasMark(body.order.jobs);
+  const [before, after] = [markIn(known.jobs), markIn(body.order.jobs)];
+  // Its owner lifts a mark by setting it again with a credential that gets a weaker one.
+  const isLifted = known.principal === author && strongestMark([before, after]) !== after;
   if (fields.length === 0 && isLifted) fields.push("role");
   if (known.parameters !== body.parameters) fields.push("parameters");
   // A placeholder can move without changing the jobs that the defaults produce.
@@ -38,6 +37,9 @@ export function compareSchedule(
   if (body.takeOver) fields.unshift("owner");
   return { change: fields.length > 0 ? "changed" : "same", fields };
 }
+
+const markIn = (jobs: readonly ScheduledJob[]): Mark =>
+  strongestMark(jobs.map(({ spec }) => markOf(spec)));
 
 /** Version 1.0.0 did not store the caller's label, so its absence is not a change. */
 function isSameSource(known = "", wanted = ""): boolean {

@@ -106,7 +106,7 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
   if (foreign !== null) return err(foreign);
   const previousOwner = change === "same" ? "" : previousOwnerOf(known, principal);
   const { dropped, effects } = editEffects(view, {
-    body,
+    body: asStored(body, change, known),
     principal,
     now: context.replica.clockTime(),
     planned: earlier,
@@ -130,6 +130,10 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
   if (!put.ok) return put;
   return ok({ index: put.value.index, ...answer });
 };
+
+/** Without a change, the stored jobs keep their marks, whichever this caller would give them. */
+const asStored = (body: PutSchedule, change: string, known?: Schedule): PutSchedule =>
+  known && change === "same" ? { ...body, order: { ...body.order, jobs: known.jobs } } : body;
 
 /** Otherwise one member's `--prune` would remove what another applied from other files. */
 function rejectWithoutProject(
