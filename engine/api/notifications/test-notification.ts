@@ -82,7 +82,7 @@ async function sendFrom(
   if (answer.ok) return ok({ nodeId, status: answer.value.status, untested: "" });
   const { code } = answer.error;
   const isSilent = ERROR_CODES[code].exit === ERROR_CODES.unreachable.exit;
-  return isSilent ? failWith("refused", "the server did not respond", "see: nl status") : answer;
+  return isSilent ? failWith("refused", "the server did not respond") : answer;
 }
 
 /**
