@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { type FileSystemSpace, minFreeWithin } from "../../model/disk/shortage.ts";
 import { assessDisk, BALLAST_BYTES, type DiskState } from "./assess-disk.ts";
 import { spaceOf } from "./free-space.ts";
-import { NO_QUOTA, parseUserQuota } from "./quota.ts";
+import { NO_QUOTA, parseQuota } from "./quota.ts";
 
 const MIB = 1024 * 1024;
 const MIN_FREE = 512 * MIB;
@@ -126,13 +126,13 @@ describe("free space", () => {
   ])("beyond a soft quota, %s", (_, hardMib, nowSeconds, freeMib, freeInodes) => {
     const fields = [hardMib * 1024, 300 * 1024, 350 * MIB, 900, 100, 200, 1_000, 2_000];
 
-    const { bytes, inodes } = parseUserQuota(fields, nowSeconds);
+    const { bytes, inodes } = parseQuota(fields, nowSeconds);
 
     expect([bytes.free / MIB, inodes.free]).toEqual([freeMib, freeInodes]);
   });
 
   test("is the rest of a user's hard quota, unless the disk has less", () => {
-    const quota = parseUserQuota([300 * 1024, 200 * 1024, 100 * MIB, 900, 500, 200, 0, 0], 1);
+    const quota = parseQuota([300 * 1024, 200 * 1024, 100 * MIB, 900, 500, 200, 0, 0], 1);
 
     expect(spaceOf(COUNTS, quota)).toEqual({
       sizeBytes: 300 * MIB,

@@ -14,12 +14,17 @@ const SYMBOLS = {
 
 /** Since Linux 5.14. The number is the same on x64 and arm64. */
 const QUOTACTL_FD = 443;
-/** QCMD(Q_GETQUOTA, USRQUOTA) */
-const GET_USER_QUOTA = 0x80000700;
-/** QCMD(Q_XGETQSTAT, USRQUOTA). Despite its name, it is not limited to XFS. */
+/** QCMD(Q_GETQUOTA, 0) */
+const GET_QUOTA = 0x80000700;
+/** QCMD(Q_XGETQSTAT, 0). Despite its name, it is not limited to XFS. */
 const GET_QUOTA_STATE = 0x580500;
-/** FS_QUOTA_UDQ_ENFD */
-const ENFORCES_USER_QUOTA = 0x2;
+/** USRQUOTA with FS_QUOTA_UDQ_ENFD, and GRPQUOTA with FS_QUOTA_GDQ_ENFD. */
+const QUOTA_KINDS = {
+  user: { type: 0, enforced: 0x2 },
+  group: { type: 1, enforced: 0x8 },
+} as const;
+
+export type QuotaKind = keyof typeof QUOTA_KINDS;
 
 let loaded: ReturnType<typeof load> | undefined;
 
@@ -40,17 +45,18 @@ export const ioctl = (fd: number, request: number, argument: Uint8Array): boolea
   libc()?.ioctl(fd, request, argument) === 0;
 
 /** The fields of `struct if_dqblk` (quotactl(2)), or null if the file system keeps no quotas. */
-export function getUserQuota(fd: number, uid: number): readonly number[] | null {
+export function getQuota(fd: number, kind: QuotaKind, id: number): readonly number[] | null {
   const fields = new BigUint64Array(9);
-  const status = libc()?.syscall(QUOTACTL_FD, fd, GET_USER_QUOTA, uid, fields);
+  const status = libc()?.syscall(QUOTACTL_FD, fd, GET_QUOTA + QUOTA_KINDS[kind].type, id, fields);
   return status === 0 ? Array.from(fields, Number) : null;
 }
 
 /** A mount can count usage, and store limits, without enforcing them. Null if that is unknown. */
-export function enforcesUserQuota(fd: number): boolean | null {
+export function enforcesQuota(fd: number, kind: QuotaKind): boolean | null {
+  const { type, enforced } = QUOTA_KINDS[kind];
   const state = Buffer.alloc(256);
-  const status = libc()?.syscall(QUOTACTL_FD, fd, GET_QUOTA_STATE, 0, state);
-  return status === 0 ? (state.readUInt16LE(2) & ENFORCES_USER_QUOTA) !== 0 : null;
+  const status = libc()?.syscall(QUOTACTL_FD, fd, GET_QUOTA_STATE + type, 0, state);
+  return status === 0 ? (state.readUInt16LE(2) & enforced) !== 0 : null;
 }
 
 function libc(): ReturnType<typeof load> {

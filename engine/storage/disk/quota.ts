@@ -1,7 +1,7 @@
-import { closeSync, openSync, statfsSync, statSync } from "node:fs";
+import { closeSync, fstatSync, openSync, statfsSync, statSync } from "node:fs";
 import { orNull } from "../../lib/result.ts";
 import { tryReadFile } from "../small-files/try-read-file.ts";
-import { enforcesUserQuota, getUserQuota, ioctl } from "./disk-calls.ts";
+import { enforcesQuota, getQuota, ioctl, type QuotaKind } from "./disk-calls.ts";
 
 /** An amount of bytes or inodes. Both figures are infinite if there is no limit. */
 export type Allowance = { readonly total: number; readonly free: number };
@@ -12,6 +12,7 @@ export const UNLIMITED: Allowance = { total: Infinity, free: Infinity };
 export const NO_QUOTA: Quota = { bytes: UNLIMITED, inodes: UNLIMITED };
 
 const QUOTA_BLOCK_BYTES = 1024;
+const SET_GROUP_ID = 0o2000;
 const BTRFS = 0x9123683e;
 const BTRFS_IOC_FS_INFO = 0x8400941f;
 const BTRFS_IOC_INO_LOOKUP = 0xd0009412;
@@ -28,7 +29,7 @@ let committedAtMillis = Number.NEGATIVE_INFINITY;
 const commits = new Map<string, boolean>();
 
 /**
- * The quota that the kernel reports for a directory: that of this user, or of a Btrfs subvolume.
+ * The quota that the kernel reports for a directory: that of its owners, or of a Btrfs subvolume.
  * A project quota is already part of `statfs`. Any other shows only when a write fails.
  */
 export function readQuota(directory: string): Quota {
@@ -37,7 +38,7 @@ export function readQuota(directory: string): Quota {
   if (device === withoutQuota.device && nowMillis < withoutQuota.untilMillis) return NO_QUOTA;
   const read = isBtrfs(directory)
     ? (fd: number) => readSubvolumeQuota(fd, directory)
-    : readUserQuota;
+    : readOwnerQuota;
   const quota = withDirectory(directory, read) ?? NO_QUOTA;
   if (quota.bytes !== UNLIMITED || quota.inodes !== UNLIMITED) return quota;
   withoutQuota = { device, untilMillis: nowMillis + RECHECK_MILLIS };
@@ -50,7 +51,7 @@ export function refreshQuota(directory: string): void {
 }
 
 /** The kernel allows writes beyond a soft limit until its grace time has passed. */
-export function parseUserQuota(fields: readonly number[], nowSeconds: number): Quota {
+export function parseQuota(fields: readonly number[], nowSeconds: number): Quota {
   const [hardBlocks = 0, softBlocks = 0, usedBytes = 0] = fields;
   const [hardInodes = 0, softInodes = 0, usedInodes = 0] = fields.slice(3);
   const [blockGraceEnd = 0, inodeGraceEnd = 0] = fields.slice(6);
@@ -64,12 +65,22 @@ export function parseUserQuota(fields: readonly number[], nowSeconds: number): Q
 
 export const tighter = (a: Allowance, b: Allowance): Allowance => (b.free < a.free ? b : a);
 
-function readUserQuota(fd: number): Quota | null {
+/** The tighter of the quotas of the user and the group that would own a new file. */
+function readOwnerQuota(fd: number): Quota {
   const uid = process.geteuid?.() ?? 0;
   // The kernel does not hold root to a quota, and XFS stores its default limits under that id.
-  const fields = uid === 0 ? null : getUserQuota(fd, uid);
-  if (fields === null || enforcesUserQuota(fd) === false) return null;
-  return parseUserQuota(fields, Date.now() / 1000);
+  if (uid === 0) return NO_QUOTA;
+  const { mode, gid: directoryGid } = fstatSync(fd);
+  const gid = (mode & SET_GROUP_ID) === 0 ? (process.getegid?.() ?? 0) : directoryGid;
+  const user = enforcedQuota(fd, "user", uid);
+  const group = gid === 0 ? NO_QUOTA : enforcedQuota(fd, "group", gid);
+  return { bytes: tighter(user.bytes, group.bytes), inodes: tighter(user.inodes, group.inodes) };
+}
+
+function enforcedQuota(fd: number, kind: QuotaKind, id: number): Quota {
+  const fields = getQuota(fd, kind, id);
+  if (fields === null || enforcesQuota(fd, kind) === false) return NO_QUOTA;
+  return parseQuota(fields, Date.now() / 1000);
 }
 
 function readSubvolumeQuota(fd: number, directory: string): Quota | null {
