@@ -1,4 +1,5 @@
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
+import { firstLack } from "../model/constraints.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { TYPE_LABEL } from "../model/template-labels.ts";
 import { currentPause } from "../state/cluster/pause.ts";
@@ -6,6 +7,8 @@ import type { Attempt, AttemptState, ClusterView, Job } from "../state/cluster-s
 import type { Fact } from "../state/fact.ts";
 import { DEAD_LETTER } from "../state/jobs/dead-letter.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
+import { mayReceive } from "../state/nodes/personal-workers.ts";
+import type { NodeRequirements } from "../state/store/demand.ts";
 import { scalarGauge } from "./gauges.ts";
 
 /** From a second to a day: jobs are scripts, not requests. */
@@ -151,8 +154,8 @@ export function jobGauges(
   scalarGauge(
     register,
     "nl_jobs_runnable",
-    "Pending jobs that are not held, blocked by other jobs or waiting for a retry",
-    () => view().countReady(now()),
+    "Pending jobs that are not held, or waiting for other jobs, a retry or a personal worker",
+    () => view().countReady(now()) - countPersonal(view(), now()),
   );
   scalarGauge(register, "nl_cluster_paused", "1 while the cluster is paused", () =>
     Number(currentPause(view()) !== undefined),
@@ -163,4 +166,21 @@ export function jobGauges(
     "Jobs in the dead-letter queue",
     () => view().records(DEAD_LETTER).size,
   );
+}
+
+/** The ready jobs that only a personal worker can run. A closed laptop is no outage. */
+function countPersonal(view: ClusterView, now: UnixMillis): number {
+  if (view.nodes.size === view.commonNodes.size) return 0;
+  const nodes = [...view.nodes.values()];
+  const isPersonal = (requirements: NodeRequirements): boolean => {
+    const { needs, principal } = requirements;
+    const suitable = nodes.filter(
+      (node) => mayReceive(node, requirements) && firstLack(needs, node.labels, principal) === null,
+    );
+    return suitable.length > 0 && suitable.every(({ owner }) => owner !== undefined);
+  };
+  const { due, rows } = view.readyKinds(now);
+  return [...due, ...Iterator.from(rows).flatMap(({ kinds }) => kinds)]
+    .filter(({ demand: { requirements } }) => requirements.hereLevel && isPersonal(requirements))
+    .reduce((sum, kind) => sum + 1 + [...Iterator.from(kind.others())].length, 0);
 }

@@ -3,7 +3,7 @@ import { PERSONAL_LEVEL } from "../model/feature-level.ts";
 import { NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
 import type { Command } from "../state/command.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
-import { addPersonalWorker } from "../state/testing/personal-worker.ts";
+import { AT_DESK, addPersonalWorker } from "../state/testing/personal-worker.ts";
 import { job, specWith, TestCluster } from "../state/testing/test-cluster.ts";
 import { minute, TestSchedule } from "../state/testing/test-schedule.ts";
 import type { Figures } from "./gauges.ts";
@@ -234,6 +234,16 @@ describe("metrics", () => {
 
     expect(text).toContain('nl_worker_slots{node="w1",state="used"} 0\n');
     expect(text).not.toContain('nl_worker_slots{node="w1",state="free"}');
+  });
+
+  test("count no job as runnable that only its owner's personal worker can run", async () => {
+    cluster = new TestCluster({ nodes: 1, featureLevel: PERSONAL_LEVEL });
+    for (const number of [1, 2]) cluster.submit(number, AT_DESK);
+    addPersonalWorker(cluster, cluster.state.jobs.get(job(1))?.principal ?? "");
+    cluster.submit(3, { ...AT_DESK, machine: "another" });
+    cluster.submit(4);
+
+    expect(await metrics.text()).toContain("nl_jobs_runnable 2\n");
   });
 
   test("count calls by method and outcome, and authentications", async () => {
