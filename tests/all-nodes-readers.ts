@@ -26,6 +26,7 @@ export const ALL_NODES_READERS: Readonly<Record<string, readonly string[]>> = {
     "state/cluster/pause-cluster",
     "state/snapshot/restore-state",
     "telemetry/gauges",
+    "telemetry/job-meters",
   ],
   "A personal worker also joins, is lost, drains and leaves": [
     "api/cluster/joining",
