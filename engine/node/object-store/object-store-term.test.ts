@@ -129,12 +129,15 @@ test.each([1, READ_BYTES_MAX, READ_BYTES_MAX + 1])(
     writeFileSync(path, randomBytes(sizeBytes));
     const working = inMemory();
     const truncating = inMemory((content, offset) => content.subarray(offset, -1));
+    const denying = { ...inMemory(), read: () => Promise.reject(new Error("HTTP 403")) };
 
     await storeBackup(working, "s3://bucket/a", path);
     const failure = await storeBackup(truncating, "s3://bucket/a", path).catch(String);
+    const denial = await storeBackup(denying, "s3://bucket/a", path).catch(String);
 
     expect(failure).toContain("cannot read back s3://bucket/a");
-    expect([working.objects.size, truncating.objects.size]).toEqual([1, 0]);
+    expect(denial).toContain("HTTP 403");
+    expect([working, truncating, denying].map(({ objects }) => objects.size)).toEqual([1, 0, 0]);
   },
 );
 

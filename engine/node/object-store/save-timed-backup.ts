@@ -9,7 +9,7 @@ import { createEncrypter, writeBackupFile } from "../../offline/backup-file.ts";
 import { fileChunks } from "../../offline/chunk-reader.ts";
 import type { ObjectStorage } from "../../platform/blob-store.ts";
 import type { BackupOrder } from "./object-store-term.ts";
-import { endsWith } from "./store-locations.ts";
+import { readBack } from "./store-locations.ts";
 
 type Options = BackupOrder & {
   readonly api: Pick<Api, "saveTimedBackup">;
@@ -51,10 +51,13 @@ export async function storeBackup(
   const file = Bun.file(path);
   await storage.write(url, fileChunks(path), file.size);
   const offset = Math.floor((file.size - 1) / READ_BYTES_MAX) * READ_BYTES_MAX;
-  if (await endsWith(storage, url, { offset, data: await file.slice(offset).bytes() })) return;
-  // A restore would choose it as the newest, and `backup-keep` would delete a good one for it.
-  await storage.remove(url);
-  throw new Error(`cannot read back ${url}: the service does not return what was written`);
+  try {
+    await readBack(storage, url, { offset, data: await file.slice(offset).bytes() });
+  } catch (error) {
+    // A restore would choose it as the newest, and each retry would leave another in the bucket.
+    await storage.remove(url);
+    throw error;
+  }
 }
 
 function orThrow<T>(result: Result<T, NlError>): T {

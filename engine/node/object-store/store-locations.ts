@@ -77,22 +77,22 @@ export async function probe(
   await storage.write(url, chunks(), PROBE_CONTENT.length);
   try {
     const offset = PROBE_CONTENT.length / 2;
-    if (!(await endsWith(storage, url, { offset, data: PROBE_CONTENT.subarray(offset) })))
-      throw new Error(`cannot read back ${url}: the service does not return what was written`);
+    await readBack(storage, url, { offset, data: PROBE_CONTENT.subarray(offset) });
   } finally {
     await storage.remove(url);
   }
   await hasObjects(storage, location);
 }
 
-/** Whether the object has `data` at `offset`, and ends there. Throws if the service fails. */
-export async function endsWith(
+/** Throws unless the object has `data` at `offset`, and ends there. */
+export async function readBack(
   storage: ObjectStorage,
   url: string,
   { offset, data }: { readonly offset: number; readonly data: Uint8Array },
-): Promise<boolean> {
+): Promise<void> {
   const slice = await storage.read(url, { offset, length: data.length });
-  return slice?.sizeBytes === offset + data.length && Buffer.compare(slice.data, data) === 0;
+  if (slice?.sizeBytes === offset + data.length && Buffer.compare(slice.data, data) === 0) return;
+  throw new Error(`cannot read back ${url}: the service does not return what was written`);
 }
 
 /** Throws unless reads are answered. */
