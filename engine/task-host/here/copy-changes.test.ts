@@ -148,22 +148,17 @@ describe.each([
   ["without a watch", "true", { isWatched: false }],
   ["after the watch has overflowed", OVERFLOW, {}],
 ])("%s", (_, start, rules) => {
-  test.each(["cp -p src/a out/old", "chmod -R go-r out"])(
-    "the file of %s is left out and named, as in release 1.4.0",
-    async (script) => {
-      expect(await attempt(`${start}; ${script}; echo >out/new`, rules)).toMatchObject({
-        passed: ["new"],
-        notes: "artifacts: not kept, because size and modification time are unchanged: out/old",
-      });
-    },
-  );
+  test.each([
+    ["cp -p src/a out/old", {}],
+    ["chmod -R go-r out", {}],
+    ["chmod -R go-r out", { resumes: true }],
+  ])("the file of %s is left out and named with %j, as in release 1.4.0", async (script, field) => {
+    const result = await attempt(`${start}; ${script}; echo >out/new`, { ...rules, ...field });
 
-  test("resumes: true passes on a file that may have been rewritten, but no unchanged one", async () => {
-    sh("cp src/b out/b");
-
-    const { passed } = await attempt(`${start}; cp -p src/a out/old`, { ...rules, resumes: true });
-
-    expect(passed).toEqual(["old"]);
+    expect(result).toMatchObject({
+      passed: ["new"],
+      notes: "artifacts: not kept, because size and modification time are unchanged: out/old",
+    });
   });
 });
 
@@ -171,7 +166,10 @@ test("without a watch, a retry passes on the files of its failed attempt, and no
   const rules = { isWatched: false };
   const { period } = await attempt("echo >out/a; chmod -R go-r out", rules);
 
-  expect((await attempt("true", { ...rules, earlierAttempts: [period] })).passed).toEqual(["a"]);
+  for (const field of [{}, { resumes: true }]) {
+    const retry = await attempt("true", { ...rules, ...field, earlierAttempts: [period] });
+    expect(retry.groups).toEqual({ resumed: "out/a", unchanged: "out/old" });
+  }
 });
 
 test("without a report, the notes have the words that feature level 11 reads", async () => {

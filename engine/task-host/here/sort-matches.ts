@@ -66,7 +66,6 @@ export class SortedMatches {
   readonly #groups = new Map<GroupKind, { readonly names: string[]; count: number }>();
   readonly #movedIn: number[] = [];
   #hasChangedOthers = false;
-  #mayHaveMissedWrite = false;
 
   constructor(sorting: Sorting) {
     this.#sorting = sorting;
@@ -74,7 +73,7 @@ export class SortedMatches {
   }
 
   get report(): Omit<FileReport, "patterns" | "detailNames"> {
-    const isListed = !this.#mayHaveMissedWrite && this.#movedIn.length <= MOVED_IN_MAX;
+    const isListed = this.#movedIn.length <= MOVED_IN_MAX;
     const trace = this.#hasChangedOthers ? (isListed ? "listed" : "") : "change-time";
     const listed = this.#sorting.before.versions.values();
     return {
@@ -114,11 +113,10 @@ export class SortedMatches {
     const wasWritten = hasChanged && this.#wasRewritten(key);
     if (wasWritten) return "written";
     this.#hasChangedOthers ||= hasChanged;
-    this.#mayHaveMissedWrite ||= wasWritten === undefined;
     const leftover = leftoverOf(entry, listed.changedAt, this.#sorting);
-    if (leftover === null && wasWritten === false) return "unchanged";
+    // Without a watch, `chmod -R` would otherwise pass on a whole archive.
+    if (leftover === null) return wasWritten === false ? "unchanged" : "touched";
     if (resumes) return "resumed";
-    if (leftover === null) return "touched";
     if (resumes === false) return "omitted";
     if (leftover.of === "ignoredRuns") return "earlier";
     return leftover.of === "earlierAttempts" && leftover.isCertain ? "resumed" : "omitted";
