@@ -256,6 +256,26 @@ describe.each([...OVERLAPS])("stuck, with overlap %s,", (overlap) => {
     expect(cluster.health.misses.stuck).toBe(overlap === "skip" ? 2 : 0);
   });
 
+  test.each([OUTCOMES_LEVEL - 1, OUTCOMES_LEVEL])(
+    "begins at level %d, and lasts until a job starts although waiting ones are given up",
+    (level) => {
+      const cluster = new Reviewed({}, { overlap }, level);
+      cluster.fireAndReview(1, 2, 3);
+      cluster.raiseLevel();
+      cluster.reviewAt(3);
+
+      for (const jobId of cluster.schedule.running) cluster.run({ kind: "cancel-job", jobId });
+      cluster.reviewAt(3);
+      if (overlap === "queue") cluster.fire(2, "waiting");
+      cluster.fireAndReview(4, 5);
+      expect(cluster.messages).toEqual(["stuck firing"]);
+
+      for (const jobId of cluster.schedule.running) cluster.end(jobId);
+      cluster.reviewAt(5);
+      expect(cluster.messages).toEqual(both("stuck"));
+    },
+  );
+
   test.each([{}, { on_lost: "wait" }, { array: 3 }, { array: 3, on_lost: "wait" }])(
     "begins for a lost node of %j",
     (fields) => {

@@ -45,7 +45,7 @@ export function* owedTimes(watched: Watched, times: PresentTimes): Generator<Owe
   const isIdle = !waits.some(({ kind }) => kind === "running");
   for (const wait of waits)
     yield* wait.kind === "running" ? behindRun(watched, wait) : [owedByJob(watched, wait, isIdle)];
-  if (isIdle) yield* owedToAbsence(watched);
+  if (isIdle) yield* [...owedToAbsence(watched), ...owedSinceStarved(watched)];
   yield* owedByRecords(watched);
 }
 
@@ -137,6 +137,13 @@ function owedToAbsence({ schedule, health }: Watched): readonly OwedTime[] {
   const detail = `runs have been waiting since ${utcTime(since)} for ${awaited}; see: nl schedule history ${id}`;
   const isStuck = (health.starved?.at ?? 0) > Math.max(since, health.watchedSince);
   return [{ at, kind: waiting.length > 0 ? "queued" : "record", since, isStuck, detail }];
+}
+
+/** A job that gives up waiting for a node, as at its `pending_timeout`, must not end the alert. */
+function owedSinceStarved({ health: { starved, watchedSince } }: Watched): readonly OwedTime[] {
+  if (starved === undefined || starved.at < watchedSince) return [];
+  const detail = `no job has started since ${utcTime(starved.at)}, when a run was waiting for a node`;
+  return [{ at: starved.at, kind: "job", since: 0, isStuck: false, detail }];
 }
 
 function* owedByRecords(watched: Watched): Generator<OwedTime> {

@@ -47,7 +47,7 @@ export type ScheduleHealth = {
   readonly incidents?: readonly Incident[] | undefined;
   /** The log index up to which the leader has reported the incidents. */
   readonly reviewedIndex?: number | undefined;
-  /** The last due time at which the previous run was waiting for a node, and the entry that decided it. */
+  /** The last due time at which the previous run lacked a node, and its entry. It lasts until a job has run. */
   readonly starved?: { readonly at: number; readonly index: number } | undefined;
   /** When its kept runs were last found at risk or deleted, and when a deletion was last reported. */
   readonly keepAtRiskAt?: UnixMillis | undefined;

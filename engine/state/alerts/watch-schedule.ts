@@ -31,6 +31,7 @@ import {
   type ScheduleHealth,
   unreportedIncidents,
 } from "./schedule-health.ts";
+import { lastStartOf } from "./schedule-jobs.ts";
 import { applyAlertChange } from "./set-alerts.ts";
 
 /** Stores the facts that only one entry shows. The leader derives the alerts from them. */
@@ -76,7 +77,10 @@ export function noteJobEnd(applying: Applying, job: Job): boolean {
   if (state.featureLevel < OUTCOMES_LEVEL) return noteJobEndBefore12(applying, job);
   const run = runForJob(state, job);
   const schedule = run && presentSchedule(state, historyKey(run));
-  if (run === undefined || schedule === undefined || !decidesRun(state, job, run)) return false;
+  if (run === undefined || schedule === undefined) return false;
+  if (healthOf(state, schedule.id, applying.at).starved && lastStartOf(state, job) !== null)
+    updateHealth(applying, schedule, { starved: undefined });
+  if (!decidesRun(state, job, run)) return false;
   // The failure of an earlier date says nothing about the current runs.
   const isCurrent = run.at >= schedule.lastAt || schedule.running.includes(job.id);
   if (run.state !== "completed") return isCurrent && noteFailure(applying, schedule, job);
