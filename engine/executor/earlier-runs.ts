@@ -1,8 +1,9 @@
 import type { JobSpec } from "../model/job-spec.ts";
 import type { AttemptPeriod, EarlierWork } from "../platform/task-host.ts";
+import { indexesOf } from "../state/arrays/element-id.ts";
 import type { Attempt, ClusterView, Job } from "../state/cluster-state.ts";
 import { flowById } from "../state/flows/flow.ts";
-import { hasExitedEmpty } from "../state/flows/skip-step.ts";
+import { hasExitedEmpty, isSkipped } from "../state/flows/skip-step.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { lineageOf } from "../state/lineage/find-lineage.ts";
 import { flowOutcome } from "../state/lineage/flow-outcome.ts";
@@ -75,9 +76,11 @@ function* runsUpTo(view: ClusterView, key: HistoryKey, at: number): Generator<Sc
   yield* notEmptyRunsBefore(view, key, before).take(RUNS_MAX);
 }
 
-/** A success has not delivered a step's files if it left out every step that would have received them. */
+/** A success has not delivered a step's files if it skipped that step, or all that would have received them. */
 function hasDelivered(view: ClusterView, run: ScheduledRun, step: string): boolean {
   if (!isSuccess(run) || run.isCursorHeld) return false;
+  const jobs = jobsOfStep(view, run, step);
+  if (jobs.length > 0 && jobs.every(isSkipped)) return false;
   const flow = hasLeftOutStep(run) ? flowById(view, run.flowId) : undefined;
   if (flow === undefined) return true;
   const position = flow.jobs.findIndex(({ name }) => name === step);
@@ -90,13 +93,14 @@ function hasDelivered(view: ClusterView, run: ScheduledRun, step: string): boole
 function workOf(view: ClusterView, run: ScheduledRun, job: Job): readonly Work[] {
   const isSameTime = run.at === job.scheduled?.at;
   const hasFailed = isSameTime || outcomeOf(run) === "failed" || run.isCursorHeld === true;
-  const jobs = jobsOfStep(view, run, job);
+  const jobs = jobsOfStep(view, run, specOf(job.spec).name);
   if (jobs.length === 0 && !run.isEmpty && run.startedAt !== null && run.finishedAt !== null) {
     // The step's jobs have been deleted, or had another name.
     const period = { from: run.startedAt - LEAD_MILLIS_MIN, to: run.finishedAt };
     return [{ period, isSameTime, hasFailed, foundNothing: foundNothingIn(view, run, job) }];
   }
-  return jobs.flatMap((one) =>
+  const tasks = jobs.flatMap((one) => continuedTasks(view, one, job)).reverse();
+  return tasks.flatMap((one) =>
     attemptsOf(view, one, job).flatMap((attempt) =>
       periodOf(attempt, one).map((period) => ({
         period,
@@ -124,12 +128,22 @@ const jobsAt = (view: ClusterView, run: ScheduledRun): readonly Job[] =>
     (id) => view.jobs.get(id) ?? [],
   );
 
-/** Newest first. Of an array, the elements with the job's index. */
-function jobsOfStep(view: ClusterView, run: ScheduledRun, { spec, links }: Job): readonly Job[] {
-  return jobsAt(view, run)
-    .filter((one) => !one.links?.array && specOf(one.spec).name === specOf(spec).name)
-    .map((one) => (links?.array ? view.element(one.id, links.index) : undefined) ?? one)
-    .reverse();
+const jobsOfStep = (view: ClusterView, run: ScheduledRun, step: string): readonly Job[] =>
+  jobsAt(view, run).filter(({ links, spec }) => !links?.array && specOf(spec).name === step);
+
+/**
+ * The tasks of an earlier job whose leftovers are this job's. An element continues the one with its
+ * index and item. The last element also gets those of all others, because a list can change.
+ */
+function continuedTasks(view: ClusterView, earlier: Job, job: Job): readonly Job[] {
+  const [before, present] = [specOf(earlier.spec).array, specOf(job.spec).array];
+  const [own, last] = present ? [job.links?.index ?? 0, present.count - 1] : [0, 0];
+  const heirOf = (index: number): number =>
+    index < last && before?.items[index] === present?.items[index] ? index : last;
+  if (before === null) return heirOf(0) === own ? [earlier] : [];
+  return (own === last ? indexesOf(before) : [own])
+    .filter((index) => heirOf(index) === own)
+    .flatMap((index) => view.element(earlier.id, index) ?? []);
 }
 
 /** Newest first. The job's own attempts are not of another run, and an empty exit has written nothing. */

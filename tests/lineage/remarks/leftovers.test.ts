@@ -3,6 +3,7 @@ import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { healthMessage } from "../../../engine/api/schedules/alerts.ts";
 import { earlierRuns } from "../../../engine/executor/earlier-runs.ts";
 import { assert } from "../../../engine/lib/assert.ts";
+import { OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
 import { EMPTY_REPORT, type FileReport, NO_FILES } from "../../../engine/model/file-report.ts";
 import { hereNote } from "../../../engine/model/legacy/names-in-note.ts";
 import type { AttemptPeriod } from "../../../engine/platform/task-host.ts";
@@ -67,6 +68,38 @@ test.each([
   const load = await createLoad({}, { other: STEP, check, write });
 
   expect(periodsAfter(load, [{ check: FAILED }])).toEqual([[], ignored]);
+});
+
+test("a success that has skipped the step has not delivered its leftovers", async () => {
+  const after = ["fetch", "other"].map((job) => ({ job, when: "not_failed" }));
+  const load = await createLoad({}, { other: POLL, write: { ...STEP, after } });
+
+  expect(periodsAfter(load, [DRAINED, { fetch: EMPTY }])).toEqual([[1], []]);
+});
+
+test.each([
+  ["a b c", [1, 1, 1]],
+  ["a b c d", [1, 1, 1, 0]],
+  ["a", [3]],
+  ["a c", [1, 2]],
+  ["x a b c", [0, 0, 0, 3]],
+])("the leftovers of the elements a b c are shared among %s as %j", async (items, counts) => {
+  const define = (list: string) => ({
+    jobs: {
+      fetch: { ...STEP, here: "/data", artifacts: ["*.csv"], array: { items: list.split(" ") } },
+      write: { ...STEP, after: "fetch" },
+    },
+  });
+  const load = await ScriptedLoad.create(define("a b c"));
+  load.passHours(1, DRAINED);
+  await load.apply(define(items));
+  load.cluster.jobsLeft = 0;
+
+  load.passHours(1);
+
+  const { state, now } = load.cluster.nl;
+  const periods = [...state.ready(now)].map((job) => earlierRuns(state, job).failedRuns?.length);
+  expect(periods).toEqual(counts);
 });
 
 test("a backfill has the leftovers of its time's failed run, but not of its success", async () => {
@@ -189,4 +222,17 @@ test("an attempt on a worker of release 1.4.0 raises the alert by its note", asy
   load.passHours(1, { fetch: { exitCode: 0, detail: hereNote("resumed", ["1.csv"], 1) } });
 
   expect(load.alerts()).toMatch(/^leftovers: .*\(1.csv\)$/);
+});
+
+test("an alert that several runs of level 11 have raised lasts until a later success", async () => {
+  const jobs = { fetch: FETCH, write: { ...STEP, after: "fetch" } };
+  const load = await ScriptedLoad.create({ notify: "command", jobs }, OUTCOMES_LEVEL - 1);
+  load.passHours(2, { fetch: { exitCode: 0, detail: hereNote("resumed", ["1.csv"], 1) } });
+
+  load.cluster.nl.upgrade();
+  load.settle({});
+  expect(sent(load)).toEqual(["leftovers firing", "leftovers firing"]);
+
+  load.passHours(1);
+  expect(sent(load).slice(2)).toEqual(["leftovers resolved"]);
 });
