@@ -124,6 +124,9 @@ test.each([
   expect(await showsNames("eve")).not.toContain(true);
   for (const reader of ["ann", "bea"])
     expect(await showsNames(reader)).toEqual([true, true, true, true, false, false]);
+
+  await world.define({ ...SHARED, isHere: true, owner: "boss" });
+  expect(await showsNames("bea")).not.toContain(true);
 });
 
 test("an administrator who may not start a shared here job is told to join its team", async () => {

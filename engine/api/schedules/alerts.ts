@@ -67,7 +67,11 @@ function alertMessages(
 ): ScheduleAlert[] {
   const withFiles = ({ kind, detail }: ScheduleHealth["alerts"][number]): string => {
     const jobId = incidents?.find((one) => one.kind === kind && one.detail === detail)?.jobId;
-    const files = kind === "leftovers" && jobId ? leftoversOf(view, jobId) : "";
+    const job = kind === "leftovers" && jobId ? view.jobs.get(jobId) : undefined;
+    // After a take-over, the alert can be about a job of the previous owner.
+    const ownedSince = view.records(SCHEDULE).get(id)?.ownedSince ?? 0;
+    if (ownedSince > (job?.submittedIndex ?? 0)) return withoutFileNames(detail);
+    const files = job ? leftoversOf(view, job.id) : "";
     return files === "" ? detail : `${detail} (${files})`;
   };
   return alerts.map((alert) => ({

@@ -21,7 +21,7 @@ import { needsLevel } from "../access/errors.ts";
 import { getFlow } from "../flows/flows.ts";
 import { displayState } from "../history/job-times.ts";
 import { jobMessage } from "../jobs/job-message.ts";
-import { maySeeValues, redactJob } from "../jobs/redact-job.ts";
+import { maySeeValues, redactJob, valuesSince } from "../jobs/redact-job.ts";
 import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
@@ -68,7 +68,9 @@ export const getRun: Handler<"getRun"> = async (context, caller, { name, date })
     return ok({ ...described.value, ...about, flow: info, hasFlow: true, wholeJobId: "" });
   }
   const jobs = jobsOfRun(view, run);
-  const owned = jobs[0] ?? schedule;
+  const namesFiles = jobs[0]
+    ? maySeeValues(caller, jobs[0])
+    : schedule !== undefined && valuesSince(caller, schedule) === 0;
   const info = FlowInfo.fromPartial({
     name,
     schedule: name,
@@ -76,7 +78,7 @@ export const getRun: Handler<"getRun"> = async (context, caller, { name, date })
     timezone: zoneOfRun(run) || source.timezone,
     principal: schedule?.principal ?? "",
     ...runInfo(view, run, jobs),
-    ...remarksOfRun(view, run, owned !== undefined && maySeeValues(caller, owned)),
+    ...remarksOfRun(view, run, namesFiles),
     runChanges: jobs[0] && changesOfJob(view, jobs[0]),
   });
   const steps = jobs.map((job) => stepMessage(view, caller, job));

@@ -5,6 +5,7 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { filesOfRemark } from "../../state/runs/leftover-remarks.ts";
 import { runForJob } from "../../state/runs/read-runs.ts";
+import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import { isEmptyRerun } from "../../state/runs/run-state.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 
@@ -22,6 +23,13 @@ export function remarksOfRun(
     return files === undefined ? text : { ...text, message: `${text.message}: ${files}` };
   };
   return remarks === undefined ? {} : { isCursorHeld, remarks: { items: remarks.map(message) } };
+}
+
+/** Whether a run was submitted after this log index, such as that of a take-over. False if unknown. */
+export function isRunAfter(view: ClusterView, run: ScheduledRun, index: number): boolean {
+  if (index === 0 || index === Infinity || run.remarks === undefined) return index === 0;
+  const jobs = jobsOfRun(view, run);
+  return jobs.length > 0 && jobs.every(({ submittedIndex }) => submittedIndex > index);
 }
 
 /** What the record of its run adds to a flow. A run keeps the result of the level at which it finished. */
