@@ -14,6 +14,7 @@ export const ENTRY_BYTES_MAX = 400 * 1024;
 const REPORTS_PER_CALL_MAX = 100;
 /** The size of a report without its texts. */
 const REPORT_BYTES = 256;
+const KILLED_LENGTH_MAX = 200;
 const BYTES_PER_CHARACTER_MAX = 3;
 
 /** Reports an unfinished attempt, with the progress of its task if it has one. */
@@ -48,10 +49,11 @@ export function taskReport(nodeId: NodeId, attempt: Attempt, task: TaskStatus): 
 }
 
 /** An upper bound of the size of a report in the log. */
-export const reportBytes = ({ detail, carriedResult = "", fileReport }: AttemptReport): number =>
-  REPORT_BYTES +
-  BYTES_PER_CHARACTER_MAX * (detail.length + carriedResult.length) +
-  fileReportBytes(fileReport);
+export function reportBytes(report: AttemptReport): number {
+  const { detail, carriedResult = "", killedProcesses = "", fileReport } = report;
+  const length = detail.length + carriedResult.length + killedProcesses.length;
+  return REPORT_BYTES + BYTES_PER_CHARACTER_MAX * length + fileReportBytes(fileReport);
+}
 
 /** Splits reports into calls of which each fits into one log entry. */
 export function* reportCalls(reports: readonly AttemptReport[]): Generator<AttemptReport[]> {
@@ -84,6 +86,7 @@ function factsOf(task: TaskStatus): RunFacts {
     driver,
     imageDigest,
     receivedInput,
+    killedProcesses: task.killedProcesses?.slice(0, KILLED_LENGTH_MAX).toWellFormed(),
     ...(fileReport && { fileReport: boundedReport(fileReport) }),
     ...measuredUseOf(task),
   };

@@ -53,6 +53,8 @@ export type RunFacts = MeasuredUse & {
   readonly receivedInput?: string | undefined;
   /** Absent if there is nothing to report, below feature level 12, and from older nodes. */
   readonly fileReport?: FileReport | undefined;
+  /** From `processesText`; absent = none outlived the command, or an older node has run it. */
+  readonly killedProcesses?: string | undefined;
 };
 
 export const NOTHING_RAN: RunFacts = {

@@ -8,6 +8,7 @@ import {
   MAINTENANCE_LEVEL,
   NEEDS_LEVEL,
   NEXT_MACHINE_LEVEL,
+  OUTCOMES_LEVEL,
   RECEIVED_INPUT_LEVEL,
   STORE_LEVEL,
   V1_LEVEL,
@@ -121,6 +122,7 @@ export type AttemptFields = {
   readonly imageDigest?: string | undefined;
   readonly receivedInput?: string | undefined;
   readonly fileReport?: FileReport | undefined;
+  readonly killedProcesses?: string | undefined;
   readonly limits?: string | undefined;
   readonly isBound?: boolean | undefined;
 };
@@ -173,4 +175,5 @@ export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({
   fileReport: omittable(FILE_REPORT_LEVEL, fileReport),
   limits: omittable(ENFORCEMENT_LEVEL, word()),
   isBound: omittable(BOUND_LEVEL, flag()),
+  killedProcesses: omittable(OUTCOMES_LEVEL, text()),
 });

@@ -1,3 +1,4 @@
+import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
 import { type Remark, remark } from "../../model/notes/run-remarks.ts";
 import { indexesOf } from "../arrays/element-id.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
@@ -17,13 +18,21 @@ export function attemptFacts(view: ClusterView, { state, jobs }: RunResult): Att
   for (const job of jobs.filter((one) => one !== undefined)) {
     for (const task of tasksOf(view, job)) {
       retries += retriesOf(view, task);
-      const killed = killedInNotes(view, task);
+      const killed = killedProcessesOf(view, task);
       if (killed !== undefined) killedByStep.set(specOf(job.spec).name, killed);
     }
   }
   const [first, ...rest] = killedByStep;
   const others = rest.map(([step]) => step);
   return { retries, killed: first && { ...remark("killed-processes", ...first), others } };
+}
+
+function killedProcessesOf(view: ClusterView, { id, run }: Job): string | undefined {
+  // An array can have 100,000 elements, so attempts are looked up only if they can have a note.
+  if (run === null || (run.attempt <= 1 && run.detail === "")) return undefined;
+  const attempts = view.attemptsOf(id);
+  if (view.featureLevel < OUTCOMES_LEVEL) return killedInNotes(attempts);
+  return attempts.findLast((one) => one.killedProcesses)?.killedProcesses;
 }
 
 /** The job itself, or the stored elements of an array and of its partial reruns. */

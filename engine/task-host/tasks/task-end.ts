@@ -6,7 +6,7 @@ import { EMPTY_REPORT } from "../../model/file-report.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { SHUTDOWN_DETAIL } from "../../model/node/shutdown.ts";
-import { backgroundNote } from "../../model/notes/background-note.ts";
+import { backgroundNote, processesText } from "../../model/notes/background-note.ts";
 import { splitNames, withoutMarks } from "../../model/notes/private-names.ts";
 import { type MeasuredUse, measuredUseOf, NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { StopReason, TaskRequest, TaskStatus } from "../../platform/task-host.ts";
@@ -29,6 +29,7 @@ export type Outcome = Pick<
   | "carriedResult"
   | "isOverruled"
   | "fileReport"
+  | "killedProcesses"
 > &
   MeasuredUse & {
     readonly end: End;
@@ -119,14 +120,21 @@ export function withPrivateNames(marked: Outcome, { reportsFiles }: TaskRequest)
 }
 
 /** Reports the processes that were killed without deciding the outcome. */
-export function killNotes(exit: TaskExit, { end }: Outcome, spec: JobSpec): readonly string[] {
-  const { oomKilled, killedProcesses = [] } = exit;
-  const hasEndedByItself = end === "exited" || end === "signalled";
+export function killNotes(exit: TaskExit, outcome: Outcome, spec: JobSpec): readonly string[] {
+  const left = leftRunning(exit, outcome);
   return [
-    ...(oomKilled && end !== "oom-killed" ? [memoryNote(exit, spec)] : []),
-    ...(hasEndedByItself && killedProcesses.length > 0 ? [backgroundNote(killedProcesses)] : []),
+    ...(exit.oomKilled && outcome.end !== "oom-killed" ? [memoryNote(exit, spec)] : []),
+    ...(left.length > 0 ? [backgroundNote(left)] : []),
   ];
 }
+
+export function withKilledProcesses(outcome: Outcome, exit: TaskExit): Outcome {
+  const left = leftRunning(exit, outcome);
+  return left.length === 0 ? outcome : { ...outcome, killedProcesses: processesText(left) };
+}
+
+const leftRunning = ({ killedProcesses = [] }: TaskExit, { end }: Outcome): readonly string[] =>
+  end === "exited" || end === "signalled" ? killedProcesses : [];
 
 export function outcomeOfFailure(failure: StartFailure, ending: Ending | null): Outcome {
   if (ending !== null) return { ...NOTHING_RAN, ...ending };

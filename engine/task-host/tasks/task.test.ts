@@ -205,6 +205,7 @@ test("the detail of a task that succeeds has all its notes", async () => {
   await run;
 
   expect(task.status.detail).toStartWith(`${note}; killed 1 background process (sort)`);
+  expect(task.status.killedProcesses).toBe("1 background process (sort)");
 });
 
 test("a stop between the exit and its record sends no signal", async () => {

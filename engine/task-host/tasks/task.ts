@@ -54,6 +54,7 @@ import {
   taskOutcome,
   withArtifacts,
   withCarriedResult,
+  withKilledProcesses,
   withoutResult,
   withPrivateNames,
   withUnsavedOutput,
@@ -371,7 +372,7 @@ export class Task {
     };
     const printed = await this.#printedResult();
     const collected = await collectArtifacts(spec, files, printed?.ok ? printed.value : null);
-    const checked = withArtifacts(outcome, collected);
+    const checked = withArtifacts(withKilledProcesses(outcome, exit), collected);
     const valid = printed?.ok === false ? withoutResult(checked, printed.error) : checked;
     const final = await withCarriedResult(valid, spec, this.output.directory);
     const notes = [

@@ -3,7 +3,7 @@ import { overview } from "../../../engine/api/history/overview.ts";
 import { scheduleSummaries } from "../../../engine/api/history/schedule-summaries.ts";
 import type { Sliced } from "../../../engine/api/history/slices.ts";
 import { buildMessage } from "../../../engine/leader/notification-message.ts";
-import { SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
+import { OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { hereNote } from "../../../engine/model/legacy/names-in-note.ts";
 import type { NotificationContent } from "../../../engine/state/notifications/notification.ts";
 import { runNotes } from "../../../engine/ui/view/schedule-text.ts";
@@ -12,10 +12,11 @@ import { CARRY, EMPTY, FAILED, POLL, ScriptedLoad, STEP } from "./scripted-load.
 
 /** What the record of a run keeps of its attempts. */
 
-const KILLED = "killed 1 background process (redis)";
+const killedProcesses = "1 background process (redis)";
+const KILLED = `killed ${killedProcesses}`;
 /** As a task host of 1.3.0 words it. */
 const detail = `${KILLED} after the command exited: end the script with wait to let background work finish`;
-const leaving = (exitCode: number) => ({ exitCode, detail });
+const leaving = (exitCode: number) => ({ exitCode, detail, killedProcesses });
 const RETRIED = { ...STEP, retries: { count: 2, backoff: "1s" } };
 
 function whole<T>(work: Sliced<T>): T {
@@ -54,6 +55,17 @@ test.each([
     killedProcesses: { message: `nl ${KILLED} of load` },
     marks: [{ hasKilledProcesses: true }],
   });
+});
+
+test.each([
+  [OUTCOMES_LEVEL - 1, `completed; nl ${KILLED} of load`],
+  [OUTCOMES_LEVEL, "completed"],
+])("at level %d, a run with only the words of that note is %j", async (level, text) => {
+  const load = await ScriptedLoad.create(STEP, level);
+
+  load.passHours(1, { load: { exitCode: 0, detail } });
+
+  expect(load.text()).toBe(text);
 });
 
 test("later runs hide a killed process from the overview only after a day", async () => {

@@ -1,6 +1,7 @@
 import { assert, unreachable } from "../../../lib/assert.ts";
 import {
   FILE_REPORT_LEVEL,
+  OUTCOMES_LEVEL,
   PROGRESS_LEVEL,
   RECEIVED_INPUT_LEVEL,
   STORE_LEVEL,
@@ -139,7 +140,7 @@ const recallDetail = ({ ahead }: Attempt): string =>
 
 function merged(before: Attempt, report: AttemptReport, level: number): Attempt {
   const times = level >= STORE_LEVEL ? report : NOT_MEASURED;
-  const { receivedInput, fileReport } = report;
+  const { receivedInput, fileReport, killedProcesses } = report;
   return {
     ...before,
     state: report.phase,
@@ -160,6 +161,7 @@ function merged(before: Attempt, report: AttemptReport, level: number): Attempt 
     ...(level >= V1_LEVEL && report.imageDigest && { imageDigest: interned(report.imageDigest) }),
     ...(level >= RECEIVED_INPUT_LEVEL && receivedInput && { receivedInput }),
     ...(level >= FILE_REPORT_LEVEL && fileReport && { fileReport }),
+    ...(level >= OUTCOMES_LEVEL && killedProcesses && { killedProcesses }),
   };
 }
 
@@ -230,6 +232,7 @@ export const reportToWire = (report: AttemptReport): WireReport => ({
   carriedResult: report.carriedResult,
   isOverruled: report.isOverruled,
   fileReport: report.fileReport && fileReportToWire(report.fileReport),
+  killedProcesses: report.killedProcesses,
 });
 
 export const reportFromWire = (report: WireReport): AttemptReport => ({
@@ -257,6 +260,7 @@ export const reportFromWire = (report: WireReport): AttemptReport => ({
   carriedResult: report.carriedResult,
   isOverruled: report.isOverruled,
   fileReport: report.fileReport,
+  killedProcesses: report.killedProcesses,
 });
 
 const PHASES = ["starting", "running", "exited", "declined"] as const;

@@ -437,7 +437,11 @@ export interface AttemptReport {
     | boolean
     | undefined;
   /** Recorded from feature level 12 on. */
-  fileReport?: FileReport | undefined;
+  fileReport?:
+    | FileReport
+    | undefined;
+  /** Counts and names the processes that outlived the command. Recorded from feature level 12 on. */
+  killedProcesses?: string | undefined;
 }
 
 export interface RegisterNode {
@@ -4723,6 +4727,7 @@ function createBaseAttemptReport(): AttemptReport {
     carriedResult: undefined,
     isOverruled: undefined,
     fileReport: undefined,
+    killedProcesses: undefined,
   };
 }
 
@@ -4799,6 +4804,9 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     }
     if (message.fileReport !== undefined) {
       FileReport.encode(message.fileReport, writer.uint32(194).fork()).join();
+    }
+    if (message.killedProcesses !== undefined) {
+      writer.uint32(242).string(message.killedProcesses);
     }
     return writer;
   },
@@ -5008,6 +5016,14 @@ export const AttemptReport: MessageFns<AttemptReport> = {
             message.fileReport = FileReport.decode(reader, reader.uint32());
             continue;
           }
+          case 30: {
+            if (tag !== 242) {
+              break;
+            }
+
+            message.killedProcesses = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5051,6 +5067,7 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     message.fileReport = (object.fileReport !== undefined && object.fileReport !== null)
       ? FileReport.fromPartial(object.fileReport)
       : undefined;
+    message.killedProcesses = object.killedProcesses ?? undefined;
     return message;
   },
 };

@@ -226,6 +226,7 @@ export interface TaskStatus {
     | undefined;
   /** Since host protocol 11. */
   fileReport?: FileReport | undefined;
+  killedProcesses?: string | undefined;
 }
 
 export interface RenewLeaseRequest {
@@ -2023,6 +2024,7 @@ function createBaseTaskStatus(): TaskStatus {
     carriedResult: undefined,
     isOverruled: undefined,
     fileReport: undefined,
+    killedProcesses: undefined,
   };
 }
 
@@ -2102,6 +2104,9 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     }
     if (message.fileReport !== undefined) {
       FileReport.encode(message.fileReport, writer.uint32(1138).fork()).join();
+    }
+    if (message.killedProcesses !== undefined) {
+      writer.uint32(1202).string(message.killedProcesses);
     }
     return writer;
   },
@@ -2319,6 +2324,14 @@ export const TaskStatus: MessageFns<TaskStatus> = {
             message.fileReport = FileReport.decode(reader, reader.uint32());
             continue;
           }
+          case 150: {
+            if (tag !== 1202) {
+              break;
+            }
+
+            message.killedProcesses = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2363,6 +2376,7 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     message.fileReport = (object.fileReport !== undefined && object.fileReport !== null)
       ? FileReport.fromPartial(object.fileReport)
       : undefined;
+    message.killedProcesses = object.killedProcesses ?? undefined;
     return message;
   },
 };
