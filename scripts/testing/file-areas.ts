@@ -40,8 +40,10 @@ export const CLUSTER_AREAS = areasIn("tests/cluster", {
   "replaced-binary": "cmd/dev-cluster/ engine/task-host/executable.ts",
   "slow-links": `${UPLOADS} ${BLOBS} cmd/output/ engine/client/ engine/transport/`,
   snapshots: `${RAFT} engine/state/snapshot/ engine/storage/snapshots/ engine/transport/snapshots/`,
-  "step-files": "engine/task-host/here/ engine/executor/ engine/{leader,state}/retention/",
-  "upgrade-aged": "engine/state/runs/ engine/state/flows/ engine/{leader,state}/retention/",
+  "step-files":
+    "engine/task-host/here/ engine/executor/ engine/leader/retention/ engine/state/retention/",
+  "upgrade-aged":
+    "engine/state/runs/ engine/state/flows/ engine/leader/retention/ engine/state/retention/",
   "upgrade-earlier":
     "engine/state/ engine/storage/ engine/model/ engine/blobs/ engine/api/legacy/ proto/nl/ " +
     "engine/task-host/ tests/cluster/harness/releases/ tests/cluster/harness/old-build.ts",

@@ -16,7 +16,7 @@ export const PERSONAL_MUTANTS: readonly Mutant[] = [
   }),
   mutant("PW2", "labels decide whose jobs it gets", {
     file: "engine/state/nodes/personal-workers.ts",
-    find: " && requirements.principal === owner",
+    find: "requirements.principal === owner &&",
     replace: "",
   }),
   mutant("PW3", "a registration erases the owner", {

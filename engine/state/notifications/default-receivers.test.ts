@@ -1,9 +1,10 @@
 import { expect, test } from "bun:test";
+import { reviewSchedule } from "../../leader/schedules/due-alerts.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec, Notify } from "../../model/job-spec.ts";
 import { overrideLimits } from "../../model/limits.ts";
 import { NO_ALERT_RULES } from "../../model/schedule.ts";
-import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
+import { healthOf, SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import { putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
 import { DEFAULT_RECEIVERS } from "./default-receivers.ts";
 import { NOTIFICATION, storedContent } from "./notification.ts";
@@ -23,9 +24,20 @@ function withDefault(spec: Partial<JobSpec> = {}): TestSchedule {
   return cluster;
 }
 
+/** Stores the alerts that a leader would propose. */
+function reviewAlerts(cluster: TestSchedule): void {
+  const { state: view, schedule, now } = cluster;
+  const review = reviewSchedule(
+    { view, schedule, health: healthOf(view, schedule.id, now), now },
+    now,
+  );
+  if (review) cluster.run({ kind: "set-alerts", reviews: [review], seenIndex: view.appliedIndex });
+}
+
 function afterRun(cluster: TestSchedule, exitCode = 1) {
   cluster.fire(1);
   cluster.exit(1, exitCode);
+  reviewAlerts(cluster);
   return [...cluster.state.records(NOTIFICATION).values()].map(storedContent);
 }
 
@@ -105,6 +117,7 @@ test("notify: none silences the failures, alerts and approvals of a schedule", (
   cluster.run({ ...putNightly({ jobs }), alert: { ...NO_ALERT_RULES, noSuccessForMillis: 1_000 } });
   cluster.wait(60_000);
   cluster.fire(2);
+  reviewAlerts(cluster);
 
   expect(cluster.state.records(SCHEDULE_HEALTH).get("nightly")?.alerts).toHaveLength(1);
   expect(cluster.state.records(NOTIFICATION).size).toBe(0);

@@ -49,7 +49,7 @@ export class S3Storage implements ObjectStorage {
     const data = new Uint8Array(body.buffer, body.byteOffset, Math.min(body.length, length));
     // The header decides, because some services send a range with the status 200.
     const range = response.headers.get("content-range");
-    const [, start, size] = /(\d+)-\d+\/(\d+)$/.exec(range ?? "") ?? [];
+    const [, start, size] = /^(?:bytes[ =])?(\d+)-\d+\/(\d+)$/i.exec(range ?? "") ?? [];
     if (Number(start) === offset) return { sizeBytes: Number(size), data };
     // A service may answer a range that covers the whole object with the object.
     if (status === 200 && range === null && offset === 0) return { sizeBytes: body.length, data };

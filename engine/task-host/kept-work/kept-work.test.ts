@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { tarHeader } from "../../lib/tar-header.ts";
 import { LIMITS } from "../../model/limits.ts";
+import { privateName } from "../../model/notes/private-names.ts";
 import type { AttemptEnd } from "../../model/run-facts.ts";
 import { measureFileSystem } from "../../storage/disk/free-space.ts";
 import { archivePath } from "../files/archive-path.ts";
@@ -76,7 +77,7 @@ test("no archive writes through the kept link of another", async () => {
   const [link, below] = [archive(`ln -s ${root} d`), archive("mkdir d; echo 1 >d/f")];
   await run([link]);
 
-  expect(await run([link, below])).toContain("d is a symbolic link");
+  expect(await run([link, below])).toContain(`${privateName("d")} is a symbolic link`);
 });
 
 test("the limit on expansion applies to all archives together, kept or not", async () => {
