@@ -38,5 +38,6 @@ export async function startPostgres(lab: Lab) {
     server.kill("SIGINT");
     await server.exited;
   };
-  return { env, query, [Symbol.asyncDispose]: stop };
+  const reload = (): void => server.kill("SIGHUP");
+  return { env, query, reload, [Symbol.asyncDispose]: stop };
 }
