@@ -8,7 +8,10 @@ import type { CommandContext } from "../cli/world.ts";
 import { printRecord } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 
-/** Prints the runs that wait for needs or absent nodes, and so have no jobs. False if there are none. */
+/**
+ * Prints the owed work that has no jobs: a held cursor, and runs that wait for needs or absent nodes.
+ * False if there is none, or if a job with the schedule's name may explain more.
+ */
 export async function explainSchedule(
   client: Client,
   name: string,
@@ -29,7 +32,9 @@ export async function explainSchedule(
   }
   const waiting = [...runs.values()].sort((a, b) => a.instant - b.instant);
   const hasNoJobs = definition?.triggers?.needs.length || found.value.waitingRuns.length;
-  if (!definition || !hasNoJobs || waiting.length === 0) return false;
+  const isOwed =
+    found.value.owedRuns.length > 0 && !definition?.jobs.some((job) => job.name === name);
+  if (!definition || !(isOwed || (hasNoJobs && waiting.length > 0))) return false;
   const fields = waiting.flatMap((run) => [
     [`${name} ${zonedTime(run.instant, definition.timezone)}`, firingText(run)] as const,
     ...(run.remedy === "" ? [] : [["", run.remedy] as const]),

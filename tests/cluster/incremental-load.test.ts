@@ -75,6 +75,19 @@ test.each([
   expect(await read("bad")).toMatchObject({ carried: "7", last: { state: "failed" } });
 });
 
+test("nl explain names the cause of a held cursor, and succeeds", async () => {
+  const list = { run: "echo []", result: { from: "stdout" }, carry: true };
+  const fetch = { array: { items_from: "list" }, run: "true" };
+  const jobs = { list, fetch, store: { after: "fetch", run: "true" } };
+  await apply("held", { defaults: DRIVERS.here, jobs });
+  await nl("schedule run held --wait");
+
+  const { code, stderr } = await nl("explain held");
+
+  expect(stderr).toContain("the cursor has been held since");
+  expect(code).toBe(0);
+});
+
 test("reading a failed run says so, and last-success selects the good one", async () => {
   const run = 'echo "\\"$NL_SCHEDULED_DATE\\"" >day.json; test $NL_SCHEDULED_DATE = 2024-03-01';
   await apply("dump", { ...DRIVERS.sandbox, cron: "0 2 1,2 3 *", run, result: "day.json" });
