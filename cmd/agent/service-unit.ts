@@ -38,8 +38,8 @@ After=network-online.target docker.service
 export const machineName = (): string => tryReadFile("/etc/machine-id")?.trim() || hostname();
 
 /** The unit of a personal worker. An account can have several, next to that of another node. */
-export const workerUnitName = (directory: string): string =>
-  `nl-worker-${Bun.hash.crc32(machineName() + directory).toString(16)}.service`;
+export const workerUnitName = (machine: string, directory: string): string =>
+  `nl-worker-${Bun.hash.crc32(machine + directory).toString(16)}.service`;
 
 /** A user's manager does not see an XDG_CONFIG_HOME that only a shell's profile sets. */
 export function unitDirectory(manager: Manager, env: World["env"]): string {

@@ -118,6 +118,9 @@ export function otherOrigin(path: string): string | null {
   return isOwn ? null : machine;
 }
 
+/** Empty if the file records none. */
+export const recordedHostName = (path: string): string => readRecord(path)?.machine ?? "";
+
 function readRecord(path: string): ProcessRecord | null {
   // A missing or partly written file records no process.
   const parsed = tryParseJson(tryReadFile(path) ?? "");

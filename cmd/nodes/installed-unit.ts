@@ -1,16 +1,11 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
-import {
-  type Manager,
-  machineName,
-  quoted,
-  unitDirectory,
-  workerUnitName,
-} from "../agent/service-unit.ts";
+import { type Manager, quoted, unitDirectory, workerUnitName } from "../agent/service-unit.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { runTool } from "../cli/process/run-tool.ts";
 import type { World } from "../cli/world.ts";
+import { unitMachine } from "../cluster/add/installation.ts";
 
 /** The unit of `nl service install`, `nl cluster add`, `nl worker up` or the Debian package. */
 export type InstalledUnit = { readonly manager: Manager; readonly name: string };
@@ -20,9 +15,10 @@ const PACKAGE_UNITS = "/lib/systemd/system";
 /** The unit that runs the agent of this directory. Null also if systemd is not running. */
 export function installedUnit(directory: string, env: World["env"]): InstalledUnit | null {
   if (!existsSync("/run/systemd/system")) return null;
+  const machine = unitMachine(directory);
   const candidates: readonly InstalledUnit[] = [
-    { manager: "user", name: `nl-${machineName()}.service` },
-    { manager: "user", name: workerUnitName(directory) },
+    { manager: "user", name: `nl-${machine}.service` },
+    { manager: "user", name: workerUnitName(machine, directory) },
     { manager: "user", name: "nl.service" },
     { manager: "system", name: "nl.service" },
   ];

@@ -2,13 +2,12 @@ import { basename, dirname } from "node:path";
 import { unreachable } from "../../engine/lib/assert.ts";
 import { personalOwner } from "../../engine/node/known-servers.ts";
 import { findAgentPid } from "../agent/agent-process.ts";
-import { machineName } from "../agent/service-unit.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted, ignoringClosedPipe } from "../cli/interrupted.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { selfProgram } from "../cli/process/self-command.ts";
 import type { CommandContext, World } from "../cli/world.ts";
-import type { Installation } from "../cluster/add/installation.ts";
+import { type Installation, isOfThisMachine } from "../cluster/add/installation.ts";
 import { installedProgram, NodeService } from "../cluster/add/node-service.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { rejectClusterElsewhere, rejectNodeElsewhere } from "../data-root/other-machine.ts";
@@ -80,10 +79,10 @@ async function startLocal({ directory }: SelectedNode, world: World): Promise<vo
 
 async function startAdded(
   { directory, nodeId }: SelectedNode,
-  { machine, flags }: Installation,
+  { flags }: Installation,
   world: World,
 ): Promise<void> {
-  if (machine !== machineName()) {
+  if (!isOfThisMachine(directory)) {
     throw nlFailure(
       "refused",
       `${directory} belongs to a node on another machine`,

@@ -1,5 +1,6 @@
 import { personalOwner } from "../../engine/node/known-servers.ts";
 import { directoryOwner } from "../../engine/node/open-node.ts";
+import { readSuperseded } from "../../engine/storage/small-files/recovery-files.ts";
 import { findAgentPid } from "../agent/agent-process.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { HostNode } from "../cluster/add/host-node.ts";
@@ -13,6 +14,8 @@ export type LocalWorker = {
   /** As `user/NAME`. */
   readonly owner: string;
   readonly isRunning: boolean;
+  /** The cluster has rejected it, because the node runs from another copy of the directory. */
+  readonly isCopy: boolean;
 };
 
 /** Null if the directory is empty or missing. Throws if it contains anything else. */
@@ -26,5 +29,9 @@ export function findLocalWorker(host: HostNode): LocalWorker | null {
     const sentence = `${directory} contains node ${nodeId}, which is not a personal worker`;
     throw nlFailure("wrong_state", sentence, "use another directory: --dir DIR");
   }
-  return { clusterId, nodeId, storeId, owner, isRunning: findAgentPid(directory) !== null };
+  const [isRunning, isCopy] = [
+    findAgentPid(directory) !== null,
+    readSuperseded(directory) !== null,
+  ];
+  return { clusterId, nodeId, storeId, owner, isRunning, isCopy };
 }

@@ -2,8 +2,16 @@ import { expect, test } from "bun:test";
 import { planWorker, type WorkerFacts, type WorkerPlan } from "./plan-worker.ts";
 
 const owner = "user/bea";
-const local = { clusterId: "c1", nodeId: "w1", storeId: "s1", owner, isRunning: true };
+const local = {
+  clusterId: "c1",
+  nodeId: "w1",
+  storeId: "s1",
+  owner,
+  isRunning: true,
+  isCopy: false,
+};
 const stopped = { ...local, isRunning: false };
+const copy = { ...stopped, isCopy: true };
 const member = { nodeId: "w1", storeId: "s1", owner, seat: "none" };
 const facts: WorkerFacts = { local, clusterId: "c1", owner, members: [member], onThisHost: [] };
 
@@ -23,6 +31,8 @@ test.each<[string, WorkerPlan["kind"], Partial<WorkerFacts>]>([
   ["a running worker of another user", "serves-other", { owner: "user/cy" }],
   ["a stopped worker of another cluster", "join", { clusterId: "c2", local: stopped }],
   ["a second directory on one machine", "duplicate", { local: null, onThisHost: ["w1"] }],
+  ["a copy on a machine with its own name", "join", { local: copy }],
+  ["a copy with the name of the original", "copy", { local: copy, onThisHost: ["w1"] }],
 ])("the plan for %s is %s", (_, kind, change) => {
   expect(planWorker({ ...facts, ...change }).kind).toBe(kind);
 });

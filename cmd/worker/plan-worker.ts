@@ -25,7 +25,7 @@ export type WorkerFacts = {
 export type WorkerPlan =
   | { readonly kind: "join" }
   | {
-      readonly kind: "restart" | "leaving" | "serves-other" | "duplicate";
+      readonly kind: "restart" | "leaving" | "serves-other" | "duplicate" | "copy";
       readonly nodeId: string;
     };
 
@@ -38,12 +38,16 @@ export function planWorker(facts: WorkerFacts): WorkerPlan {
     return { kind: member.seat === "leaving" ? "leaving" : "restart", nodeId: member.nodeId };
   }
   const [other] = onThisHost;
-  return other === undefined ? { kind: "join" } : { kind: "duplicate", nodeId: other };
+  if (other === undefined) return { kind: "join" };
+  return { kind: local?.isCopy ? "copy" : "duplicate", nodeId: other };
 }
 
-/** A member that has never started is listed without its store id. */
+/** A member that has never started is listed without its store id. A copy is no member. */
 export const findMember = (members: readonly Listed[], local: LocalWorker): Listed | undefined =>
   members.find(
     ({ nodeId, owner, storeId }) =>
-      nodeId === local.nodeId && owner === local.owner && ["", local.storeId].includes(storeId),
+      !local.isCopy &&
+      nodeId === local.nodeId &&
+      owner === local.owner &&
+      ["", local.storeId].includes(storeId),
   );

@@ -1,5 +1,7 @@
 import { hostname } from "node:os";
 import type { Client } from "../../engine/client/client.ts";
+import { instanceOf } from "../../engine/model/node/instance.ts";
+import { directoryInstance } from "../../engine/task-host/lease/machine-labels.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -17,17 +19,21 @@ type Test = {
   readonly timeoutMillis: number;
 };
 
+const POLL_MILLIS = 200;
+
 /** Checks that a job with `here` runs on the worker under this account. Returns what happened. */
 export async function testWorker(nodeId: string, test: Test): Promise<string> {
   const { client, host, world, timeoutMillis } = test;
   const { name, uid } = ownUser();
   const command = ["sh", "-c", `test "$(id -u)" = ${uid}`];
+  const signal = AbortSignal.any([world.interrupted, AbortSignal.timeout(timeoutMillis)]);
+  await awaitOwnInstance(nodeId, test, signal);
   const jobId = await submitTestJob(client, nodeId, { command, here: "/", machine: hostname() });
   try {
     const outcome = await awaitTestJob(client, {
       jobId,
       nodeId,
-      signal: AbortSignal.any([world.interrupted, AbortSignal.timeout(timeoutMillis)]),
+      signal,
       isNew: false,
       needsDriver: true,
       readDrivers: () => host.drivers(),
@@ -44,5 +50,27 @@ export async function testWorker(nodeId: string, test: Test): Promise<string> {
     throw nlFailure("refused", `${nodeId} has exited`, doctor);
   } finally {
     if (jobId !== null) await client.cancelJob(jobId);
+  }
+}
+
+/** Until then, the test job could succeed on the machine from which this one was cloned. */
+async function awaitOwnInstance(nodeId: string, test: Test, signal: AbortSignal): Promise<void> {
+  const { client, host, world } = test;
+  const own = directoryInstance(host.directory);
+  for (; ; await Bun.sleep(POLL_MILLIS)) {
+    const node = orFail(await client.listNodes()).nodes.find(({ id }) => id === nodeId);
+    const registered = node && instanceOf(node);
+    if (registered === undefined || registered === own) return;
+    const local = findLocalWorker(host);
+    const up = workerCommand("up", host.directory, world.env);
+    if (local?.isCopy) {
+      const sentence = `${nodeId} is already running from another copy of ${host.directory}`;
+      throw nlFailure("wrong_state", sentence, `to join as a new worker, repeat ${up}`);
+    }
+    if (world.interrupted.aborted) throw new Interrupted(`to continue, repeat ${up}`);
+    if (signal.aborted || !local?.isRunning) {
+      const doctor = `see: nl doctor --dir ${shellWord(host.directory)}`;
+      throw nlFailure("refused", `${nodeId} has not registered from this machine`, doctor);
+    }
   }
 }

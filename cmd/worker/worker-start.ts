@@ -123,6 +123,12 @@ export class WorkerStart {
           `you already have the worker ${plan.nodeId} on ${hostname()}, but not in ${host.directory}`,
           `specify its directory with --dir, or remove it: nl cluster leave ${plan.nodeId}`,
         );
+      case "copy":
+        throw nlFailure(
+          "wrong_state",
+          `${host.directory} is a copy, and your worker ${plan.nodeId} also has the host name ${hostname()}`,
+          `change this machine's host name, or remove that worker with nl cluster leave ${plan.nodeId}; then repeat this command`,
+        );
       default:
         return unreachable(plan);
     }

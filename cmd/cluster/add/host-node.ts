@@ -25,7 +25,12 @@ import type { Stopping } from "../../dev-cluster/stop-cluster.ts";
 import { planAdoption } from "./adoption.ts";
 import { type AddingUser, type DefaultAccount, defaultAccount } from "./default-account.ts";
 import { inheritSettings } from "./inherit-settings.ts";
-import { type Installation, readInstallation, saveInstallation } from "./installation.ts";
+import {
+  type Installation,
+  isOfThisMachine,
+  readInstallation,
+  saveInstallation,
+} from "./installation.ts";
 import type { FoundNode, NodeFlags, Replies, Requests } from "./messages.ts";
 import { NodeService, UNSUPERVISED, WITH_CRON } from "./node-service.ts";
 import { PreviousBinary } from "./previous-binary.ts";
@@ -88,7 +93,7 @@ export class HostNode {
   /** The node in the directory. Throws if that belongs to another machine. */
   find(): FoundNode | null {
     const installed = this.#installation();
-    if (installed !== null && installed.machine !== machineName()) {
+    if (installed !== null && !isOfThisMachine(this.directory)) {
       throw nlFailure(
         "wrong_state",
         `${this.directory} belongs to a node on another machine`,

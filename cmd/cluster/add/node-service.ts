@@ -14,13 +14,7 @@ import { basename, dirname, join } from "node:path";
 import { orNull, type Result } from "../../../engine/lib/result.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import { runningExecutable } from "../../../engine/task-host/executable.ts";
-import {
-  type Manager,
-  machineName,
-  quoted,
-  unitDirectory,
-  workerUnitName,
-} from "../../agent/service-unit.ts";
+import { type Manager, quoted, unitDirectory, workerUnitName } from "../../agent/service-unit.ts";
 import { withoutSettings } from "../../agent/settings/settings.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
 import { runTool } from "../../cli/process/run-tool.ts";
@@ -37,6 +31,7 @@ import {
 import { enableLingering, isLingering } from "../../dev-cluster/at-boot/lingering.ts";
 import { exitReason } from "../../dev-cluster/start-report.ts";
 import { type Stopping, stopCluster } from "../../dev-cluster/stop-cluster.ts";
+import { unitMachine } from "./installation.ts";
 import type { NodeFlags, Replies } from "./messages.ts";
 
 const START_LIMIT_MILLIS = 60_000;
@@ -65,7 +60,6 @@ export class NodeService {
   readonly #directory: string;
   readonly #isPersonal: boolean;
   readonly #manager: Manager;
-  readonly #name: string;
 
   constructor(program: string, directory: string, { isPersonal = false } = {}) {
     this.#isPersonal = isPersonal;
@@ -74,8 +68,13 @@ export class NodeService {
     this.#directory = directory;
     this.mayShareHome =
       this.#manager === "user" && directory !== withoutLinks(joinedDirectory(process.env));
-    const common = this.mayShareHome ? `nl-${machineName()}.service` : UNIT;
-    this.#name = isPersonal ? workerUnitName(directory) : common;
+  }
+
+  /** Not cached, because a join replaces the directory. */
+  get #name(): string {
+    const machine = unitMachine(this.#directory);
+    if (this.#isPersonal) return workerUnitName(machine, this.#directory);
+    return this.mayShareHome ? `nl-${machine}.service` : UNIT;
   }
 
   /** Not cached, because it depends on a manager that may start later. */
