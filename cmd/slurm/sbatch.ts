@@ -9,6 +9,7 @@ import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { jobExitCode } from "../jobs/job-exit-code.ts";
 import { withOutputFiles } from "../jobs/submit/batch/batch-job.ts";
+import { rejectNamesake } from "../jobs/submit/reject-namesake.ts";
 import { nodeSizes } from "./fit-tasks.ts";
 import { setupCommand } from "./job-environment.ts";
 import { listSlurmJobs, parseSelector, unixUser } from "./list-slurm-jobs.ts";
@@ -125,6 +126,7 @@ async function submit(client: Client, spec: JobSpec): Promise<number> {
       );
     }
     const { firstId } = orFail(reserved);
+    await rejectNamesake(client, [spec.here]);
     const result = await client.submitJob({ jobId: slurmJobId(firstId), spec });
     if (result.ok) return firstId;
     const { error } = result;

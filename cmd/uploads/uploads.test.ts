@@ -65,7 +65,11 @@ async function upload(client: Pick<Client, "putUpload">, path: string, own: Part
   const world = { ...realWorld(), env, err, errIsTerminal: false, ...own };
   const uploads = new Uploads({ invocation, world });
   const hash = await uploads.pack(path);
-  await uploads.send({ ...client, putUploadList: () => expect.unreachable() });
+  await uploads.send({
+    ...client,
+    putUploadList: () => expect.unreachable(),
+    listNodes: () => expect.unreachable(),
+  });
   return hash;
 }
 

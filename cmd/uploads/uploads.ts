@@ -1,5 +1,6 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname, isAbsolute } from "node:path";
+import type { Client } from "../../engine/client/client.ts";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob, JOB_PARTS, mapping, STEP_PARTS } from "../../engine/documents/flows/each-job.ts";
 import { withStepDefaults } from "../../engine/documents/flows/step-defaults.ts";
@@ -18,7 +19,7 @@ import { UNDATED_MILLIS } from "../../engine/model/undated-files.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { credentialPaths } from "../connection/connect.ts";
 import { dataRoot } from "../data-root/data-root.ts";
-import { withHere } from "../jobs/submit/here.ts";
+import { checkCallersMachine, withHere } from "../jobs/submit/here.ts";
 import { failureAt, inputName, locationOf } from "../jobs/submit/locate-error.ts";
 import { isIdGiven } from "../jobs/submit/spec-values.ts";
 import { buildToolHint, ignoredInputHint, staleArtifactHint } from "./data-hints.ts";
@@ -219,8 +220,12 @@ export class Uploads {
     }
   }
 
-  /** Sends what was packed, each once; with `only`, just the blobs that this spec names. */
-  async send(client: UploadClient, only?: JobSpec): Promise<void> {
+  /**
+   * Makes the caller's files available to the jobs: checks the machine of those with `here`, and
+   * sends what was packed, each once. With `only`, just the blobs that this spec names.
+   */
+  async send(client: UploadClient & Pick<Client, "listNodes">, only?: JobSpec): Promise<void> {
+    await checkCallersMachine(client, this.#context.invocation);
     for (const [hash, packed] of this.#unsent) {
       if (only !== undefined && !specBlobs(only).includes(hash)) continue;
       const { sendUpload } = await import("./send-upload.ts");

@@ -1,5 +1,6 @@
 import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
+import type { Client } from "../../../engine/client/client.ts";
 import { eachJob, STEP_PARTS } from "../../../engine/documents/flows/each-job.ts";
 import { HERE_HAS_NETWORK } from "../../../engine/documents/jobs/here-rules.ts";
 import { LABEL_LENGTH_MAX } from "../../../engine/documents/jobs/spec-rules.ts";
@@ -26,6 +27,26 @@ import { rejection, type SpecChange } from "./spec-values.ts";
 /** What the client adds to a job with `here`: its directory, machine, umask and some variables. */
 
 type Fields = Readonly<Record<string, unknown>>;
+
+/** The directories of a command's jobs that have taken their machine from the caller. */
+const callersDirectories = new WeakMap<Invocation, Set<string>>();
+/** How many of them were checked. The lines of `--jsonl` mostly have one directory. */
+const checkedCounts = new WeakMap<Invocation, number>();
+
+export const noteCallersMachine = (invocation: Invocation, directory: string): void =>
+  void callersDirectories.getOrInsert(invocation, new Set()).add(directory);
+
+/** Throws if a job that took its machine from the caller would run on another with that name. */
+export async function checkCallersMachine(
+  client: Pick<Client, "listNodes">,
+  invocation: Invocation,
+): Promise<void> {
+  const directories = [...(callersDirectories.get(invocation) ?? [])];
+  if (directories.length === (checkedCounts.get(invocation) ?? 0)) return;
+  const { rejectNamesake } = await import("./reject-namesake.ts");
+  await rejectNamesake(client, directories);
+  checkedCounts.set(invocation, directories.length);
+}
 
 function inheritedVariables(own: World["env"]): Readonly<Record<string, string>> {
   const names = Object.keys(own).filter(
@@ -67,6 +88,7 @@ export function hereFlag(invocation: Invocation, world: CallerContext["world"]):
     if (before.here !== "") return withGivenLimits(spec, isGiven);
     const written = [...Object.keys(spec.env), ...spec.secrets.map(({ variable }) => variable)];
     const env = { ...callerVariables({ invocation, world }, written), ...before.env };
+    noteCallersMachine(invocation, process.cwd());
     return withGivenLimits({ ...spec, here: process.cwd(), machine: hostname(), env }, isGiven);
   };
 }
@@ -105,6 +127,7 @@ export async function withHere(
     // A placeholder is filled in later, and must then be an absolute path.
     const here = written.startsWith("$") ? written : resolve(dirname(file), written);
     if ("machine" in job || "machine" in defaults) return { ...job, here };
+    noteCallersMachine(context.invocation, here);
     const own = fromCaller(defaults, variables());
     return { ...own, ...job, here, env: { ...own.env, ...env } };
   });

@@ -22,7 +22,7 @@ import { withAllErrors } from "../../validate/all-errors.ts";
 import { readBatchScript } from "./batch/batch-script.ts";
 import { hasDirectives } from "./batch/directives.ts";
 import { callerProxies, writtenVariables } from "./caller-proxies.ts";
-import { batchScriptHere } from "./here.ts";
+import { batchScriptHere, noteCallersMachine } from "./here.ts";
 import { inputName, locateError } from "./locate-error.ts";
 import { rejection } from "./spec-values.ts";
 
@@ -89,6 +89,7 @@ export function batchFields(
     const proxies = callerProxies({ invocation, world }, writtenVariables(own));
     const env = Object.assign({}, proxies, own["env"]);
     const fields = batchScriptHere({ ...own, env }, world.env, script.value.directory);
+    noteCallersMachine(invocation, String(fields["here"]));
     return { fields, written: () => null, toFailure, isScript: true };
   }
   // A batch script expects the programs of the host.

@@ -6,6 +6,8 @@ const DIRECTORY = "nl.machine-id/directory";
 const MEMORY_CGROUP = "nl.machine-id/memory-cgroup";
 /** Equal for nodes that run on the same kernel, since the same boot. */
 export const BOOT_LABEL = "nl.machine-id/boot";
+/** A hash of /etc/machine-id, which outlasts a reboot. Cloned machines share it. */
+export const SYSTEM_LABEL = "nl.machine-id/system";
 
 type Labelled = { readonly labels: NodeLabels };
 

@@ -3,7 +3,12 @@ import { readlinkSync, realpathSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { orNull } from "../../lib/result.ts";
 import type { NodeLabels } from "../../model/constraints.ts";
-import { BOOT_LABEL, machineIdLabels, nodeDirectory } from "../../model/node/machine-id.ts";
+import {
+  BOOT_LABEL,
+  machineIdLabels,
+  nodeDirectory,
+  SYSTEM_LABEL,
+} from "../../model/node/machine-id.ts";
 import { tryReadFile } from "../../storage/small-files/try-read-file.ts";
 import { bootId } from "./boot-clock.ts";
 
@@ -28,7 +33,7 @@ export function machineLabels(directory: string, system?: System): NodeLabels {
     const access = { account, directory: realpathSync(directory) };
     const labels = {
       ...machineIdLabels(digest([machineText(bootId)]), access),
-      [BOOT_LABEL]: digest([bootId]),
+      ...systemLabels({ installationId, bootId }),
     };
     if (installationId === "") return labels;
     const installation = digest([installationId, account, `${statSync(directory).ino}`]);
@@ -37,6 +42,12 @@ export function machineLabels(directory: string, system?: System): NodeLabels {
     return {};
   }
 }
+
+/** What a shell on the machine has in common with its nodes. Throws if there is no boot id. */
+export const systemLabels = ({ installationId, bootId } = ownSystem()): NodeLabels => ({
+  [BOOT_LABEL]: digest([bootId]),
+  ...(installationId !== "" && { [SYSTEM_LABEL]: digest([SYSTEM_LABEL, installationId]) }),
+});
 
 /**
  * Equal for the agents and task hosts that use one directory in one boot, in whatever namespace and
