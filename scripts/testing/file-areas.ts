@@ -47,7 +47,8 @@ export const CLUSTER_AREAS = areasIn("tests/cluster", {
   "upgrade-earlier":
     "engine/state/ engine/storage/ engine/model/ engine/blobs/ engine/api/legacy/ proto/nl/ " +
     "engine/task-host/ tests/cluster/harness/releases/ tests/cluster/harness/old-build.ts",
-  "worker-identity": "cmd/worker/ cmd/cluster/add/ cmd/jobs/submit/ engine/leader/leases/ engine/node/",
+  "worker-identity":
+    "cmd/worker/ cmd/cluster/add/ cmd/jobs/submit/ engine/leader/leases/ engine/node/",
   workers: "engine/executor/ engine/leader/leases/ engine/api/nodes/ engine/node/",
 });
 

@@ -22,5 +22,7 @@ test.each<[string, ReturnType<typeof locateNodes>, readonly Node[]]>([
   ["a stopped node of another machine", "elsewhere", [node(other, "offline")]],
   ["a clone, or a node just after a reboot", "another boot", [node(rebooted)]],
 ])("%s is located as %s", (_, location, nodes) => {
-  expect(locateNodes(nodes, { name: "box", labels: own, directories: ["/home/bea"] })).toBe(location);
+  expect(locateNodes(nodes, { name: "box", labels: own, directories: ["/home/bea"] })).toBe(
+    location,
+  );
 });

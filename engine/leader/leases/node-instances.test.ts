@@ -103,11 +103,21 @@ describe("a copy", () => {
       [INSTANCE_MUST_WAIT, null, null],
       [true, true],
     ]);
-    expect([second.register(), second.register()]).toEqual([INSTANCE_IS_COPY, INSTANCE_IS_COPY]);
+    expect(second.register()).toBe(INSTANCE_IS_COPY);
     expect(hasCopy(cluster)).toBe(true);
     if (!runsTier("release")) return;
     cluster.world.advance(3_600_000);
     expect(hasCopy(cluster)).toBe(false);
+  });
+
+  test("that was rejected replaces the original if it starts again after that has stopped", () => {
+    const { first, second } = running();
+    second.register();
+    first.beat();
+    first.beat();
+
+    expect(second.register()).toBe(INSTANCE_IS_COPY);
+    second.keepRegistering();
   });
 
   test("of an earlier version gets the only code for which it stops", () => {
@@ -118,7 +128,11 @@ describe("a copy", () => {
     first.beat();
     first.beat();
 
-    expect([earlier.register(), earlier.beat()]).toEqual(["refused", null]);
+    expect([earlier.register(), earlier.register(), earlier.beat()]).toEqual([
+      "refused",
+      "refused",
+      null,
+    ]);
   });
 
   test("that replaces a silent original ends that one's open poll without orders", () => {

@@ -199,12 +199,14 @@ export class NodeInstances {
   }
 
   #rejectCopy(caller: RegisterNode): NlError {
-    const { nodeId } = caller;
+    const [nodeId, instance] = [caller.nodeId, instanceOf(caller)];
     this.#leadership.options.logger.log("warn", "rejected a copy of a node", { nodeId });
     this.#copyAtMillis.set(nodeId, this.#now());
+    // The user may stop the original, and start this copy again. An earlier version repeats its
+    // call through each server, and stops only if the last one answers `refused`.
+    if (instance !== undefined) this.#contests.get(nodeId)?.claims.delete(instance);
     return nlError(
-      // An earlier version stops for no other code.
-      instanceOf(caller) === undefined ? "refused" : INSTANCE_IS_COPY,
+      instance === undefined ? "refused" : INSTANCE_IS_COPY,
       `node ${nodeId} is already running from another copy of this data directory`,
       "to add this machine, delete the directory and join again",
     );

@@ -1,6 +1,7 @@
 import type { ChannelCredentials, Client, ServiceError } from "@grpc/grpc-js";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { INSTANCE_IS_COPY } from "../../model/node/instance.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import { errorOfCall } from "./grpc-failure.ts";
 import { NodeChannels } from "./node-channels.ts";
@@ -55,6 +56,8 @@ export class AnyServer {
         return answer;
       }
       failure = answer.error;
+      // The leader gives this answer once.
+      if (failure.code === INSTANCE_IS_COPY) break;
     }
     return err(failure);
   }
