@@ -1,5 +1,13 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { signal } from "../../cmd/data-root/node-process.ts";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import { isHostDirectory } from "../../engine/model/node/host-directories.ts";
@@ -27,40 +35,61 @@ afterAll(() => lab.close());
 
 describe.skipIf(isMissing("root"))("a worker node", () => {
   let cluster: LocalCluster;
-  let release: Argv;
+  let worker: Worker;
 
   beforeAll(async () => {
-    [cluster, release] = await Promise.all([startCluster("dev"), oldBuild(lab, LAST_RELEASE)]);
+    const release = await oldBuild(lab, LAST_RELEASE);
+    cluster = await startCluster("dev", release);
+    worker = await Worker.join(cluster, "kept", on(BOX, release));
+  });
+
+  test("returns after a power cut under servers of the last release", async () => {
+    const newer = await Worker.join(cluster, "newer", on(BOX));
+
+    await newer.restart(on({ ...BOX, boot: "second" }), () => newer.killTaskHosts());
   });
 
   test("keeps its job through an upgrade, new namespaces and a move of its directory", async () => {
-    const worker = await Worker.join(cluster, "kept", on(BOX, release));
+    await cluster.kill("n1");
+    const upgraded = await runNl(["up"], {
+      program: program(),
+      env: cluster.env,
+      cwd: lab.directory,
+    });
+    expect(upgraded).toMatchObject({ code: 0 });
     const starts = lab.path("kept-starts");
     const script = `echo started >>${starts}; until test -e ${starts}.end; do sleep 0.1; done`;
     const jobId = (await cluster.nl(["submit", ...worker.job(script)])).stdout.trim();
     await until("the job starts", () => existsSync(starts));
 
     await worker.restart(on(BOX));
-    await worker.restart(["unshare", "--pid", "--fork", "--kill-child", "--mount-proc", ...on(BOX)]);
+    await worker.restart([
+      "unshare",
+      "--pid",
+      "--fork",
+      "--kill-child",
+      "--mount-proc",
+      ...on(BOX),
+    ]);
     writeFileSync(`${starts}.end`, "");
     expect(await cluster.nl(["wait", jobId])).toMatchObject({ code: 0 });
     await worker.restart(on(BOX), () => worker.moveTo(lab.path("moved")));
 
     expect(readFileSync(starts, "utf8")).toBe("started\n");
     expect(worker.log).not.toContain("another boot or directory");
-    expect((await cluster.nl(["status"])).stdout).not.toContain(COPY_WARNING);
+    expect((await cluster.nl(["status"])).stderr).not.toContain(COPY_WARNING);
   });
 
-  test.each(["this version", "the last release"])("returns after a power cut under %s", async (name) => {
-    const servers = name === "this version" ? cluster : await startCluster("old", release);
-    const worker = await Worker.join(servers, "rebooted", on(BOX));
-
+  test("returns after a power cut", async () => {
     await worker.restart(on({ ...BOX, boot: "second" }), () => worker.killTaskHosts());
 
-    expect((await servers.nl(["status"])).stdout).not.toContain(COPY_WARNING);
+    expect(worker.log).toContain("another boot or directory");
+    expect((await cluster.nl(["status"])).stderr).not.toContain(COPY_WARNING);
   });
 
   test("stays, while its copy stops until the user chooses that one", async () => {
+    // With three servers, the copy's calls are relayed and repeated.
+    const cluster = await LocalCluster.serving(lab, "three");
     const original = await Worker.join(cluster, "cloned", on(BOX));
     const copy = await original.copyTo(lab.path("clone"));
     const clone = on({ ...BOX, boot: "clone" });
@@ -68,7 +97,11 @@ describe.skipIf(isMissing("root"))("a worker node", () => {
     copy.start(clone);
     await original.runJob();
     expect(await copy.exited).toBe(EXIT_REJECTED);
-    expect((await cluster.nl(["status"])).stdout).toContain(`${COPY_WARNING} cloned`);
+    for (const address of cluster.addresses) {
+      await until(`${address} reports the copy`, async () =>
+        (await cluster.nl(["status", "--addr", address])).stderr.includes(`${COPY_WARNING} cloned`),
+      );
+    }
 
     await original.kill();
     copy.start(clone);
@@ -85,8 +118,10 @@ describe.skipIf(isMissing("root"))("a personal worker", () => {
   function asBea(machine: Machine, words: Argv, home = lab.path("bea")) {
     mkdirSync(home, { recursive: true });
     const env = {
-      ...cluster.env,
+      ...lab.env,
       HOME: home,
+      NL_ADDR: cluster.addresses.join(),
+      NL_CA: `${cluster.clientDirectory}/ca.pem`,
       PATH: `${lab.path("bin")}:${lab.env["PATH"]}`,
       NL_CERT: lab.path("certs", "client.pem"),
       NL_KEY: lab.path("certs", "client-key.pem"),
@@ -134,6 +169,10 @@ describe.skipIf(isMissing("root"))("a personal worker", () => {
     expect(namesake.stderr).toContain("change this machine's host name");
     expect([first.code, namesake.code, renamed.code]).toEqual([4, 4, 0]);
     expect(await workers()).toEqual(["w1", "w2"]);
+    await cluster.nl(["certs", "issue", "--user", "cy", "--role", "viewer", "--out", "cy"]);
+    const env = { NL_CERT: lab.path("cy", "client.pem"), NL_KEY: lab.path("cy", "client-key.pem") };
+    expect((await asBea(BOX, ["status"])).stderr).toContain(COPY_WARNING);
+    expect((await cluster.nl(["status"], { env })).stderr).not.toContain(COPY_WARNING);
   });
 
   test("is found by its process, and then by its host name, after the machine id has changed", async () => {
@@ -207,7 +246,18 @@ class Worker {
   }
 
   job(script: string): Argv {
-    return ["--require", `node=${this.#name}`, "--driver", "plain", "--cpu", "0.1", "--", "sh", "-c", script];
+    return [
+      "--require",
+      `node=${this.#name}`,
+      "--driver",
+      "plain",
+      "--cpu",
+      "0.1",
+      "--",
+      "sh",
+      "-c",
+      script,
+    ];
   }
 
   async runJob(): Promise<void> {
