@@ -5,18 +5,20 @@ import { personalOwner } from "../../../engine/node/known-servers.ts";
 import { replaceFile } from "../../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import { machineName } from "../../agent/service-unit.ts";
+import type { FlagValue } from "../../cli/invocation.ts";
 import { agentFile } from "../../data-root/cluster-file.ts";
 import { agentPid, taskHosts } from "../../data-root/node-process.ts";
 import { recordedHostName } from "../../data-root/process-file.ts";
-import type { NodeFlags, Replies } from "./messages.ts";
 
 /** What `nl cluster add` and `nl worker up` save in the directory of a node that they manage. */
-export type Installation = Pick<Replies["started"], "how" | "warning"> & {
+export type Installation = {
+  readonly how: string;
+  readonly warning: string;
   /** Hosts may share their home directories, but never a node. */
   readonly machine: string;
   /** The id that names the node's unit, if the machine has had another since. */
   readonly firstMachine?: string;
-  readonly flags: NodeFlags;
+  readonly flags: Readonly<Record<string, FlagValue>>;
 };
 
 export const INSTALLATION_FILE = "added.json";

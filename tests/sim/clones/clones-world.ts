@@ -53,7 +53,7 @@ export const createClonesWorld: CreateWorld = (seed, trace) => {
       disturb(scene, [restartAgent, reboot, reboot, changeLeader]);
       bootNextToOriginal(scene, awaitOneMachine(scene));
       const copying = [takeSnapshot, bootCopy, bootCopy];
-      disturb(scene, [...copying, restartAgent, reboot, reboot, changeLeader, disconnect]);
+      disturb(scene, [...copying, restartAgent, reboot, reboot, changeLeader, upgrade, disconnect]);
       awaitOneMachine(scene);
       return { seed, hash: observer.hash, millis: time.now, coverage: observer.coverage };
     },
@@ -66,7 +66,7 @@ function clonesProfile(random: SimRandom, isReliable: boolean): NodeProfile {
     ...profile,
     network: { ...profile.network, ...(isReliable && { dropChance: 0, spikeChance: 0 }) },
     nodeCount: random.pick([1, 3]),
-    featureLevel: FEATURE_LEVEL,
+    featureLevel: random.pick([FEATURE_LEVEL - 1, FEATURE_LEVEL]),
     tickMillis: 100,
     heartbeatTicks: 3,
     storeLimitsBytes: [2 ** 30],
@@ -128,6 +128,16 @@ function changeLeader({ fleet, client }: Scene): void {
   const { leader } = client.leader().replica.status();
   fleet.cluster.crash(leader, "process");
   fleet.cluster.time.after(300, () => fleet.cluster.start(leader));
+}
+
+function upgrade({ fleet, client }: Scene): void {
+  if (fleet.installedLevel === FEATURE_LEVEL) return;
+  fleet.installedLevel = FEATURE_LEVEL;
+  for (const { peerId } of fleet.servers) {
+    fleet.cluster.crash(peerId, "process");
+    fleet.cluster.start(peerId);
+    client.wait(200);
+  }
 }
 
 function takeSnapshot({ worker, snapshots }: Scene, node: SiteNode): void {
