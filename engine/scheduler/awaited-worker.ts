@@ -37,7 +37,9 @@ export function detailWithWorker(view: ClusterView, alert: ScheduleAlert): strin
   if (schedule === undefined || !applies) return alert.detail;
   const demands = scheduleJobs(view, schedule).filter(needsNode).map(demandOf);
   const cause = firstCause(view, demands) ?? workerOfAbsence(view, schedule);
-  return cause === null ? alert.detail : `${alert.detail}; a job ${cause.words}: ${cause.remedy}`;
+  if (cause === null) return alert.detail;
+  const namesNode = alert.kind === "stuck" && demands.length === 0;
+  return `${alert.detail}; ${namesNode ? "" : `a job ${cause.words}: `}${cause.remedy}`;
 }
 
 /** The personal worker for which the times of a schedule are deferred. */
