@@ -1,3 +1,4 @@
+import { ABSENCE_MUTANTS } from "./absence-mutants.ts";
 import { AHEAD_MUTANTS } from "./ahead-mutants.ts";
 import { ALERT_MUTANTS } from "./alert-mutants.ts";
 import { BOUND_MUTANTS } from "./bound-mutants.ts";
@@ -51,6 +52,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...HISTORY_MUTANTS,
   ...CARRY_MUTANTS,
   ...ALERT_MUTANTS,
+  ...ABSENCE_MUTANTS,
   ...DISK_MUTANTS,
   ...EFFECT_MUTANTS,
   ...WORK_MUTANTS,

@@ -69,7 +69,7 @@ export class Absences {
     const awaitedBy = ({ demand, limitsItsWait }: Step): readonly NodeRecord[] => {
       const nodes = limitsItsWait ? [] : idle.suitableFor(demand);
       // A temporary worker does not return. A waiting job is what causes another to be started.
-      return nodes.every(({ id }) => absent.has(id)) ? nodes.filter((one) => !one.isTemporary) : [];
+      return nodes.every(({ id, isTemporary }) => absent.has(id) && !isTemporary) ? nodes : [];
     };
     const steps = this.#steps.getOrInsertComputed(schedule.jobs, () => stepsOf(schedule));
     const first = steps.filter(({ isFirst }) => isFirst).map(awaitedBy);

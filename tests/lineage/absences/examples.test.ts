@@ -1,9 +1,15 @@
 import { expect, test } from "bun:test";
+import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
 import { DEFERRAL_LEVEL, FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import type { NodeId } from "../../../engine/model/ids.ts";
 import { AT_DESK } from "../../../engine/state/testing/personal-worker.ts";
+import { joinCommands, workerInfo } from "../../../engine/state/testing/temporary-worker.ts";
+import { nodeInfo } from "../../../engine/state/testing/test-cluster.ts";
+import { ALICE } from "../api-cluster.ts";
 import { successOf } from "../loads/load-cluster.ts";
 import { EVERY_INTERVAL, Laptop, MINUTE, numberOf, time } from "./laptop.ts";
 
+const NO_WORKER = { featureLevel: FEATURE_LEVEL, roles: ["server"] } as const;
 const AT_HER_DESK = { ...EVERY_INTERVAL, here: AT_DESK.here, machine: AT_DESK.machine };
 
 /** The first time has run, and the node is lost from then until just after the time `last`. */
@@ -144,6 +150,44 @@ test.each([
 
   expect(comeBack(laptop)).toEqual(loads);
   expect(laptop.started("report")).toEqual(reports);
+});
+
+test("a backfill follows the deferred time, and runs only the missed ones", async () => {
+  const laptop = await awayUntil(4);
+  const { cluster } = laptop;
+  const range = { from: new Date(time(1)).toISOString(), to: new Date(time(4)).toISOString() };
+  const request = { name: "load", ...range, backfillId: cluster.newId(), maxParallel: 1 };
+
+  successOf(
+    await backfillSchedule(cluster.context, ALICE, { ...request, rerun: false, dryRun: false }),
+  );
+  cluster.settle();
+
+  expect(comeBack(laptop)).toEqual([1, 4, 2, 3]);
+});
+
+test("stuck continues when the absent node stops being a worker", async () => {
+  const laptop = await awayUntil(3);
+
+  laptop.cluster.nl.apply({ kind: "register-node", node: nodeInfo(1, NO_WORKER) });
+  laptop.until(5.5);
+
+  expect(laptop.cluster.runAt("load", time(3))?.outcome).toBe("started");
+  expect(laptop.messages).toEqual(["load stuck firing"]);
+});
+
+test("a job that a temporary worker could run is submitted on time", async () => {
+  const laptop = await awayUntil(1);
+  const { cluster } = laptop;
+
+  const level = { featureLevel: FEATURE_LEVEL };
+  for (const command of joinCommands("temporary", level)) cluster.nl.apply(command);
+  const nodeId = [...cluster.nl.state.nodes.keys()].at(-1) as NodeId;
+  cluster.nl.apply({ kind: "register-node", node: workerInfo(nodeId, "temporary", level) });
+  cluster.nl.apply({ kind: "mark-node", nodeId, liveness: "lost" });
+  laptop.until(2.3);
+
+  expect(cluster.runAt("load", time(2))?.outcome).toBe("started");
 });
 
 test("a job with pending_timeout is submitted on time", async () => {
