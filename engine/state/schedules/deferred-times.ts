@@ -39,8 +39,9 @@ export function surplusTimes(
   if (times.length === 0 || catchUpMax === CATCH_UP_ALL || overlap === "allow") return [];
   if (catchUpMax === 0)
     return times.filter((at) => at !== times.at(-1) || now - at > LATE_MILLIS_MAX + jitterMillis);
-  // The queue keeps an entry free for the next time.
-  if (overlap === "queue") return isFull("waitingRuns", waiting.length) ? times.slice(0, 1) : [];
+  // A higher number implies `queue`, and still counts. The queue keeps an entry free for the next time.
+  if (overlap === "queue" && catchUpMax === 1)
+    return isFull("waitingRuns", waiting.length) ? times.slice(0, 1) : [];
   return times.slice(0, -catchUpMax).filter((at) => !isAwaited(view, schedule, at));
 }
 

@@ -49,6 +49,12 @@ test("a deferred time waits for its node, and the one before it is missed", asyn
   expect([state, missedRuns, messages]).toEqual(["alerting", 1, ["load stuck firing"]]);
 });
 
+test("a number in catch_up limits the queue, which is then the default of overlap", async () => {
+  const laptop = await awayUntil(5, { catch_up: 2 });
+
+  expect(comeBack(laptop)).toEqual([1, 4, 5]);
+});
+
 test("a deadline passes while its time is deferred", async () => {
   const laptop = await awayUntil(2, { alert: { done_by: "00:11" } });
   laptop.until(2.6);

@@ -83,7 +83,7 @@ const firstStarts = ({ laptop }: History) =>
   laptop.starts.filter((one, i) => laptop.starts.findIndex(({ at }) => at === one.at) === i);
 
 const keepsAll = ({ overlap, keeps }: History): boolean =>
-  overlap === "allow" || (overlap === "queue" && keeps > 0);
+  overlap === "allow" || (overlap === "queue" && keeps === 1);
 
 /** No time starts after as many newer ones as `catch_up` allows have passed in an absence. */
 function* newest(history: History): Generator<string> {
