@@ -33,7 +33,7 @@ export class Comparison {
   }
 
   async run(): Promise<Evidence> {
-    const { box } = this.#site;
+    const { box, desk } = this.#site;
     const { disturbance, node } = this.#situation;
     await this.#schedule();
     await this.#reach(this.#situation.from);
@@ -45,11 +45,14 @@ export class Comparison {
     await this.#reach(this.#situation.to);
     const to = this.#now();
     await end();
+    await until("the server answers", () => desk.type("nl node ls"));
+    const answeredAt = this.#now();
     const cancelledAt = earlyCancellation ?? (await this.#cancel());
     await this.#reach(END_SECONDS);
     await this.#awaitBacklog();
     return {
       situation: { ...this.#situation, from, to },
+      answeredAt,
       cancelledAt,
       byCron: readRuns(box, "cron", this.#zero),
       byNl: readRuns(box, "nl", this.#zero),
@@ -133,7 +136,8 @@ export class Comparison {
     await Bun.$`rm ${spare.path("home")}/*.rows`;
     await spare.boot();
     return async () => {
-      const { stdout: status } = await desk.attempt("nl status");
+      const owner = this.#situation.node === "personal worker" ? box : desk;
+      const { stdout: status } = await owner.attempt("nl status 2>&1");
       await spare.powerOff();
       const runsOf = (side: "cron" | "nl") => readRuns(spare, side, this.#zero);
       this.#copy = { byCron: runsOf("cron"), byNl: runsOf("nl"), status };
@@ -152,9 +156,7 @@ export class Comparison {
 
   async #cancel(): Promise<number> {
     const { desk, name } = this.#site;
-    const id = await until("the server answers", () =>
-      desk.type(`nl ps --all -q --name ${name}-${CANCELLED.name}`),
-    );
+    const id = await desk.type(`nl ps --all -q --name ${name}-${CANCELLED.name}`);
     // The command waits for a job whose node is away.
     void desk.attempt(`nl cancel ${id}`);
     return this.#now();

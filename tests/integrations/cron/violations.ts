@@ -191,7 +191,7 @@ function whenPresent(time: number, evidence: Evidence): number {
   const absence = absenceOf(evidence);
   if (absence === null || time < absence.from - REPORT_SECONDS) return time;
   const isReboot = evidence.situation.disturbance === "reboot";
-  return Math.max(time, absence.to, isReboot ? absence.from + LOST_SECONDS : 0);
+  return Math.max(time, evidence.answeredAt, isReboot ? absence.from + LOST_SECONDS : 0);
 }
 
 const absenceOf = ({ situation }: Evidence) =>
