@@ -78,7 +78,6 @@ export class RemoteExecutor {
   #removing = 0;
   /** The reloadable settings, as last reported to the leader. */
   #reportedSettings = "";
-  #loggedRejection = "";
   #challenge: string | undefined;
   #ledAtMillis = Number.NEGATIVE_INFINITY;
   /** Attempts that the host rejects, to be reported in the next heartbeat. */
@@ -188,7 +187,6 @@ export class RemoteExecutor {
       this.#isRegistering = false;
       this.#isRegistered = registered.ok;
       if (registered.ok) {
-        this.#loggedRejection = "";
         this.#listen();
         return;
       }
@@ -197,9 +195,7 @@ export class RemoteExecutor {
         onRejected(registered.error);
         return;
       }
-      if (message !== this.#loggedRejection)
-        logger.log("warn", `not registered: ${message}`, { hint });
-      this.#loggedRejection = message;
+      logger.log("warn", `not registered: ${message}`, { hint });
       this.#later(() => this.#register());
     });
   }

@@ -4,6 +4,8 @@ const MARK = "engine/state/nodes/mark-node.ts";
 const EXEMPTION = "engine/state/nodes/lease-exemption.ts";
 const STOPPED = "engine/leader/leases/stopped-attempts.ts";
 const WATCH = "engine/task-host/lease/lease-watch.ts";
+const INSTANCES = "engine/leader/leases/node-instances.ts";
+const INSTANCE_TESTS = "engine/leader/leases/node-instances.test.ts";
 const LEADER_TESTS = "engine/leader/leases/stopped-attempts.test.ts";
 const STATE_TESTS = "engine/state/nodes/lease-exemption.test.ts";
 const HOST_TESTS = "engine/task-host/lease/lease-watch.test.ts";
@@ -20,7 +22,7 @@ const tested = (tests: string, ...mutant: Parameters<typeof lease>): Mutant => (
   detectedBy: { tests },
 });
 
-/** Bugs of `lost_after` and of the exemption from the lease. */
+/** Bugs of `lost_after`, of the exemption from the lease, and of a worker's instances. */
 export const LEASE_MUTANTS: readonly Mutant[] = [
   lease("LE1", "an attempt with lost_after is lost with its node", {
     file: MARK,
@@ -81,5 +83,25 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "engine/leader/watch-nodes.ts",
     find: "if (this.#heard.get(nodeId) !== heard) return;",
     replace: "",
+  }),
+  tested(INSTANCE_TESTS, "LE13", "a late call proves a copy", {
+    file: INSTANCES,
+    find: "contest.challenge === agent?.challenge",
+    replace: "agent !== null",
+  }),
+  tested(INSTANCE_TESTS, "LE14", "a new instance does not wait for live attempts", {
+    file: INSTANCES,
+    find: " && this.#receivedAttempts(known.id).length === 0",
+    replace: "",
+  }),
+  tested(INSTANCE_TESTS, "LE15", "a replaced instance gets the orders of its open poll", {
+    file: INSTANCES,
+    find: "if (late !== null) return done(err(late));",
+    replace: "",
+  }),
+  tested(INSTANCE_TESTS, "LE16", "a new instance starts what the previous one received", {
+    file: INSTANCES,
+    find: "[...starts, registration]",
+    replace: "[registration]",
   }),
 ];
