@@ -52,7 +52,7 @@ export const createClonesWorld: CreateWorld = (seed, trace) => {
       const scene = { fleet, client, random, worker, hasBoundJobs, snapshots: [] };
       disturb(scene, [restartAgent, reboot, reboot, changeLeader]);
       bootNextToOriginal(scene, awaitOneMachine(scene));
-      const copying = [takeSnapshot, bootCopy, bootCopy];
+      const copying = [takeSnapshot, bootCopy, bootCopyDuringOutage, bootCopyDuringOutage];
       disturb(scene, [...copying, restartAgent, reboot, reboot, changeLeader, upgrade, disconnect]);
       awaitOneMachine(scene);
       return { seed, hash: observer.hash, millis: time.now, coverage: observer.coverage };
@@ -146,6 +146,20 @@ function takeSnapshot({ worker, snapshots }: Scene, node: SiteNode): void {
 
 function bootCopy({ worker, snapshots }: Scene, node: SiteNode): void {
   worker.boot(snapshots.pop() ?? worker.snapshot(node));
+}
+
+/** The snapshot lacks the attempt that the original starts just before its outage. */
+function bootCopyDuringOutage(scene: Scene, node: SiteNode): void {
+  const { fleet, client, random, worker } = scene;
+  const copy = worker.snapshot(node);
+  submit(scene);
+  client.wait(random.between(0, 100));
+  if (scene.hasBoundJobs || random.chance(0.5)) fleet.powerOff(node.site);
+  else fleet.disconnect(node.site);
+  worker.boot(copy);
+  client.wait(random.between(500, 5_000));
+  fleet.cluster.network.heal();
+  worker.resume(node);
 }
 
 /** Without other faults, the copy is the one that stops, and the leader reports it. */
