@@ -57,10 +57,12 @@ export class ClonedWorker {
   }
 
   #reject(node: SiteNode): void {
+    const [oldest] = this.machines;
     if (!this.machines.delete(node)) return;
     const { observer } = this.#fleet.cluster;
     must(this.machines.size > 0, "no false alarm", () => "the last machine is rejected as a copy");
     observer.coverage.rejectedCopies += 1;
+    if (node === oldest) observer.coverage.admittedCopies += 1;
     node.worker?.retire();
   }
 }

@@ -176,8 +176,7 @@ function bootNextToOriginal(scene: Scene, original: SiteNode): void {
   must(hasCopy(), "a copy is reported", () => "the leader reports none");
 }
 
-function awaitOneMachine({ fleet, client, worker }: Scene): SiteNode {
-  const [first] = worker.machines;
+function awaitOneMachine({ client, worker }: Scene): SiteNode {
   client.await("one machine remains, and runs the jobs", () => {
     const view = client.view();
     if (worker.machines.size > 1) return `${worker.machines.size} machines are running`;
@@ -187,6 +186,5 @@ function awaitOneMachine({ fleet, client, worker }: Scene): SiteNode {
   });
   const [remaining] = worker.machines;
   assert(remaining !== undefined, "a failed check throws");
-  if (remaining !== first) fleet.cluster.observer.coverage.admittedCopies += 1;
   return remaining;
 }
