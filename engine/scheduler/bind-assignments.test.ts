@@ -8,6 +8,7 @@ import { restoreState } from "../state/snapshot/restore-state.ts";
 import { joinCommands } from "../state/testing/temporary-worker.ts";
 import { job, node, nodeInfo, TestCluster } from "../state/testing/test-cluster.ts";
 import { bindAssignments } from "./bind-assignments.ts";
+import { startProgress } from "./why-waiting.ts";
 
 const AT_DESK = { here: "/home", machine: "desk", driver: "plain" } as const;
 
@@ -101,6 +102,16 @@ describe("a bound job", () => {
 
     expect(whileLost).toBe("assigned");
     expect(cluster.job(1)).toMatchObject({ state: "failed", run: { exitCode: 3, losses: 0 } });
+  });
+
+  test("names its lost node as the reason why it has not ended", () => {
+    const cluster = clusterAt();
+    assign(cluster, {});
+    cluster.report(1, { phase: "running" });
+
+    cluster.mark(1, "lost");
+
+    expect(startProgress(cluster.state, cluster.job(1))).toBe("waits for n1, which is lost");
   });
 
   test("gets the slot of a lost attempt behind which it was queued", () => {

@@ -234,8 +234,12 @@ const ORDINALS = new Intl.PluralRules("en", { type: "ordinal" });
 const ordinal = (position: number): string =>
   position === 1 ? "first" : `${position}${ENDINGS[ORDINALS.select(position)]}`;
 
-/** What an assigned job waits for on its node, such as a slot or an image pull; else null. */
-export function startProgress(view: ClusterView, { id, state }: Job): string | null {
+/** What a job that has a node waits for, such as a slot, an image pull or its return; else null. */
+export function startProgress(view: ClusterView, { id, state, run }: Job): string | null {
+  const isLive = state === "assigned" || state === "running";
+  const node = isLive && run?.nodeId ? view.nodes.get(run.nodeId) : undefined;
+  if (node?.liveness === "lost")
+    return `waits for ${node.id}, which is ${node.owner === undefined ? "lost" : "offline"}`;
   const attempt = state === "assigned" ? view.attemptsOf(id).at(-1) : undefined;
   if (attempt?.state !== "assigned") return attempt?.detail || null;
   if (attempt.isRecalled) return `waits for ${attempt.nodeId} to return it to the queue`;
