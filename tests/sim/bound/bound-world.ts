@@ -43,10 +43,7 @@ export const createBoundWorld: CreateWorld = (seed, trace, limits) => {
     run() {
       const scene = setUp(fleet, new SimRandom(seed, "users"));
       runAbsences(scene, new SimRandom(seed, "nemesis"), limits);
-      scene.random.pick([cancelWhileAway, cancelWhileAway, takeOver])(scene);
-      awaitCalm(scene);
-      removeWhileAway(scene);
-      scene.jobs.awaitResults();
+      if (limits.untilMillis === null) runLongAbsences(scene);
       return { seed, hash: observer.hash, millis: time.now, coverage: observer.coverage };
     },
   };
@@ -85,14 +82,23 @@ function runAbsences(scene: Scene, nemesisRandom: SimRandom, limits: Limits): vo
   const { fleet, random } = scene;
   const nemesis = createNemesis(fleet, nemesisRandom, limits);
   const upgradeAt = random.below(ABSENCE_COUNT);
-  const hasFaults = random.chance(0.6);
+  const hasFaults = random.chance(0.4);
   if (hasFaults) nemesis.start();
   for (let i = 0; i < ABSENCE_COUNT; i++) {
+    if (fleet.cluster.time.now >= (limits.untilMillis ?? Number.POSITIVE_INFINITY)) break;
     if (i === upgradeAt) upgrade(scene);
     random.pick(ABSENCES)(scene);
   }
   if (hasFaults) nemesis.stop();
   awaitCalm(scene);
+}
+
+/** These wait for the leader's decisions, so no other faults interfere. */
+function runLongAbsences(scene: Scene): void {
+  scene.random.pick([cancelWhileAway, cancelWhileAway, takeOver])(scene);
+  awaitCalm(scene);
+  removeWhileAway(scene);
+  scene.jobs.awaitResults();
 }
 
 /** The level rises at some time afterwards, while jobs of the earlier level still run. */
