@@ -5,7 +5,7 @@ import type { Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { heldCursor } from "../runs/held-cursor.ts";
 import { isPolling } from "../runs/polling.ts";
-import { firstWithoutNeed } from "../runs/read-runs.ts";
+import { firstWithoutNeed, runAt } from "../runs/read-runs.ts";
 import { obstacleText } from "../runs/run-outcome.ts";
 import { validNeed } from "../schedules/may-need.ts";
 import { type NeedsStatus, statusOfEachNeed } from "../schedules/needs-status.ts";
@@ -140,8 +140,11 @@ function owedToAbsence({ schedule, health }: Watched): readonly OwedTime[] {
 }
 
 /** A job that gives up waiting for a node, as at its `pending_timeout`, must not end the alert. */
-function owedSinceStarved({ health: { starved, watchedSince } }: Watched): readonly OwedTime[] {
+function owedSinceStarved({ view, schedule, health }: Watched): readonly OwedTime[] {
+  const { starved, watchedSince } = health;
   if (starved === undefined || starved.at < watchedSince) return [];
+  // With `catch_up: none`, nothing is left to start when the nodes return.
+  if (runAt(view, schedule, schedule.lastAt)?.state === "missed") return [];
   const detail = `no job has started since ${utcTime(starved.at)}, when a run was waiting for a node`;
   return [{ at: starved.at, kind: "job", since: 0, isStuck: false, detail }];
 }

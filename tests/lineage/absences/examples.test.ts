@@ -74,7 +74,10 @@ test("with catch_up none, two short absences are silent and a long one is stuck"
 
   laptop.until(6.5);
 
-  expect([laptop.started(), laptop.messages]).toEqual([[1], ["load stuck firing"]]);
+  expect(laptop.messages).toEqual(["load stuck firing"]);
+  expect(comeBack(laptop)).toEqual([1]);
+  laptop.cluster.settle();
+  expect(laptop.messages).toEqual(["load stuck firing", "load stuck resolved"]);
 });
 
 test("a carried result passes from the last run before an absence to the first after it", async () => {

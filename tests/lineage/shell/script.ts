@@ -118,7 +118,7 @@ function callsOf({ times, incidents, catchUp }: Scenario): readonly Call[] {
     if (period === undefined) return { at, now: at, isRepair: false };
     const covered = times.filter((one) => isWithin(period, one));
     const caughtUp = { none: [], latest: covered.slice(-1), all: covered }[catchUp];
-    const late = period.kind === "outage" ? caughtUp : covered.slice(0, 1);
+    const late = period.kind === "dump" ? covered.slice(0, 1) : caughtUp;
     return late.includes(at) ? { at, now: period.until, isRepair: false } : [];
   });
   // A run with another target touches neither the sinks nor the cursor.
