@@ -3,6 +3,7 @@ import type { NlError } from "../model/error-code.ts";
 import type { Index } from "../model/ids.ts";
 import { capabilityLabels } from "../model/node/driver-capabilities.ts";
 import { limitLabels } from "../model/node/limit-enforcement.ts";
+import type { DriverStatus } from "../platform/task-host.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import type { RegisterNode } from "../state/command.ts";
 import type { ExecutorOptions } from "./executor.ts";
@@ -87,15 +88,18 @@ export class Registration {
     const { registration, nodeId } = this.#options;
     if (!registration.roles.includes("worker")) return { ...registration, nodeId, drivers: [] };
     const { drivers } = this.#tasks;
-    if (drivers === null) return null;
-    const usable = drivers.filter((driver) => driver.usable);
-    const labels = {
-      ...registration.labels,
-      ...capabilityLabels(usable),
-      ...limitLabels(drivers),
-    };
-    return { ...registration, nodeId, labels, drivers: usable.map((driver) => driver.name) };
+    return drivers && withDrivers({ ...registration, nodeId }, drivers);
   }
+}
+
+/** Adds what the task host reports: the usable drivers, what they lack and the limits that they enforce. */
+export function withDrivers(
+  node: Omit<RegisterNode, "drivers">,
+  drivers: readonly DriverStatus[],
+): RegisterNode {
+  const usable = drivers.filter((driver) => driver.usable);
+  const labels = { ...node.labels, ...capabilityLabels(usable), ...limitLabels(drivers) };
+  return { ...node, labels, drivers: usable.map((driver) => driver.name) };
 }
 
 function isSame(record: NodeRecord, wanted: RegisterNode): boolean {

@@ -96,6 +96,12 @@ test("receives work immediately and reports its end to the log", () => {
   expect(host.starts).toHaveLength(1);
 });
 
+test("registers the limits that its drivers enforce", () => {
+  const { labels } = cluster.leadingNode().replica.view.nodes.get(WORKER) ?? {};
+
+  expect(labels).toMatchObject({ "nl.limits/plain": "memory" });
+});
+
 test("a quick job after another costs one call", () => {
   host.runMillis = 10;
   const runJob = (number: number): string | undefined => {

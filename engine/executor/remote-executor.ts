@@ -15,6 +15,7 @@ import { EarlyStarts } from "./early-starts.ts";
 import { HostLease } from "./host-lease.ts";
 import { PendingStarts } from "./pending-starts.ts";
 import { QueuedStarts } from "./queued-starts.ts";
+import { withDrivers } from "./registration.ts";
 import { ReportDelay } from "./report-delay.ts";
 import { reportRejected } from "./report-rejected.ts";
 import type { ExecutorSettings } from "./settings.ts";
@@ -178,11 +179,10 @@ export class RemoteExecutor {
     const { drivers } = this.#tasks;
     if (drivers === null || this.#isRegistering || !this.#isRunning) return;
     const { registration, nodeId, controlLink, logger, onRejected } = this.#options;
-    const usable = drivers.filter((driver) => driver.usable).map((driver) => driver.name);
     this.#isRegistering = true;
     this.#reportedSettings = changeableOf(registration);
     const timeLeftMillis = this.#options.departure?.timeLeftMillis;
-    const node = { ...registration, nodeId, drivers: usable, timeLeftMillis };
+    const node = withDrivers({ ...registration, nodeId, timeLeftMillis }, drivers);
     controlLink.register(node, (registered) => {
       this.#isRegistering = false;
       this.#isRegistered = registered.ok;
