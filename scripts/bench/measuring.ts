@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
+import { specWith } from "../../engine/state/testing/test-cluster.ts";
 import { Cgroups } from "../../engine/task-host/drivers/process/cgroups.ts";
 import { type MeteredCgroup, meterProcess } from "../../engine/task-host/usage/process-meter.ts";
 import { median, table } from "./lab/statistics.ts";
@@ -31,7 +32,8 @@ type Row = readonly [string, number];
 async function meterMillis(cgroup: MeteredCgroup | null): Promise<number> {
   const child = Bun.spawn(["/bin/true"]);
   await child.exited;
-  const timeOne = (): number => measureMillis(() => meterProcess(child, cgroup, 0).finish());
+  const task = { spec: specWith(), startedAtMillis: 0 };
+  const timeOne = (): number => measureMillis(() => meterProcess(child, cgroup, task).finish());
   return median(Array.from({ length: ATTEMPTS }, timeOne));
 }
 

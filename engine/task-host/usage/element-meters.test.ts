@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { specWith } from "../../state/testing/test-cluster.ts";
 import { ElementMeters } from "./element-meters.ts";
 
 test("an element's CPU and throttled time exclude those of earlier elements", () => {
@@ -11,7 +12,7 @@ test("an element's CPU and throttled time exclude those of earlier elements", ()
   const meters = new ElementMeters({ paths: { kind: "v2", directory }, isComplete: true });
   const measure = (used: number, throttled: number) => {
     meters.reset();
-    const meter = meters.start(() => null);
+    const meter = meters.start(specWith(), () => null);
     count(used, throttled);
     return meter.finish(null);
   };

@@ -1,10 +1,11 @@
 import { closeSync, openSync, readSync, writeSync } from "node:fs";
 import { orNull, succeeds } from "../../lib/result.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 import { type MeasuredUse, NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import { type CgroupPaths, cgroupSample, cgroupTotals } from "./cgroup-usage.ts";
 import { numberOf, OpenKernelFiles } from "./kernel-files.ts";
 import type { MeteredCgroup } from "./process-meter.ts";
-import { treeSample } from "./tree-usage.ts";
+import { TreeUsage } from "./tree-usage.ts";
 import { type LiveUse, UsageMeter } from "./usage-meter.ts";
 import { largerUse, NO_SAMPLE, type UsageSample } from "./usage-sample.ts";
 
@@ -51,13 +52,14 @@ export class ElementMeters {
   }
 
   /** `findMain` returns the host pid of the element's main process, or null. */
-  start(findMain: () => number | null): ElementMeter {
+  start(spec: JobSpec, findMain: () => number | null): ElementMeter {
+    const tree = new TreeUsage(spec);
     const paths = this.#paths;
     let mainPid: number | null = null;
     const read = (): UsageSample => {
       if (paths !== null) return this.#ownSample(cgroupSample(paths));
       mainPid ??= findMain();
-      return mainPid === null ? NO_SAMPLE : treeSample(mainPid);
+      return mainPid === null ? NO_SAMPLE : tree.sample(mainPid);
     };
     const meter = new UsageMeter({
       read,
@@ -69,7 +71,9 @@ export class ElementMeters {
       const use = largerUse(meter.stop(), totals === null ? NOT_MEASURED : this.#own(totals));
       this.#before = totals;
       const isExact = this.#peakFd !== null && use.cpuTimeMillis !== null;
-      return isExact ? use : largerUse(use, { ...NOT_MEASURED, ...reaped });
+      if (isExact) return use;
+      const peakMemoryBytes = tree.correctPeak(reaped?.peakMemoryBytes ?? 0);
+      return largerUse(use, { ...NOT_MEASURED, ...reaped, peakMemoryBytes });
     };
     return { live: () => meter.live(), finish };
   }

@@ -1,7 +1,8 @@
+import type { JobSpec } from "../../model/job-spec.ts";
 import { type MeasuredUse, NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import { type CgroupPaths, cgroupSample, cgroupTotals, millisOf } from "./cgroup-usage.ts";
 import { fieldOf, readKernelFile } from "./kernel-files.ts";
-import { treeSample } from "./tree-usage.ts";
+import { TreeUsage } from "./tree-usage.ts";
 import { type LiveUse, UsageMeter } from "./usage-meter.ts";
 import { largerUse, type UsageSample } from "./usage-sample.ts";
 
@@ -23,13 +24,14 @@ type Child = Pick<Bun.Subprocess, "pid" | "resourceUsage">;
 export function meterProcess(
   child: Child,
   cgroup: MeteredCgroup | null,
-  startedAtMillis: number,
+  { spec, startedAtMillis }: { readonly spec: JobSpec; readonly startedAtMillis: number },
 ): ProcessMeter {
+  const tree = new TreeUsage(spec);
   const read = (): UsageSample => {
-    if (cgroup === null) return treeSample(child.pid);
+    if (cgroup === null) return tree.sample(child.pid);
     const sample = cgroupSample(cgroup.paths);
     if (sample.cpuTimeMillis !== null) return sample;
-    return { ...sample, cpuTimeMillis: treeSample(child.pid).cpuTimeMillis };
+    return { ...sample, cpuTimeMillis: tree.sample(child.pid).cpuTimeMillis };
   };
   const meter = new UsageMeter({
     read,
@@ -41,19 +43,20 @@ export function meterProcess(
       meter.stop(),
       cgroup === null ? NOT_MEASURED : cgroupTotals(cgroup.paths),
     );
-    return cgroup?.isComplete ? use : largerUse(use, reapedUse(child));
+    return cgroup?.isComplete ? use : largerUse(use, reapedUse(child, tree));
   };
   return { live: () => meter.live(), finish };
 }
 
 /** Covers the process and the descendants that were waited for. */
-function reapedUse(child: Child): MeasuredUse {
+function reapedUse(child: Child, tree: TreeUsage): MeasuredUse {
   const usage = child.resourceUsage();
   if (usage === undefined) return NOT_MEASURED;
   // A child inherits its parent's peak across exec, so only a larger value is the task's own.
   const inheritedBytes = (fieldOf(readKernelFile("/proc/self/status"), "VmHWM") ?? 0) * 1024;
   return {
-    peakMemoryBytes: usage.maxRSS > inheritedBytes * INHERITED_MARGIN ? usage.maxRSS : 0,
+    peakMemoryBytes:
+      usage.maxRSS > inheritedBytes * INHERITED_MARGIN ? tree.correctPeak(usage.maxRSS) : 0,
     cpuTimeMillis: millisOf(Number(usage.cpuTime.total), 1_000),
     throttledMillis: null,
   };

@@ -391,7 +391,10 @@ function runningTask(
   });
   // After the exit the pid may be reused. Remaining processes are killed below.
   const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null;
-  const meter = meterProcess(child, cgroup?.metered ?? null, startedAtMillis);
+  const meter = meterProcess(child, cgroup?.metered ?? null, {
+    spec: launch.spec,
+    startedAtMillis,
+  });
   const scratch = sandbox.isNamespace ? watchScratch(launch, () => initBelow(child.pid)) : null;
   const wait = new BackgroundWait(launch.spec.killGraceMillis);
   const exited = async (): Promise<TaskExit> => {

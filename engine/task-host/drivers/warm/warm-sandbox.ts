@@ -194,7 +194,7 @@ export class WarmSandbox {
     const { sandbox, cgroup } = this.#options;
     // As in a namespace, the element's processes are exactly those below its starter.
     const tree = new ProcessTree({ rootPid, mainPid, isNamespace: true, marks: [], cgroup });
-    const meter = this.#meters.start(() => tree.mainPid());
+    const meter = this.#meters.start(launch.spec, () => tree.mainPid());
     let hasEnded = false;
     const exited = ended.then(async (end): Promise<TaskExit> => {
       hasEnded = true;

@@ -89,7 +89,7 @@ export class WarmContainer {
 
   #element(launch: TaskLaunch, ended: Promise<ElementEnd | TaskExit>): RunningTask {
     const { container, starter, plan } = this.#parts;
-    const meter = this.#meters.start(() => treeOf(starter.pid)[1] ?? null);
+    const meter = this.#meters.start(launch.spec, () => treeOf(starter.pid)[1] ?? null);
     const scratch = watchScratch(launch, () => starter.pid);
     let hasEnded = false;
     let wasEntered = false;
