@@ -8,6 +8,8 @@ export type MachineCron = {
   readonly timezone: string | null;
   /** The variables that every entry gets, unless its crontab sets them. */
   readonly variables: Readonly<Record<string, string>>;
+  /** The PATH of an entry whose crontab sets none. */
+  readonly path: string;
   /** Unlike cronie, Debian's cron ignores CRON_TZ, and drops blanks at the end of a quoted value. */
   readonly isDebian: boolean;
 };
@@ -15,11 +17,24 @@ export type MachineCron = {
 /** Cron has `pam_env` read these, in this order. */
 const VARIABLE_FILES = ["/etc/environment", "/etc/default/locale"];
 
-export const readMachineCron = (): MachineCron => ({
-  timezone: machineTimezone(undefined),
-  variables: parsePamVariables(VARIABLE_FILES.map((path) => tryReadFile(path) ?? "").join("\n")),
-  isDebian: existsSync("/etc/pam.d/cron"),
-});
+const UNIT_FILES = ["/etc/systemd/system/cron.service", "/lib/systemd/system/cron.service"];
+const SYSTEMD_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+export function readMachineCron(): MachineCron {
+  const text = VARIABLE_FILES.map((path) => tryReadFile(path) ?? "").join("\n");
+  const variables = parsePamVariables(text);
+  const unit = UNIT_FILES.map((path) => tryReadFile(path)).find(Boolean) ?? "";
+  return {
+    timezone: machineTimezone(undefined),
+    variables,
+    path: defaultPath(unit, variables),
+    isDebian: existsSync("/etc/pam.d/cron"),
+  };
+}
+
+/** Ubuntu starts cron with `-P`, so that it sets no PATH of its own. */
+export const defaultPath = (unit: string, { PATH }: MachineCron["variables"]): string =>
+  /^ExecStart=.*\s-P(?:\s|$)/m.test(unit) ? (PATH ?? SYSTEMD_PATH) : "/usr/bin:/bin";
 
 /** Whether `tz`, a value of TZ, has cron's offsets in winter and in summer. A zone has many names. */
 export function isZoneOfCron({ timezone }: MachineCron, tz: string): boolean {

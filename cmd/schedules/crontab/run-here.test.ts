@@ -1,13 +1,13 @@
 import { expect, test } from "bun:test";
 import { asSchedules } from "./as-schedules.ts";
-import { parsePamVariables } from "./machine-cron.ts";
+import { defaultPath, parsePamVariables } from "./machine-cron.ts";
 import { readCrontab } from "./read-crontab.ts";
 import { runHere } from "./run-here.ts";
 
 const variables = parsePamVariables(
   'LANG="de_DE.UTF-8"\nPATH=/snap/bin\nexport A=1 # one\nNL_ADDR=a',
 );
-const cron = { timezone: "UTC", variables, isDebian: true };
+const cron = { timezone: "UTC", variables, path: defaultPath("", variables), isDebian: true };
 const importer = { name: "alice", home: "/home/alice", machine: "desk", cron };
 
 test.each([
@@ -50,6 +50,13 @@ test("an entry with here gets the variables of the machine, of cron and of its c
     LOGNAME: "alice",
     MAILTO: "ann",
   });
+});
+
+test.each([
+  ["-f $EXTRA_OPTS", "/usr/bin:/bin"],
+  ["-f -P $EXTRA_OPTS", "/snap/bin"],
+])("an entry of a cron that is started with %s has the PATH %s", (flags, path) => {
+  expect(defaultPath(`[Service]\nExecStart=/usr/sbin/cron ${flags}\n`, variables)).toBe(path);
 });
 
 test.each([

@@ -47,7 +47,7 @@ function asInCron(entry: Entry, { name, home, machine, cron }: Importer): Fields
   );
   const own = {
     SHELL: "/bin/sh",
-    PATH: "/usr/bin:/bin",
+    PATH: cron.path,
     HOME: home,
     ...Object.fromEntries(written),
   };
