@@ -60,6 +60,7 @@ async function upload(client: Sender, afterPacking = () => {}) {
   let sentBytes = 0;
   await uploads.send({
     listNodes: () => expect.unreachable(),
+    whoAmI: () => expect.unreachable(),
     putUploadList: () => expect.unreachable("without a selected cluster, nothing is divided"),
     putUpload: (request) => {
       sentBytes += JobsService.putUpload.requestSerialize(request).length;

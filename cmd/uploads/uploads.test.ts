@@ -69,6 +69,7 @@ async function upload(client: Pick<Client, "putUpload">, path: string, own: Part
     ...client,
     putUploadList: () => expect.unreachable(),
     listNodes: () => expect.unreachable(),
+    whoAmI: () => expect.unreachable(),
   });
   return hash;
 }

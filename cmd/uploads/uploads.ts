@@ -224,7 +224,10 @@ export class Uploads {
    * Makes the caller's files available to the jobs: checks the machine of those with `here`, and
    * sends what was packed, each once. With `only`, just the blobs that this spec names.
    */
-  async send(client: UploadClient & Pick<Client, "listNodes">, only?: JobSpec): Promise<void> {
+  async send(
+    client: UploadClient & Pick<Client, "listNodes" | "whoAmI">,
+    only?: JobSpec,
+  ): Promise<void> {
     await checkCallersMachine(client, this.#context.invocation);
     for (const [hash, packed] of this.#unsent) {
       if (only !== undefined && !specBlobs(only).includes(hash)) continue;

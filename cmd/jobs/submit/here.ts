@@ -38,7 +38,7 @@ export const noteCallersMachine = (invocation: Invocation, directory: string): v
 
 /** Throws if a job that took its machine from the caller would run on another with that name. */
 export async function checkCallersMachine(
-  client: Pick<Client, "listNodes">,
+  client: Pick<Client, "listNodes" | "whoAmI">,
   invocation: Invocation,
 ): Promise<void> {
   const directories = [...(callersDirectories.get(invocation) ?? [])];

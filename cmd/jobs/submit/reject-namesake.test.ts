@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { MACHINE_LABEL } from "../../../engine/model/here.ts";
 import { BOOT_LABEL, SYSTEM_LABEL } from "../../../engine/model/node/machine-id.ts";
 import { Node } from "../../../proto/gen/nl/v1/nodes.ts";
-import { locateNodes } from "./reject-namesake.ts";
+import { locateNodes, usableBy } from "./reject-namesake.ts";
 
 const own = { [BOOT_LABEL]: "now", [SYSTEM_LABEL]: "laptop" };
 const rebooted = { ...own, [BOOT_LABEL]: "before" };
@@ -25,4 +25,10 @@ test.each<[string, ReturnType<typeof locateNodes>, readonly Node[]]>([
   expect(locateNodes(nodes, { name: "box", labels: own, directories: ["/home/bea"] })).toBe(
     location,
   );
+});
+
+test("another user's personal worker is no namesake", () => {
+  const nodes = [undefined, "user/bea", "user/ann"].map((owner) => ({ ...node(other), owner }));
+
+  expect(usableBy("bea", nodes)).toEqual(nodes.slice(0, 2));
 });

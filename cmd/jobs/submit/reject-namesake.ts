@@ -21,14 +21,16 @@ const POLL_MILLIS = 250;
 
 /** Throws if jobs that name this machine by its host name would run on another machine. */
 export async function rejectNamesake(
-  client: Pick<Client, "listNodes">,
+  client: Pick<Client, "listNodes" | "whoAmI">,
   directories: readonly string[],
 ): Promise<void> {
   const shell = { name: hostname(), labels: orNull(systemLabels) ?? {}, directories };
   const deadline = performance.now() + REBOOTED_MILLIS;
   for (; ; await Bun.sleep(POLL_MILLIS)) {
     const { nodes } = orFail(await client.listNodes());
-    const found = locateNodes(nodes, shell);
+    if (locateNodes(nodes, shell) === "here") return;
+    // Only this rare case is worth a second call.
+    const found = locateNodes(usableBy(orFail(await client.whoAmI()).user, nodes), shell);
     if (found === "here") return;
     if (found === "elsewhere" || performance.now() > deadline) break;
   }
@@ -38,6 +40,10 @@ export async function rejectNamesake(
     `change this machine's host name and run nl worker up; to run it there, write machine: ${shell.name} in a job file`,
   );
 }
+
+/** The personal worker of another user never gets the job, whatever its machine is called. */
+export const usableBy = (user: string, nodes: readonly Node[]): readonly Node[] =>
+  nodes.filter(({ owner }) => !owner || owner === `user/${user}`);
 
 /** `here` includes every case in which nothing shows otherwise. */
 export function locateNodes(
