@@ -57,6 +57,20 @@ test("no call is sent after the wait has ended", async () => {
   expect(calls).toBe(1);
 });
 
+test("a drain that waits for a lost node names the way out", async () => {
+  const node = { id: "w1", eligibility: "draining", liveness: "lost", running: 1, assigned: 0 };
+  const reported = new AbortController();
+  const onLeft = (left: string): void => reported.abort(left);
+  const limit = createWaitLimit(reported.signal);
+
+  await becomesDrained(
+    { listNodes: async () => ok({ nodes: [node as Node], index: 1 }) },
+    { nodeId: "w1", limit, onLeft, onUncopied: () => {} },
+  );
+
+  expect(reported.signal.reason).toContain("nl cluster leave w1");
+});
+
 test("a leaving node keeps the deadline of an earlier drain, unless another is given", () => {
   const node = { id: "n1", drainDeadlineAt: 0 };
   const drain = { message: "" };

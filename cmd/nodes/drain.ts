@@ -169,8 +169,14 @@ export async function becomesDrained(
   return false;
 }
 
-const remainingWork = ({ running, assigned }: Node): string =>
-  running + assigned === 0 ? "copying its data to other nodes" : `${running + assigned} left`;
+function remainingWork({ id, liveness, running, assigned }: Node): string {
+  if (running + assigned === 0) return "copying its data to other nodes";
+  const left = `${running + assigned} left`;
+  // A job that outlives the lease cannot be stopped from here, so no deadline ends this wait.
+  return liveness === "lost"
+    ? `${left} until the node returns (if it will not: nl cluster leave ${id})`
+    : left;
+}
 
 function isDrained(node: Node, onUncopied: Emptying["onUncopied"]): boolean {
   const { id, eligibility, liveness, uncopiedData } = node;
