@@ -190,8 +190,11 @@ test.skipIf(isMissing("rsync", "postgres"))(
     const codes = [await send("a", "1"), await send("b", "2", "'bad'"), await send("c", "3")];
     for (const path of globSync(`${cwd}/loading/*/b`)) rmSync(path);
     codes.push(await send("b", "2"), await send("a", "4"));
+    // Without its last 8 bytes, gunzip writes all of a file before it fails.
+    writeFileSync(`${cwd}/inbox/cut`, Bun.gzipSync("INSERT INTO days VALUES (5);\n").slice(0, -8));
+    codes.push((await load([])).code);
 
-    expect(codes).toEqual([0, 1, 1, 0, 0]);
+    expect(codes).toEqual([0, 1, 1, 0, 0, 1]);
     expect(await postgres.query("SELECT array_agg(day ORDER BY day) FROM days")).toBe("{1,2,3,4}");
   },
 );
