@@ -8,7 +8,9 @@ import type { Fact } from "../state/fact.ts";
 import { DEAD_LETTER } from "../state/jobs/dead-letter.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { mayReceive } from "../state/nodes/personal-workers.ts";
-import type { NodeRequirements } from "../state/store/demand.ts";
+import { isAway } from "../state/schedules/absence.ts";
+import { SCHEDULE } from "../state/schedules/schedule.ts";
+import { type Demand, readDemand } from "../state/store/demand.ts";
 import { scalarGauge } from "./gauges.ts";
 
 /** From a second to a day: jobs are scripts, not requests. */
@@ -155,7 +157,7 @@ export function jobGauges(
     register,
     "nl_jobs_runnable",
     "Pending jobs that are not held, or waiting for other jobs, a retry or a personal worker",
-    () => view().countReady(now()) - countPersonal(view(), now()),
+    () => countRunnable(view(), now()),
   );
   scalarGauge(register, "nl_cluster_paused", "1 while the cluster is paused", () =>
     Number(currentPause(view()) !== undefined),
@@ -168,19 +170,25 @@ export function jobGauges(
   );
 }
 
-/** The ready jobs that only a personal worker can run. A closed laptop is no outage. */
-function countPersonal(view: ClusterView, now: UnixMillis): number {
-  if (view.nodes.size === view.commonNodes.size) return 0;
-  const nodes = [...view.nodes.values()];
-  const isPersonal = (requirements: NodeRequirements): boolean => {
-    const { needs, principal } = requirements;
-    const suitable = nodes.filter(
+/** A schedule whose times wait for an absent node counts as one job. A closed laptop is no outage. */
+function countRunnable(view: ClusterView, now: UnixMillis): number {
+  const nodes = view.nodes.size === view.commonNodes.size ? [] : [...view.nodes.values()];
+  const isPersonal = ({ requirements }: Demand): boolean => {
+    const { needs, principal, hereLevel } = requirements;
+    const suitable = (hereLevel ? nodes : []).filter(
       (node) => mayReceive(node, requirements) && firstLack(needs, node.labels, principal) === null,
     );
     return suitable.length > 0 && suitable.every(({ owner }) => owner !== undefined);
   };
   const { due, rows } = view.readyKinds(now);
-  return [...due, ...Iterator.from(rows).flatMap(({ kinds }) => kinds)]
-    .filter(({ demand: { requirements } }) => requirements.hereLevel && isPersonal(requirements))
+  const personal = [...due, ...Iterator.from(rows).flatMap(({ kinds }) => kinds)]
+    .filter(({ demand }) => isPersonal(demand))
     .reduce((sum, kind) => sum + 1 + [...Iterator.from(kind.others())].length, 0);
+  const deferred = [...view.records(SCHEDULE).values()].filter(
+    (one) =>
+      isAway(one) &&
+      one.waiting.length > 0 &&
+      !one.jobs.some(({ spec }) => isPersonal(readDemand(spec, one.principal))),
+  );
+  return view.countReady(now) - personal + deferred.length;
 }

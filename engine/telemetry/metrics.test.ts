@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from "bun:test";
-import { PERSONAL_LEVEL } from "../model/feature-level.ts";
+import { FEATURE_LEVEL, PERSONAL_LEVEL } from "../model/feature-level.ts";
 import { NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
 import type { Command } from "../state/command.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
@@ -244,6 +244,17 @@ describe("metrics", () => {
     cluster.submit(4);
 
     expect(await metrics.text()).toContain("nl_jobs_runnable 2\n");
+  });
+
+  test("count a time that waits for an absent node as runnable", async () => {
+    const nightly = new TestSchedule({}, FEATURE_LEVEL);
+    cluster = nightly;
+    nightly.run({ kind: "note-absence", name: "nightly", awaited: "n1", holdsFirstSteps: true });
+
+    nightly.fire(1);
+
+    expect(nightly.state.jobs.size).toBe(0);
+    expect(await metrics.text()).toContain("nl_jobs_runnable 1\n");
   });
 
   test("count calls by method and outcome, and authentications", async () => {
