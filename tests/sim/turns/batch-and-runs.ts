@@ -53,6 +53,7 @@ class BatchAndRuns implements ScheduleWorkload {
   readonly #commands: RepeatedCommands;
   readonly #stuck: readonly SubmittedJob[];
   readonly #batch: readonly SubmittedJob[];
+  #hasSchedules = false;
   #hasEnded = false;
 
   constructor(cluster: SimCluster<SimNode>, random: SimRandom) {
@@ -68,9 +69,7 @@ class BatchAndRuns implements ScheduleWorkload {
   }
 
   start(): void {
-    this.#commands.until({ kind: "submit-jobs", jobs: [...this.#stuck, ...this.#batch] }, () => {
-      for (const name of SCHEDULES) this.#putSchedule(name);
-    });
+    this.#send({ kind: "submit-jobs", jobs: [...this.#stuck, ...this.#batch] });
   }
 
   /** The schedules continue until the batch has ended. */
@@ -79,6 +78,12 @@ class BatchAndRuns implements ScheduleWorkload {
   onFacts(_: readonly Fact[], view: ClusterView): void {
     if (this.#hasEnded || this.#commands.unanswered > 0) return;
     const starts = this.#batch.flatMap(({ jobId }) => view.attemptsOf(jobId)[0]?.fence ?? []);
+    // Until its node has first registered, a run competes with no job.
+    if (!this.#hasSchedules) {
+      this.#hasSchedules = starts.length > 0;
+      if (this.#hasSchedules) for (const name of SCHEDULES) this.#putSchedule(name);
+      return;
+    }
     const runs = [...view.jobs.values()].filter(({ scheduled }) => scheduled !== null);
     mustTakeTurns(view, runs, starts);
     if (starts.length < BATCH_SIZE) return;
