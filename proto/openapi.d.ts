@@ -92,7 +92,7 @@ export type JobDocument = {
   readonly artifacts?: ReadonlyArray<string>;
   /** With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`) */
   readonly resumes?: boolean;
-  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`) */
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`) */
   readonly result?: string | {
     readonly from: "stdout";
     readonly format?: "json" | "text" | "lines";
@@ -496,7 +496,7 @@ export type StepDocument = {
   readonly artifacts?: ReadonlyArray<string>;
   /** With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`) */
   readonly resumes?: boolean | Placeholder;
-  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`) */
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`) */
   readonly result?: string | {
     readonly from: "stdout" | Placeholder;
     readonly format?: "json" | "text" | "lines" | Placeholder;
@@ -789,7 +789,7 @@ export type JobDefinition = {
   readonly artifacts?: ReadonlyArray<string>;
   /** With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`) */
   readonly resumes?: boolean;
-  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`) */
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`) */
   readonly result?: string | {
     readonly from: "stdout";
     readonly format?: "json" | "text" | "lines";

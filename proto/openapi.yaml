@@ -3508,7 +3508,7 @@ components:
           description: "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)"
           type: boolean
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)"
           anyOf:
             - type: string
             - type: object
@@ -4738,7 +4738,7 @@ components:
           description: "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)"
           type: boolean
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)"
           anyOf:
             - type: string
             - type: object
@@ -6339,7 +6339,7 @@ components:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)"
           anyOf:
             - type: string
             - type: object
@@ -9020,7 +9020,7 @@ components:
           description: "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)"
           type: boolean
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)"
           anyOf:
             - type: string
             - type: object
@@ -11432,7 +11432,7 @@ components:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)"
           anyOf:
             - type: string
             - type: object

@@ -94,7 +94,7 @@ export const FILE_FIELDS = {
     default: "",
     level: 3,
     description:
-      "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help flows`)",
+      "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)",
   },
   resultFormat: {
     type: "choice",
