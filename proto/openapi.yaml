@@ -8736,7 +8736,7 @@ components:
               - detail
               - remedy
             additionalProperties: {}
-          description: Runs that wait for their needs
+          description: Runs that wait for their needs or nodes
         incompleteUntil:
           type: string
           format: date-time
