@@ -15,7 +15,7 @@ const GUEST: MemoryGuest = {
   extraModules: ["loop", "quota_tree", "quota_v2"],
 };
 
-/** The user has 96 MiB of files. Her soft limit is 64 MiB. */
+/** The user has 96 MiB of files. Her soft limit is 64 MiB, and so is that of her group. */
 const SCRIPT = `set -e
 mount -t tmpfs shm /dev/shm
 echo ada:x:1000:1000::/home/ada:/bin/sh >>/etc/passwd
@@ -32,9 +32,10 @@ try() {
 }
 truncate -s 8G /tmp/disk
 mkfs.ext4 -q -O quota,^has_journal -T largefile /tmp/disk
-mount -o loop,usrquota /tmp/disk /home
+mount -o loop,usrquota,grpquota /tmp/disk /home
 install -d -o 1000 -g 1000 $HOME
 setquota -u ada 64M 4G 0 0 /home
+setquota -g 1000 64M 4G 0 0 /home
 ada fallocate -l 96M large
 try "within the grace time"
 setquota -u ada 64M 80M 0 0 /home
@@ -45,7 +46,10 @@ setquota -t 1 1 /home
 setquota -u ada 0 0 0 0 /home
 setquota -u ada 64M 4G 0 0 /home
 sleep 2
-try "after the grace time"`;
+try "after the grace time"
+setquota -u ada 0 0 0 0 /home
+setquota -g 1000 0 80M 0 0 /home
+try "beyond the hard limit of the group"`;
 
 const files = mkdtempSync(join(tmpdir(), "nl-quotas-"));
 afterAll(() => rmSync(files, { recursive: true }));
@@ -60,5 +64,6 @@ test("jobs run beyond a soft quota for as long as the kernel allows writes", asy
     "within the grace time: the shell writes, a job runs",
     "without enforcement: the shell writes, a job runs",
     "after the grace time: the shell fails, a job fails",
+    "beyond the hard limit of the group: the shell fails, a job fails",
   ]);
 });
