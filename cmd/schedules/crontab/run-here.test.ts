@@ -65,3 +65,15 @@ test.each([
 ])("reports an entry that CRON_TZ=%s moves from where cron started it", (zone, count) => {
   expect(importHere(`CRON_TZ=${zone}\n@daily a`).warnings).toHaveLength(count);
 });
+
+test("reports once that the machine's proxy has a credential", () => {
+  const text = "@daily a\n@hourly b";
+  const items = readCrontab({ file: "tab", text, hasUsers: false, timezone: "UTC" });
+  const proxied = { ...cron, variables: { https_proxy: "http://a:b@proxy", MAIL: "a@b" } };
+
+  const imported = runHere(items, { path: "/tab", importer: { ...importer, cron: proxied } });
+
+  expect(imported.filter(({ kind }) => kind === "warning")).toMatchObject([
+    { message: expect.stringContaining("https_proxy") },
+  ]);
+});

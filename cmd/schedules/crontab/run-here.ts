@@ -1,3 +1,4 @@
+import { hasProxyCredential, isProxyVariable } from "../../../engine/model/proxy-variables.ts";
 import { isZoneOfCron, type MachineCron } from "./machine-cron.ts";
 import type { Fields, Item } from "./read-crontab.ts";
 import { suggestAlternative } from "./variables.ts";
@@ -24,12 +25,19 @@ export function runHere(
   { path, importer }: { readonly path: string; readonly importer: Importer },
 ): readonly Item[] {
   const owner = SPOOLED.exec(path)?.[1] ?? importer.name;
+  const first = items.find(
+    (item) => item.kind === "entry" && (item.user || owner) === importer.name,
+  );
   return items.flatMap((item): readonly Item[] => {
     if (item.kind === "warning" && item.message.endsWith(SANDBOX_ADVICE)) return [];
     if (item.kind !== "entry") return [item];
     const user = item.user || owner;
     if (user === importer.name)
-      return [...zoneWarnings(item, importer), { ...item, fields: asInCron(item, importer) }];
+      return [
+        ...(item === first ? credentialWarnings(item, importer) : []),
+        ...zoneWarnings(item, importer),
+        { ...item, fields: asInCron(item, importer) },
+      ];
     const message = `stays in a sandbox, because it ran as ${user}`;
     return [{ kind: "warning", where: item.where, message }, item];
   });
@@ -62,4 +70,13 @@ function zoneWarnings({ where, variables }: Entry, { cron }: Importer): readonly
   if (zone === undefined || !cron.isDebian || isZoneOfCron(cron, zone)) return [];
   const message = `now starts in ${zone}, but this machine's cron ignored CRON_TZ; to keep its times, remove that line`;
   return [{ kind: "warning", where, message }];
+}
+
+/** The user has not written these, and the imported file may go into a repository. */
+function credentialWarnings({ where }: Entry, { cron }: Importer): readonly Item[] {
+  const names = Object.entries(cron.variables)
+    .filter(([name, value]) => isProxyVariable(name) && hasProxyCredential(value))
+    .map(([name]) => name);
+  const message = `each job gets this machine's ${names.join(", ")} with its credential; move that to a secret (nl help secrets)`;
+  return names.length === 0 ? [] : [{ kind: "warning", where, message }];
 }
