@@ -105,7 +105,7 @@ describe("the built binary", () => {
     await terminal.type(`cd ${empty}; ${binary} top`);
     await terminal.press("Enter");
 
-    const screen = await terminal.untilShows(/▲ leader.*live via n\d/);
+    const screen = await terminal.untilShows(/live via n1.*n1 +● server +ready/s);
     await terminal.type("q");
     await terminal.untilShows(/^ready>$/m);
 

@@ -69,7 +69,8 @@ const FILES = [
 
 /** Files that are never read at startup. `nl audit verify` detects changes to the audit log. */
 const AUDIT = ["audit/applied.jsonl", "audit/refused.jsonl", "audit/seen"];
-const UNREAD = ["nl.log", "ballast", "ballast-log", ...AUDIT];
+/** `absences` is empty in a complete cluster, so it has no bit to flip. */
+const UNREAD = ["nl.log", "ballast", "ballast-log", "absences", ...AUDIT];
 
 describe("flipped bits in a full node", () => {
   test("are tried in every file of its directory", () => {

@@ -24,6 +24,6 @@ test("the first start of an earlier release's cluster lists the affected schedul
   await cluster.nl(["down"]);
   const second = await cluster.nl(up);
 
-  expect(first.stderr).toMatch(/schedule stock: .* set alert.done_from: "19:00"/);
+  expect(first.stderr).toMatch(/schedule stock: .* set alert.done_from: "19:00"/s);
   expect(second).toMatchObject({ code: 0, stderr: expect.not.stringContaining("done_by") });
 });
