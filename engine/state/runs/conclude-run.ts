@@ -15,6 +15,7 @@ import {
   firstWithOlderInput,
   leftOutSteps,
   partialInput,
+  unusedHandlers,
 } from "./flow-work.ts";
 import { wouldMoveCursor } from "./held-cursor.ts";
 import { leftoverRemarks } from "./leftover-remarks.ts";
@@ -110,7 +111,8 @@ function rerunObstacles(
   // Without a cursor, no later run does the work of a step that stays skipped.
   const unblocked = run.carry ? undefined : firstUnblocked(steps);
   const stays = run.carry ? "" : "NL_PREVIOUS_AT";
-  const behind = unblocked ?? firstOutOfDate(steps) ?? firstWithOlderInput(steps);
+  const behind =
+    unblocked ?? firstOutOfDate(steps, unusedHandlers(steps)) ?? firstWithOlderInput(steps);
   return [
     ...(changed === undefined ? [] : [remark("changed-step", changed, stays)]),
     ...listOf(behind && remark(unblocked ? "still-skipped" : "out-of-date", behind.name, stays)),

@@ -88,9 +88,9 @@ export function emptyAfterWork(steps: Steps, isRunEmpty: boolean): Remark | unde
 }
 
 /** A skipped step counts too: with the newer work before it, it might have run. */
-export function firstOutOfDate(steps: Steps): StepOutcome | undefined {
+export function firstOutOfDate(steps: Steps, ignored: Steps = []): StepOutcome | undefined {
   const regular = new Set(regularSteps(steps));
-  return steps.find(
+  return [...new Set(steps).difference(new Set(ignored))].find(
     (step) => step.outOfDate.length > 0 && (isCompleted(step) || regular.has(step)),
   );
 }
@@ -151,6 +151,12 @@ function lastSteps(steps: Steps): Steps {
 }
 
 function regularSteps(steps: Steps): Steps {
+  const handlers = new Set(unusedHandlers(steps));
+  return steps.filter((step) => !step.isFinally && !step.allowFailure && !handlers.has(step));
+}
+
+/** The failure handlers of steps that have not failed, or were repaired, and what follows them. */
+export function unusedHandlers(steps: Steps): Steps {
   const handlers = new Set<number>();
   const isHandler = (position: number): boolean => handlers.has(position);
   for (const [position, step] of steps.entries()) {
@@ -159,7 +165,7 @@ function regularSteps(steps: Steps): Steps {
     const isUnused = at(steps, failure).some(({ status }) => status !== "failed");
     if (isUnused || followsHandlers) handlers.add(position);
   }
-  return steps.filter((step, i) => !step.isFinally && !step.allowFailure && !isHandler(i));
+  return steps.filter((_, position) => isHandler(position));
 }
 
 /** The dependencies because of which a step was skipped. */

@@ -16,6 +16,9 @@ const FORMER_FAILURES = [
   ["a file that arrives in the evening", 6, "recovery: load done_by remains"],
 ] as const;
 
+test("a failure handler that has run does not hold the cursor after a repair", () =>
+  check(5_542, 1));
+
 async function check(from: number, count: number): Promise<void> {
   const { value: failure } = await compareSeeds({ from, count }, FEATURE_LEVEL).next();
   expect(failure?.kind, failure && (await explain(failure, FEATURE_LEVEL))).toBeUndefined();
