@@ -166,8 +166,15 @@ function leave({ fleet, random }: Scene, site: Site): void {
   }
 }
 
-function startEndless({ jobs }: Scene, job: Omit<HereJob, "script">): JobId {
+/** Lost messages alone can end a lease, which fails a job with `on_lost: fail`. */
+function startEndless(scene: Scene, job: Omit<HereJob, "script">): JobId {
+  const { jobs, client } = scene;
   const jobId = jobs.submit({ ...job, killGraceMillis: 1_000, script: ENDLESS });
-  jobs.awaitState(jobId, "running");
-  return jobId;
+  const hasLostLease = (): boolean =>
+    job.onLost === "fail" && client.view().attemptsOf(jobId)[0]?.end === "lease-lost";
+  client.await("jobs make progress", () => {
+    const state = jobs.stateOf(jobId);
+    return state === "running" || hasLostLease() ? "" : `${jobId} is ${state}, not running`;
+  });
+  return hasLostLease() ? startEndless(scene, job) : jobId;
 }

@@ -120,7 +120,7 @@ export class SimNode implements Driver {
       version: VERSION,
       replica: this.replica,
       clock,
-      timers,
+      timers: this.#afterStart(timers),
       random,
       logger,
       settings: {
@@ -167,6 +167,18 @@ export class SimNode implements Driver {
   suspects(): ReadonlySet<NodeId> {
     const silent = [...this.duties.contacts()].filter(([, { suspect }]) => suspect);
     return new Set(silent.map(([nodeId]) => nodeId));
+  }
+
+  /** A real node has no leader duties until its replica has started, so none of their timers fires. */
+  #afterStart(timers: Timers): Timers {
+    const after: Timers["after"] = (millis, callback) => {
+      let cancel = timers.after(millis, () => {
+        if (this.#isStarted) callback();
+        else cancel = after(millis, callback);
+      });
+      return () => cancel();
+    };
+    return { after, soon: (callback) => timers.soon(callback) };
   }
 
   #observedTimers(timers: Timers): Timers {
