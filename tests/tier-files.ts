@@ -76,5 +76,6 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "tests/cluster/slow-links.test.ts",
     "tests/cluster/upgrade-aged.test.ts",
     "tests/cluster/upgrade-earlier.test.ts",
+    "tests/cluster/worker-identity.test.ts",
   ],
 };

@@ -57,13 +57,15 @@ export const INTEGRATION_AREAS = areasIn("tests/integrations", {
     "cmd/cluster/add/ cmd/cluster/outdated-servers.ts engine/api/notifications/ engine/model/node/shared-settings.ts",
   "container-owners": DOCKER,
   "cron-comparison":
-    "engine/leader/ engine/scheduler/ engine/state/{jobs,nodes,schedules}/ engine/executor/ " +
+    "engine/leader/ engine/scheduler/ engine/executor/ " +
+    "engine/state/jobs/ engine/state/nodes/ engine/state/schedules/ " +
     "cmd/worker/ tests/integrations/cron/",
   "cron-import": "cmd/schedules/crontab/ cmd/schedules/schedule-import.ts engine/task-host/here/",
   "docker-users": DOCKER,
   "first-machine": "cmd/nodes/ cmd/cluster/add/ engine/leader/blobs/",
   "gnu-parallel": "cmd/map/ engine/leader/arrays/ engine/task-host/drivers/warm/",
-  "guide-recipes": "cmd/help/ cmd/cli/completion.ts cmd/dev-cluster/ tests/integrations/cron/",
+  "guide-recipes":
+    "cmd/help/{alerts,getting-started,incremental,job-settings,operations,python,repairs,replace-cron,schedules}.md cmd/cli/completion.ts cmd/dev-cluster/ tests/integrations/cron/",
   lintian: PACKAGE,
   "lost-machines":
     "engine/leader/losses/ engine/leader/{plan,reconcile}-members.ts " +

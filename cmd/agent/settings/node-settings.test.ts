@@ -290,7 +290,7 @@ test("accepts every recipe for single sign-on in the manual", async () => {
   const printed = [];
   for (const file of files) printed.push((await settled({ file })).printed);
 
-  expect(printed).toEqual(["", "", "", "", ""]);
+  expect(printed).toEqual(["", "", "", ""]);
 });
 
 const MAIL = "notify-from: nl@example.com\nnotify-domain: [Example.com]\n";

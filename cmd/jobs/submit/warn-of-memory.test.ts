@@ -10,15 +10,22 @@ let repository: Repository;
 
 const nl = (words: readonly string[], stdin = "") => repository.nl(words, { stdin, user: "admin" });
 
+async function limitsOf(...flags: string[]) {
+  const { out: id } = await nl(["submit", "--wait", "--priority", "99", ...flags, "--", "true"]);
+  const { out, err } = await nl(["inspect", id.trim()]);
+  return [JSON.parse(out).attempts[0].limits, err];
+}
+
 beforeAll(async () => {
   repository = await Repository.start();
   repository.tasks.runMillis = 1;
   repository.tasks.limits = ["pids"];
   repository.tasks.disconnect();
   repository.tasks.connect();
-  await until("the node reports its limits", async () =>
-    (await nl(["submit", "--memory", "64Mi", "--", "true"])).err.includes(WARNING),
-  );
+  await until("the node reports its limits", async () => {
+    const [limits] = await limitsOf("--pids", "9");
+    return limits?.pids === "kernel";
+  });
 });
 
 afterAll(() => repository.stop());
@@ -54,12 +61,6 @@ test("many lines get one warning", async () => {
 });
 
 test("nl inspect prints how the specified limits were enforced, and no others", async () => {
-  const limitsOf = async (...flags: string[]) => {
-    const { out: id } = await nl(["submit", "--wait", "--priority", "99", ...flags, "--", "true"]);
-    const { out, err } = await nl(["inspect", id.trim()]);
-    return [JSON.parse(out).attempts[0].limits, err];
-  };
-
   expect(await limitsOf()).toEqual([undefined, ""]);
   expect(await limitsOf("--memory", "64Mi", "--pids", "9")).toEqual([
     { memory: "none", pids: "kernel" },

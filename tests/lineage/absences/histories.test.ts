@@ -161,7 +161,7 @@ async function violations(seed: number, level: number): Promise<readonly string[
 test(`every promise holds in ${HISTORIES} histories`, async () => {
   for (let seed = 1; seed <= HISTORIES; seed++)
     expect(await violations(seed, FEATURE_LEVEL)).toEqual([]);
-}, 600_000);
+});
 
 test.each([
   ["newest", 5],
