@@ -120,7 +120,11 @@ describe.skipIf(isMissing("sandbox", "curl", "git", "sqlite"))("the guide", () =
 
   test.each([
     ["inbox", "its directory is missing", "mv inbox inbox.away"],
-    ["orders", "its table was emptied", "sqlite3 shop.db 'DELETE FROM orders'"],
+    [
+      "orders",
+      "its ids were reset",
+      "sqlite3 shop.db 'DELETE FROM orders; DELETE FROM sqlite_sequence'",
+    ],
     ["orders", "its database is missing", "rm shop.db"],
   ])("the schedule %s fails if %s", (name, _, damage) => inShop(damage, runFails(name)));
 
