@@ -10,8 +10,8 @@ import type { ClusterView } from "../../engine/state/cluster-state.ts";
 import { NEVER_RUN } from "../../engine/state/jobs/attempts/never-run.ts";
 import { encodeSpec } from "../../engine/state/jobs/spec-codec.ts";
 import { node, START, specWith, TestCluster } from "../../engine/state/testing/test-cluster.ts";
+import { threadCpuMillis } from "./lab/cpu-time.ts";
 import { mintId } from "./lab/single-replica.ts";
-import { threadCpuMillis } from "./lab/thread-cpu.ts";
 import type { BenchOptions } from "./options.ts";
 
 const JOBS = Number(process.env["NL_BENCH_JOBS"] ?? 500_000);

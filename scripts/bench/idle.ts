@@ -1,8 +1,7 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
+import { processCpuMillis } from "./lab/cpu-time.ts";
 
 export type Usage = { readonly anonymousBytes: number; readonly cpuMillis: number };
-
-const NANOS_A_MILLI = 1e6;
 
 /**
  * The anonymous memory and CPU time so far of a process, from /proc; Linux only. RSS would add the
@@ -11,18 +10,7 @@ const NANOS_A_MILLI = 1e6;
 export function usageOf(pid: number): Usage {
   const status = readFileSync(`/proc/${pid}/status`, "latin1");
   const kilobytes = Number(/^RssAnon:\s+(\d+) kB$/m.exec(status)?.[1] ?? Number.NaN);
-  const threads = readdirSync(`/proc/${pid}/task`);
-  const nanos = threads.reduce((sum, thread) => sum + nanosOf(`/proc/${pid}/task/${thread}`), 0);
-  return { anonymousBytes: kilobytes * 1024, cpuMillis: nanos / NANOS_A_MILLI };
-}
-
-/** Exact, unlike `stat`, whose 10 ms ticks overstate threads that wake up often. */
-function nanosOf(directory: string): number {
-  try {
-    return Number(readFileSync(`${directory}/schedstat`, "latin1").split(" ")[0]);
-  } catch {
-    return 0; // The thread has exited.
-  }
+  return { anonymousBytes: kilobytes * 1024, cpuMillis: processCpuMillis(pid) };
 }
 
 /** The share of one core that a process uses over the next `seconds`, with its memory at the end. */

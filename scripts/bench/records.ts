@@ -19,8 +19,8 @@ import { ListFlowsRequest } from "../../proto/gen/nl/v1/flows.ts";
 import { GetScheduleRequest } from "../../proto/gen/nl/v1/schedules.ts";
 import { ALICE, ApiCluster } from "../../tests/lineage/api-cluster.ts";
 import { Leader } from "../../tests/lineage/weeks/leader.ts";
+import { threadCpuMillis } from "./lab/cpu-time.ts";
 import { mintId } from "./lab/single-replica.ts";
-import { threadCpuMillis } from "./lab/thread-cpu.ts";
 
 const SCHEDULES = Number(process.env["NL_BENCH_SCHEDULES"] ?? 1_000);
 const FLOWS = 100 * SCHEDULES;

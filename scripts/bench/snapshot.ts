@@ -6,6 +6,7 @@ import type { Replica } from "../../engine/replica/replica.ts";
 import type { HeldSnapshot } from "../../engine/replica/snapshots/snapshot-holds.ts";
 import { SnapshotFiles } from "../../engine/storage/snapshots/snapshot-files.ts";
 import { CallbackMeter } from "./lab/callback-meter.ts";
+import { threadCpuMillis } from "./lab/cpu-time.ts";
 import { FakeLeader } from "./lab/fake-leader.ts";
 import type { Lab } from "./lab/lab.ts";
 import {
@@ -22,7 +23,6 @@ import {
   until,
 } from "./lab/single-replica.ts";
 import { millis, percentile, table } from "./lab/statistics.ts";
-import { threadCpuMillis } from "./lab/thread-cpu.ts";
 import type { BenchOptions } from "./options.ts";
 
 /**

@@ -5,8 +5,8 @@ import { nativeWidth } from "../../tui/native-width.ts";
 import { ROWS_MAX } from "../../tui/read-matches.ts";
 import { TopStore } from "../../tui/store.ts";
 import { fakeTerminal } from "../../tui/testing/fake-terminal.ts";
+import { threadCpuMillis } from "./lab/cpu-time.ts";
 import { percentile } from "./lab/statistics.ts";
-import { threadCpuMillis } from "./lab/thread-cpu.ts";
 
 const JOBS = 10_000;
 const PRESSES = 100;

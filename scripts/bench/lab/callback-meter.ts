@@ -1,4 +1,4 @@
-import { threadCpuMillis } from "./thread-cpu.ts";
+import { threadCpuMillis } from "./cpu-time.ts";
 
 type AnyFunction = (...args: never[]) => unknown;
 
