@@ -111,8 +111,9 @@ function rerunObstacles(
   // Without a cursor, no later run does the work of a step that stays skipped.
   const unblocked = run.carry ? undefined : firstUnblocked(steps);
   const stays = run.carry ? "" : "NL_PREVIOUS_AT";
-  const behind =
-    unblocked ?? firstOutOfDate(steps, unusedHandlers(steps)) ?? firstWithOlderInput(steps);
+  // These follow the run's outcome, and not its rows.
+  const ignored = [...unusedHandlers(steps), ...steps.filter(({ isFinally }) => isFinally)];
+  const behind = unblocked ?? firstOutOfDate(steps, ignored) ?? firstWithOlderInput(steps);
   return [
     ...(changed === undefined ? [] : [remark("changed-step", changed, stays)]),
     ...listOf(behind && remark(unblocked ? "still-skipped" : "out-of-date", behind.name, stays)),

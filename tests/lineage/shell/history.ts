@@ -164,6 +164,7 @@ export class History {
       messages: this.#messages.splice(0),
       failed: final.flatMap(({ task, result }) => (result === "failed" ? task.at : [])),
       missed: missedTimes({ scenario, times: due.map((at) => ({ at, work: log.workOf(at) })) }),
+      hasSuccess: final.some(({ task }) => log.workOf(task.at) !== "failed"),
       hasDeadline: nextHour([DEADLINE_HOUR], this.#checkedAt) < nl.now,
       before,
       after: expectedAlerts(scenario, log, nl.now),

@@ -9,6 +9,8 @@ export type Interval = {
   /** The times whose step has failed its last attempt, and those that were lost in an outage. */
   readonly failed: readonly number[];
   readonly missed: readonly number[];
+  /** Whether every step of some time has ended well. */
+  readonly hasSuccess: boolean;
   /** Whether a deadline has passed. */
   readonly hasDeadline: boolean;
   /** Before nl had done anything, and afterwards. */
@@ -34,6 +36,7 @@ export class MessageCheck {
       const begins = message.alert.state === "firing";
       yield* this.#checkChange(interval, { alert, begins, detail: message.alert.detail });
       if (begins) reported.add(alert);
+      else if (interval.after.get(alert) === "must") reported.delete(alert);
     }
     yield* this.#checkFailures(interval);
     for (const alert of new Set(this.#required(interval)).difference(reported))
@@ -65,7 +68,9 @@ export class MessageCheck {
       this.#required(interval).includes(alert) ||
       (alert === "report stuck" && failed.length > 0);
     if (begins && !hasCause) yield { promise: "quiet", what: `${alert} has no cause`, detail };
-    if (!begins && after.get(alert) === "must")
+    // A success ends `failing`. If the next run fails at once, `#required` expects it again.
+    const hasEnded = alert === "load failing" && interval.hasSuccess;
+    if (!begins && after.get(alert) === "must" && !hasEnded)
       yield { promise: "messages", what: `${alert} ends too early`, detail };
     if (begins) this.active.add(alert);
     else this.active.delete(alert);

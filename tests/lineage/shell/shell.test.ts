@@ -16,8 +16,11 @@ const FORMER_FAILURES = [
   ["a file that arrives in the evening", 6, "recovery: load done_by remains"],
 ] as const;
 
-test("a failure handler that has run does not hold the cursor after a repair", () =>
-  check(5_542, 1));
+test.each([
+  ["a failure handler that has run does not hold the cursor after a repair", 5_542],
+  ["a step in finally does not hold the cursor after a repair", 19_859],
+  ["a success between two failures ends the alert, and it begins again", 16_235],
+])("%s", (_, seed) => check(seed, 1));
 
 async function check(from: number, count: number): Promise<void> {
   const { value: failure } = await compareSeeds({ from, count }, FEATURE_LEVEL).next();
