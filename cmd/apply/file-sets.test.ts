@@ -305,6 +305,7 @@ describe("paths and values", () => {
     ["here: nope, run: ./x", "here: d/nope does not exist"],
     ["here: ., run: ./nope.sh", "run: ./nope.sh does not exist in d"],
     ["here: ., run: nope --all", "run: nope is not in the job's PATH"],
+    ["here: ., run: /nope.sh", "run: /nope.sh does not exist ["],
     ["upload: src, run: python3 nope.py", "run: nope.py does not exist in d/src"],
     ["upload: src, run: ./x.sh", "run: ./x.sh is not executable"],
     [

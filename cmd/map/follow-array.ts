@@ -26,7 +26,6 @@ import { endSentence } from "../jobs/job-exit-code.ts";
 import { NotePrinter } from "../jobs/notes/note-printer.ts";
 import { ArrayProgress } from "./array-progress.ts";
 import { describeFailure, ElementProblems, finishedCount } from "./array-report.ts";
-import { ContainerHint } from "./container-hint.ts";
 import { ElementOutput } from "./element-output.ts";
 import { LiveLines } from "./live-lines.ts";
 
@@ -63,7 +62,6 @@ export async function followArray(following: Following): Promise<number> {
   const { client, world, jobId, isTagged, cancels } = following;
   const problems = { failures: new ElementProblems(), gaps: new ElementProblems() };
   const progress = new ArrayProgress(following);
-  const containers = new ContainerHint(following, () => progress.clear());
   using notes = new NotePrinter(world, () => progress.clear());
   using live = liveLines(following, (job, lines) => output.printLines(job, lines));
   const reader = live ?? client;
@@ -81,7 +79,6 @@ export async function followArray(following: Following): Promise<number> {
       const { array, elements, done } = batch;
       await output.print(elements, world.interrupted);
       addOutcomes(elements, problems.failures, world.interrupted.aborted ? null : notes);
-      await containers.review(batch);
       if (array === undefined) continue;
       if (done) {
         progress.clear();

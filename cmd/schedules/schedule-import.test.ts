@@ -7,7 +7,6 @@ import type { UnixMillis } from "../../engine/model/ids.ts";
 import { readDesiredFiles } from "../apply/desired-set.ts";
 import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
-import { REDIRECT_WARNING } from "./crontab/command-warnings.ts";
 import { readCrontab } from "./crontab/read-crontab.ts";
 import { scheduleImport } from "./schedule-import.ts";
 
@@ -71,7 +70,7 @@ test("the output is a file for nl apply, with each schedule named after its comm
 
   expect({ code, err }).toEqual({
     code: 0,
-    err: `standard input, line 2: ${REDIRECT_WARNING}\nthese jobs run in a sandbox; to run them as cron does, add --here\n`,
+    err: "these jobs run in a sandbox; to run them as cron does, add --here\n",
   });
   expect(resources.map(({ name }) => name)).toEqual([
     ...["backup", "backup-incremental", "artisan-schedule-run", "pg_dump", "report", "curl"],
@@ -299,19 +298,6 @@ test("the line that starts nl at boot is neither converted nor an error", async 
 });
 
 describe("differences from cron", () => {
-  test.each([
-    ["job >>job.log 2>&1", 1],
-    ["job >job.log", 1],
-    ["job 2>/dev/null", 1],
-    ["pg_dump shop >shop.sql", 0],
-    ["job 2>&1", 0],
-    ["echo '>>' done", 0],
-  ])("two lines of %s get %d notes on their output", async (command, count) => {
-    const { err } = await imported(`@daily ${command}\n@hourly ${command}\n`, { here: true });
-
-    expect(err.split("nl logs and failure messages")).toHaveLength(count + 1);
-  });
-
   test("the file states that a missed run starts late", async () => {
     expect((await imported("@daily job\n", { here: true })).out).toContain("catch_up=none");
   });

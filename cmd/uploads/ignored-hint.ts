@@ -12,8 +12,7 @@ const CREATES_VENV = /-m\s*venv\b|\bvirtualenv\s|\buv\s+(?:venv|sync|run)\b|\b(?
 const TOP = new RegExp(`^(?:${WORK_DIRECTORY}|\\$PWD|\\$\\{PWD\\})/`);
 
 /**
- * A hint if the job names a virtual environment or starts a program that an ignore rule keeps out of
- * its upload; otherwise null.
+ * A hint if the job names a virtual environment that an ignore rule keeps out of its upload.
  * `job` is a spec, or the fields of a job file.
  */
 export function ignoredHint(
@@ -31,14 +30,7 @@ export function ignoredHint(
       (name) =>
         paths.some((one) => one.startsWith(`${name}/`)) && existsSync(join(path, name, VENV_FILE)),
     );
-  if (venv !== undefined) {
-    if (CREATES_VENV.test(command.join(" "))) return null;
-    const remedy = "build it on the node with uv (nl help python), or use --here";
-    return `the upload leaves out the ignored virtual environment ${cleanLine(venv)}: ${remedy}`;
-  }
-  const [program = ""] = paths;
-  const isPath = /^\s*\S*\//.test(command[0] ?? "");
-  const name = ignored.find((one) => isPath && `${program}/`.startsWith(`${one}/`));
-  if (name === undefined) return null;
-  return `the upload leaves out the ignored ${cleanLine(name)}: build it in the job, or use --here`;
+  if (venv === undefined || CREATES_VENV.test(command.join(" "))) return null;
+  const remedy = "build it on the node with uv (nl help python), or use --here";
+  return `the upload leaves out the ignored virtual environment ${cleanLine(venv)}: ${remedy}`;
 }

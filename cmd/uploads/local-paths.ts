@@ -91,7 +91,8 @@ function programProblem(job: Fields, program: Program): string | null {
 function fileProblem(directory: string, { path, isRun }: Program): string | null {
   if (!statOf(directory)?.isDirectory()) return null;
   const found = statOf(resolve(directory, path));
-  if (found === null) return `${path} does not exist in ${directory}`;
+  if (found === null)
+    return `${path} does not exist${path.startsWith("/") ? "" : ` in ${directory}`}`;
   const isExecutable = !isRun || (found.mode & 0o111) !== 0;
   return isExecutable ? null : `${path} is not executable: chmod +x ${join(directory, path)}`;
 }

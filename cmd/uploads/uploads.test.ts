@@ -351,7 +351,6 @@ describe("the hint for an ignored path", () => {
     [{ run: "date; . ./.venv/bin/activate && python a.py" }, "virtual environment .venv: "],
     [{ run: "python a.py", env: { PATH: "/work/.venv/bin:/bin" } }, "virtual environment .venv: "],
     [{ run: "api/env/bin/python a.py" }, "virtual environment api/env: "],
-    [{ run: "./target/app --fast" }, "the ignored target: "],
   ])("is printed for %j", async (job, hint) => {
     expect(await hints({ upload: ".", ...job })).toContain(hint);
   });

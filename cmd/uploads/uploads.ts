@@ -118,10 +118,10 @@ export class Uploads {
     const directory = this.#directories.get(String(job["upload"]));
     if (directory === undefined) return;
     const isLint = this.#context.invocation.isSet("lint");
-    const program = ignoredHint(directory, job);
+    const venv = ignoredHint(directory, job);
     const hints = [
-      ["ignored-file", program],
-      ["ignored-data", isLint && program === null && ignoredInputHint(directory, job)],
+      ["ignored-file", venv],
+      ["ignored-data", isLint && venv === null && ignoredInputHint(directory, job)],
       ["stale-artifact", staleArtifactHint(directory, job)],
       ["undated-upload", isLint && isStored && buildToolHint(directory, job)],
     ] as const;

@@ -1,12 +1,19 @@
 import { afterAll, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { WARNINGS, type WarningName } from "../../engine/documents/warnings.ts";
 import { runInProcess } from "../cli/testing/run-in-process.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "nl-warnings-"));
-const FILES = { ".gitignore": "app\n*.csv\n", app: "", "a.csv": "", "old.txt": "", Makefile: "" };
+const FILES = {
+  ".gitignore": "venv\n*.csv\n",
+  "venv/pyvenv.cfg": "",
+  "a.csv": "",
+  "old.txt": "",
+  Makefile: "",
+};
+mkdirSync(join(directory, "venv"));
 for (const [name, text] of Object.entries(FILES)) writeFileSync(join(directory, name), text);
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -29,7 +36,7 @@ const EXAMPLES: Record<
   "empty-notify": { run: "true", notify: [] },
   "empty-retry": { run: "true", ...POLL, retries: 1 },
   "held-cursor": flow({ a: { ...LIST, carry: true }, b: ARRAY, c: { after: "b" } }),
-  "ignored-file": { ...UPLOAD, run: "./app" },
+  "ignored-file": { ...UPLOAD, run: "venv/bin/python" },
   "ignored-overlap": {
     cron: undefined,
     webhook: { verify: "github", secret: "s" },

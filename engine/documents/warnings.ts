@@ -15,7 +15,7 @@ export const WARNINGS = {
   "empty-notify": { summary: "`notify: []` leaves the default receivers on" },
   "empty-retry": { summary: "A poll's retry can find its input consumed" },
   "held-cursor": { summary: "A skipped step can hold the cursor" },
-  "ignored-file": { summary: "The upload lacks an ignored program" },
+  "ignored-file": { summary: "The upload lacks an ignored virtual environment" },
   "ignored-overlap": { summary: "A webhook ignores `overlap`" },
   "missing-path": { summary: "A directory or program is missing or unusable" },
   "missing-resumes": { summary: "With `carry`, a `here` step lacks `resumes`" },

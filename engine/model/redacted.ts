@@ -1,7 +1,7 @@
 /** The placeholder for a value that only its owner may see. */
 export const REDACTED = "(hidden)";
 
-/** Ends every hint that quotes a job's output or files. Stored jobs have it, so it cannot change. */
+/** Ends the hints that quote a job's output or files, which nodes up to 1.4.0 have stored. */
 export const OUTSIDE_SANDBOX = "outside the sandbox: use --here, or mount it with --volume";
 
 /** The detail of a job or an attempt, for a user who may not read its output. The hint comes first. */

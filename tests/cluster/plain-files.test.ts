@@ -15,7 +15,6 @@ beforeAll(async () => {
   await cluster.up("--nodes", "1", "--driver", "plain");
   mkdirSync(lab.path("source"));
   writeFileSync(lab.path("source", "a.txt"), "uploaded\n");
-  writeFileSync(lab.path("source", "absolute.sh"), "cat /work/no-such-file\n");
 });
 
 test("a step gets its upload, and the artifacts and the result of its dependency", async () => {
@@ -52,10 +51,4 @@ test("a workdir below /work is in the private directory", async () => {
   const ran = await cluster.nl(["run", ...flags, "--", "cp", "../../a.txt", "b.txt"]);
 
   expect(ran).toMatchObject({ code: 0, stderr: expect.not.stringContaining("no files match") });
-});
-
-test("a script that fails on a path in /work gets a hint", async () => {
-  const ran = await cluster.nl(["run", ...upload, "--", "sh", "absolute.sh"]);
-
-  expect(ran).toMatchObject({ code: 1, stderr: expect.stringContaining("use relative paths") });
 });

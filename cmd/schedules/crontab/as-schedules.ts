@@ -2,7 +2,6 @@ import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { cleanLine, escapeControls } from "../../../engine/lib/clean-text.ts";
 import { CRON_MARK, WORKER_CRON_MARK } from "../../dev-cluster/at-boot/cron-line.ts";
-import { REDIRECT_WARNING, redirectsMessages } from "./command-warnings.ts";
 import type { Fields, Item, SourceLine } from "./read-crontab.ts";
 import { scheduleName } from "./schedule-name.ts";
 
@@ -35,15 +34,6 @@ export function asSchedules(
     rejected.push(`${where}: ${message}`);
     return `${trailingComment(`left out: ${written}`)}\n${trailingComment(`  ${message}`)}`;
   };
-  let hasRedirection = false;
-  const notesOf = (item: Extract<Item, { kind: "entry" }>, fields: Fields): readonly string[] => {
-    const isFirstRedirection = !hasRedirection && redirectsMessages(item.command);
-    hasRedirection ||= isFirstRedirection;
-    return [
-      lacksHome(item.command, fields) && NO_HOME,
-      isFirstRedirection && REDIRECT_WARNING,
-    ].flatMap((message) => (message ? warn(item.where, message) : []));
-  };
   const yaml = items.map((item) => {
     if (item.kind === "comment") return trailingComment(item.text);
     if (item.kind === "warning") return warn(item.where, item.message);
@@ -55,7 +45,8 @@ export function asSchedules(
     const error = validationError(name, fields);
     if (error !== null) return leaveOut(item, error);
     schedules[name] = fields;
-    return [...notesOf(item, fields), scheduleYaml(name, fields)].join("\n");
+    const notes = lacksHome(item.command, fields) ? [warn(item.where, NO_HOME)] : [];
+    return [...notes, scheduleYaml(name, fields)].join("\n");
   });
   const body = yaml
     .join("\n")

@@ -3,7 +3,6 @@ import { EXCERPT_LINES_MAX } from "../../../engine/documents/jobs/relation-rules
 import { TO_NONE } from "../../../engine/model/notifications/receiver.ts";
 import { mailReceivers } from "../../notifications/mail-receivers.ts";
 import { type CrontabEntry, readLine } from "./read-line.ts";
-import { isWrapperOrBuiltin } from "./schedule-name.ts";
 import { userColumnOf } from "./user-column.ts";
 import {
   type MailSupport,
@@ -85,7 +84,7 @@ function readLines(crontab: Crontab, isOfSystem: boolean): readonly Item[] {
           const fields = scheduleFields(read, settings);
           const entry = { ...source, kind, user, command, fields, variables: settings.written };
           const notes = user === "" ? [] : [comment(`ran as ${user}`)];
-          return [...notes, ...warnings(source.where, entryWarnings(read)), entry];
+          return [...notes, ...warnings(source.where, [percentWarning(read)]), entry];
         }
         default:
           return read satisfies never;
@@ -108,12 +107,10 @@ const TZ_WARNING = "TZ applies to the commands, not to their start times; for th
 /** Programs that are given text after `%` on purpose. Elsewhere it is usually a mistake. */
 const READS_INPUT = /^(?:\S*\/)?(?:mailx?|sendmail|wall|write|cat)(?:\s[^+|;&]*)?$/;
 
-const entryWarnings = ({ user, command, input }: CrontabEntry): readonly string[] => [
-  user !== "" && isWrapperOrBuiltin(user) ? `"${user}" is read as a user, not as a program` : "",
+const percentWarning = ({ command, input }: CrontabEntry): string =>
   input !== null && !READS_INPUT.test(command)
     ? "as in cron, the command ends at the first %; write \\% for a percent sign"
-    : "",
-];
+    : "";
 
 const comment = (text: string): Item => ({ kind: "comment", text });
 

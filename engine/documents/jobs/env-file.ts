@@ -62,12 +62,8 @@ function readValue(written: string, following: readonly string[]): Value {
   if (match === null) return { text: written, extraLines: 0, warning: warningForValue(written) };
   const [whole, escaped, path, single] = match;
   const extraLines = whole.split("\n").length - 1;
-  const warnings = [
-    /\n(?:export )?[A-Z_]+=[^=\n]/.test(whole) ? "spans later variables: check its quotes" : "",
-    REFERENCE.test(escaped ?? "") ? NOT_EXPANDED : "",
-  ];
   const text = single ?? path ?? withoutEscapes(escaped ?? "");
-  return { text, extraLines, warning: warnings.find(Boolean) ?? "" };
+  return { text, extraLines, warning: REFERENCE.test(escaped ?? "") ? NOT_EXPANDED : "" };
 }
 
 /** A Windows path, or text with other escapes such as a regular expression, stays as written. */

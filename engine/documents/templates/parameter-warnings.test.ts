@@ -8,7 +8,6 @@ test.each([
   [{ run: "echo ${regoin}" }, "run: ${regoin} is not a parameter; did you mean ${region}?"],
   [{ run: "echo $((region + 1))" }, "run: the variable region is not the parameter"],
   [{ run: "sh -c 'echo ${region:-eu}'" }, "run: the variable region is not the parameter"],
-  [{ run: "f() { region=${region:-eu}; }; f" }, "run: ${region:-…} in a loop or function reads"],
   [{ run: '[ -n "${region:-}" ] || region=eu; echo $region' }, "run: $region does not get"],
   [{ command: ["bash", "-c", "echo $region"] }, "command.2: $region does not"],
   [{ command: ["echo", "$region"] }, "command.1: $region does not"],

@@ -65,7 +65,7 @@ const ARITHMETIC = /\$\(\(([^)]{0,999})/g;
 
 function scriptWarnings(script: string, scope: Scope): readonly string[] {
   if (readInterpreter(script)?.shellIndex === null) return [];
-  const { references, assignments, repeated } = scanScript(script);
+  const { references, assignments } = scanScript(script);
   const modified = [...script.matchAll(MODIFIED)];
   const defaulted = new Set(
     modified.flatMap(([start, , name]) => (start.endsWith("=") ? name : [])),
@@ -79,13 +79,6 @@ function scriptWarnings(script: string, scope: Scope): readonly string[] {
     (!assignments.has(name) || guarded.has(name)) &&
     !defaulted.has(name) &&
     !scope.isVariable(name);
-  const shadowed = modified.filter(
-    ({ 2: name = "", index }) =>
-      scope.names.has(name) &&
-      !scope.isVariable(name) &&
-      index < (assignments.get(name) ?? 0) &&
-      repeated.includes(index),
-  );
   const isIgnored = (name: string): boolean => scope.names.has(name) && isUnset(name);
   const captured = (pattern: RegExp, text = script): readonly string[] =>
     [...text.matchAll(pattern)].map(([, group = ""]) => group);
@@ -104,7 +97,6 @@ function scriptWarnings(script: string, scope: Scope): readonly string[] {
   return [
     ...bare.filter(isIgnored).map(bareWarning),
     ...misspelt,
-    ...shadowed.map(([start, , name = ""]) => shadowedWarning(start, name)),
     ...[...new Set(inner)]
       .filter((name) => isIgnored(name) && !script.includes(`${name}=`))
       .map((name) => `the variable ${name} is not the parameter; write $${variableOf(name)}`),
@@ -126,9 +118,6 @@ function textWarnings(text: string, { names, isVariable }: Scope): readonly stri
     ...modified.map(([start]) => `${start}…} stays text, because modifiers work only in scripts`),
   ];
 }
-
-const shadowedWarning = (start: string, name: string): string =>
-  `${start}…} in a loop or function reads the script's own variable; for the parameter, write ${variableOf(name)} in place of ${name}`;
 
 const bareWarning = (name: string): string =>
   `$${name} does not get the value of the parameter; write \${${name}}`;

@@ -1,16 +1,12 @@
-import { mentionsWork, usesWork } from "../../model/artifact-paths.ts";
 import { WRITE_FAILURES } from "../../model/disk/low-disk-messages.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import { formatNumber } from "../../model/job-fields/format-value.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { markedFailure, probeNodeDisk } from "../../storage/disk/failed-writes.ts";
 import { shmBytesOf, tmpBytesOf } from "../drivers/process/sandbox.ts";
-import { OPEN_FILES_DEFAULT, type TaskExit } from "../drivers/task-driver.ts";
+import type { Mount, TaskExit } from "../drivers/task-driver.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 import type { Outcome } from "../tasks/task-end.ts";
-import { etcHint } from "./etc-hint.ts";
-import { filterHint } from "./filter-hint.ts";
-import { linkHint, type SandboxView } from "./link-hint.ts";
 
 type Ended = {
   readonly spec: JobSpec;
@@ -19,26 +15,19 @@ type Ended = {
   readonly exit: Pick<TaskExit, "hasHitPids" | "hasFilledTmp" | "hasFilledShm">;
   readonly output: TaskOutput;
   /** Null for an adopted task. */
-  readonly sandbox: SandboxView | null;
+  readonly mounts: readonly Mount[] | null;
 };
 
 /** What shells, C libraries and language runtimes print at each limit. */
 const NO_PROCESS =
   /can(?:not|'t) fork|fork(?:\(\))?(?: failed)?: (?:retry|resource temporarily)|(?:spawn|pthread_create|new thread).*(?:EAGAIN|resource temporarily|failed)|can't start new thread|create (?:new )?(?:native|OS) thread|spawn thread|BlockingIOError: \[Errno 11\] Resource/i;
-const NO_DESCRIPTOR = /Too many open files(?! in system)|EMFILE/i;
 const NO_SPACE = /No space left on device|ENOSPC/i;
 const OVER_QUOTA = /quota exceeded|EDQUOT/i;
-const BUS_ERROR = /Bus error|SIGBUS/;
-const READ_ONLY = /Read-only file system|EROFS/;
 const NO_NETWORK =
   /Temporary failure in name resolution|Network is unreachable|Could not resolve host|bad address|Temporary failure resolving|EAI_AGAIN|ENETUNREACH|could not translate host name|Failed to establish a new connection: \[Errno -|\(from versions: none\)|dns error/i;
 const CONNECTION_FAILED =
   /Connection refused|ECONNREFUSED|Failed to connect to (?:localhost|127\.)/i;
-const NOT_FOUND = /not found|No ?such ?file|ENOENT|can(?:no|')t (?:open|find)|does not exist/i;
-const NO_UV = /\buvx?\W{0,2}(?: failed)?: (?:command |executable file )?(?:not found|No such file)/;
 const NO_FILE = /No such file or directory/;
-
-const FILES_HINT = `each process starts with a limit of ${OPEN_FILES_DEFAULT} open files: raise the limit with ulimit -n`;
 
 const LAST_BYTES = 4096;
 
@@ -56,19 +45,14 @@ export async function failureHint(ended: Ended): Promise<string> {
   const lines = await lastLines(ended.output);
   const matching = (sign: RegExp): string[] => lines.filter((line) => sign.test(line));
   if (pids && (exit.hasHitPids || matching(NO_PROCESS).length > 0)) return pids;
-  if (matching(NO_DESCRIPTOR).length > 0) return FILES_HINT;
   const lacksSpace = matching(NO_SPACE).length + matching(OVER_QUOTA).length > 0;
   const disk = lacksSpace ? fullDiskHint(ended.output.directory) : "";
   if (disk !== "") return disk;
-  if (ended.driver === "plain") return workHint(spec, lines);
+  if (ended.driver === "plain") return "";
   return (
     spaceHint(ended, matching(NO_SPACE)) ||
-    busErrorHint(ended, matching(BUS_ERROR)) ||
-    readOnlyHint(lines) ||
     networkHint(spec, matching) ||
-    filterHint(outcome, lines) ||
-    (await missingFileHint(ended, matching(NOT_FOUND))) ||
-    absenceHint(ended, matching)
+    absenceHint(ended, matching(NO_FILE))
   );
 }
 
@@ -79,35 +63,15 @@ function fullDiskHint(directory: string): string {
   return `the node's disk was full (${WRITE_FAILURES[failure]}): free disk space, and run the job again`;
 }
 
-const workHint = (spec: JobSpec, lines: readonly string[]): string =>
-  spec.here === "" && usesWork(spec) && lines.some(mentionsWork)
-    ? "a job without a sandbox has its files in its working directory, not in /work: use relative paths"
-    : "";
-
 /** Quotes nothing, because users who may not read the output see it too. */
-function absenceHint({ spec, outcome }: Ended, matching: (sign: RegExp) => string[]): string {
-  if (matching(NO_UV).length > 0)
-    return "the sandbox has no uv: install it in the job or on the node (nl help python)";
+function absenceHint({ spec, outcome }: Ended, errors: readonly string[]): string {
   // An absolute path does not name a file of the submitter's directory, and 127 means a program.
-  const isRelative = matching(NO_FILE).some((line) => !/[\s'"`‘]\/(?!work\/|tmp\/)/.test(line));
+  const isRelative = errors.some((line) => !/[\s'"`‘]\/(?!work\/|tmp\/)/.test(line));
   if (!isRelative || outcome.exitCode === 127 || spec.after.length + spec.volumes.length > 0)
     return "";
   return spec.upload === ""
     ? "a sandbox does not see your files: if the job needs them, use --upload DIR or --here"
     : "if the missing file is in your directory, check .gitignore: an upload leaves out ignored files";
-}
-
-const readOnlyHint = (lines: readonly string[]): string =>
-  lines.some((line) => READ_ONLY.test(line))
-    ? "a job can write only to /tmp and its volumes: use --tmp SIZE or --volume SOURCE:DIR"
-    : "";
-
-async function missingFileHint(
-  { sandbox, driver }: Ended,
-  errors: readonly string[],
-): Promise<string> {
-  if (sandbox === null) return "";
-  return (await linkHint(sandbox, errors)) || (driver === "docker" ? "" : etcHint(sandbox, errors));
 }
 
 function pidsHint(spec: JobSpec): string {
@@ -131,19 +95,13 @@ async function lastLines(output: TaskOutput): Promise<readonly string[]> {
  * A job leaves nothing full if it deletes its files, or if one allocation was too large. Its output
  * does not show where that was, so the hint then names each candidate. No flag helps in a volume.
  */
-function spaceHint({ spec, sandbox, exit }: Ended, errors: readonly string[]): string {
+function spaceHint({ spec, mounts, exit }: Ended, errors: readonly string[]): string {
   if (exit.hasFilledTmp) return tmpHint(spec);
   if (exit.hasFilledShm) return shmHint(spec);
   const line = errors.at(-1);
   if (line === undefined || spec.volumes.some(({ target }) => line.includes(target))) return "";
-  const isTmpOnDisk = sandbox?.mounts.some(({ target }) => target === "/tmp");
+  const isTmpOnDisk = mounts?.some(({ target }) => target === "/tmp");
   return isTmpOnDisk ? shmHint(spec) : `${tmpHint(spec)}; ${shmHint(spec)}`;
-}
-
-/** Programs map their shared memory. A full one kills them, and their files vanish with them. */
-function busErrorHint({ spec, outcome }: Ended, errors: readonly string[]): string {
-  const isBusError = outcome.signal === "SIGBUS" || errors.length > 0;
-  return isBusError ? `a bus error can mean that shared memory is full; ${shmHint(spec)}` : "";
 }
 
 const tmpHint = (spec: JobSpec): string => limited("/tmp", tmpBytesOf(spec), "--tmp");

@@ -36,7 +36,6 @@ import { JobDirectory } from "../files/job-directory.ts";
 import type { ExternalFiles, PreparedSandbox, Preparing } from "../files/prepare-sandbox.ts";
 import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
 import { failureHint } from "../hints/failure-hint.ts";
-import type { SandboxView } from "../hints/link-hint.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import { type InlineFiles, makeDurable } from "../output/durable-output.ts";
 import type { TaskOutput } from "../output/task-output.ts";
@@ -138,7 +137,7 @@ export class Task {
   readonly #abort = new AbortController();
   readonly #notes: string[] = [];
   #status: TaskStatus;
-  #sandbox: SandboxView | null = null;
+  #mounts: TaskLaunch["mounts"] | null = null;
   #externalFiles: ExternalFiles | undefined;
   #copyArtifacts: PreparedSandbox["copyArtifacts"];
   #reuse: PreparedSandbox["reuse"];
@@ -280,8 +279,7 @@ export class Task {
       this.#reuse = reuse;
       this.#preparedAt = Date.now();
       this.#copyArtifacts = copyArtifacts;
-      const { spec, mounts, uid, etcPaths } = found;
-      this.#sandbox = { spec, mounts, uid, etcPaths };
+      this.#mounts = found.mounts;
       const launch = this.launch();
       const env = { ...DEFAULT_VARIABLES, ...variables, ...launch.env };
       const onNote = (note: string): void => void this.#notes.push(note);
@@ -359,7 +357,7 @@ export class Task {
       outcome,
       exit,
       output: this.output,
-      sandbox: this.#sandbox,
+      mounts: this.#mounts,
     });
     const hasFailed = outcome.end !== "exited" || outcome.exitCode !== 0;
     const own = { directory: this.#directory, copyArtifacts: this.#copyArtifacts };

@@ -53,7 +53,7 @@ export function nodeFiles(launch: Launch): NodeFiles {
 }
 
 /** The paths of the node's /etc that exist in the sandbox. None is inside another. */
-export function etcFiles({ mounts, etcPaths = [] }: Launch): readonly string[] {
+function etcFiles({ mounts, etcPaths = [] }: Launch): readonly string[] {
   const targets = mounts.map(({ target }) => resolve("/", target));
   // A read-only directory of the node would leave the job's own mount without a mount point.
   const names = namesIn("/etc");

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { WORK_DIRECTORY } from "../../../../model/artifact-paths.ts";
-import { needsOwnContainer } from "../../../../model/needs-own-container.ts";
+import type { JobSpec } from "../../../../model/job-spec.ts";
 import { unpackedTime } from "../../../artifacts/unpacked-time.ts";
 import type { Ids } from "../../../files/job-directory.ts";
 import { MS } from "../../launcher/linux.ts";
@@ -27,6 +27,12 @@ export function mayShareContainer(launch: TaskLaunch): boolean {
   const words = [...spec.entrypoint, ...spec.command, ...Object.entries(env).flat()];
   const fits = words.length <= WORDS_MAX && Buffer.byteLength(words.join(" ")) <= REQUEST_BYTES_MAX;
   return fits && hasOnlyCommonMounts(launch);
+}
+
+function needsOwnContainer(spec: JobSpec): boolean {
+  const needsAdoption = spec.once || spec.onLost === "wait" || spec.lostAfterMillis > 0;
+  const reachesOut = spec.network !== "none" || spec.devices.length > 0 || spec.gpus !== "";
+  return needsAdoption || reachesOut || spec.pull === "always" || spec.command.length === 0;
 }
 
 function hasOnlyCommonMounts(launch: TaskLaunch): boolean {
