@@ -310,7 +310,7 @@ describe.each<[string, object, JobId]>([
   ["approval", { approve: "go?" }, job(99)],
   ["its own run without a timeout", { here: "/srv" }, job(1)],
 ])("a schedule that waits for %s", (_, fields, running) => {
-  const waiting = (rules: Partial<AlertRules>): Reviewed => {
+  const waiting = (rules: Partial<AlertRules>, laterTimes = [2, 3, DAY]): Reviewed => {
     const cluster = new Reviewed(rules, { jobs: [step(fields)] });
     cluster.run({
       kind: "submit-jobs",
@@ -318,7 +318,7 @@ describe.each<[string, object, JobId]>([
     });
     cluster.fireAt(1);
     cluster.begin(running);
-    cluster.fireAndReview(2, 3, DAY);
+    cluster.fireAndReview(...laterTimes);
     return cluster;
   };
 
@@ -327,6 +327,16 @@ describe.each<[string, object, JobId]>([
     expect(cluster.messages).toEqual([]);
 
     cluster.reviewAt(DAY + 1);
+
+    expect(cluster.messages).toEqual(["stuck firing"]);
+  });
+
+  test("is not stuck before its next time, as in a weekly schedule", () => {
+    const cluster = waiting({}, []);
+    cluster.reviewAt(7 * DAY);
+    expect(cluster.messages).toEqual([]);
+
+    cluster.fireAndReview(7 * DAY + 1);
 
     expect(cluster.messages).toEqual(["stuck firing"]);
   });

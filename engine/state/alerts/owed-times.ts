@@ -22,9 +22,11 @@ import { lastStartOf, submittedWith } from "./schedule-jobs.ts";
  * |--------------------------------------------------------------|----------------------------------|
  * | A need is invalid or paused, or has failed and is no poll    | At once                          |
  * | No node, capacity or quota                                   | When the next time is due        |
- * | A turn, need, approval or hold, or a run without a timeout   | After a day, unless the schedule |
- * |                                                              | has `no_success_for`             |
+ * | A turn, need, approval or hold, or a run without a timeout   | After a day, once a time is due  |
+ * | A failed poll, or a needed time that did not run             | After a day                      |
  * | A held cursor                                                | When held runs span a day        |
+ *
+ * `no_success_for` replaces the rules that wait for a day.
  */
 export type OwedTime = {
   readonly at: number;
@@ -75,7 +77,8 @@ function owedToNeeds(watched: Watched, run: BlockedRun, times: PresentTimes): re
   const { at, since } = run;
   const remedy = `to release or cancel it, see: nl explain ${schedule.id}`;
   const detail = `the run of ${utcTime(at)} is waiting for ${(broken ?? first).detail}; ${remedy}`;
-  const isStuck = broken !== undefined || isOverdue(watched, since);
+  const isLate = first.kind === "stuck" || schedule.lastAt > since;
+  const isStuck = broken !== undefined || (isLate && isOverdue(watched, since));
   return [{ at, kind: "blocked", since, isStuck, detail }];
 }
 
@@ -111,7 +114,9 @@ function owedByJob(watched: Watched, { job, kind }: JobWait, isIdle: boolean): O
     ? `has lost its node ${lost}`
     : `is waiting for ${AWAITED[kind as keyof typeof AWAITED]}`;
   const detail = `the run of ${utcTime(at)} ${cause}; see: nl explain ${job.id}`;
-  const isStuck = kind === "node" ? isIdle && isStarved(watched, job) : isOverdue(watched, since);
+  // A weekly run may wait for days by design.
+  const isLate = watched.schedule.lastAt > job.submittedAt && isOverdue(watched, since);
+  const isStuck = kind === "node" ? isIdle && isStarved(watched, job) : isLate;
   return { at, kind: "job", since, isStuck, detail };
 }
 

@@ -114,6 +114,20 @@ test("a cursor is stuck when held runs span a day, also beyond the limit on reco
   expect(load.alerts()).toBe(`stuck: ${owedRuns[0]?.detail}`);
 });
 
+test("a weekly dependent of an unfinished need is stuck only when its next time is due", async () => {
+  const weekly = { ...STEP, cron: "0 1 * * 1" };
+  const load = await ScriptedLoad.create({ ...weekly, approve: "Go?" });
+  await load.cluster.apply("report", { ...weekly, needs: ["load"] });
+
+  for (const hour of [1, 7 * 24]) load.skipToHour(hour, {});
+  load.settle({});
+  expect(load.alerts("report")).toBe("");
+  load.passHours(1);
+  load.settle({});
+
+  expect(load.alerts("report")).toMatch(/^stuck: .* is waiting for load/);
+});
+
 test.each([
   ["a failed need at once", STEP, 1],
   ["a failed poll after a day", { ...POLL, cron: "0 1 7 * *" }, 25],
