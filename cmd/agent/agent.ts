@@ -1,5 +1,5 @@
 import { writeSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { succeeds } from "../../engine/lib/result.ts";
 import { defaultSizeLimit } from "../../engine/model/blobs/store-limits.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
@@ -21,7 +21,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
 import { joinedDirectory } from "../data-root/data-root.ts";
-import { signal, taskHosts } from "../data-root/node-process.ts";
+import { stopTaskHosts } from "../data-root/node-process.ts";
 import { writeProcessFile } from "../data-root/process-file.ts";
 import { connectAsNode, untilShutdown } from "./drain-on-exit.ts";
 import { ephemeralDirectory } from "./ephemeral-directory.ts";
@@ -181,7 +181,8 @@ async function serve(options: Serving): Promise<number> {
     await node.stop();
     return 0;
   }
-  if (end.isRejected) await stopIdleTaskHosts(directory);
+  // No agent will adopt the tasks, and the cluster may have given their keys to other jobs.
+  if (end.isRejected) stopTaskHosts(directory);
   return reportFailure(end, options);
 }
 
@@ -191,14 +192,6 @@ function recordProcess(path: string, stopping: AbortSignal): void {
   stopping.addEventListener("abort", () =>
     succeeds(() => writeProcessFile(path, process.pid, true)),
   );
-}
-
-/** No agent will use them again. One with a task stays, since `on_lost: wait` lets that finish. */
-async function stopIdleTaskHosts(directory: string): Promise<void> {
-  const { startedJobs } = await import("../../engine/task-host/tasks/started-jobs.ts");
-  for (const host of taskHosts(dirname(directory), basename(directory))) {
-    if ((await startedJobs(host.directory)).length === 0) signal(host.pid, "SIGTERM");
-  }
 }
 
 function reportFailure(end: Awaited<RunningNode["failed"]>, { logger, world }: Serving): number {

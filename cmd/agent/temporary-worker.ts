@@ -1,11 +1,10 @@
-import { basename, dirname } from "node:path";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import type { NodeLogger } from "../../engine/node/bun-platform.ts";
 import { isTemporaryWorker } from "../../engine/node/known-servers.ts";
 import type { RunningNode } from "../../engine/node/server.ts";
 import type { TemporaryWorker } from "../../engine/node/worker.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import { signal, taskHosts } from "../data-root/node-process.ts";
+import { stopTaskHosts } from "../data-root/node-process.ts";
 import { jobDeadlineMillis } from "./drain-on-exit.ts";
 
 type Leaving = TemporaryWorker & {
@@ -56,7 +55,7 @@ export async function runTemporaryWorker(
   if (failure === null) logger.log("info", `left the cluster: ${departure.reason}`);
   await node.stop();
   // No agent will adopt their tasks.
-  for (const { pid } of taskHosts(dirname(directory), basename(directory))) signal(pid, "SIGTERM");
+  stopTaskHosts(directory);
   return failure;
 }
 

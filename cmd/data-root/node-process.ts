@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { hostRank, isHostDirectory } from "../../engine/model/node/host-directories.ts";
 import { nodeEnvironment } from "../../engine/model/node/runtime-environment.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
@@ -24,6 +24,11 @@ export function taskHosts(
     const pid = livingProcess(join(directory, "task-host.pid"));
     return pid === null ? [] : [{ pid, directory }];
   });
+}
+
+/** Each host stops its tasks, and then exits. */
+export function stopTaskHosts(directory: string): void {
+  for (const { pid } of taskHosts(dirname(directory), basename(directory))) signal(pid, "SIGTERM");
 }
 
 /** The directory of the running task host that gets new jobs. */

@@ -11,11 +11,13 @@ import {
 import { signal } from "../../cmd/data-root/node-process.ts";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import { isHostDirectory } from "../../engine/model/node/host-directories.ts";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { isMissing } from "../support/requirements.ts";
 import { writeBootTools } from "./harness/boot-tools.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { LAST_RELEASE, oldBuild } from "./harness/old-build.ts";
+import { isAlive } from "./harness/processes.ts";
 import { program } from "./harness/program.ts";
 import { runNl } from "./harness/run-nl.ts";
 import { until } from "./harness/until.ts";
@@ -29,6 +31,7 @@ const HTTP_OFFSET = 10;
 const EXIT_REJECTED = 78;
 const COPY_WARNING = "a second copy of node";
 const BOX: Machine = { host: "box", id: "1", boot: "first" };
+const REBOOTED: Machine = { ...BOX, id: "3", boot: "second" };
 
 const lab = new Lab();
 afterAll(() => lab.close());
@@ -110,6 +113,26 @@ describe.skipIf(isMissing("root"))("a worker node", () => {
     rmSync(/and delete (\S+)\)/.exec(copy.log)?.[1] ?? "");
     await copy.restart(clone, () => original.killTaskHosts());
   });
+
+  test("stops a job with one machine when it learns that it was removed", async () => {
+    const cluster = await startCluster("removal");
+    const removed = await Worker.join(cluster, "removed", on(BOX), "--account", "root=nobody");
+    const pidFile = lab.path("bound-pid");
+    const spec = { here: lab.directory, machine: BOX.host, run: `echo $$ >${pidFile}; sleep 600` };
+    writeFileSync(lab.path("bound.json"), JSON.stringify(spec));
+    const jobId = (await cluster.nl(["submit", "-f", lab.path("bound.json")])).stdout.trim();
+    const pid = await until("the job starts", () => Number(tryReadFile(pidFile)) || false);
+
+    await removed.kill();
+    removed.signalTaskHosts("SIGSTOP");
+    expect(await cluster.nl(["cluster", "leave", "removed"])).toMatchObject({ code: 0 });
+    expect((await cluster.nl(["inspect", jobId])).stdout).toContain("removed from the cluster");
+    removed.signalTaskHosts("SIGCONT");
+    removed.start(on(BOX));
+
+    expect(await removed.exited).toBe(EXIT_REJECTED);
+    await until("the task has stopped", () => !isAlive(pid));
+  }, 180_000);
 });
 
 describe.skipIf(isMissing("root"))("a personal worker", () => {
@@ -181,13 +204,21 @@ describe.skipIf(isMissing("root"))("a personal worker", () => {
     const down = await asBea({ ...BOX, id: "3", host: "renamed" }, ["worker", "down"]);
     const crontab = readFileSync(lab.path("bea", "crontab"), "utf8");
     const elsewhere = await asBea({ host: "desk", id: "4", boot: "desk" }, ["worker", "down"]);
-    const up = await asBea({ ...BOX, id: "3", boot: "second" }, ["worker", "up"]);
+    const up = await asBea(REBOOTED, ["worker", "up"]);
 
     expect(down).toMatchObject({ code: 0, stderr: expect.stringContaining("stopped w1") });
     expect(crontab).not.toContain("agent");
     expect(elsewhere.stderr).toContain("contains no worker");
     expect(up).toMatchObject({ code: 0 });
     expect(await workers()).toEqual(before);
+  });
+
+  test("restarts with its owner's earlier certificate after she has become an administrator", async () => {
+    await cluster.nl(["certs", "issue", "--user", "bea", "--role", "admin", "--out", "promoted"]);
+
+    const up = await asBea(REBOOTED, ["worker", "up", "--timeout", "20s"]);
+
+    expect(up).toMatchObject({ code: 0, stderr: expect.stringMatching(/ran no job.*admin role/) });
   });
 });
 
@@ -223,13 +254,19 @@ class Worker {
     this.#directory = directory;
   }
 
-  static async join(cluster: LocalCluster, name: string, nl: Argv): Promise<Worker> {
+  static async join(
+    cluster: LocalCluster,
+    name: string,
+    nl: Argv,
+    ...flags: Argv
+  ): Promise<Worker> {
     const worker = new Worker(cluster, name, `${cluster.root}-${name}`);
     const request = { lifetimeMillis: 0, uses: 1, role: "worker" } as const;
     const { token } = value(await cluster.client().createJoinToken(request));
     const address = `${cluster.host}:${cluster.portBase + HTTP_OFFSET}`;
     const listen = `${cluster.host}:${cluster.portBase + 5}`;
-    worker.start(nl, ["--join", token, "--addr", address, "--listen", listen, "--name", name]);
+    const joining = ["--join", token, "--addr", address, "--listen", listen, "--name", name];
+    worker.start(nl, [...joining, ...flags]);
     await until(`${name} is listed`, async () =>
       value(await cluster.client().listNodes()).nodes.some(({ id, slots }) => id === name && slots),
     );
@@ -287,10 +324,14 @@ class Worker {
   }
 
   killTaskHosts(): void {
+    this.signalTaskHosts("SIGKILL");
+  }
+
+  signalTaskHosts(name: NodeJS.Signals): void {
     const directory = this.#directory;
-    for (const name of readdirSync(directory).filter(isHostDirectory)) {
-      const { pid } = JSON.parse(readFileSync(`${directory}/${name}/task-host.pid`, "utf8"));
-      signal(pid, "SIGKILL");
+    for (const host of readdirSync(directory).filter(isHostDirectory)) {
+      const { pid } = JSON.parse(readFileSync(`${directory}/${host}/task-host.pid`, "utf8"));
+      signal(pid, name);
     }
   }
 
