@@ -1,5 +1,6 @@
 import { hostname } from "node:os";
 import type { Client } from "../../engine/client/client.ts";
+import type { JobId } from "../../engine/model/ids.ts";
 import { instanceOf } from "../../engine/model/node/instance.ts";
 import { directoryInstance } from "../../engine/task-host/lease/machine-labels.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
@@ -30,6 +31,9 @@ export async function testWorker(nodeId: string, test: Test): Promise<string> {
   await awaitOwnInstance(nodeId, test, signal);
   const jobId = await submitTestJob(client, nodeId, { command, here: "/", machine: hostname() });
   try {
+    if (await needsAdminRole(client, jobId, nodeId)) {
+      return `${nodeId} ran no job: it takes new jobs only from your credentials with the admin role`;
+    }
     const outcome = await awaitTestJob(client, {
       jobId,
       nodeId,
@@ -51,6 +55,17 @@ export async function testWorker(nodeId: string, test: Test): Promise<string> {
   } finally {
     if (jobId !== null) await client.cancelJob(jobId);
   }
+}
+
+/** An administrator's worker is no candidate for the jobs of her other credentials (ADR-0139). */
+async function needsAdminRole(
+  client: Client,
+  jobId: JobId | null,
+  nodeId: string,
+): Promise<boolean> {
+  if (jobId === null || !orFail(await client.getJob(jobId)).remedy) return false;
+  const { state, nodes } = orFail(await client.explainJob(jobId));
+  return state === "pending" && !nodes.some((one) => one.nodeId === nodeId);
 }
 
 /** Until then, the test job could succeed on the machine from which this one was cloned. */
