@@ -2,6 +2,7 @@ import { afterAll, expect, test } from "bun:test";
 import { createHmac } from "node:crypto";
 import { err, ok } from "../lib/result.ts";
 import type { JobId, UnixMillis } from "../model/ids.ts";
+import { hereNote } from "../model/legacy/names-in-note.ts";
 import { NOTIFICATION_FORMATS } from "../model/notifications/notification-format.ts";
 import type { DeliveryError, Message } from "../platform/notifier.ts";
 import { MASKED_BYTES_MAX } from "./message-masks.ts";
@@ -163,6 +164,20 @@ test.each([...NOTIFICATION_FORMATS])("the format %s masks a job's secrets", asyn
 
   expect(taken.at(-1)?.body).toContain("denied: ***");
   expect(taken.at(-1)?.body).not.toMatch(/key of|ciphertext/);
+});
+
+test.each([
+  hereNote("resumed", ["payroll.csv"], 1),
+  "artifacts: 1 skipped: payroll.csv: over the limit of 10000 files",
+  'inputs: the link "payroll.csv" leads out of $NL_INPUTS',
+])("a message omits the file name that a node without reports has put in %j", async (detail) => {
+  const { secrets: _, ...element } = { ...sampleJob({ detail }), index: 0, item: null };
+  const jobs = [sampleJob({ detail, failedElements: [element] })];
+
+  await deliver(sampleMessage(`${server.url}x`, { jobs }));
+
+  expect(taken.at(-1)?.body).toContain(detail.slice(0, 16));
+  expect(taken.at(-1)?.body).not.toContain("payroll");
 });
 
 test.each([
