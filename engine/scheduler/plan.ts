@@ -56,7 +56,7 @@ export type Plan = {
   readonly recalls: readonly AttemptId[];
   /** The failing nodes to which an assignment is a trial. */
   readonly trials: readonly Avoidance[];
-  /** When to plan again though nothing has changed: a backoff ends, or an avoided node opens. */
+  /** When to plan again though nothing has changed: a backoff ends, or a closed node may open. */
   readonly nextDueAt: UnixMillis | null;
 };
 
@@ -77,6 +77,8 @@ type Draft = {
   readonly heldBack: HeldBackJobs;
   keptCount: number;
   passedCount: number;
+  /** When the first exclusive reservation may end. */
+  reviewAt: number;
 };
 
 /** How many waiting jobs a plan passes to reach similar jobs that can use the avoided nodes. */
@@ -96,9 +98,9 @@ const PASSED_MAX = 1_024;
  * When the earlier jobs on n1 have ended, 6 GiB are therefore free for the large job.
  */
 export function plan(input: PlanInput): Plan {
-  const { capacities, assignments, placed, shares, units, avoided } = fillSlots(input);
+  const { capacities, assignments, placed, shares, units, avoided, reviewAt } = fillSlots(input);
   const ahead = planAhead(input, { capacities, assignments, placed, shares, units, avoided });
-  const dueAt = Math.min(input.view.nextDueAt(input.now) ?? Infinity, avoided.opensAt);
+  const dueAt = Math.min(input.view.nextDueAt(input.now) ?? Infinity, avoided.opensAt, reviewAt);
   return {
     assignments: [...assignments, ...ahead.assignments],
     recalls: ahead.recalls,
@@ -128,7 +130,7 @@ function fillSlots(input: PlanInput): Draft {
     input,
     capacities,
     freeCapacity: new FreeCapacity(capacities),
-    reservations: new Reservations(input.view, shares.hasShares),
+    reservations: new Reservations(input, shares.hasShares),
     shares,
     units: new CountedUnits(input.view, input.inFlight),
     avoided: new AvoidedNodes(input, capacities, heldBack),
@@ -140,6 +142,7 @@ function fillSlots(input: PlanInput): Draft {
     inFlight: new Set(input.inFlight.map(({ jobId }) => jobId)),
     keptCount: 0,
     passedCount: 0,
+    reviewAt: Infinity,
   };
   do fill(draft);
   while (shares.giveTheRest());
@@ -318,5 +321,6 @@ function keep(draft: Draft, job: QueuedJob, demand: Demand): boolean {
   draft.units.setAside(reservation.capacity.node, demand.requirements);
   draft.freeCapacity.keep(reservation);
   draft.keptCount += 1;
+  draft.reviewAt = Math.min(draft.reviewAt, reservation.reviewAt);
   return true;
 }

@@ -132,6 +132,36 @@ describe("next to a waiting large job, runs start on time, and it starts too", (
   });
 });
 
+/** Release 1.4.0 stopped the runs until the earlier jobs had ended, and then started the large one. */
+describe("runs stop for no longer than the earlier jobs took", () => {
+  const LONG = 90;
+  const workloads: Readonly<Record<string, Partial<History> & Pick<History, "large">>> = {
+    "behind a long run": {
+      large: large(100),
+      schedules: [
+        { size: 6, minutes: 1, every: 1 },
+        { size: 6, minutes: LONG, every: 3 },
+      ],
+    },
+    "behind a long later job": {
+      large: large(60),
+      later: [{ size: 20, minutes: LONG }],
+      schedules: [{ size: 6, minutes: 1, every: 1 }],
+    },
+  };
+  test.each(Object.entries(workloads))("%s", (_, workload) => {
+    for (let seed = 0; seed < SEEDS; seed++) {
+      const minutes = 4 + seed;
+      const first = [{ size: 40, minutes }, ...(workload.later ? [SERVICE] : [])];
+      const model = new ReservationModel(historyOf(() => ({ first, ...workload }), 0));
+
+      expect(model.runUntil(2 * LONG)).toBeLessThanOrEqual(minutes + LONG);
+      expect(model.longestStall).toBeLessThanOrEqual(minutes);
+      expect(model.violations).toEqual([]);
+    }
+  });
+});
+
 describe("on a node with 4 CPUs, of which an earlier job has 2", () => {
   const cpu = (cpuMillis: number, name = "test") => ({
     name,
@@ -165,6 +195,22 @@ describe("on a node with 4 CPUs, of which an earlier job has 2", () => {
     const reserved = `is reserved for large (${job(102)})`;
     expect([2, 103].map((number) => reasonOf(cluster, number))).toEqual([reserved, reserved]);
     expect(cluster.cycle(1)).toEqual([job(102)]);
+  });
+
+  test("the node opens again when the later run has lasted a minute, without another event", () => {
+    const cluster = clusterWith(4_000, 500);
+    cluster.fire(1);
+    cluster.fill();
+    const opensAt = cluster.now + 60_000;
+    cluster.run({ ...putNightly(), name: "other" });
+    cluster.finish(101, 0);
+    cluster.fire(2, { name: "other" });
+    const { nextDueAt } = plan(cluster.input);
+    expect(nextDueAt).toBeWithin(opensAt - 10, opensAt + 10);
+
+    cluster.wait((nextDueAt ?? 0) - cluster.now);
+
+    expect(cluster.fill()).toEqual([job(2)]);
   });
 
   test("small jobs do not keep passing a run that needs more than one of them frees", () => {

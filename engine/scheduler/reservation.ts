@@ -8,24 +8,31 @@ import { type Capacity, demandOf, type MemoryPool } from "./capacity.ts";
 import { missingFrom } from "./feasibility.ts";
 import { closestTo } from "./ranking.ts";
 
+type Input = { readonly view: ClusterView; readonly now: number };
+
 type Amount = { slots: number; cpuMillis: number; memoryBytes: number };
 
 /** What a waiting job leaves of one node to the jobs behind it. */
 export type Reservation = {
   readonly job: QueuedJob;
   readonly capacity: Capacity;
-  /** Only later jobs are in its way, so the node starts nothing else. */
+  /** Only recent later jobs are in its way, so the node starts nothing else. */
   readonly isExclusive: boolean;
+  /** When the first of those stops being recent. Infinite if the reservation is not exclusive. */
+  readonly reviewAt: number;
   /** What later jobs may still take, so that it would fit next to them. */
   readonly spare: Readonly<Amount>;
 };
 
 type Holder = { readonly job: QueuedJob; readonly demand: Demand; readonly assignedAt: number };
 
-/** What the jobs that have passed a waiting job hold: all, and those of no schedule. */
-type Later = { readonly all: Amount; readonly unscheduled: Amount };
+const PARTS = ["all", "unscheduled", "recent"] as const;
 
-const NONE: Later = { all: nothing(), unscheduled: nothing() };
+/** What the jobs that have passed a waiting job hold: all, those of no schedule, and the recent ones. */
+type Later = Readonly<Record<(typeof PARTS)[number], Amount>> & { reviewAt: number };
+
+const RECENT_MILLIS_MIN = 60_000;
+const NONE = noLaterJobs();
 
 /** A node's `Held` is replaced whenever a slot changes hands, so a plan reads only changed nodes. */
 const holders = new WeakMap<Held, readonly Holder[]>();
@@ -38,17 +45,21 @@ const holders = new WeakMap<Held, readonly Holder[]>();
  * space for the waiting one. Its distance therefore never grows, and the reservation moves only to a
  * closer node.
  *
+ * A later job is *recent* until it has run for as long as the waiting job had waited at its start.
+ * Only recent jobs close the node, so a long one does not stop the schedules for its whole duration.
+ * That period grows with the wait, so it outlasts the jobs that keep passing.
+ *
  * For example, an earlier job has 60% of a node, and the waiting job needs 70%. Later jobs may take
  * 30%, and scheduled runs all 40%. If runs hold 40% when the earlier job ends, nothing else starts.
  */
 export class Reservations {
-  readonly #view: ClusterView;
+  readonly #input: Input;
   readonly #hasShares: boolean;
   /** Similar jobs use the results of the first. That can only make more jobs count as later. */
   readonly #kinds = new Map<string, LaterJobs>();
 
-  constructor(view: ClusterView, hasShares: boolean) {
-    this.#view = view;
+  constructor(input: Input, hasShares: boolean) {
+    this.#input = input;
     this.#hasShares = hasShares;
   }
 
@@ -57,7 +68,7 @@ export class Reservations {
     const demand = demandOf(job);
     const later = this.#kinds.getOrInsertComputed(
       `${job.principal} ${job.spec.project} ${turnKey(job)} ${job.scheduled === null} ${demand.key}`,
-      () => new LaterJobs(this.#view, job, this.#hasShares),
+      () => new LaterJobs(this.#input, job, this.#hasShares),
     );
     let least = Number.POSITIVE_INFINITY;
     let closest: Capacity[] = [];
@@ -68,18 +79,18 @@ export class Reservations {
     }
     // The load can break a tie only among nodes that a reservation keeps from filling up.
     const capacity = least > 1 ? closest[0] : closestTo(closest, demand);
-    return capacity && reservationOf(job, capacity, later.on(capacity).all);
+    return capacity && reservationOf(job, capacity, later.on(capacity));
   }
 }
 
 class LaterJobs {
-  readonly #view: ClusterView;
+  readonly #input: Input;
   readonly #waiting: QueuedJob;
   readonly #hasShares: boolean;
   readonly #onNodes = new Map<Capacity, Later>();
 
-  constructor(view: ClusterView, waiting: QueuedJob, hasShares: boolean) {
-    this.#view = view;
+  constructor(input: Input, waiting: QueuedJob, hasShares: boolean) {
+    this.#input = input;
     this.#waiting = waiting;
     this.#hasShares = hasShares;
   }
@@ -93,28 +104,36 @@ class LaterJobs {
   }
 
   #count({ members }: MemoryPool): void {
-    const bytes = { all: 0, unscheduled: 0 };
+    const total = noLaterJobs();
     const counted = members.map((capacity) => {
-      const later = { all: nothing(), unscheduled: nothing() };
-      for (const holder of holdersOn(this.#view, capacity)) {
+      const later = noLaterJobs();
+      for (const holder of holdersOn(this.#input.view, capacity)) {
         if (!this.#isLater(holder, capacity)) continue;
-        add(later.all, holder.demand);
-        if (holder.job.scheduled === null) add(later.unscheduled, holder.demand);
+        this.#add(later, holder);
+        this.#add(total, holder);
       }
-      bytes.all += later.all.memoryBytes;
-      bytes.unscheduled += later.unscheduled.memoryBytes;
       this.#onNodes.set(capacity, later);
       return later;
     });
-    for (const { all, unscheduled } of counted) {
-      all.memoryBytes = bytes.all;
-      unscheduled.memoryBytes = bytes.unscheduled;
+    for (const later of counted) {
+      for (const part of PARTS) later[part].memoryBytes = total[part].memoryBytes;
+      later.reviewAt = total.reviewAt;
     }
+  }
+
+  #add(later: Later, { job, demand, assignedAt }: Holder): void {
+    add(later.all, demand);
+    if (job.scheduled === null) add(later.unscheduled, demand);
+    const waitedMillis = assignedAt - waitsSince(this.#waiting);
+    const recentUntil = assignedAt + Math.max(waitedMillis, RECENT_MILLIS_MIN);
+    if (this.#input.now >= recentUntil) return;
+    add(later.recent, demand);
+    later.reviewAt = Math.min(later.reviewAt, recentUntil);
   }
 
   #isLater({ job, demand, assignedAt }: Holder, { node, memory }: Capacity): boolean {
     const waiting = this.#waiting;
-    if (assignedAt < Math.max(waiting.submittedAt, waiting.run?.notBefore ?? 0)) return false;
+    if (assignedAt < waitsSince(waiting)) return false;
     if (!isBefore(waiting, job) && !this.#mayComeFirst(job)) return false;
     if (job.scheduled !== null) return true;
     // No reservation admits a job that leaves too little for the waiting one.
@@ -134,6 +153,9 @@ class LaterJobs {
     return queuePriority(job) === queuePriority(waiting) && turnKey(job) !== turnKey(waiting);
   }
 }
+
+const waitsSince = ({ submittedAt, run }: QueuedJob): number =>
+  Math.max(submittedAt, run?.notBefore ?? 0);
 
 const holdersOn = (view: ClusterView, { node }: Capacity): readonly Holder[] =>
   holders.getOrInsertComputed(view.heldOn(node.id), () =>
@@ -161,7 +183,8 @@ function distance(capacity: Capacity, demand: Demand, { all, unscheduled }: Late
   );
 }
 
-function reservationOf(job: QueuedJob, capacity: Capacity, later: Amount): Reservation {
+function reservationOf(job: QueuedJob, capacity: Capacity, later: Later): Reservation {
+  const { all, recent } = later;
   const demand = demandOf(job);
   const { node, freeSlots, freeCpuMillis, memory } = capacity;
   const fitsWithout = ({ slots, cpuMillis, memoryBytes }: Amount): boolean =>
@@ -171,12 +194,17 @@ function reservationOf(job: QueuedJob, capacity: Capacity, later: Amount): Reser
       memoryBytes: memory.freeBytes + memoryBytes,
     }) === null;
   const spare = {
-    slots: node.slots - 1 - later.slots,
-    cpuMillis: node.cpuMillis - demand.cpuMillis - later.cpuMillis,
-    memoryBytes: node.memoryBytes - demand.memoryBytes - later.memoryBytes,
+    slots: node.slots - 1 - all.slots,
+    cpuMillis: node.cpuMillis - demand.cpuMillis - all.cpuMillis,
+    memoryBytes: node.memoryBytes - demand.memoryBytes - all.memoryBytes,
   };
   // A job that would fit now waits for an earlier job's reservation.
-  return { job, capacity, spare, isExclusive: fitsWithout(later) && !fitsWithout(NONE.all) };
+  const isExclusive = fitsWithout(recent) && !fitsWithout(NONE.all);
+  return { job, capacity, spare, isExclusive, reviewAt: (isExclusive ? later : NONE).reviewAt };
+}
+
+function noLaterJobs(): Later {
+  return { all: nothing(), unscheduled: nothing(), recent: nothing(), reviewAt: Infinity };
 }
 
 function nothing(): Amount {

@@ -44,7 +44,10 @@ export class ReservationModel extends PlannedCluster {
   readonly violations: string[] = [];
   /** How many runs started while the large job waited for earlier jobs. */
   runsMeanwhile = 0;
+  /** The most minutes in a row in which a run waited though it fitted. */
+  longestStall = 0;
   queuedAhead = 0;
+  #stall = 0;
   readonly #history: History;
   readonly #endsAt = new Map<AttemptId, number>();
   #turnover = new Map<NodeId, Map<string, number>>();
@@ -157,14 +160,16 @@ export class ReservationModel extends PlannedCluster {
     const report = (what: string) => this.violations.push(`minute ${this.#minute}: ${what}`);
     if (nodes.some((id) => this.#used(id) > 100)) report("a node is overcommitted");
     const isBlocked = nodes.every((id) => this.#used(id, ["earlier"]) + large.size > 100);
-    if (!isBlocked) return;
     const fitting = (one: Job): readonly NodeId[] =>
       nodes.filter(
         (id) => this.state.heldOn(id).slots < SLOTS && this.#used(id) + valueIn(one, "SIZE") <= 100,
       );
     const waiting = [...this.state.ready(this.now)];
     const run = waiting.find((one) => nameOf(one) === "run");
-    if (run !== undefined && fitting(run).length > 0) report("a run waits though it fits");
+    this.#stall = run !== undefined && fitting(run).length > 0 ? this.#stall + 1 : 0;
+    this.longestStall = Math.max(this.longestStall, this.#stall);
+    if (!isBlocked) return;
+    if (this.#stall > 0) report("a run waits though it fits");
     const taken = (id: NodeId): number => this.#used(id, ["later", "run"]) + large.size;
     const next = waiting.find((one) => nameOf(one) === "later");
     const mayStart = (one: Job): boolean =>
