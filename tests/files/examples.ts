@@ -15,6 +15,7 @@ export const EXAMPLES: readonly History[] = [
     writer: "rsync",
     names: "dated",
     declares: true,
+    hasDailyChmod: true,
     nights: [{}, { failure: "load" }, {}],
   },
   {

@@ -26,6 +26,8 @@ export type History = {
   readonly names: "fixed" | "dated" | "clock";
   readonly cleanup?: "age" | "drain" | undefined;
   readonly hasChmod?: boolean;
+  /** Between the nights, another program changes the modes of the files. */
+  readonly hasDailyChmod?: boolean;
   /** The step has the value of `resumes` that is true of its writer. */
   readonly declares?: boolean;
   readonly hasRetry?: boolean;
@@ -66,6 +68,7 @@ export function generateHistory(seed: number): History {
     hasRareFile: random.chance(0.3),
     keep: random.pick([1, 2, "1s"]),
     nights: [...Array.from({ length: random.between(2, 4) }, night), {}],
+    hasDailyChmod: random.chance(0.3),
   };
 }
 

@@ -48,6 +48,7 @@ export class WorkDirectory {
 
   /** Adds the rows of a night to the source, and prepares its failure. */
   begin(number: number, { failure }: Night): void {
+    this.#changeModes();
     this.#write("night", `${number}\n`);
     this.#write("failure", `${failure ?? ""}\n`);
     const isGrowing = resumes(this.#history) && this.#history.names === "fixed";
@@ -62,6 +63,12 @@ export class WorkDirectory {
 
   /** The names of the files that the step's patterns match. */
   matches = (): readonly string[] => [...filesIn(this.path).keys()];
+
+  #changeModes(): void {
+    if (!this.#history.hasDailyChmod) return;
+    for (const name of new Bun.Glob("out/*").scanSync(this.path))
+      chmodSync(join(this.path, name), 0o666);
+  }
 
   #write(name: string, text: string): void {
     writeFileSync(join(this.path, name), text);

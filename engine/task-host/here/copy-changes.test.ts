@@ -122,6 +122,23 @@ describe.each([
   });
 });
 
+test.each(["echo 1 >out/a", "cp -p src/a out/", "mv src/a out/"])(
+  "the leftover of %s remains one if its mode and links change between the attempts",
+  async (script) => {
+    const { period } = await attempt(script);
+    sh("chmod -R go-r out; cp -al out snapshot");
+
+    expect((await attempt("true", { failedRuns: [period], resumes: true })).passed).toEqual(["a"]);
+  },
+);
+
+test("a file that another program has written since is no leftover", async () => {
+  const { period } = await attempt("echo 1 >out/a; mv src/b out/");
+  sh("echo 2 >>out/a; echo 2 >>out/b");
+
+  expect((await attempt("true", { failedRuns: [period], resumes: true })).passed).toEqual([]);
+});
+
 test("a leftover that may only have had its mode changed is not passed on without resumes", async () => {
   const { period } = await attempt("echo >out/a; chmod -R go-r out");
   const lost = { from: period.from, to: period.to };

@@ -6,6 +6,7 @@ import type { AttemptPeriod, EarlierWork } from "../../platform/task-host.ts";
  *
  * A leftover is a match that last changed during an earlier attempt. `chmod` also changes a file, so
  * if that attempt changed files that it did not write, its own must show in their times or its report.
+ * Those that do remain leftovers after a later `chmod`, until they are written again.
  *
  * For example, an attempt writes `1.csv`, runs `chmod -R`, and fails. For its retry, `1.csv` is a
  * leftover, and yesterday's `0.csv` is not.
@@ -33,13 +34,15 @@ export function leftoverOf(match: Match, changedAt: number, work: EarlierWork): 
   const find = (test: (period: AttemptPeriod) => boolean) =>
     NEAREST_FIRST.find((key) => work[key]?.some(test));
   const hasChanged = (period: AttemptPeriod): boolean => isIn(period, changedAt);
-  if (find(hasChanged) === undefined) return null;
+  const wasChanged = find(hasChanged) !== undefined;
+  const writtenAt = Math.floor(Math.max(match.stats.mtimeMs, match.stats.birthtimeMs));
   const hash = pathHash(match.path);
   const writer = find(
     (period) =>
-      isDatedIn(period, match) ||
-      period.movedIn?.includes(hash) === true ||
-      (period.trace === "change-time" && hasChanged(period)),
+      (wasChanged || writtenAt <= period.to) &&
+      (isDatedIn(period, match) ||
+        period.movedIn?.includes(hash) === true ||
+        (period.trace === "change-time" && hasChanged(period))),
   );
   if (writer !== undefined) return { of: writer, isCertain: true };
   const possible = find((period) => period.trace !== "listed" && hasChanged(period));

@@ -84,7 +84,7 @@ export class SortedMatches {
       })),
       hadMatches: listed.some(({ version }) => version !== "directory"),
       trace,
-      movedIn: trace === "listed" ? this.#movedIn : [],
+      movedIn: isListed ? this.#movedIn : [],
     };
   }
 
