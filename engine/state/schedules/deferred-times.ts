@@ -45,7 +45,7 @@ export function surplusTimes(
   return times.slice(0, -catchUpMax).filter((at) => !isAwaited(view, schedule, at));
 }
 
-/** Records that a deferred time will not start. It raises no alert, because `stuck` reports a long absence. */
+/** Records that a deferred time will not start. The alerts report the absence as a whole. */
 export function dropDeferred(applying: Applying, schedule: Schedule, at: UnixMillis): Schedule {
   const detail =
     schedule.absence === undefined

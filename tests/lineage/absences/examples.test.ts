@@ -65,19 +65,30 @@ test("a deadline passes while its time is deferred", async () => {
   expect(laptop.messages).toEqual(["load done_by firing", "load done_by resolved"]);
 });
 
-test("with catch_up none, two short absences are silent and a long one is stuck", async () => {
+test("with catch_up none, a short absence sends missed, and a long one only stuck", async () => {
   const laptop = await awayUntil(2, { catch_up: "none" });
   comeBack(laptop);
-  laptop.leave("lost");
   laptop.until(3.5);
+  expect(laptop.messages.splice(0)).toEqual(["load missed firing", "load missed resolved"]);
+  laptop.leave("lost");
+  laptop.until(4.5);
   expect(laptop.messages).toEqual([]);
 
   laptop.until(6.5);
 
   expect(laptop.messages).toEqual(["load stuck firing"]);
-  expect(comeBack(laptop)).toEqual([1]);
+  expect(comeBack(laptop)).toEqual([1, 3]);
   laptop.cluster.settle();
   expect(laptop.messages).toEqual(["load stuck firing", "load stuck resolved"]);
+});
+
+test("with catch_up none, two short absences in a row are not stuck", async () => {
+  const laptop = await awayUntil(2, { catch_up: "none" });
+  comeBack(laptop);
+  laptop.leave("lost");
+  laptop.until(3.5);
+
+  expect(laptop.messages).toEqual(["load missed firing"]);
 });
 
 test("a carried result passes from the last run before an absence to the first after it", async () => {

@@ -134,17 +134,27 @@ function* rowsOnce(history: History): Generator<string> {
   }
 }
 
-/** `stuck` begins when work has waited from one time to the next, and ends with the absence. */
-function* messages({ laptop, absences, outages }: History): Generator<string> {
+/**
+ * `stuck` begins when work has waited from one time to the next, and ends with the absence. A shorter
+ * absence sends `missed` if nothing makes up for its time.
+ */
+function* messages({ laptop, absences, outages, keeps, overlap }: History): Generator<string> {
   const count = (text: string): number => laptop.messages.filter((one) => one === text).length;
   // A task on a node that is not lost counts as running.
   const workless = absences.filter(({ wasBusy, kind }) => !wasBusy || kind === "lost");
   const least = workless.filter((one) => timesIn(one).length >= 2).length;
-  const most = absences.filter((one) => timesIn(one).length + Number(one.wasBusy) >= 2).length;
+  const long = absences.filter((one) => timesIn(one).length + Number(one.wasBusy) >= 2);
   const stuck = count("load stuck firing");
-  if (stuck < least || stuck > most) yield `stuck began ${stuck} times`;
+  if (stuck < least || stuck > long.length) yield `stuck began ${stuck} times`;
   if (stuck !== count("load stuck resolved")) yield "stuck remains";
-  if (count("load missed firing") > outages.length) yield "missed has no outage";
+  const dropping = keeps === 0 && overlap !== "allow" ? absences : [];
+  const losing = dropping.filter((one) => timesIn(one).some((n) => !laptop.started().includes(n)));
+  const missed = count("load missed firing");
+  if (missed + stuck > outages.length + new Set([...losing, ...long]).size)
+    yield "an absence or outage has sent two alerts";
+  if (missed > outages.length + losing.length) yield "missed has no outage and no lost time";
+  if (missed + stuck === 0 && losing.some((one) => workless.includes(one)))
+    yield "a time was lost without a message";
 }
 
 async function violations(seed: number, level: number): Promise<readonly string[]> {
@@ -155,7 +165,10 @@ async function violations(seed: number, level: number): Promise<readonly string[
   }
   if (found.length === 0) return found;
   const { laptop, ...scenario } = history;
-  return [...found, JSON.stringify({ seed, ...scenario, started: laptop.started() })];
+  return [
+    ...found,
+    JSON.stringify({ seed, ...scenario, started: laptop.started(), messages: laptop.messages }),
+  ];
 }
 
 test(`every promise holds in ${HISTORIES} histories`, async () => {
