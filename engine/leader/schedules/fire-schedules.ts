@@ -47,11 +47,13 @@ export class FireSchedules {
   readonly #waiting = new WaitingRuns();
   readonly #absences: Absences;
   readonly #sleeps: Sleeps;
+  readonly #startedAtMillis: number;
 
   constructor(leadership: Leadership, contacts: Contacts, sleeps: Sleeps) {
     this.#leadership = leadership;
     this.#absences = new Absences(leadership, contacts);
     this.#sleeps = sleeps;
+    this.#startedAtMillis = leadership.options.clock.monotonicMillis();
   }
 
   start(): void {
@@ -155,15 +157,16 @@ export class FireSchedules {
     this.#propose({ kind: "fire-schedule", name, revision, ...chosen, delayedAfter });
   }
 
-  /** A late run is itself a delay for the next time. */
+  /** A late run is itself a delay for the next time. A new leader may follow an outage. */
   #delayedAfter({ lastAt, jitterMillis }: Schedule, next: Firing): number | undefined {
-    const { replica } = this.#leadership.options;
+    const { replica, clock } = this.#leadership.options;
     if (replica.view.featureLevel < DEFERRAL_LEVEL || next.cause !== "due") return undefined;
     const now = replica.clockTime();
     const lateMillis = now - next.instant;
     const isLate = next.missedAt !== null || lateMillis > LATE_MILLIS_MAX + jitterMillis;
     if (isLate || this.#sleeps.inactiveMillis(lateMillis) > 0) return next.instant;
-    return this.#sleeps.inactiveMillis(now - lastAt) > 0 ? lastAt : undefined;
+    const isNew = clock.monotonicMillis() - this.#startedAtMillis < now - lastAt;
+    return isNew || this.#sleeps.inactiveMillis(now - lastAt) > 0 ? lastAt : undefined;
   }
 
   #propose(command: FireSchedule | NoteAbsence): void {
