@@ -8,6 +8,8 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
+import type { World } from "../../cmd/cli/world.ts";
+import { HostNode } from "../../cmd/cluster/add/host-node.ts";
 import { signal } from "../../cmd/data-root/node-process.ts";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import { isHostDirectory } from "../../engine/model/node/host-directories.ts";
@@ -105,6 +107,10 @@ describe.skipIf(isMissing("root"))("a worker node", () => {
         (await cluster.nl(["status", "--addr", address])).stderr.includes(`${COPY_WARNING} cloned`),
       );
     }
+
+    // This is what nl cluster add and nl cluster remove ask the host.
+    const host = new HostNode("nl", { dir: lab.path("clone") }, { world: { env: {} } as World });
+    expect(() => host.find()).toThrow("is a copy of node cloned");
 
     await original.kill();
     copy.start(clone);

@@ -3,10 +3,11 @@ import { basename, dirname, resolve } from "node:path";
 import { orNull } from "../../../engine/lib/result.ts";
 import { minFreeWithin } from "../../../engine/model/disk/shortage.ts";
 import { MAIL_COMPANIONS } from "../../../engine/model/node/setting-rows.ts";
-import { isWorkerOnly, KnownServers } from "../../../engine/node/known-servers.ts";
+import { isWorkerOnly, KnownServers, personalOwner } from "../../../engine/node/known-servers.ts";
 import { directoryOwner } from "../../../engine/node/open-node.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { measureFreeBytes, measureQuotaBytes } from "../../../engine/storage/disk/free-space.ts";
+import { readSuperseded } from "../../../engine/storage/small-files/recovery-files.ts";
 import { machineLabels } from "../../../engine/task-host/lease/machine-labels.ts";
 import { ownAddresses, requireServer } from "../../agent/join-defaults.ts";
 import { joinOrMove } from "../../agent/join-or-move.ts";
@@ -90,7 +91,7 @@ export class HostNode {
     await nodeSettings(invocationWith({ ...this.#flags(), dir: this.directory }), this.#world);
   }
 
-  /** The node in the directory. Throws if that belongs to another machine. */
+  /** The node in the directory. Throws if that belongs to another machine, or is a copy. */
   find(): FoundNode | null {
     const installed = this.#installation();
     if (installed !== null && !isOfThisMachine(this.directory)) {
@@ -102,6 +103,15 @@ export class HostNode {
     }
     if (!existsSync(this.directory) || readdirSync(this.directory).length === 0) return null;
     const { clusterId, nodeId } = orFail(directoryOwner(this.directory));
+    // A change or removal would affect the original. `nl worker` handles its copies itself.
+    const isCommonWorker = isWorkerOnly(this.directory) && personalOwner(this.directory) === null;
+    if (isCommonWorker && readSuperseded(this.directory) !== null) {
+      throw nlFailure(
+        "wrong_state",
+        `${this.directory} is a copy of node ${nodeId}, which runs from another directory`,
+        "to add this machine, move the directory away and run nl cluster add (nl help nodes)",
+      );
+    }
     return { clusterId, nodeId, isManaged: installed !== null };
   }
 
