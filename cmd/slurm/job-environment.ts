@@ -1,11 +1,11 @@
 import { SLURM_PREFIX } from "../../engine/model/ids.ts";
-import { hasProxyCredential, isProxyVariable } from "../../engine/model/proxy-variables.ts";
 import { shellQuote } from "../../engine/model/script-file.ts";
 import { isShellName } from "../../engine/model/variable-name.ts";
 import { inheritedValue } from "../cli/input/invalid-utf8.ts";
 import type { World } from "../cli/world.ts";
 import { SET_ON_NODE } from "../jobs/submit/batch/batch-job.ts";
 import { splitExport } from "../jobs/submit/batch/directives.ts";
+import { isCredential } from "../jobs/submit/is-credential.ts";
 
 /** The variables of a job from `sbatch`. */
 
@@ -17,12 +17,6 @@ export const PARTITION = "nl";
 export const GRANTED_CPUS = "NL_SLURM_CPUS";
 export const REQUESTED_CPUS = "NL_SLURM_REQUESTED_CPUS";
 export const REQUEST = "NL_SLURM_REQUEST";
-
-/** A job's variables are stored in the cluster and its backups, so these are passed only by name. */
-const CREDENTIAL_NAME =
-  /TOKEN(?!IZ)|SECRET|PASS(?:W|PHRASE|_|$)|KEY(?:S?$|_)|CREDENTIAL|AUTH(?!OR_)|COOKIE|WEBHOOK|PRIVATE|_(?:PWD|PAT|DSN)$/i;
-const CREDENTIAL_VALUE = /:\/\/[^\s/@]+@|PRIVATE KEY|password=/i;
-const TOKEN_COUNT = /^\w*TOKENS\w*=\d{1,9}$/i;
 
 const NOT_INHERITED = /^(?:SBATCH_\w+|CUDA_VISIBLE_DEVICES|TRACEPARENT|__proto__)$/;
 
@@ -74,11 +68,6 @@ function inheritedNames(option: string, own: World["env"]): readonly string[] {
     (name) => isShellName(name) && !NOT_INHERITED.test(name) && !SET_ON_NODE.test(name),
   );
 }
-
-const isCredential = (name: string, value = ""): boolean =>
-  (CREDENTIAL_NAME.test(name) && !TOKEN_COUNT.test(`${name}=${value}`)) ||
-  (isProxyVariable(name) && hasProxyCredential(value)) ||
-  CREDENTIAL_VALUE.test(value);
 
 type Setup = {
   /** Variables whose names a spec cannot have. */

@@ -66,14 +66,18 @@ test.each([
   expect(importHere(`CRON_TZ=${zone}\n@daily a`).warnings).toHaveLength(count);
 });
 
-test("reports once that the machine's proxy has a credential", () => {
+test.each([
+  ["https_proxy", "a:b@proxy"],
+  ["PGPASSWORD", "b"],
+  ["DATABASE_URL", "postgres://a:b@db"],
+])("reports once that the machine's %s has a credential", (name, value) => {
   const text = "@daily a\n@hourly b";
   const items = readCrontab({ file: "tab", text, hasUsers: false, timezone: "UTC" });
-  const proxied = { ...cron, variables: { https_proxy: "http://a:b@proxy", MAIL: "a@b" } };
+  const machine = { ...cron, variables: { [name]: value, MAIL: "a@b", NL_TOKEN: "c" } };
 
-  const imported = runHere(items, { path: "/tab", importer: { ...importer, cron: proxied } });
+  const imported = runHere(items, { path: "/tab", importer: { ...importer, cron: machine } });
 
   expect(imported.filter(({ kind }) => kind === "warning")).toMatchObject([
-    { message: expect.stringContaining("https_proxy") },
+    { message: expect.stringContaining(`machine's ${name} with`) },
   ]);
 });

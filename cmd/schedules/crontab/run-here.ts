@@ -1,4 +1,4 @@
-import { hasProxyCredential, isProxyVariable } from "../../../engine/model/proxy-variables.ts";
+import { isCredential } from "../../jobs/submit/is-credential.ts";
 import { isZoneOfCron, type MachineCron } from "./machine-cron.ts";
 import type { Fields, Item } from "./read-crontab.ts";
 import { suggestAlternative } from "./variables.ts";
@@ -48,8 +48,6 @@ const SANDBOX_ADVICE = suggestAlternative({ name: "HOME", value: "/" });
 /** A job that names its machine gets nothing from the shell that applies it. */
 function asInCron(entry: Entry, { name, home, machine, cron }: Importer): Fields {
   const { driver: _, ...fields } = entry.fields;
-  // These are for the nl command, and a job may not set them.
-  const ofMachine = Object.entries(cron.variables).filter(([one]) => !one.startsWith("NL_"));
   const written = Object.entries(entry.variables).map(
     ([one, value]) => [one, cron.isDebian ? value.trimEnd() : value] as const,
   );
@@ -59,11 +57,15 @@ function asInCron(entry: Entry, { name, home, machine, cron }: Importer): Fields
     HOME: home,
     ...Object.fromEntries(written),
   };
-  const env: Fields = { ...Object.fromEntries(ofMachine), ...own };
+  const env: Fields = { ...Object.fromEntries(machineVariables(cron)), ...own };
   // Cron does not let a file change LOGNAME. A job has it by default.
   const logName = "LOGNAME" in env ? { LOGNAME: name } : {};
   return { ...fields, env: { ...env, ...logName }, here: own.HOME, machine };
 }
+
+/** Those that start with `NL_` are for the nl command, and a job may not set them. */
+const machineVariables = ({ variables }: MachineCron) =>
+  Object.entries(variables).filter(([name]) => !name.startsWith("NL_"));
 
 function zoneWarnings({ where, variables }: Entry, { cron }: Importer): readonly Item[] {
   const zone = variables["CRON_TZ"];
@@ -74,8 +76,8 @@ function zoneWarnings({ where, variables }: Entry, { cron }: Importer): readonly
 
 /** The user has not written these, and the imported file may go into a repository. */
 function credentialWarnings({ where }: Entry, { cron }: Importer): readonly Item[] {
-  const names = Object.entries(cron.variables)
-    .filter(([name, value]) => isProxyVariable(name) && hasProxyCredential(value))
+  const names = machineVariables(cron)
+    .filter(([name, value]) => isCredential(name, value))
     .map(([name]) => name);
   const message = `each job gets this machine's ${names.join(", ")} with its credential; move that to a secret (nl help secrets)`;
   return names.length === 0 ? [] : [{ kind: "warning", where, message }];
