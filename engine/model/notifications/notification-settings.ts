@@ -29,7 +29,7 @@ export type MailSettings = {
   readonly domains: readonly string[];
 };
 
-export const CA_HINT = "(for a private CA, set notify-ca to its PEM file)";
+export const CA_HINT = "(for a private CA, set notify-ca to the PEM file of its root)";
 
 export const NO_NOTIFICATIONS: NotificationSettings = { hosts: [], command: null };
 
