@@ -8,6 +8,7 @@ import type { AttemptPeriod } from "../../platform/task-host.ts";
 import { createInotify } from "../libc.ts";
 import { type Copying, copyChanges } from "./copy-changes.ts";
 import { listMatches } from "./sort-matches.ts";
+import { closeInstance, openInstance } from "./write-watch.ts";
 
 let root = "";
 beforeEach(() => {
@@ -155,6 +156,16 @@ test("no moved file is missed if an attempt moves in more than its report lists"
   const retry = await attempt("true", { earlierAttempts: [period], resumes: true });
 
   expect(retry.passed).toEqual(readdirSync(join(root, "here/out")).sort());
+});
+
+test("attempts leave half of an account's 128 inotify instances to its other programs", () => {
+  const instances = Array.from({ length: 65 }, openInstance).filter((one) => one !== null);
+  for (const instance of instances) closeInstance(instance);
+  const later = openInstance();
+  if (later !== null) closeInstance(later);
+
+  expect(instances.length).toBeLessThanOrEqual(64);
+  expect(later).not.toBeNull();
 });
 
 const queueMax = Number(readFileSync("/proc/sys/fs/inotify/max_queued_events", "utf8"));

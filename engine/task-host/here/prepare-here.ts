@@ -1,4 +1,4 @@
-import { chmodSync, chownSync, close, mkdirSync, realpathSync } from "node:fs";
+import { chmodSync, chownSync, mkdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { deserialize } from "node:v8";
 import { assert } from "../../lib/assert.ts";
@@ -13,8 +13,8 @@ import { prepareExternal } from "../files/prepare-plain.ts";
 import { type PreparedSandbox, type Preparing, prepareSandbox } from "../files/prepare-sandbox.ts";
 import { createWorkDirectory } from "../files/unpack-upload.ts";
 import { unpackWork } from "../files/unpack-work.ts";
-import { createInotify } from "../libc.ts";
 import { callCopier } from "./call-copier.ts";
+import { closeInstance, openInstance } from "./write-watch.ts";
 
 type Prepared = Result<PreparedSandbox, StartFailure>;
 
@@ -78,10 +78,9 @@ async function prepareCopy(
     listingFile: join(directory, LISTING_FILE),
   };
   const rules = { earlierAttempts, failedRuns, ignoredRuns, reportsFiles, resumes: spec.resumes };
-  let inotify = createInotify();
+  let inotify = openInstance();
   const closeWatch = (): void => {
-    // The kernel takes milliseconds to remove watches, so another thread waits for that.
-    if (inotify !== null) close(inotify, () => undefined);
+    if (inotify !== null) closeInstance(inotify);
     inotify = null;
   };
   let watchCount = 0;
@@ -90,7 +89,6 @@ async function prepareCopy(
       await callCopier({ ...request, copy: null }, { copier, inotify, signal }),
     );
   } finally {
-    // An account has only 128 instances by default.
     if (watchCount === 0) closeWatch();
   }
   return ok({

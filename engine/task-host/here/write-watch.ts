@@ -1,6 +1,6 @@
-import { readSync, statfsSync } from "node:fs";
+import { close, readSync, statfsSync } from "node:fs";
 import { orNull } from "../../lib/result.ts";
-import { addInotifyWatch } from "../libc.ts";
+import { addInotifyWatch, createInotify } from "../libc.ts";
 
 /**
  * Finds the files that were written again with the same size and times, as by `cp -p`. Their change
@@ -19,6 +19,10 @@ export type WasWritten = (watch: Watch | undefined, name: string) => boolean | u
 /** All programs of an account share the kernel's limit, which can be as low as 8,192. */
 export const WATCHES_MAX = 1_024;
 
+/** An account has 128 instances by default, and its other programs fail without one. */
+const INSTANCES_MAX = 64;
+let instanceCount = 0;
+
 /** IN_CLOSE_WRITE, IN_MOVED_TO and IN_CREATE. */
 const WRITES = 0x8 | 0x80 | 0x100;
 const [IN_Q_OVERFLOW, IN_IGNORED] = [0x4000, 0x8000];
@@ -27,6 +31,19 @@ const EVENT_BYTES = 16;
 const LOCAL_FILE_SYSTEMS = [
   0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010, 0x01021994, 0x794c7630,
 ];
+
+/** Null at nl's limit or the kernel's. */
+export function openInstance(): number | null {
+  const instance = instanceCount < INSTANCES_MAX ? createInotify() : null;
+  if (instance !== null) instanceCount += 1;
+  return instance;
+}
+
+export function closeInstance(instance: number): void {
+  instanceCount -= 1;
+  // The kernel takes milliseconds to remove watches, so another thread waits for that.
+  close(instance, () => undefined);
+}
 
 /** Watches a directory or a file, also behind a link. Undefined at the kernel's limit. */
 export function addWatch(instance: number, path: Buffer): Watch | undefined {
