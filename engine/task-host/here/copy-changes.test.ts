@@ -59,6 +59,8 @@ test.each([
   ["mv src/a out/", ["a"]],
   ["chmod -R go-r out; cp -al out snapshot", []],
   [": >>out/old; cat out/old", []],
+  ["cat <>out/old; chmod -R go-r out", []],
+  ["touch -d 2020-01-01 out/old", []],
 ])("after %s, the attempt has written %j", async (script, passed) => {
   expect(await attempt(script)).toMatchObject({ passed });
 });
@@ -170,7 +172,7 @@ test("attempts leave half of an account's 128 inotify instances to its other pro
 
 const queueMax = Number(readFileSync("/proc/sys/fs/inotify/max_queued_events", "utf8"));
 /** The kernel merges equal events that follow each other. */
-const OVERFLOW = `for i in $(seq ${queueMax / 2 + 1}); do : >>out/x; : >>out/y; done; rm out/x out/y`;
+const OVERFLOW = `for i in $(seq ${queueMax / 2 + 1}); do echo >>out/x; echo >>out/y; done; rm out/x out/y`;
 
 describe.each([
   ["without a watch", "true", { isWatched: false }],

@@ -23,8 +23,8 @@ export const WATCHES_MAX = 1_024;
 const INSTANCES_MAX = 64;
 let instanceCount = 0;
 
-/** IN_CLOSE_WRITE, IN_MOVED_TO and IN_CREATE. */
-const WRITES = 0x8 | 0x80 | 0x100;
+/** IN_MODIFY, IN_MOVED_TO and IN_CREATE. SQLite causes IN_CLOSE_WRITE also when it only reads. */
+const WRITES = 0x2 | 0x80 | 0x100;
 const [IN_Q_OVERFLOW, IN_IGNORED] = [0x4000, 0x8000];
 const EVENT_BYTES = 16;
 /** The types of ext4, XFS, Btrfs, ZFS, F2FS, tmpfs and overlayfs. */
