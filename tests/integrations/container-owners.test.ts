@@ -53,4 +53,19 @@ describe.skipIf(isMissing("root", "ip", "docker", "podman"))("a job writes to it
     await until("the uploads are deleted", async () => (await machine.run(tasks)).stdout === "");
     await machine.output("nl down --now");
   });
+
+  test("and to its owner's directory, under rootless Podman with keep-id", async () => {
+    const settings = lab.path("podman/.config/containers/containers.conf");
+    await Bun.write(settings, '[containers]\nuserns = "keep-id"\n');
+    const machine = await DockerMachine.start(lab, "podman");
+
+    const written = await machine.output(`mkdir project; echo private >project/in
+      podman --url $DOCKER_HOST import ${lab.path("image.tar")} localhost/own >&2
+      nl up --nodes 1 >&2
+      nl run --image localhost/own ${JOB}
+      nl run --image localhost/own --volume "$PWD/project:/p" -- cp /p/in /p/out
+      cat project/out; nl down --now`);
+
+    expect(written).toBe("private\n");
+  });
 });

@@ -16,7 +16,8 @@ import { nodeId } from "./id-mapping.ts";
 
 /** Whether the task's container is exempt from the remapping. */
 export function keepsNodeIds({ spec, mounts }: TaskLaunch, daemon: DaemonCapabilities): boolean {
-  if (daemon.remappedIds === null) return false;
+  // Podman's `keep-id` maps nl's account to user 0 of a rootless daemon, which is that account.
+  if (daemon.remappedIds?.uids.every(({ outside }) => outside !== 0) !== true) return false;
   const volumes = new Set(spec.volumes.map(({ target }) => plainPath(target)));
   return mounts.some(({ target, isShared }) => volumes.has(target) && isShared !== true);
 }
