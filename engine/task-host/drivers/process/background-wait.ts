@@ -1,4 +1,4 @@
-import { processName } from "./process-table.ts";
+import { maySignal, processName } from "./process-table.ts";
 
 /** What a task has left running after its main process exited. */
 export type Background = {
@@ -29,7 +29,7 @@ export class BackgroundWait {
     this.#graceMillis = graceMillis;
   }
 
-  /** Returns the names of the processes that are still running when the wait ends. */
+  /** Returns the names of the processes that are left to kill when the wait ends. */
   async run({ processes, holdsOutput }: Background): Promise<readonly string[]> {
     // A scan misses a process whose parent forks and exits during it.
     const isEmpty = (): boolean => processes().length === 0 && processes().length === 0;
@@ -46,7 +46,9 @@ export class BackgroundWait {
       await Bun.sleep(Math.min(pause, leftMillis));
     }
     this.#isWaiting = false;
-    return processes().flatMap((pid) => processName(pid) ?? []);
+    return processes()
+      .filter(maySignal)
+      .flatMap((pid) => processName(pid) ?? []);
   }
 
   /** A shell exits at once on TERM, but the programs that it started have the whole grace period. */

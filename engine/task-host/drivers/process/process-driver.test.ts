@@ -9,6 +9,7 @@ import { SPEC_FILES_BYTES_MAX } from "../../../model/job-spec.ts";
 import { storedInput } from "../standard-input.ts";
 import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
 import { launchProcess } from "./launch-process.ts";
+import { plainSandbox } from "./plain.ts";
 import { ProcessDriver } from "./process-driver.ts";
 import { readProcess } from "./process-table.ts";
 import type { Sandbox, SandboxEntry } from "./sandbox.ts";
@@ -65,6 +66,33 @@ test("a task gets its stored input although its host does nothing after the spaw
   await launched;
 
   expect(received.length).toBe(input.length);
+});
+
+test("a background process of another user is neither reported as killed nor signalled", async () => {
+  const pidFile = join(directory, "pid");
+  const script = `sleep 60 >/dev/null 2>&1 & echo $! >"$0"`;
+  const delivery = (): number => Number(readFileSync(pidFile, "utf8"));
+  const base = { ...launch(), env: { NL_JOB_ID: directory, PATH: "/usr/bin:/bin" } };
+  const realKill = process.kill.bind(process);
+  // What the kernel answers for the delivery process of a setuid sendmail.
+  const kill = spyOn(process, "kill").mockImplementation((pid, signal) => {
+    if (pid === delivery()) throw Object.assign(new Error("kill"), { code: "EPERM" });
+    return realKill(pid, signal);
+  });
+
+  const launched = await launchProcess({
+    sandbox: plainSandbox(() => true),
+    launch: { ...base, spec: { ...base.spec, command: ["/bin/sh", "-c", script, pidFile] } },
+    cgroup: null,
+    signal: new AbortController().signal,
+  });
+  const exit = launched.ok ? await launched.value.exited : null;
+  const kills = kill.mock.calls.filter(([, signal]) => signal === "SIGKILL");
+  kill.mockRestore();
+  process.kill(delivery(), "SIGKILL");
+
+  expect(exit).toMatchObject({ exitCode: 0, killedProcesses: [] });
+  expect(kills).toEqual([]);
 });
 
 test("an unwritable disk makes the driver temporarily unusable, with the reason", async () => {

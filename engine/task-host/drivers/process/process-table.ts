@@ -106,6 +106,15 @@ export function markedProcesses(...tasks: readonly (readonly string[])[]): reado
 export const limitMark = (marks: readonly string[]): bigint =>
   BigInt.asUintN(62, Bun.hash.wyhash(marks.join("\0")));
 
+/** False for a process of another user, such as the one in which a setuid sendmail delivers. */
+export function maySignal(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code !== "EPERM";
+  }
+}
+
 /** Returns false if the process does not exist or belongs to another user. */
 export function sendSignal(pid: number, signal: NodeJS.Signals): boolean {
   return succeeds(() => process.kill(pid, signal));

@@ -4,6 +4,7 @@ import {
   descendantsOf,
   innermostPid,
   markedProcesses,
+  maySignal,
   pidNamespace,
   readProcess,
   readProcesses,
@@ -81,7 +82,7 @@ export class ProcessTree {
   /** Called after the main process has exited, so that no process of the task outlives it. */
   async killRest(): Promise<void> {
     for (let round = 0; round < KILL_ROUNDS_MAX; round++) {
-      const left = this.#left();
+      const left = this.#left().filter(maySignal);
       if (left.length === 0) return;
       for (const pid of left) sendSignal(pid, "SIGKILL");
       await Bun.sleep(KILL_PAUSE_MILLIS);
