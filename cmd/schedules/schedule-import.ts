@@ -68,7 +68,7 @@ export const scheduleImport = command({
     const hasMail = crontabs.some(({ text }) => /^[ \t]*MAILTO\b(?:.*@|[\s="']*$)/m.test(text));
     const mail = hasMail ? await readMailSupport(invocation, world) : UNKNOWN_MAIL;
     const items = crontabs.flatMap((crontab) => {
-      const read = readCrontab({ ...crontab, mail });
+      const read = readCrontab({ ...crontab, mail, isDebian: isHere && cron.isDebian });
       return isHere ? runHere(read, { path: resolve(crontab.file), importer }) : read;
     });
     const { schedules, yaml, rejected, warnings } = asSchedules(items, complete);

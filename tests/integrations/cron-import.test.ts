@@ -23,6 +23,7 @@ const MACHINE_VARIABLES = [
   ...['PATH="/usr/local/bin:/usr/bin:/bin:/snap/bin"', "export EDITOR=ed", "A=$HOME/a", "B='b c'"],
   ...["C=c # comment", "# D=d", 'E="e"x', "LANG=C", "TZ=Europe/Paris", "  F=f", "SHELL=/bin/false"],
 ];
+const ESCAPES = ["\\%", "\\\\;", "\\.", "\\\\\\%", "\\\\\\\\"];
 const LOCALES = ["LANG=C.UTF-8", 'LC_TIME="POSIX"', "#LANGUAGE=en"];
 const crontabVariables = (home: string): readonly string[] => [
   ...["SHELL=/bin/bash", "SHELL=/bin/sh", "MAILTO=ops@example.com", 'MAILTO=""', "LANG=POSIX"],
@@ -61,8 +62,10 @@ function crontabOf(random: SimRandom, directory: string, zone: string): string {
   const local = new Date(new Date(MINUTE).toLocaleString("en-US", { timeZone: zone }));
   const field = (value: number): string =>
     random.pick(["*", `${value}`, `${value}`, `${value}`, `${value}`, "*/2", "1-5"]);
+  const word = (name: string): string =>
+    name === "last" ? ESCAPES.join("") : random.pick(ESCAPES);
   const entry = (name: string, when: string): string =>
-    `${when} { echo "$0"; pwd; umask; env; } >${directory}/out/${name}`;
+    `${when} { echo "$0"; pwd; umask; WORD='${word(name)}' env; } >${directory}/out/${name}`;
   const lines = Array.from({ length: ENTRIES }, (_, number) => [
     ...Array.from({ length: 2 }, () => random.pick(crontabVariables(`${directory}/home`))),
     entry(

@@ -10,7 +10,10 @@ export type MachineCron = {
   readonly variables: Readonly<Record<string, string>>;
   /** The PATH of an entry whose crontab sets none. */
   readonly path: string;
-  /** Unlike cronie, Debian's cron ignores CRON_TZ, and drops blanks at the end of a quoted value. */
+  /**
+   * Unlike cronie, Debian's cron ignores CRON_TZ, drops blanks at the end of a quoted value, and reads
+   * two backslashes in a command as one.
+   */
   readonly isDebian: boolean;
 };
 

@@ -22,6 +22,8 @@ export type Crontab = {
   /** The time zone that cron uses. */
   readonly timezone: string;
   readonly mail?: MailSupport;
+  /** As in `MachineCron`, if this machine has run the crontab. */
+  readonly isDebian?: boolean;
 };
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -70,7 +72,7 @@ function readLines(crontab: Crontab, isOfSystem: boolean): readonly Item[] {
     .split("\n")
     .flatMap((line, at): readonly Item[] => {
       const source = { where: `${file}, line ${at + 1}`, written: line.trim() };
-      const read = readLine(line, isOfSystem);
+      const read = readLine(line, isOfSystem, crontab.isDebian);
       switch (read.kind) {
         case "comment":
           return [read];

@@ -28,8 +28,8 @@ const USER = /^\w[\w.@$-]*(?::[\w.-]+)?$/;
 /** Options of cronie and BSD for no mail, no log and no overlap, which are nl's defaults. */
 const CRON_OPTIONS = /^(?:-[nqs]+\s+)+/;
 
-/** `hasUser`: a user name precedes each command, as in /etc/crontab. */
-export function readLine(written: string, hasUser: boolean): CrontabLine {
+/** `hasUser`: a user name precedes each command, as in /etc/crontab. `isDebian` is as in `MachineCron`. */
+export function readLine(written: string, hasUser: boolean, isDebian = false): CrontabLine {
   const line = written.trim();
   const comment = COMMENT.exec(line);
   if (comment !== null) return { kind: "comment", text: comment[1] ?? "" };
@@ -37,10 +37,10 @@ export function readLine(written: string, hasUser: boolean): CrontabLine {
   if (name !== undefined) {
     return { kind: "variable", name, value: value.replace(/^(["'])(.*)\1$/, "$2") };
   }
-  return readEntry(line, hasUser);
+  return readEntry(line, hasUser, isDebian);
 }
 
-function readEntry(line: string, hasUser: boolean): CrontabLine {
+function readEntry(line: string, hasUser: boolean, isDebian: boolean): CrontabLine {
   const [, when, rest = ""] = ENTRY.exec(line) ?? [];
   if (when === undefined) return errorLine("is neither a cron entry nor a variable");
   if (TIME_FIELD.test(rest)) return errorLine("has more than five fields before its command");
@@ -49,7 +49,8 @@ function readEntry(line: string, hasUser: boolean): CrontabLine {
   if (hasUser && !USER.test(user)) return errorLine("has no user before its command");
   const command = task.replace(CRON_OPTIONS, "");
   if (command.startsWith("-")) return errorLine("has an unknown option before its command");
-  return { kind: "entry", when: withBothDays(when), user, ...parseCommandAndInput(command) };
+  const parsed = parseCommandAndInput(command, isDebian);
+  return { kind: "entry", when: withBothDays(when), user, ...parsed };
 }
 
 const errorLine = (message: string): CrontabLine => ({ kind: "error", message });
@@ -67,12 +68,14 @@ function withBothDays(when: string): string {
 }
 
 /** The first `%` ends the command. The rest is its input, in which each `%` is a newline. */
-function parseCommandAndInput(text: string): Pick<CrontabEntry, "command" | "input"> {
-  const [command = "", ...lines] = text
-    .split(/(?<!\\)%/)
-    .map((part) => part.replaceAll("\\%", "%"));
-  if (lines.length === 0) return { command: command.trim(), input: null };
-  const input = lines.join("\n");
+function parseCommandAndInput(
+  text: string,
+  isDebian: boolean,
+): Pick<CrontabEntry, "command" | "input"> {
+  const [, written = "", rest] = /^((?:\\.|[^%])*)(?:%(.*))?/s.exec(text) ?? [];
+  const command = written.replaceAll(isDebian ? /\\([%\\])/g : /\\(%)/g, "$1").trim();
+  if (rest === undefined) return { command, input: null };
+  const input = rest.replaceAll(/\\?%/g, (sign) => (sign === "%" ? "\n" : "%"));
   const isWhole = input === "" || input.endsWith("\n");
-  return { command: command.trim(), input: isWhole ? input : `${input}\n` };
+  return { command, input: isWhole ? input : `${input}\n` };
 }
