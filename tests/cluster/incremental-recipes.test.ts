@@ -90,6 +90,17 @@ test.skipIf(isMissing("sqlite"))("orders continues after its newest row is delet
   await runSteps([...setup, { command, expected: ["a,b,c"] }], { cwd: lab.path("deletes"), env });
 });
 
+test.skipIf(isMissing("sqlite"))("orders waits for a transaction of the shop", async () => {
+  mkdirSync(lab.path("locks", "schedules"), { recursive: true });
+  const setup = STEPS.filter(({ command }) => /orders\.yaml$|CREATE TABLE/.test(command));
+  const command = `sqlite3 shop.db "BEGIN EXCLUSIVE; INSERT INTO orders (item) VALUES ('a')" \\
+      ".shell nl schedule run orders --unset-previous-result >id; sleep 1" COMMIT
+    nl wait "$(cat id)"
+    sqlite3 warehouse.db "SELECT group_concat(item) FROM orders"`;
+
+  await runSteps([...setup, { command, expected: ["a"] }], { cwd: lab.path("locks"), env });
+});
+
 test.each([
   ["reads standard input", READS, ["11", "12", "13"], ["14"]],
   ["prints", PRINTS, ["21"], ["22"]],
