@@ -119,7 +119,7 @@ async function checkQuorum(
   const voters = listed.value.members
     .filter(({ role }) => role === "leader" || role === "voter")
     .map(({ nodeId, active }) => ({ nodeId, isUp: active }));
-  return quorumWarning(voters, ids);
+  return voters.length === 1 ? "" : quorumWarning(voters, ids);
 }
 
 type Watching = { readonly nodeId: string; readonly world: World; readonly limit: WaitLimit };

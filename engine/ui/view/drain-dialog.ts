@@ -70,7 +70,7 @@ function consequences(
       ...(ids.includes(status?.leaderId ?? "") ? ["leadership moves to another node"] : []),
     ],
     warnings: [
-      quorumWarning(voters, ids),
+      voters.length > 1 && quorumWarning(voters, ids),
       ...nodes.map(({ id, uncopiedData }) => uncopiedData && `only ${id} has ${uncopiedData}`),
     ].flatMap((warning) => warning || []),
     effect: { kind: "drain", requests: nodes.map(requestOf) },
