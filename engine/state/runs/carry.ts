@@ -1,5 +1,5 @@
-import { CARRY_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
-import type { JobId } from "../../model/ids.ts";
+import { CARRY_LEVEL, OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
+import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { numberIn } from "../jobs/spec-codec.ts";
@@ -36,7 +36,7 @@ export function startCarrying(applying: Applying, start: Start): Partial<Schedul
   const { state, index } = applying;
   const { definition, link, earlier, previousResult } = start;
   if (state.featureLevel < CARRY_LEVEL) return {};
-  const previousAt = previousTime(state, definition, link.at);
+  const previousAt = startOfRange(state, start);
   if (!carries(definition)) return { previousAt };
   if (previousResult !== undefined) setValue(applying, start, previousResult);
   const cursor: BackfillCursor =
@@ -52,6 +52,18 @@ export function startCarrying(applying: Applying, start: Start): Partial<Schedul
   return state.featureLevel < SUCCESS_LEVEL
     ? started
     : { ...started, resultId: endValueId(earlier) };
+}
+
+/**
+ * A manual run during a pause has covered the range of the time that catches up after it, which is
+ * then empty. A time that has waited for its needs keeps its range, because its input came later.
+ */
+function startOfRange(view: ClusterView, { definition, link }: Start): UnixMillis | undefined {
+  const isCovered =
+    view.featureLevel >= OUTCOMES_LEVEL &&
+    link.cause === "time" &&
+    (previousTime(view, definition, Infinity) ?? 0) > link.at;
+  return isCovered ? link.at : previousTime(view, definition, link.at);
 }
 
 /** An unset cursor is an id without a value, so that no run that started earlier can store one. */

@@ -56,10 +56,12 @@ export function dropDeferred(applying: Applying, schedule: Schedule, at: UnixMil
   return recorded(applying, { ...schedule, waiting }, { instant: at, outcome: "missed", detail });
 }
 
-/** The newest time of a dependent schedule would be skipped without this one. */
+/** The newest time of a dependent schedule would be skipped without this one, also through other schedules. */
 const isAwaited = (view: ClusterView, schedule: Schedule, at: UnixMillis): boolean =>
-  dependents(view, schedule).some(({ blocked, lastAt }) =>
-    blocked
-      ?.find((run) => run.at === lastAt)
-      ?.needs.some((needed) => needed.schedule === schedule.id && needed.at === at),
+  dependents(view, schedule).some((dependent) =>
+    dependent.blocked?.some(
+      (run) =>
+        run.needs.some((needed) => needed.schedule === schedule.id && needed.at === at) &&
+        (run.at === dependent.lastAt || isAwaited(view, dependent, run.at)),
+    ),
   );

@@ -178,7 +178,9 @@ function rejectRun(
   if (!mayAccess(actor, schedule)) return { kind: "not-your-schedule", name };
   // The queue holds only times, so a run with values of its own must start at once.
   const mayWait = command.jobs === undefined && command.previousResult === undefined;
-  if (!mayWait && jobId === undefined && schedule.waiting.length > 0) {
+  // A user who sees no job tends to ask again, and each request would run after an absence.
+  const isRepeated = deferredTimes(schedule).length > 0 && schedule.manualWaiting !== undefined;
+  if ((!mayWait || isRepeated) && jobId === undefined && schedule.waiting.length > 0) {
     return { kind: "runs-queued", name };
   }
   // A queued run would never start while the schedule is paused.

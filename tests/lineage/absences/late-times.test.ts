@@ -1,0 +1,69 @@
+import { expect, test } from "bun:test";
+import { successOf } from "../loads/load-cluster.ts";
+import { EVERY_INTERVAL, Laptop, numberOf } from "./laptop.ts";
+
+/** What a time that starts late means for the runs around it. */
+
+test.each([0, 1, 2])(
+  "a report runs after an absence, with %d schedules between it and the load",
+  async (count) => {
+    const laptop = new Laptop();
+    const { cluster } = laptop;
+    await cluster.apply("load", EVERY_INTERVAL);
+    let needs = ["load"];
+    for (let number = 1; number <= count; number++) {
+      await cluster.apply(`step-${number}`, { needs, run: "./step" });
+      needs = [`step-${number}`];
+    }
+    await cluster.apply("report", { needs, cron: "*/20 * * * *", run: "./report" });
+    laptop.until(1.5);
+    laptop.leave("lost");
+    laptop.until(10.3);
+
+    laptop.return();
+    cluster.settle();
+
+    expect([laptop.started(), laptop.started("report")]).toEqual([[1, 8, 10], [8]]);
+  },
+);
+
+test.each(["a pause", "an absence and a pause"])(
+  "a manual run during %s does not make the late time load its rows again",
+  async (cause) => {
+    const laptop = new Laptop();
+    await laptop.cluster.apply("load", EVERY_INTERVAL);
+    laptop.until(1.5);
+    if (cause !== "a pause") {
+      laptop.leave("lost");
+      laptop.until(2.1);
+    }
+    laptop.pause(true);
+    laptop.return();
+    laptop.until(2.3);
+
+    successOf(await laptop.runNow());
+    laptop.cluster.settle();
+    laptop.pause(false);
+    laptop.until(3.5);
+
+    const ranges = laptop.starts.map(({ previousAt, at }) =>
+      [previousAt, at].map((one) => Number(numberOf(one).toFixed(1))),
+    );
+    expect(ranges.slice(1)).toEqual([
+      [1, 2.3],
+      [2, 2],
+      [2.3, 3],
+    ]);
+  },
+);
+
+test("a second manual run is rejected while the first waits behind a deferred time", async () => {
+  const laptop = new Laptop();
+  await laptop.cluster.apply("load", EVERY_INTERVAL);
+  laptop.leave("lost");
+  laptop.until(1.3);
+  successOf(await laptop.runNow());
+  laptop.until(1.4);
+
+  expect(await laptop.runNow()).toMatchObject({ error: { code: "wrong_state" } });
+});
