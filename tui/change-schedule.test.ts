@@ -13,7 +13,7 @@ test("a schedule's row is updated before the result of the action is displayed",
     listSchedules: async () => ok({ schedules, index: 1 }),
   };
   const store = new TopStore(() => {});
-  store.setSchedules(before === undefined ? [] : [before]);
+  store.setFetched({ schedules: before === undefined ? [] : [before] });
 
   const outcome = await changeSchedule(client, store, Promise.resolve(ok("paused")));
 

@@ -10,6 +10,6 @@ export async function changeSchedule(
   const changed = await change;
   if (!changed.ok) return changed;
   const read = await client.listSchedules();
-  if (read.ok) store.setSchedules(read.value.schedules);
+  if (read.ok) store.setFetched({ schedules: read.value.schedules });
   return changed;
 }

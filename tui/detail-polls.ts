@@ -7,7 +7,6 @@ import type { TopStore } from "./store.ts";
 /** A job's spec as the text of a job file. */
 export type SpecText = (job: Job) => string;
 
-const PAUSE_MILLIS = 1_500;
 /** The server reads every job for a node's load. */
 const LOAD_PAUSE_MILLIS = 30_000;
 const [LOAD_MILLIS, LOAD_BUCKETS] = [3_600_000, 30];
@@ -15,11 +14,10 @@ const LOG_LINES = 1_000;
 
 /** New events would move the rows of a user who has scrolled. */
 export const eventsPoll = (client: Client, store: TopStore): Poll => ({
-  pauseMillis: PAUSE_MILLIS,
   isWanted: () => store.ui.view === "events" && store.ui.textScroll === 0,
   async read() {
     const answer = await client.listEvents({ limit: 0, nodeId: "" });
-    store.setLists({ events: answer.ok ? answer.value.events : null });
+    store.setFetched({ events: answer.ok ? answer.value.events : null });
     if (answer.ok || store.ui.view !== "events") return;
     store.showMessage({ text: `latest events only: ${answer.error.message}`, tone: "warn" });
   },
@@ -29,7 +27,6 @@ export const eventsPoll = (client: Client, store: TopStore): Poll => ({
 export function nodeLogPoll(client: Client, store: TopStore): Poll {
   let deniedAt: UiState["trail"] | null = null;
   return {
-    pauseMillis: PAUSE_MILLIS,
     isWanted: () =>
       store.ui.view === "node-log" && store.ui.textScroll === 0 && store.ui.trail !== deniedAt,
     key: () => store.ui.nodeId,
@@ -41,7 +38,7 @@ export function nodeLogPoll(client: Client, store: TopStore): Poll {
       });
       if (!answer.ok && answer.error.code === "forbidden") deniedAt = trail;
       const { lines, note } = answer.ok ? answer.value : { lines: [], note: answer.error.message };
-      store.setLists({
+      store.setFetched({
         nodeLog: {
           id,
           notes: note === "" ? [] : [note],
@@ -60,7 +57,7 @@ export const nodeLoadPoll = (client: Client, store: TopStore): Poll => ({
     const { nodeId } = store.ui;
     const since = Date.now() - LOAD_MILLIS;
     const answer = await client.getTimeline({ nodeId, since, buckets: LOAD_BUCKETS, limit: 1 });
-    store.setLists({
+    store.setFetched({
       nodeLoad: answer.ok ? { nodeId, running: answer.value.nodes[0]?.running ?? [] } : null,
     });
   },
@@ -68,7 +65,6 @@ export const nodeLoadPoll = (client: Client, store: TopStore): Poll => ({
 
 /** The spec is read once; the reasons for waiting change. */
 export const specPoll = (client: Client, store: TopStore, specText: SpecText): Poll => ({
-  pauseMillis: PAUSE_MILLIS,
   isWanted: () => store.ui.view === "spec",
   key: () => store.ui.jobId,
   async read() {
@@ -76,10 +72,10 @@ export const specPoll = (client: Client, store: TopStore, specText: SpecText): P
     let lines = spec?.id === id ? spec.lines : [];
     if (lines.length === 0) {
       const found = await client.getJob(id);
-      if (!found.ok) return store.setLists({ spec: { id, notes: [found.error.message], lines } });
+      if (!found.ok) return store.setFetched({ spec: { id, notes: [found.error.message], lines } });
       lines = found.value.job ? specText(found.value.job).trimEnd().split("\n") : [];
     }
-    store.setLists({ spec: { id, notes: await waitNotes(client, id), lines } });
+    store.setFetched({ spec: { id, notes: await waitNotes(client, id), lines } });
   },
 });
 

@@ -39,7 +39,7 @@ export class FlowFollower {
       this.#store.showMessage({ text: answer.error.message, tone: "error" });
     } else if (answer.value.flow !== undefined) {
       const { flow: info, steps } = answer.value;
-      this.#store.setFlow({ info, steps });
+      this.#store.setFetched({ flow: { info, steps } });
     }
   }
 }

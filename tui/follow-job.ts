@@ -10,7 +10,7 @@ export function followJob(client: Client, store: TopStore): StreamFollower {
     const watching = client.watch({ ...request, latestRuns: true }, (event) => {
       if (event.kind !== "snapshot" && event.kind !== "delta") return;
       const job = event.jobs.findLast(({ id }) => id === jobId);
-      if (job !== undefined && !signal.aborted) store.setDetail(job);
+      if (job !== undefined && !signal.aborted) store.setFetched({ detail: job });
     });
     signal.addEventListener("abort", () => watching.stop());
   };

@@ -18,7 +18,6 @@ type Reading = {
   readonly wantsMore: () => boolean;
 };
 
-const PAUSE_MILLIS = 1_500;
 /** The server reads every flow. */
 const FLOWS_PAUSE_MILLIS = 4_000;
 const RUNS_PAGE = 100;
@@ -28,7 +27,7 @@ export function listPolls(client: Client, store: TopStore): readonly Poll[] {
   const key = (): string =>
     (store.ui.view === "runs" ? `${store.ui.scheduleName} ` : "") + store.ui.filterText;
   const poll = (views: readonly View[], read: (reading: Reading) => CallResult<unknown>): Poll => ({
-    pauseMillis: views.includes("flows") ? FLOWS_PAUSE_MILLIS : PAUSE_MILLIS,
+    ...(views.includes("flows") && { pauseMillis: FLOWS_PAUSE_MILLIS }),
     isWanted: () => views.includes(store.ui.view),
     key,
     async read() {
@@ -52,7 +51,7 @@ export const setReasons = (store: TopStore, rows: readonly QueuedJob[]): void =>
 
 async function readSchedules({ client, store }: Reading): CallResult<unknown> {
   const answer = await client.listSchedules();
-  if (answer.ok) store.setSchedules(answer.value.schedules);
+  if (answer.ok) store.setFetched({ schedules: answer.value.schedules });
   return answer;
 }
 
@@ -75,7 +74,7 @@ async function readRuns({ client, store, filter, wantsMore }: Reading): CallResu
     matches: ({ runs }) => runs.filter((run) => runMatches(filter, run, timezone)).reverse(),
     wantsMore,
   });
-  if (answer.ok) store.setLists({ runs: { scheduleName, rows: answer.value.rows } });
+  if (answer.ok) store.setFetched({ runs: { scheduleName, rows: answer.value.rows } });
   return answer;
 }
 
@@ -86,7 +85,7 @@ async function readFlows({ client, store, filter, wantsMore }: Reading): CallRes
     matches: ({ flows }) => flows.filter((flow) => flowMatches(filter, flow)),
     wantsMore,
   });
-  if (answer.ok) store.setLists({ flows: answer.value.rows });
+  if (answer.ok) store.setFetched({ flows: answer.value.rows });
   return answer;
 }
 
@@ -99,7 +98,7 @@ async function readQueue({ client, store, filter, wantsMore }: Reading): CallRes
   if (!answer.ok) return answer;
   const { rows, last } = answer.value;
   setReasons(store, rows);
-  store.setLists({ queue: { rows, total: last.total } });
+  store.setFetched({ queue: { rows, total: last.total } });
   return answer;
 }
 
@@ -111,6 +110,6 @@ async function readDeadLetters({ client, store, filter, wantsMore }: Reading): C
     wantsMore,
   });
   if (answer.ok)
-    store.setLists({ deadLetters: { rows: answer.value.rows, total: answer.value.last.total } });
+    store.setFetched({ deadLetters: { rows: answer.value.rows, total: answer.value.last.total } });
   return answer;
 }

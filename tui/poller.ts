@@ -1,13 +1,14 @@
 /** Data that the watch stream lacks. */
 export type Poll = {
-  /** The pause between the end of one request and the next. */
-  readonly pauseMillis: number;
+  /** The pause between the end of one request and the next, if not the usual one. */
+  readonly pauseMillis?: number;
   readonly isWanted: () => boolean;
   /** What is requested. When it changes, the pause ends. */
   readonly key?: () => string;
   readonly read: () => Promise<void>;
 };
 
+const PAUSE_MILLIS = 1_500;
 /** A slow search pauses this many times as long as it took, so that it cannot occupy a server. */
 const PAUSE_FACTOR = 5;
 const SLOW_PAUSE_MILLIS_MAX = 15_000;
@@ -35,7 +36,7 @@ export class Poller {
       this.#isReading = false;
       const now = performance.now();
       const slow = key ? Math.min(SLOW_PAUSE_MILLIS_MAX, (now - began) * PAUSE_FACTOR) : 0;
-      this.#dueAt = now + Math.max(this.#poll.pauseMillis, slow);
+      this.#dueAt = now + Math.max(this.#poll.pauseMillis ?? PAUSE_MILLIS, slow);
     });
   }
 

@@ -10,7 +10,6 @@ import { ROWS_MAX } from "./read-matches.ts";
 import { searchPoll } from "./search-poll.ts";
 import type { TopStore } from "./store.ts";
 
-const PAUSE_MILLIS = 1_500;
 /** The server reads every job for it. */
 const OVERVIEW_PAUSE_MILLIS = 30_000;
 const OVERVIEW_ROWS = 100;
@@ -39,7 +38,6 @@ const isOpen = ({ ui }: TopStore, ...views: readonly View[]): boolean => views.i
 
 /** An older server rejects the call. Usage is then unknown, which is not an error. */
 const usagePoll = (client: Client, store: TopStore): Poll => ({
-  pauseMillis: PAUSE_MILLIS,
   isWanted: () => !isOpen(store, "schedules", "runs", "flows", ...TEXT_VIEWS),
   async read() {
     const answer = await client.getLiveUsage();
@@ -94,7 +92,6 @@ const zonesPoll = (client: Client, store: TopStore): Poll => ({
 
 /** The queue supplies the wait reasons of every list. */
 const reasonsPoll = (client: Client, store: TopStore): Poll => ({
-  pauseMillis: PAUSE_MILLIS,
   isWanted: () =>
     (store.model.status?.counts?.pending ?? 0) > 0 &&
     !isOpen(store, "schedules", "runs", "flows", "queue", "dead-letters", ...TEXT_VIEWS),

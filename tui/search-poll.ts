@@ -8,13 +8,10 @@ import type { Poll } from "./poller.ts";
 import { ROWS_MAX, readMatches } from "./read-matches.ts";
 import type { TopStore } from "./store.ts";
 
-const PAUSE_MILLIS = 1_500;
-
 /** Searches all stored jobs for the open list: the watch lacks older jobs and array elements. */
 export function searchPoll(client: Pick<Client, "listJobs">, store: TopStore): Poll {
   const key = (): string => JSON.stringify(wantedSearch(store.ui));
   return {
-    pauseMillis: PAUSE_MILLIS,
     isWanted: () => wantedSearch(store.ui) !== null,
     key,
     async read() {
@@ -23,7 +20,7 @@ export function searchPoll(client: Pick<Client, "listJobs">, store: TopStore): P
       const wantsMore = (): boolean => key() === began;
       const result = await search(client, wanted, { filter: keptFilter(wanted), wantsMore });
       if (wantsMore())
-        store.setLists({ found: { ...store.ui.found, [wanted.list]: { ...wanted, ...result } } });
+        store.setFetched({ found: { ...store.ui.found, [wanted.list]: { ...wanted, ...result } } });
     },
   };
 }

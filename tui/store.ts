@@ -1,4 +1,4 @@
-import type { Job, Schedule, WatchEvent } from "../engine/client/client.ts";
+import type { WatchEvent } from "../engine/client/client.ts";
 import type { Size } from "../engine/ui/view/line.ts";
 import { createModel, type Model, type Polled, reduce } from "../engine/ui/view/model.ts";
 import { paste, press } from "../engine/ui/view/press.ts";
@@ -7,7 +7,6 @@ import {
   INITIAL_UI,
   type LogState,
   type Message,
-  type OpenFlow,
   type UiState,
   withLog,
 } from "../engine/ui/view/ui-state.ts";
@@ -23,8 +22,8 @@ export class TopStore {
   ui: UiState = INITIAL_UI;
   readonly #perform: (effect: Effect, store: TopStore) => void;
   readonly #listeners = new Set<() => void>();
-  #dataTimer: ReturnType<typeof setTimeout> | null = null;
-  #clock: ReturnType<typeof setInterval> | null = null;
+  #dataTimer: ReturnType<typeof setTimeout> | undefined;
+  #clock: ReturnType<typeof setInterval> | undefined;
 
   constructor(perform: (effect: Effect, store: TopStore) => void) {
     this.model = createModel(Date.now());
@@ -36,8 +35,8 @@ export class TopStore {
   }
 
   stop(): void {
-    if (this.#clock !== null) clearInterval(this.#clock);
-    if (this.#dataTimer !== null) clearTimeout(this.#dataTimer);
+    clearInterval(this.#clock);
+    clearTimeout(this.#dataTimer);
   }
 
   readonly subscribe = (listener: () => void): (() => void) => {
@@ -83,38 +82,9 @@ export class TopStore {
     this.#notifySoon();
   }
 
-  setDetail(detail: Job | null): void {
-    this.ui = { ...this.ui, detail };
-    this.#notifySoon();
-  }
-
-  setFlow(flow: OpenFlow): void {
-    this.ui = { ...this.ui, flow };
-    this.#notifySoon();
-  }
-
-  setSchedules(schedules: readonly Schedule[]): void {
-    this.ui = { ...this.ui, schedules };
-    this.#notifySoon();
-  }
-
-  setLists(
-    lists: Partial<
-      Pick<
-        UiState,
-        | "flows"
-        | "runs"
-        | "queue"
-        | "deadLetters"
-        | "found"
-        | "events"
-        | "spec"
-        | "nodeLog"
-        | "nodeLoad"
-      >
-    >,
-  ): void {
-    this.ui = { ...this.ui, ...lists };
+  /** Stores what was read from the cluster. It can wait for the next frame. */
+  setFetched(fetched: Partial<UiState>): void {
+    this.ui = { ...this.ui, ...fetched };
     this.#notifySoon();
   }
 
@@ -145,8 +115,8 @@ export class TopStore {
   }
 
   #notify(): void {
-    if (this.#dataTimer !== null) clearTimeout(this.#dataTimer);
-    this.#dataTimer = null;
+    clearTimeout(this.#dataTimer);
+    this.#dataTimer = undefined;
     for (const listener of this.#listeners) listener();
   }
 }
