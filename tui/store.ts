@@ -20,12 +20,12 @@ const CLOCK_MILLIS = 1_000;
 export class TopStore {
   readonly model: Model;
   ui: UiState = INITIAL_UI;
-  readonly #perform: (effect: Effect, store: TopStore) => void;
+  readonly #perform: (effect: Effect) => void;
   readonly #listeners = new Set<() => void>();
   #dataTimer: ReturnType<typeof setTimeout> | undefined;
   #clock: ReturnType<typeof setInterval> | undefined;
 
-  constructor(perform: (effect: Effect, store: TopStore) => void) {
+  constructor(perform: (effect: Effect) => void) {
     this.model = createModel(Date.now());
     this.#perform = perform;
   }
@@ -55,7 +55,7 @@ export class TopStore {
   press(key: string): void {
     const { ui, effects } = press(this.ui, key, this.model);
     this.#change(ui);
-    for (const effect of effects) this.#perform(effect, this);
+    for (const effect of effects) this.#perform(effect);
   }
 
   paste(text: string): void {
