@@ -24,7 +24,7 @@ const largestMemory = (view: ClusterView): number =>
 /** Nodes that accept jobs decide. If there is none, the job must wait anyway, so all nodes do. */
 function availableMemory(view: ClusterView, job: Job): number | undefined {
   const demand = demandOf(job);
-  const all = capacitiesOf({ view, suspects: new Set(), lowOnDisk: new Set(), inFlight: [] });
+  const all = capacitiesOf({ view });
   const reopened = all.map((one) => ({
     ...one,
     node: { ...one.node, liveness: "alive", drain: null } as const,

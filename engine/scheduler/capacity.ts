@@ -50,13 +50,13 @@ export function capacitiesOf(
     readonly view: ClusterView;
     /** Defaults to the time of the last applied entry. */
     readonly now?: number;
-    readonly suspects: ReadonlySet<NodeId>;
-    readonly lowOnDisk: ReadonlySet<NodeId>;
-    readonly inFlight: readonly Assignment[];
+    readonly suspects?: ReadonlySet<NodeId>;
+    readonly lowOnDisk?: ReadonlySet<NodeId>;
+    readonly inFlight?: readonly Assignment[];
   },
   included: Iterable<NodeRecord> = input.view.nodes.values(),
 ): readonly Capacity[] {
-  const { view, suspects, lowOnDisk, inFlight, now = view.appliedAt } = input;
+  const { view, suspects, lowOnDisk, inFlight = [], now = view.appliedAt } = input;
   const defaultTimeoutMillis = view.records(JOB_DEFAULTS).get(CLUSTER_DEFAULTS)?.timeoutMillis ?? 0;
   const nodes = [...included].sort((a, b) => (a.id < b.id ? -1 : 1));
   const pools = new Map<string, MemoryPool>();
@@ -72,8 +72,8 @@ export function capacitiesOf(
     if (poolId !== "") pools.set(poolId, memory);
     const capacity: Capacity = {
       node,
-      isSuspect: suspects.has(node.id),
-      isLowOnDisk: lowOnDisk.has(node.id),
+      isSuspect: suspects?.has(node.id) ?? false,
+      isLowOnDisk: lowOnDisk?.has(node.id) ?? false,
       awaitsExemptionEnd: awaitsExemptionEnd(view, node.id),
       timeLeftMillis: node.endsAt === 0 ? Number.POSITIVE_INFINITY : Math.max(0, node.endsAt - now),
       defaultTimeoutMillis,

@@ -38,7 +38,7 @@ export class FairShare {
     this.#view = view;
     this.#capacities = capacities;
     this.#quotas = view.records(QUOTA);
-    this.#jobsPerShare = this.#quotas.size === 0 ? null : this.#jobsForOne(capacities);
+    this.#jobsPerShare = this.#quotas.size === 0 ? null : this.#jobsForOne();
     for (const { jobId } of inFlight) {
       const job = view.jobs.get(jobId);
       if (job?.state === "pending") this.take(job);
@@ -72,7 +72,7 @@ export class FairShare {
   retire(principal: string): void {
     if (this.#jobsPerShare === null || this.#running(principal) > 0) return;
     this.#finishedUsers.add(principal);
-    this.#jobsPerShare = this.#jobsForOne(this.#capacities);
+    this.#jobsPerShare = this.#jobsForOne();
   }
 
   /** The hard limits that keep the job from getting a slot: quota subjects, and its array. */
@@ -139,16 +139,14 @@ export class FairShare {
     return this.#view.owners.of(subject).running + (this.#given.get(subject) ?? 0);
   }
 
-  #jobsForOne(capacities: readonly Capacity[]): number | null {
-    let isShared = false;
-    for (const { share } of this.#quotas.values()) isShared ||= share > 0;
-    if (!isShared) return null;
+  #jobsForOne(): number | null {
+    if (!this.#quotas.values().some(({ share }) => share > 0)) return null;
     let shares = 0;
     for (const subject of this.#view.owners.all()) {
       if (this.#finishedUsers.has(subject)) continue;
       if (subject.startsWith("user/")) shares += shareOf(quotaOf(this.#quotas, subject));
     }
-    const common = capacities.filter(({ node }) => node.owner === undefined);
+    const common = this.#capacities.filter(({ node }) => node.owner === undefined);
     const jobs = common.reduce((sum, capacity) => sum + jobsWhenFull(capacity), 0);
     return jobs / Math.max(1, shares);
   }

@@ -11,7 +11,14 @@ export type Head = {
   readonly others: Iterator<QueuedJob>;
 };
 
-type IsOpen = (demand: Omit<Demand, "key">, isScheduled: boolean) => boolean;
+type Limits = {
+  readonly isOpen: (demand: Omit<Demand, "key">, isScheduled: boolean) => boolean;
+  readonly mayHaveMore: (job: QueuedJob) => boolean;
+  /** False when no node would accept any of them even if it were idle. */
+  readonly suit: (row: readonly Least[]) => boolean;
+};
+
+const NO_LIMITS: Limits = { isOpen: () => true, mayHaveMore: () => true, suit: () => true };
 
 /**
  * Iterates the queue in order, skipping closed kinds of demand with one check per kind instead of
@@ -19,26 +26,14 @@ type IsOpen = (demand: Omit<Demand, "key">, isScheduled: boolean) => boolean;
  */
 export class JobsInOrder {
   readonly #rows: Iterator<KindRow<QueuedJob>>;
-  readonly #isOpen: IsOpen;
-  readonly #mayHaveMore: (job: QueuedJob) => boolean;
-  readonly #suit: (row: readonly Least[]) => boolean;
+  readonly #may: Limits;
   readonly #heads = new Heap<Head>((a, b) => isBefore(a.job, b.job));
   #row: readonly WaitingKind<QueuedJob>[] = [];
   #position = 0;
 
-  constructor(
-    { due, rows }: ReadyKinds<QueuedJob>,
-    may: {
-      readonly isOpen: IsOpen;
-      readonly mayHaveMore: (job: QueuedJob) => boolean;
-      /** False when no node would accept any of them even if it were idle. */
-      readonly suit: (row: readonly Least[]) => boolean;
-    },
-  ) {
+  constructor({ due, rows }: ReadyKinds<QueuedJob>, may = NO_LIMITS) {
     this.#rows = rows;
-    this.#isOpen = may.isOpen;
-    this.#mayHaveMore = may.mayHaveMore;
-    this.#suit = may.suit;
+    this.#may = may;
     for (const kind of due) this.#open(kind);
   }
 
@@ -72,15 +67,15 @@ export class JobsInOrder {
   }
 
   #mayCome(demand: Demand, job: QueuedJob): boolean {
-    return this.#mayHaveMore(job) && this.#isOpen(demand, job.scheduled !== null);
+    return this.#may.mayHaveMore(job) && this.#may.isOpen(demand, job.scheduled !== null);
   }
 
   #coming(): WaitingKind<QueuedJob> | undefined {
     while (this.#position === this.#row.length) {
       const { done, value: row } = this.#rows.next();
       if (done === true) return undefined;
-      const isOpen = (least: Least): boolean => this.#isOpen(least, least.isScheduled);
-      this.#row = this.#suit(row.least) && row.least.some(isOpen) ? row.kinds : [];
+      const isOpen = (least: Least): boolean => this.#may.isOpen(least, least.isScheduled);
+      this.#row = this.#may.suit(row.least) && row.least.some(isOpen) ? row.kinds : [];
       this.#position = 0;
     }
     return this.#row[this.#position];

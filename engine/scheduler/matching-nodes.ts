@@ -10,17 +10,14 @@ import { reasonFor } from "./why-waiting.ts";
  * or too small one still counts, so that the array does not succeed without it.
  */
 export function matchingNodes(view: ClusterView, job: Job): Result<readonly NodeId[], string> {
-  const none = new Set<NodeId>();
   const { requirements } = demandOf(job);
-  const nodes = capacitiesOf({ view, suspects: none, lowOnDisk: none, inFlight: [] }).map(
-    (capacity) => {
-      const node = { ...capacity.node, liveness: "alive" } as const;
-      return {
-        id: node.id,
-        obstacle: unsuitedFor({ ...capacity, node, machines: null }, requirements),
-      };
-    },
-  );
+  const nodes = capacitiesOf({ view }).map((capacity) => {
+    const node = { ...capacity.node, liveness: "alive" } as const;
+    return {
+      id: node.id,
+      obstacle: unsuitedFor({ ...capacity, node, machines: null }, requirements),
+    };
+  });
   const matching = nodes.filter(({ obstacle }) => obstacle === null).map(({ id }) => id);
   if (matching.length > 0) return ok(matching);
   const [first] = nodes;

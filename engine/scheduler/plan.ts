@@ -60,7 +60,7 @@ export type Plan = {
   readonly nextDueAt: UnixMillis | null;
 };
 
-type Draft = {
+export type Draft = {
   readonly input: PlanInput;
   readonly capacities: readonly Capacity[];
   readonly freeCapacity: FreeCapacity;
@@ -98,8 +98,9 @@ const PASSED_MAX = 1_024;
  * When the earlier jobs on n1 have ended, 6 GiB are therefore free for the large job.
  */
 export function plan(input: PlanInput): Plan {
-  const { capacities, assignments, placed, shares, units, avoided, reviewAt } = fillSlots(input);
-  const ahead = planAhead(input, { capacities, assignments, placed, shares, units, avoided });
+  const draft = fillSlots(input);
+  const { assignments, avoided, reviewAt } = draft;
+  const ahead = planAhead(input, draft);
   const dueAt = Math.min(input.view.nextDueAt(input.now) ?? Infinity, avoided.opensAt, reviewAt);
   return {
     assignments: [...assignments, ...ahead.assignments],

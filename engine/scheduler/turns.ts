@@ -83,9 +83,7 @@ export class Turns {
   /** A due run has its own position. If it took turns, it would use up those of a waiting job. */
   #add(head: Head): void {
     if (head.job.anchor !== undefined) return;
-    const heads = this.#headsLike(head.job);
-    heads.push(head);
-    this.#heads.set(peerKey(head.job), heads);
+    this.#heads.getOrInsert(peerKey(head.job), []).push(head);
   }
 
   #headsLike(job: QueuedJob): Head[] {

@@ -16,13 +16,11 @@ export type IdleNodes = {
   readonly suitableFor: (demand: Demand) => readonly NodeRecord[];
 };
 
-export const unmetDemands = (view: ClusterView): UnmetDemand => idleNodes(view).unmet;
-
 export function idleNodes(
   view: ClusterView,
   includes: (node: NodeRecord) => boolean = () => true,
 ): IdleNodes {
-  const nodes = capacitiesOf({ view, suspects: new Set(), lowOnDisk: new Set(), inFlight: [] })
+  const nodes = capacitiesOf({ view })
     .map((one) => ({
       ...one,
       machines: null,

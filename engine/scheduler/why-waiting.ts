@@ -71,7 +71,7 @@ export class WhyWaiting {
   readonly #heldBack: HeldBackJobs;
   readonly #reasons = new Map<string, Reasons>();
   readonly #inputs = new Map<SpecRecord, Map<string, string | null>>();
-  #capacities: readonly Capacity[] | null = null;
+  #knownCapacities: readonly Capacity[] | null = null;
   #avoided: AvoidedNodes | null = null;
 
   constructor(input: WhyInput) {
@@ -125,16 +125,16 @@ export class WhyWaiting {
     if (!isReady && state !== "assigned" && !this.#input.view.waits.forItems.has(job.id))
       return null;
     if (!spec.relates && !spec.hasUploads) return null;
-    const known = this.#inputs.get(spec) ?? new Map<string, string | null>();
-    this.#inputs.set(spec, known);
-    if (!known.has(principal)) known.set(principal, inputObstacle(this.#input, job)?.words ?? null);
-    return known.get(principal) ?? null;
+    const known = this.#inputs.getOrInsertComputed(spec, () => new Map());
+    return known.getOrInsertComputed(
+      principal,
+      () => inputObstacle(this.#input, job)?.words ?? null,
+    );
   }
 
   #keptByMachines(job: Job): string | null {
     const array = job.links?.array ?? "";
     if (array === "") return null;
-    this.#capacities ??= capacitiesOf({ ...this.#input, inFlight: [] });
     const slots = machineSlots(job, this.#capacities);
     if (this.#input.view.owners.runningElements(array) < slots) return null;
     return `its array uses all slots of its machines (${slots}); to run more at once, use -j N`;
@@ -145,8 +145,12 @@ export class WhyWaiting {
     return this.#avoidedNodes().retryWaitMillis(job);
   }
 
+  get #capacities(): readonly Capacity[] {
+    this.#knownCapacities ??= capacitiesOf(this.#input);
+    return this.#knownCapacities;
+  }
+
   #avoidedNodes(): AvoidedNodes {
-    this.#capacities ??= capacitiesOf({ ...this.#input, inFlight: [] });
     this.#avoided ??= new AvoidedNodes(this.#input, this.#capacities, this.#heldBack);
     return this.#avoided;
   }
@@ -181,7 +185,7 @@ export class WhyWaiting {
     const reasons = this.#withUnable(job, this.#reasonsFor(demand));
     const closed = this.#heldBack.closedNodes(job);
     if (closed.length === 0) return reasons;
-    const suitable = (this.#capacities ?? [])
+    const suitable = this.#capacities
       .filter((capacity) => permanentObstacle(capacity, demand) === null)
       .map(({ node }) => node.id);
     const full = suitable.filter((id) => closed.includes(id));
@@ -199,7 +203,6 @@ export class WhyWaiting {
   #reasonsFor(demand: Demand): Reasons {
     const known = this.#reasons.get(demand.key);
     if (known !== undefined) return known;
-    this.#capacities ??= capacitiesOf({ ...this.#input, inFlight: [] });
     const usable = this.#capacities.filter(({ node }) => mayReceive(node, demand.requirements));
     const reasons = {
       ...reasonsFor(usable, demand, this.#units),

@@ -8,7 +8,7 @@ import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import { parseSlurmId, SLURM_PREFIX, slurmJobId } from "../../model/ids.ts";
 import { demandOf } from "../../scheduler/capacity.ts";
-import { type UnmetDemand, unmetDemands } from "../../scheduler/unmet-demands.ts";
+import { idleNodes, type UnmetDemand } from "../../scheduler/unmet-demands.ts";
 import { expiredElement } from "../../state/arrays/displaced-elements.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -73,7 +73,7 @@ function readSelection(view: ClusterView, request: ListSlurmJobsRequest): Select
     !view.jobs.has(slurmJobId(id)) && view.expired(slurmJobId(id)) === undefined;
   const elementIds = [...tasksById.keys()].filter((id) => !tasksById.get(id) && isUnknown(id));
   const { finishedSince } = request;
-  const unmet = unmetDemands(view);
+  const unmet = idleNodes(view).unmet;
   return { view, unmet, finishedSince, tasksById, elementIds: new Set(elementIds) };
 }
 

@@ -1,4 +1,4 @@
-import type { AttemptId, JobId, NodeId } from "../../model/ids.ts";
+import type { AttemptId, NodeId } from "../../model/ids.ts";
 import type { QueuedJob } from "../../state/cluster-state.ts";
 import type { Assignment } from "../../state/command.ts";
 import {
@@ -10,12 +10,9 @@ import type { Demand } from "../../state/store/demand.ts";
 import { isBefore, queuePriority } from "../../state/store/pending-queue.ts";
 import type { QueueMember } from "../../state/store/slot-queues.ts";
 import { type Capacity, demandOf } from "../capacity.ts";
-import type { CountedUnits } from "../counted-units.ts";
-import type { AvoidedNodes } from "../failures/avoided-nodes.ts";
-import type { FairShare } from "../fair-share.ts";
 import { closedTo, permanentObstacle } from "../feasibility.ts";
 import { JobsInOrder } from "../jobs-in-order.ts";
-import type { PlanInput } from "../plan.ts";
+import type { Draft, PlanInput } from "../plan.ts";
 import { Turns } from "../turns.ts";
 import { awaitedNodes } from "./awaited-nodes.ts";
 
@@ -31,14 +28,7 @@ export type AheadPlan = {
 };
 
 /** The part of the plan that fills free slots. */
-type Filled = {
-  readonly capacities: readonly Capacity[];
-  readonly assignments: readonly Assignment[];
-  readonly placed: ReadonlyMap<JobId, QueuedJob>;
-  readonly shares: FairShare;
-  readonly units: CountedUnits;
-  readonly avoided: AvoidedNodes;
-};
+type Filled = Pick<Draft, "capacities" | "assignments" | "placed" | "shares" | "units" | "avoided">;
 
 /** A slot queue as this plan changes it. */
 type Queue = {
@@ -159,11 +149,7 @@ class AheadDraft {
   #fill(): void {
     const { view, now, limits } = this.#input;
     const { assignments, placed } = this.#filled;
-    const jobs = new JobsInOrder(view.readyKinds(now), {
-      isOpen: () => true,
-      suit: () => true,
-      mayHaveMore: () => true,
-    });
+    const jobs = new JobsInOrder(view.readyKinds(now));
     for (let kinds = 0, head = jobs.next(); head !== undefined; head = jobs.next()) {
       if (assignments.length + this.#assignments.length >= limits.assignmentsMax) return;
       if (placed.has(head.job.id) || this.#enqueue(head.job, head.demand)) {

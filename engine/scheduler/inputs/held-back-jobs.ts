@@ -24,9 +24,7 @@ export class HeldBackJobs {
   constructor(view: ClusterView) {
     this.#view = view;
     for (const { id, heldBack } of view.records(STORE_SHORTAGE).values()) {
-      for (const user of heldBack) {
-        this.#nodesByUser.set(user, [...(this.#nodesByUser.get(user) ?? []), id]);
-      }
+      for (const user of heldBack) this.#nodesByUser.getOrInsert(user, []).push(id);
     }
   }
 

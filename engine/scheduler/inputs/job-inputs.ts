@@ -79,14 +79,10 @@ const namesOnlyRepairs = ({ after, repairs }: Source): boolean => repairs.length
 export const producerJob = ({ element, runs }: Source): Job | undefined => element ?? runs.job;
 
 /** What a job receives from the dependencies that still exist (see `removed-input.ts`). */
-export function jobInputs(
-  view: ClusterView,
-  job: Job,
-  sources: readonly Source[] = jobSources(view, job),
-): readonly JobInput[] {
+export function jobInputs(view: ClusterView, job: Job): readonly JobInput[] {
   const itemsFrom = specOf(job.spec).array?.itemsFrom;
   const isAwaited = awaitedTest(view, job);
-  return sources.flatMap((source) => {
+  return jobSources(view, job).flatMap((source) => {
     const producer = producerJob(source);
     if (producer === undefined || !leavesFiles(specOf(producer.spec))) return [];
     const directory = inputDirectoryName(source.element ?? source.runs.full.job ?? producer);

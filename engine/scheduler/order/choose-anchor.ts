@@ -29,12 +29,7 @@ export function chooseAnchor(
   if (view.featureLevel < ANCHOR_LEVEL || view.ready(now).next().done) return undefined;
   const competes = competitionTest(idleNodes(view), schedule);
   const priority = Math.max(...scheduledSpecs(schedule.jobs).map(({ spec }) => spec.priority));
-  const always = (): boolean => true;
-  const jobs = new JobsInOrder(view.readyKinds(now), {
-    isOpen: always,
-    suit: always,
-    mayHaveMore: always,
-  });
+  const jobs = new JobsInOrder(view.readyKinds(now));
   for (let count = 0; count < EXAMINED_MAX; count++) {
     const head = jobs.next();
     if (head === undefined) break;

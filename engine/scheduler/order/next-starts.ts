@@ -67,12 +67,7 @@ function* forecast(view: ClusterView): Generator<QueuedJob> {
   const kinds = firstKinds(view, view.appliedAt);
   // Shares and turns keep the order of jobs that count against the same limits.
   if (new Set(kinds.map(({ first }) => limitsKey(first))).size < 2) return;
-  const capacities = capacitiesOf({
-    view,
-    suspects: new Set(),
-    lowOnDisk: new Set(),
-    inFlight: [],
-  });
+  const capacities = capacitiesOf({ view });
   const heads: Head[] = kinds
     .filter(({ demand }) => capacities.some((one) => permanentObstacle(one, demand) === null))
     .map((kind) => ({ job: kind.first, demand: kind.demand, others: kind.others() }))

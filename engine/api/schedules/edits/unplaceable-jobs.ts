@@ -2,7 +2,7 @@ import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { warningTexts } from "../../../documents/warnings.ts";
 import { missingWorker } from "../../../scheduler/missing-worker.ts";
 import { strandedJobs, strandedText } from "../../../scheduler/stranded-jobs.ts";
-import { idleNodes, unmetDemands } from "../../../scheduler/unmet-demands.ts";
+import { idleNodes } from "../../../scheduler/unmet-demands.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { workersOf } from "../../../state/nodes/personal-workers.ts";
 import { type Claim, GPU } from "../../../state/resources/claims.ts";
@@ -18,7 +18,7 @@ export function unplaceableJobs(
   { name: schedule, order }: PutSchedule,
   principal: string,
 ): readonly RunEffect[] {
-  const unmet = unmetDemands(view);
+  const unmet = idleNodes(view).unmet;
   const lacks = order.jobs.flatMap(({ name, spec }) => {
     const demand = readDemand(spec, principal);
     return lacksOf(demand, unmet).map((lack) => {
