@@ -26,7 +26,7 @@ import { ReportDelay } from "./report-delay.ts";
 import type { ExecutorSettings } from "./settings.ts";
 import { queueOrdersOf, slotTurns } from "./slot-turns.ts";
 import { taskRequest } from "./task-request.ts";
-import { REMOVALS_AT_ONCE, TaskTable } from "./task-table.ts";
+import { TaskTable } from "./task-table.ts";
 import { wantedAttempts } from "./wanted-attempts.ts";
 
 export type ExecutorOptions = {
@@ -370,7 +370,7 @@ class RunningExecutor implements Executor {
     for (const attemptId of [...this.#tasks.outdated(finishedKept, since)]) {
       this.#removeTask(attemptId);
     }
-    for (const attemptId of this.#tasks.firstReleased(REMOVALS_AT_ONCE)) {
+    for (const attemptId of this.#tasks.firstReleased()) {
       this.#removeTask(attemptId);
     }
   }

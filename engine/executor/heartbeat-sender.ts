@@ -1,6 +1,5 @@
 import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
-import type { NodeId } from "../model/ids.ts";
 import type { HeartbeatAnswer } from "../platform/control-link.ts";
 import type { LinkedNode } from "../platform/leader-link.ts";
 import type { ExecutorOptions } from "./executor.ts";
@@ -21,7 +20,6 @@ const IDLE_RENEWALS = 3;
  */
 export class HeartbeatSender {
   readonly #options: ExecutorOptions;
-  readonly #nodeId: NodeId;
   readonly #lease: Lease;
   readonly #hostLease: HostLease;
   readonly #tasks: TaskTable;
@@ -34,7 +32,6 @@ export class HeartbeatSender {
   /** `onGranted` wakes the executor loop when it may act. */
   constructor(options: ExecutorOptions, tasks: TaskTable, lease: Lease, onGranted: () => void) {
     this.#options = options;
-    this.#nodeId = options.nodeId;
     this.#lease = lease;
     this.#hostLease = new HostLease(options);
     this.#tasks = tasks;
@@ -79,7 +76,7 @@ export class HeartbeatSender {
     const sentAtMillis = clock.monotonicMillis();
     const attemptIds = this.#tasks.attemptIds().slice(0, ATTEMPT_IDS_MAX);
     const beat = {
-      nodeId: this.#nodeId,
+      nodeId: this.#options.nodeId,
       attemptIds,
       running: this.#tasks.runningCount(),
       stateMark: feed.view.newestMark,
@@ -118,7 +115,7 @@ export class HeartbeatSender {
 
   #otherServers(): readonly LinkedNode[] {
     return [...this.#options.feed.view.commonNodes.values()]
-      .filter(({ id, roles }) => id !== this.#nodeId && roles.includes("server"))
+      .filter(({ id, roles }) => id !== this.#options.nodeId && roles.includes("server"))
       .map(({ id, rpcAddress }) => ({ nodeId: id, address: rpcAddress }))
       .filter(({ address }) => address !== "");
   }

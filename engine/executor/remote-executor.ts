@@ -19,7 +19,7 @@ import { withDrivers } from "./registration.ts";
 import { ReportDelay } from "./report-delay.ts";
 import { reportRejected } from "./report-rejected.ts";
 import type { ExecutorSettings } from "./settings.ts";
-import { REMOVALS_AT_ONCE, TaskTable } from "./task-table.ts";
+import { TaskTable } from "./task-table.ts";
 
 export type RemoteExecutorOptions = {
   readonly nodeId: NodeId;
@@ -350,7 +350,7 @@ export class RemoteExecutor {
   #removeReleased(): void {
     if (this.#removing > 0 || !this.#isRunning) return;
     let hasFailed = false;
-    for (const attemptId of this.#tasks.firstReleased(REMOVALS_AT_ONCE)) {
+    for (const attemptId of this.#tasks.firstReleased()) {
       // The host's record of the attempt is what keeps a pending start from running it.
       if (this.#pendingStarts.has(attemptId)) continue;
       this.#removing += 1;

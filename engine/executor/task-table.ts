@@ -2,7 +2,7 @@ import { type AttemptId, attemptId, type JobId } from "../model/ids.ts";
 import type { DriverStatus, TaskHostEvent, TaskStatus } from "../platform/task-host.ts";
 
 /** One entry may delete a thousand job records, and the task host has other work too. */
-export const REMOVALS_AT_ONCE = 50;
+const REMOVALS_AT_ONCE = 50;
 
 type Rejection = {
   readonly attemptId: AttemptId;
@@ -65,9 +65,7 @@ export class TaskTable {
   }
 
   runningCount(): number {
-    let count = 0;
-    for (const task of this.open.values()) if (task.phase === "running") count += 1;
-    return count;
+    return [...this.open.values()].filter(({ phase }) => phase === "running").length;
   }
 
   take(event: TaskHostEvent): void {
@@ -165,8 +163,8 @@ export class TaskTable {
     for (const id of this.settled.keys()) if (!isKnown(id)) this.#released.add(id);
   }
 
-  firstReleased(count: number): readonly AttemptId[] {
-    return [...this.#released.values().take(count)];
+  firstReleased(): readonly AttemptId[] {
+    return [...this.#released.values().take(REMOVALS_AT_ONCE)];
   }
 
   remove(attemptId: AttemptId): void {

@@ -16,34 +16,22 @@ export function wantedAttempts(
   local: Local,
 ): ReadonlyMap<AttemptId, WantedAttempt> {
   const wanted = new Map<AttemptId, WantedAttempt>();
-  const live = { specOf: local.specOf, isLive: true };
-  const finished = { specOf: local.specOf, isLive: false };
-  for (const attempt of view.liveAttempts(local.nodeId)) {
-    const one = wantedAttempt(view, attempt, live);
-    if (one !== undefined) wanted.set(attempt.id, one);
-  }
+  const add = (attempt: Attempt, isLive: boolean): void => {
+    const job = view.jobs.get(attempt.jobId);
+    if (job === undefined) return;
+    wanted.set(attempt.id, {
+      attempt,
+      phase: isLive ? "live" : isAwaited(attempt, job) ? "awaited" : "over",
+      isCancelling: job.run?.attempt === attempt.number && job.run.cancelRequestedAt !== null,
+      graceMillis: local.specOf(job.spec).killGraceMillis,
+    });
+  };
+  for (const attempt of view.liveAttempts(local.nodeId)) add(attempt, true);
   for (const attemptId of local.tasks.keys()) {
     const attempt = wanted.has(attemptId) ? undefined : view.attempt(attemptId);
-    if (attempt === undefined) continue;
-    const one = wantedAttempt(view, attempt, finished);
-    if (one !== undefined) wanted.set(attemptId, one);
+    if (attempt !== undefined) add(attempt, false);
   }
   return wanted;
-}
-
-function wantedAttempt(
-  view: ClusterView,
-  attempt: Attempt,
-  local: Pick<Local, "specOf"> & { readonly isLive: boolean },
-): WantedAttempt | undefined {
-  const job = view.jobs.get(attempt.jobId);
-  if (job === undefined) return undefined;
-  return {
-    attempt,
-    phase: local.isLive ? "live" : isAwaited(attempt, job) ? "awaited" : "over",
-    isCancelling: job.run?.attempt === attempt.number && job.run.cancelRequestedAt !== null,
-    graceMillis: local.specOf(job.spec).killGraceMillis,
-  };
 }
 
 /** The node was marked as lost but no newer attempt exists, so a result is still accepted. */
