@@ -1,9 +1,9 @@
 import { err } from "../lib/result.ts";
-import { uploadBlob } from "../model/blobs/blob-id.ts";
 import type { BlobSource } from "../model/blobs/manifest.ts";
 import type { AttemptId } from "../model/ids.ts";
 import type { TaskHost, TaskHostEvent, TaskRequest } from "../platform/task-host.ts";
 import { InputStager, type InputStagerOptions, type Release, type Staged } from "./input-stager.ts";
+import { stageForOlderLeader } from "./legacy/stage-for-older-leader.ts";
 import { TaskSealer, type TaskSealerOptions } from "./task-sealer.ts";
 
 export type JobDataOptions = InputStagerOptions &
@@ -67,7 +67,7 @@ export class HostWithJobData implements TaskHost {
     this.#staging.set(attemptId, [...waiting, start]);
     if (waiting.length > 0) return;
     const done = (staged: Staged): void => this.#onStaged(attemptId, staged);
-    if (request.hasManifest === false) this.#stageForOlderLeader(request, done);
+    if (request.hasManifest === false) stageForOlderLeader(this.#options, request, done);
     else this.#stager.stage(request, done);
   }
 
@@ -121,25 +121,6 @@ export class HostWithJobData implements TaskHost {
       const { detail } = staged;
       this.#host.decline({ attemptId, fence: startRequest.fence, end: "drained", detail }, done);
     } else done(err({ kind: "refused", detail: `cannot get its inputs: ${staged.detail}` }));
-  }
-
-  /** A leader below feature level 6 has combined all inputs into one upload. */
-  #stageForOlderLeader(request: TaskRequest, done: (staged: Staged) => void): void {
-    const { keeper, servers, timers } = this.#options;
-    const { attemptId, spec } = request;
-    if (spec.upload === "") {
-      timers.soon(() => done({ kind: "ready", request, release: () => {} }));
-      return;
-    }
-    const id = uploadBlob(spec.upload);
-    const release = keeper.inventory.pin([id]);
-    keeper.fetcher.fetch([{ id, sizeBytes: 0, sources: servers() }], attemptId, (failures) => {
-      const detail = failures.get(id);
-      if (detail !== undefined) release();
-      done(
-        detail === undefined ? { kind: "ready", request, release } : { kind: "unknown", detail },
-      );
-    });
   }
 
   /** No event follows the start of an attempt that has meanwhile been declined, or has already run. */
