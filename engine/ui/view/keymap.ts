@@ -1,55 +1,11 @@
 import type { OperationName } from "../../model/operations.ts";
 import { TABS, type View } from "./ui-state.ts";
 
-/**
- * One table drives the footer, the help and key dispatch. Bindings never conflict within a view.
- */
-export type Action =
-  | "page"
-  | "spec"
-  | "node-log"
-  | "pause-cluster"
-  | "pane"
-  | "drop"
-  | "next-view"
-  | "up"
-  | "down"
-  | "page-up"
-  | "page-down"
-  | "first"
-  | "last"
-  | "open"
-  | "back"
-  | "filter"
-  | "search"
-  | "older-match"
-  | "newer-match"
-  | "log"
-  | "wrap"
-  | "mark"
-  | "mark-all"
-  | "sort"
-  | "reverse"
-  | "drain"
-  | "undrain"
-  | "transfer"
-  | "cancel-job"
-  | "rerun"
-  | "hold"
-  | "release"
-  | "approve"
-  | "reject"
-  | "flow"
-  | "shell"
-  | "run-schedule"
-  | "pause-schedule"
-  | "copy"
-  | "reconnect"
-  | "help"
-  | "quit";
+/** The actions are those that `BINDINGS` names. */
+export type Action = (typeof BINDINGS)[number]["action"];
 
-export type Binding = {
-  readonly action: Action;
+export type Binding<Name = Action> = {
+  readonly action: Name;
   readonly keys: readonly string[];
   readonly views: readonly View[];
   readonly label: string;
@@ -70,7 +26,8 @@ const ACTIVE_JOB_VIEWS = except(JOB_VIEWS, "dead-letters");
 const PAGES: readonly View[] = ["node", "job", "array", "flow", "runs", "spec", "node-log"];
 const ALL: readonly View[] = [...TABLES, ...PAGES];
 
-export const BINDINGS: readonly Binding[] = [
+/** One table drives the footer, the help and key dispatch. Bindings never conflict within a view. */
+export const BINDINGS = [
   bind("open", ["return"], ["cluster", ...JOB_LISTS, "schedules", "runs", "flows"], "open", true),
   bind("run-schedule", ["r"], ["schedules", "runs"], "run now", true),
   bind("pause-schedule", ["p"], ["schedules", "runs"], "pause/resume", true),
@@ -132,7 +89,7 @@ export const BINDINGS: readonly Binding[] = [
   bind("help", ["?"], ALL, "help", true),
   bind("quit", ["q", "ctrl-c"], TABLES, "quit", true),
   bind("quit", ["ctrl-c"], PAGES, "quit", false),
-];
+] as const;
 
 /** The call behind each action that changes something. A role or `--read-only` can forbid it. */
 export const OPERATIONS: Partial<Readonly<Record<Action, OperationName>>> = {
@@ -169,11 +126,11 @@ const NAMES: Readonly<Record<string, string>> = {
   pagedown: "PgDn",
 };
 
-function bind(
-  action: Action,
+function bind<const Name extends string>(
+  action: Name,
   keys: readonly string[],
   views: readonly View[],
   ...[label, footer]: readonly [string, boolean]
-): Binding {
+): Binding<Name> {
   return { action, keys, views, label, footer };
 }
