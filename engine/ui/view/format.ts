@@ -39,6 +39,9 @@ export function formatTimeOfDay(unixMillis: number): string {
 /** A semantic style. Each renderer maps it to its own palette. */
 export type Tone = "plain" | "muted" | "ok" | "live" | "warn" | "error" | "accent";
 
+/** The symbol of a state, and its colour. */
+export type Mark = { readonly glyph: string; readonly tone: Tone };
+
 const two = (value: number): string => String(value).padStart(2, "0");
 
 /** Width in terminal cells: wide characters count as two, combining marks as zero. */
@@ -53,15 +56,8 @@ export function fit(text: string, cells: number): string {
   if (cells <= 0) return "";
   const width = cellWidth(text);
   if (width <= cells) return text + " ".repeat(cells - width);
-  let kept = "";
-  let used = 0;
-  for (const character of text) {
-    const next = characterWidth(character);
-    if (used + next > cells - 1) break;
-    kept += character;
-    used += next;
-  }
-  return `${kept}…${" ".repeat(cells - used - 1)}`;
+  const kept = text.slice(0, lengthWithin(text, cells - 1));
+  return `${kept}…${" ".repeat(cells - cellWidth(kept) - 1)}`;
 }
 
 /** Like `fit`, but keeps the end of an ASCII name, where numbered names differ. */
@@ -81,4 +77,15 @@ function characterWidth(character: string): number {
   if (character < "\u0300") return 1;
   if (ZERO.test(character)) return 0;
   return WIDE.test(character) ? 2 : 1;
+}
+
+/** Length of the longest prefix that fits in the given number of cells. */
+export function lengthWithin(text: string, cells: number): number {
+  let [length, used] = [0, 0];
+  for (const character of text) {
+    used += characterWidth(character);
+    if (used > cells) break;
+    length += character.length;
+  }
+  return length;
 }

@@ -1,23 +1,16 @@
-import type { Job, Node } from "../../client/client.ts";
+import type { Job } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { cellWidth, fit, fitEnd, fitRight, formatAge, formatBytes, type Tone } from "./format.ts";
 import type { JobSort } from "./job-order.ts";
 import { jobDisplayName, jobTimeText, shortStateText, stateTone } from "./job-rows.ts";
 import { bold, type Line, span } from "./line.ts";
-import type { Polled } from "./model.ts";
 import { headingFacts, type ListRow } from "./runs/run-groups.ts";
 import { originName, originPrefix } from "./runs/run-text.ts";
 import { formatCores, jobResources } from "./usage/usage-lines.ts";
-import { waitReason } from "./wait-reasons.ts";
+import { type Known, waitReason } from "./wait-reasons.ts";
 
 /** Context needed to render a row, in addition to the job. */
-export type RowFacts = {
-  /** Unix milliseconds. */
-  readonly now: number;
-  readonly nodes: ReadonlyMap<string, Node>;
-  readonly jobs: ReadonlyMap<string, Job>;
-  readonly polled?: Polled;
-};
+export type RowFacts = Known & { readonly now: number };
 
 /** A column of the job table, shared by the terminal and the dashboard. */
 export type JobColumn = {
@@ -193,11 +186,8 @@ function columnTone({ key }: JobColumn, job: Job): Tone {
   return ["time", "age", "why", ...RESERVED_KEYS].includes(key) ? "muted" : "plain";
 }
 
-type Shape = {
-  readonly width: number | ((row: number) => number);
-  readonly grows?: number;
-  readonly from?: number;
-  readonly isNumber?: boolean;
+type Shape = Partial<Pick<JobColumn, "grows" | "from" | "isNumber">> & {
+  readonly width: number | JobColumn["width"];
 };
 
 function column(key: string, text: JobColumn["text"], shape: Shape): JobColumn {

@@ -59,12 +59,7 @@ export function windowAround(
 }
 
 const jobRow = (row: ListRow, { model, size, now }: Scene): Line =>
-  jobLine(row, size.columns - GUTTER, {
-    now,
-    nodes: model.nodes,
-    jobs: model.jobs,
-    polled: model.polled,
-  });
+  jobLine(row, size.columns - GUTTER, { ...model, now });
 
 /** The rows of a list around the selected one, which gets the cursor. */
 export function selectableLines<T>(

@@ -5,7 +5,6 @@ import { TEST_JOB_NAME } from "../../model/test-job.ts";
 import { cachedAttention } from "./attention.ts";
 import { jobDisplayName } from "./job-rows.ts";
 import type { Model } from "./model.ts";
-import { replacedTest } from "./runs/latest-jobs.ts";
 import { groupedByRun } from "./runs/run-groups.ts";
 
 /** Sort keys. `attention` has no column. */
@@ -92,7 +91,9 @@ export function jobRows(model: Model, wanted: Wanted): readonly Job[] {
     kept.set(model, known);
   }
   if (known.filter !== filter || known.byRun !== byRun) {
-    const isReplaced = replacedTest(model.jobs);
+    // A job whose rerun was removed, or is not loaded, stays listed.
+    const isReplaced = ({ finishedAt, newerRun = "" }: Job): boolean =>
+      finishedAt > 0 && model.jobs.has(newerRun);
     const isNamed = filter.names.length + filter.words.length + filter.ids.length > 0;
     const rows = known.all.filter(
       (job) =>

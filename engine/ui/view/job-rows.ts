@@ -1,11 +1,11 @@
 import type { Job } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { awaitsApproval } from "../../model/approval.ts";
-import { formatClock, type Tone } from "./format.ts";
+import { formatClock, type Mark } from "./format.ts";
 
 type Count = (count: number) => string;
 
-const GLYPHS: Readonly<Record<string, { readonly glyph: string; readonly tone: Tone }>> = {
+const GLYPHS: Readonly<Record<string, Mark>> = {
   pending: { glyph: "○", tone: "muted" },
   assigned: { glyph: "◌", tone: "muted" },
   running: { glyph: "●", tone: "live" },
@@ -48,10 +48,8 @@ export const shortItem = (item: string): string =>
 export const stateTone = ({
   state,
   reason,
-}: Pick<Job, "state"> & Partial<Pick<Job, "reason">>): {
-  readonly glyph: string;
-  readonly tone: Tone;
-} => GLYPHS[reason === "skipped" ? reason : state] ?? { glyph: "?", tone: "plain" };
+}: Pick<Job, "state"> & Partial<Pick<Job, "reason">>): Mark =>
+  GLYPHS[reason === "skipped" ? reason : state] ?? { glyph: "?", tone: "plain" };
 
 /** Failure reasons for which the exit code is informative. For the others, nl stopped the task. */
 const REASONS_WITH_EXIT_CODE: readonly string[] = ["exit-code", "signal", "killed"];

@@ -2,12 +2,11 @@ import type { ClusterStatus, Node, PeerStatus } from "../../client/client.ts";
 import { formatLatency } from "../../lib/format-duration.ts";
 import { type NodeStatus, statusOf } from "../../model/node/node-status.ts";
 import { displayedRole, hasVote } from "../../model/node/peer-role.ts";
-import type { Tone } from "./format.ts";
+import type { Mark, Tone } from "./format.ts";
 import type { Model } from "./model.ts";
 import { byStatus, type Listed } from "./node-order.ts";
 import { sharedMachinesText } from "./shared-machines.ts";
-
-type RecentEvent = NonNullable<ClusterStatus["recent"]>["events"][number];
+import type { ClusterEvents } from "./ui-state.ts";
 
 /** A row of the node table: the node's Raft status and its worker status. */
 export type PeerRow = Listed & {
@@ -51,11 +50,13 @@ export function roundTripText(peer: PeerStatus | null): string {
   return heartbeat && heartbeat.count > 0 ? formatLatency(heartbeat.p50Micros) : "-";
 }
 
-export function peerRole({ peer, node, isLeader, isSingle, status }: PeerRow): {
-  readonly glyph: string;
-  readonly word: string;
-  readonly tone: Tone;
-} {
+export function peerRole({
+  peer,
+  node,
+  isLeader,
+  isSingle,
+  status,
+}: PeerRow): Mark & { readonly word: string } {
   if (isSingle) return { glyph: "●", word: "server", tone: "plain" };
   if (isLeader) return { glyph: "▲", word: "leader", tone: "accent" };
   if (status === "down") return { glyph: "✗", word: peer ? "server" : "worker", tone: "error" };
@@ -107,7 +108,7 @@ export const hasPeers = (status: ClusterStatus | null): boolean => (status?.peer
 /** Oldest first. A single server elects itself at each start, which is no news. */
 export const notableEvents = (
   { status }: Pick<Model, "status">,
-  events: readonly RecentEvent[] = status?.recent?.events ?? [],
+  events: ClusterEvents = status?.recent?.events ?? [],
 ) => events.filter(({ kind }) => kind !== "leader" || !isSingleServer(status));
 
 export function quorumOf(

@@ -3,7 +3,7 @@ import { cleanLine, clip } from "../../lib/clean-text.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
 import { qualifier } from "../../model/schedule-state.ts";
 import type { Triggers } from "../../model/triggers/triggers.ts";
-import type { Tone } from "./format.ts";
+import type { Mark } from "./format.ts";
 import { stateTone } from "./job-rows.ts";
 import { type Qualified, remarkMessages } from "./runs/run-outcome.ts";
 
@@ -176,16 +176,13 @@ export function backfillText(backfill: Omit<Backfill, "from" | "to">): string {
 }
 
 /** The glyph and tone of a run's state. */
-export function firingMark(firing: Started & Pick<Firing, "isRepaired" | "outcome">): {
-  readonly glyph: string;
-  readonly tone: Tone;
-} {
+export function firingMark(firing: Started & Pick<Firing, "isRepaired" | "outcome">): Mark {
   if (firing.hasOwnValues) return statusMark("trial");
   const state = qualifier(firing) ?? (firing.isRepaired ? "repaired" : runState(firing));
   return statusMark(state || firing.outcome);
 }
 
-const STATUS_MARKS: Readonly<Record<string, { readonly glyph: string; readonly tone: Tone }>> = {
+const STATUS_MARKS: Readonly<Record<string, Mark>> = {
   refused: { glyph: "✗", tone: "error" },
   waiting: { glyph: "○", tone: "muted" },
   alerting: { glyph: "!", tone: "warn" },
@@ -194,7 +191,7 @@ const STATUS_MARKS: Readonly<Record<string, { readonly glyph: string; readonly t
 };
 
 /** The glyph and tone of a schedule's state, or of the state of one of its runs. */
-export const statusMark = (state: string): { readonly glyph: string; readonly tone: Tone } =>
+export const statusMark = (state: string): Mark =>
   STATUS_MARKS[state] ??
   (SIGNIFICANT_FIRST.includes(state) ? stateTone({ state }) : { glyph: "–", tone: "muted" });
 

@@ -7,7 +7,7 @@ import { overdueText } from "./attention.ts";
 import { approvalText, jobDisplayName } from "./job-rows.ts";
 import type { Polled } from "./model.ts";
 
-type Known = {
+export type Known = {
   readonly nodes: ReadonlyMap<string, Node>;
   readonly jobs: ReadonlyMap<string, Job>;
   readonly polled?: Polled;

@@ -1,4 +1,4 @@
-import { cellWidth, type Tone } from "../format.ts";
+import { cellWidth, lengthWithin, type Tone } from "../format.ts";
 import { cutLine, type Line, lineText, type Span, span } from "../line.ts";
 import { styledChunks } from "./output-text.ts";
 
@@ -71,15 +71,4 @@ export function wrapped(
     rest = sliceLine(rest, length, Number.POSITIVE_INFINITY);
   }
   return [...visible, cutLine(rest, width)];
-}
-
-/** Length of the longest prefix that fits in the given number of cells. */
-function lengthWithin(text: string, cells: number): number {
-  let [length, used] = [0, 0];
-  for (const character of text) {
-    used += cellWidth(character);
-    if (used > cells) break;
-    length += character.length;
-  }
-  return length;
 }

@@ -3,6 +3,7 @@ import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
 import { localTime } from "../../../lib/local-time.ts";
 import { qualifier } from "../../../model/schedule-state.ts";
+import type { Mark } from "../format.ts";
 import { jobDisplayName, stateTone } from "../job-rows.ts";
 import type { Qualified } from "./run-outcome.ts";
 
@@ -47,7 +48,7 @@ export function originText(job: Job): string {
 /** A run that did not start, or whose result is not known, has a dash. So has an empty one. */
 export function runTone(
   run: Qualified & { readonly state: string; readonly outcome?: string },
-): ReturnType<typeof stateTone> {
+): Mark {
   if (run.outcome === "refused") return stateTone({ state: "failed" });
   const word = qualifier(run) ?? run.state;
   if (word === "held") return { glyph: "!", tone: "warn" };

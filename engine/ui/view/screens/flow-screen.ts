@@ -1,10 +1,10 @@
 import { cleanLine } from "../../../lib/clean-text.ts";
 import { qualifier } from "../../../model/schedule-state.ts";
-import { flowCounts, type StepRow, stepRows, stepTexts } from "../flow-steps.ts";
+import { flowCounts, stepRows, stepTexts } from "../flow-steps.ts";
 import type { Scene } from "../frame.ts";
-import { windowAround } from "../job-list.ts";
+import { selectableLines } from "../job-list.ts";
 import { jobMatches } from "../job-order.ts";
-import { bold, EMPTY_LINE, inverted, type Line, plainLine, span } from "../line.ts";
+import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
 import { NO_MATCH, rowMatches } from "../lists/row-filters.ts";
 import { holdsCursor, remarkMessages } from "../runs/run-outcome.ts";
 import { runDate, runDuration } from "../runs/run-text.ts";
@@ -24,12 +24,11 @@ export function flowScreen(scene: Scene, rows: number): readonly Line[] {
   const texts = stepTexts(steps);
   const chosen = selectedJob(ui, model);
   const at = steps.findIndex(({ job }) => job?.id === chosen);
-  const { from, to } = windowAround(at, { length: steps.length, maxRows: rows - top.length });
-  const lines = steps.slice(from, to).map((step, position): Line => {
-    const line = stepLine(step, texts[from + position] ?? "", from + position === at);
-    return from + position === at ? inverted(line) : line;
-  });
-  return [...top, ...lines];
+  const lines = steps.map(({ glyph, tone }, position) => [
+    span(glyph, tone),
+    span(texts[position]?.slice(glyph.length) ?? ""),
+  ]);
+  return [...top, ...selectableLines(lines, { at, maxRows: rows - top.length }, (line) => line)];
 }
 
 function facts({ info }: OpenFlow, now: number): readonly Line[] {
@@ -47,10 +46,3 @@ function facts({ info }: OpenFlow, now: number): readonly Line[] {
     ...newerRunLines(info),
   ];
 }
-
-/** Colours the glyph by state. */
-const stepLine = ({ glyph, tone }: StepRow, text: string, isChosen: boolean): Line => [
-  span(isChosen ? " > " : "   "),
-  span(glyph, tone),
-  span(text.slice(glyph.length)),
-];
