@@ -8,6 +8,7 @@ import {
   takeOverText,
 } from "../../model/notes/run-changes.ts";
 import type { Question } from "./parts/confirm.tsx";
+import { openQuestion } from "./parts/confirm.tsx";
 import { type Problem, problemMessage, request } from "./request.ts";
 import { go } from "./route.ts";
 import { toasts } from "./toasts.ts";
@@ -73,15 +74,14 @@ export function decide(kind: keyof typeof DECISIONS, { id, name, question }: Und
 const newId = (): string =>
   mintJobId((n) => (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) % n);
 
-type Prompt = (question: Question) => void;
 type Subject = { readonly view: "job" | "flow"; readonly id: string };
 type Rerun = Subject & { readonly command: string; readonly options: object };
 type Step = Pick<RunChanges, "flowId" | "step">;
 type Choices = { readonly earlier: Rerun; readonly present: (step: Step) => Rerun };
 type Found = { readonly runChanges?: RunChanges; readonly flow?: string; readonly name: string };
 
-export const rerun = (id: string, onPrompt: Prompt): Promise<void> =>
-  chooseRerun(onPrompt, {
+export const rerun = (id: string): Promise<void> =>
+  chooseRerun({
     earlier: { view: "job", id, command: `nl rerun ${id}`, options: {} },
     present: ({ flowId, step }) => {
       const command = currentCommand(id, { flowId, step });
@@ -90,11 +90,11 @@ export const rerun = (id: string, onPrompt: Prompt): Promise<void> =>
     },
   });
 
-export function rerunFlow(id: string, onlyFailed: boolean, onPrompt: Prompt): Promise<void> {
+export function rerunFlow(id: string, onlyFailed: boolean): Promise<void> {
   const flow = { view: "flow", id } as const;
   const command = `nl flow rerun ${id}${onlyFailed ? " --failed" : ""}`;
   const options = { onlyFailed, current: true };
-  return chooseRerun(onPrompt, {
+  return chooseRerun({
     earlier: { ...flow, command, options: { onlyFailed } },
     present: () => ({ ...flow, command: `${command} --current`, options }),
   });
@@ -118,7 +118,7 @@ const submitting = ({ view, id: earlier, command, options }: Rerun, onProblem = 
 });
 
 /** Reads the run again, because a fix is usually applied while its page is open. */
-async function chooseRerun(onPrompt: Prompt, { earlier, present }: Choices): Promise<void> {
+async function chooseRerun({ earlier, present }: Choices): Promise<void> {
   const { view, id } = earlier;
   const found = await request<Record<typeof view, Found>>("GET", `/v1/${view}s/${id}`);
   if (!found.ok) return showProblem(found.error);
@@ -129,14 +129,14 @@ async function chooseRerun(onPrompt: Prompt, { earlier, present }: Choices): Pro
   // Only the server knows whether a member of the schedule's team may repeat the run unchanged.
   const unchanged = submitting(earlier, (problem) =>
     problem.code === "forbidden" && problem.hint.includes("--current")
-      ? onPrompt({ ...alternative, title, facts: [asFact(`${problem.detail}.`)] })
+      ? openQuestion.set({ ...alternative, title, facts: [asFact(`${problem.detail}.`)] })
       : showProblem(problem),
   );
   const facts = runChangeFacts(changes);
   if (changes === undefined || facts.length === 0) return unchanged.onYes();
   const question = { ...unchanged, title, facts, verb: "Rerun" };
-  if (!affectsRerun(changes)) return onPrompt(question);
-  onPrompt({ ...question, verb: "Earlier definition", alternative });
+  if (!affectsRerun(changes)) return openQuestion.set(question);
+  openQuestion.set({ ...question, verb: "Earlier definition", alternative });
 }
 
 const asFact = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);

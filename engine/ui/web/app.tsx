@@ -30,7 +30,7 @@ import { SchedulePage } from "./pages/schedule-page.tsx";
 import { SchedulesPage } from "./pages/schedules-page.tsx";
 import { SubmitPage } from "./pages/submit-page.tsx";
 import { TimelinePage } from "./pages/timeline-page.tsx";
-import { Confirm, type Question } from "./parts/confirm.tsx";
+import { Confirm, openQuestion } from "./parts/confirm.tsx";
 import { Help } from "./parts/help.tsx";
 import type { Sorting } from "./parts/job-table.tsx";
 import { TopBar } from "./parts/top-bar.tsx";
@@ -52,7 +52,6 @@ const DETAILS: readonly Route["view"][] = ["job", "flow", "node", "schedule"];
 export function App({ live, samples }: AppProps) {
   const version = useSyncExternalStore(live.subscribe, live.version);
   const route = useRoute();
-  const [question, setQuestion] = useState<Question | null>(null);
   const [selected, setSelected] = useState("");
   const [sort, setSort] = useState(NEWEST_FIRST);
   const [isHelpOpen, setHelpOpen] = useState(false);
@@ -65,7 +64,7 @@ export function App({ live, samples }: AppProps) {
         setSelected((before) =>
           nextJob(visibleJobs(live, route, sort), before, action === "up" ? -1 : 1),
         );
-      } else return actOn(action, { live, route, selected, onPrompt: setQuestion });
+      } else return actOn(action, { live, route, selected });
       return true;
     },
     [live, route, selected, sort],
@@ -85,7 +84,7 @@ export function App({ live, samples }: AppProps) {
   const usage = useLiveUsage(WITH_USAGE.includes(route.view) && !live.isLocked, now);
   const { value: viewer } = useRequest<Viewer>("/v1/whoami", every(VIEWER_MILLIS, now));
   if (live.isLocked) return <LockedPage />;
-  const common = { model: live.model, now, onPrompt: setQuestion };
+  const common = { model: live.model, now };
   return (
     <Usage value={usage}>
       <CurrentUser value={viewer}>
@@ -103,7 +102,7 @@ export function App({ live, samples }: AppProps) {
             sorting={{ sort, onSort: (by) => setSort((before) => sortedBy(by, before)) }}
           />
         </main>
-        <Confirm question={question} onClose={() => setQuestion(null)} />
+        <Confirm />
         {isHelpOpen ? <Help onClose={() => setHelpOpen(false)} /> : null}
         <ToastLine />
       </CurrentUser>
@@ -112,11 +111,7 @@ export function App({ live, samples }: AppProps) {
 }
 
 type PageProps = {
-  readonly common: {
-    readonly model: Model;
-    readonly now: number;
-    readonly onPrompt: (question: Question) => void;
-  };
+  readonly common: { readonly model: Model; readonly now: number };
   readonly route: Route;
   readonly samples: Samples;
   readonly version: number;
@@ -158,7 +153,7 @@ function Page({ common, route, samples, version, selected, sorting }: PageProps)
 }
 
 function ToastLine() {
-  const toast = useSyncExternalStore(toasts.subscribe, toasts.now);
+  const toast = useSyncExternalStore(toasts.current.subscribe, toasts.current.now);
   return (
     <p className={toast === null ? "said" : `said shown tone-${toast.tone}`} role="status">
       {toast?.text}
@@ -207,12 +202,10 @@ type Scene = {
   readonly live: Live;
   readonly route: Route;
   readonly selected: string;
-  readonly onPrompt: (question: Question) => void;
 };
 
 /** Returns false if the key has no action here and is left to the browser. */
-function actOn(action: Action, scene: Scene): boolean {
-  const { live, route, selected } = scene;
+function actOn(action: Action, { live, route, selected }: Scene): boolean {
   const job = live.model.jobs.get(route.view === "job" ? route.id : selected);
   switch (action) {
     case "back":
@@ -226,11 +219,11 @@ function actOn(action: Action, scene: Scene): boolean {
       typeToSearch();
       return true;
     default:
-      return job !== undefined && actOnJob(action, job, scene);
+      return job !== undefined && actOnJob(action, job, route);
   }
 }
 
-function actOnJob(action: Action, job: Job, { route, onPrompt }: Scene): boolean {
+function actOnJob(action: Action, job: Job, route: Route): boolean {
   switch (action) {
     case "open":
       return route.view !== "jobs" || visit({ view: "job", id: job.id });
@@ -238,7 +231,7 @@ function actOnJob(action: Action, job: Job, { route, onPrompt }: Scene): boolean
       return job.flow !== "" && visit({ view: "flow", id: job.flow });
     case "cancel-job":
       if (job.finishedAt > 0) return false;
-      onPrompt(cancelJob(job.id, jobDisplayName(job)));
+      openQuestion.set(cancelJob(job.id, jobDisplayName(job)));
       return true;
     default:
       return false;

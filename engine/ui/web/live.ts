@@ -2,6 +2,7 @@ import type { ClusterEvent, ClusterStatus, Node } from "../../client/client.ts";
 import { createModel, type Model, reduce } from "../view/model.ts";
 import { type JobRow, jobFromRecord } from "./records.ts";
 import { type Problem, request } from "./request.ts";
+import { SharedValue } from "./shared-value.ts";
 import { readStream } from "./stream.ts";
 
 /** Maximum finished jobs kept in the page. Older ones must be requested from the cluster. */
@@ -41,7 +42,6 @@ export class Live {
   readonly model: Model = createModel(Date.now(), FINISHED_MAX);
   /** The user is not signed in, so retrying is pointless. */
   isLocked = false;
-  readonly #listeners = new Set<() => void>();
   readonly #wanted: Readonly<Record<string, string>>;
   #clock = 0;
   #stopReading: (() => void) | null = null;
@@ -52,20 +52,17 @@ export class Live {
   #silence = 0;
   #pause = 0;
   #isPaintDue = false;
-  #painted = 0;
+  readonly #painted = new SharedValue(0);
 
   /** `wanted` selects the events: all jobs with each array as one row, or one array's elements. */
   constructor(wanted: Readonly<Record<string, string>> = { wholeArrays: "true" }) {
     this.#wanted = wanted;
   }
 
-  readonly subscribe = (listener: () => void): (() => void) => {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  };
+  readonly subscribe = this.#painted.subscribe;
 
   /** Changes at most once per frame, regardless of the event rate. */
-  readonly version = (): number => this.#painted;
+  readonly version = this.#painted.now;
 
   start(): void {
     this.#open();
@@ -170,8 +167,7 @@ export class Live {
     this.#isPaintDue = true;
     const paint = (): void => {
       this.#isPaintDue = false;
-      this.#painted += 1;
-      for (const listener of this.#listeners) listener();
+      this.#painted.set(this.version() + 1);
     };
     // Hidden tabs get no animation frames.
     if (document.hidden) setTimeout(paint, 1_000);

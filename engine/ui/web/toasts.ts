@@ -1,4 +1,5 @@
 import type { Tone } from "../view/format.ts";
+import { SharedValue } from "./shared-value.ts";
 
 export type Toast = { readonly text: string; readonly tone: Tone };
 
@@ -6,26 +7,13 @@ const VISIBLE_MILLIS = 8_000;
 
 /** The toast: a one-sentence result of the user's last action, dismissed automatically. */
 export class Toasts {
-  #current: Toast | null = null;
+  readonly current = new SharedValue<Toast | null>(null);
   #timer = 0;
-  readonly #listeners = new Set<() => void>();
-
-  readonly subscribe = (listener: () => void): (() => void) => {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  };
-
-  readonly now = (): Toast | null => this.#current;
 
   show(text: string, tone: Tone = "plain"): void {
-    this.#set({ text, tone });
+    this.current.set({ text, tone });
     clearTimeout(this.#timer);
-    this.#timer = window.setTimeout(() => this.#set(null), VISIBLE_MILLIS);
-  }
-
-  #set(toast: Toast | null): void {
-    this.#current = toast;
-    for (const listener of this.#listeners) listener();
+    this.#timer = window.setTimeout(() => this.current.set(null), VISIBLE_MILLIS);
   }
 }
 

@@ -13,7 +13,6 @@ import {
 import { Chart } from "../parts/chart.tsx";
 import { ClusterEvents } from "../parts/cluster-events.tsx";
 import { ClusterWarnings } from "../parts/cluster-warnings.tsx";
-import type { Question } from "../parts/confirm.tsx";
 import { Link } from "../parts/link.tsx";
 import { MachineLosses, useLosses } from "../parts/machine-losses.tsx";
 import { NodeUsage } from "../parts/node-usage.tsx";
@@ -26,13 +25,12 @@ type ClusterPageProps = {
   readonly samples: Samples;
   readonly version: number;
   readonly now: number;
-  readonly onPrompt: (question: Question) => void;
 };
 
 const NODES_LISTED = 10;
 
 /** The nodes, their usage and events, and Raft. */
-export function ClusterPage({ model, samples, version, now, onPrompt }: ClusterPageProps) {
+export function ClusterPage({ model, samples, version, now }: ClusterPageProps) {
   const [filter, setFilter] = useState("");
   const losses = useLosses(model, now);
   const all = peerRows(model);
@@ -56,7 +54,7 @@ export function ClusterPage({ model, samples, version, now, onPrompt }: ClusterP
       {all.length > 1 && (
         <section aria-labelledby="cluster">
           <h2 id="cluster">Membership</h2>
-          <PeerTable rows={rows} isSingle={isSingle} onPrompt={onPrompt} />
+          <PeerTable rows={rows} isSingle={isSingle} />
           {toggle}
           {!isSingle && <LogLine model={model} />}
         </section>

@@ -15,6 +15,7 @@ import { Allowed } from "../allowed.tsx";
 import { RerunFromStep } from "../forms/repeat-forms.tsx";
 import { ApprovalRequest } from "../parts/approval-request.tsx";
 import { Changes } from "../parts/changes.tsx";
+import { openQuestion } from "../parts/confirm.tsx";
 import { useElements } from "../parts/element-table.tsx";
 import { FlowGraph, type GraphRow } from "../parts/flow-graph.tsx";
 import { Gantt } from "../parts/gantt.tsx";
@@ -38,7 +39,7 @@ const TIMELINE_MILLIS = 2_000;
 const FILES_LISTED = 10;
 
 /** A flow's graph, the output of one step next to it, and its timeline. */
-export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
+export function FlowPage({ model, id, step, now }: FlowPageProps) {
   const { flow, steps, problem, mark } = useFlow(id, model);
   const { value: timeline } = useRequest<TimelineRecord>(
     flow && `/v1/timeline?flow=${encodeURIComponent(flow.id)}`,
@@ -66,7 +67,7 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
         <span className="muted">{flowCounts(flow)}</span>
         <span className="actions">
           <Allowed to="Flows.RerunFlow" owner={flow.by} schedule={flow.schedule}>
-            <FlowActions flow={flow} steps={steps} step={selected?.name} onPrompt={onPrompt} />
+            <FlowActions flow={flow} steps={steps} step={selected?.name} />
           </Allowed>
         </span>
       </header>
@@ -86,7 +87,7 @@ export function FlowPage({ model, id, step, now, onPrompt }: FlowPageProps) {
       ))}
       {selected?.job && <Changes job={selected.job} now={now} />}
       {steps.map(({ name, job }) => (
-        <ApprovalRequest key={name} job={job} onPrompt={onPrompt} />
+        <ApprovalRequest key={name} job={job} />
       ))}
       {flow.newerRun === undefined ? null : (
         <p className="why">
@@ -170,14 +171,14 @@ function ElementOutput({ job, model }: OutputProps) {
   return element && <StepOutput key={element.id} job={element} model={model} />;
 }
 
-type ActionsProps = Pick<FlowPageProps, "onPrompt"> & {
+type ActionsProps = {
   readonly flow: FlowRecord;
   readonly steps: readonly FlowStep[];
   /** The selected step. */
   readonly step: string | undefined;
 };
 
-function FlowActions({ flow, steps, step, onPrompt }: ActionsProps) {
+function FlowActions({ flow, steps, step }: ActionsProps) {
   const { id, name, state } = flow;
   const [isFormOpen, setFormOpen] = useState(false);
   const open = steps.flatMap(({ job, isFinally }) =>
@@ -186,7 +187,7 @@ function FlowActions({ flow, steps, step, onPrompt }: ActionsProps) {
   if (state === "running") {
     // Only finally steps may be left, and a cancellation of the flow does not stop them.
     return open.length === 0 ? null : (
-      <button type="button" onClick={() => onPrompt(cancelFlow({ id, name, jobs: open }))}>
+      <button type="button" onClick={() => openQuestion.set(cancelFlow({ id, name, jobs: open }))}>
         Cancel
       </button>
     );
@@ -194,7 +195,7 @@ function FlowActions({ flow, steps, step, onPrompt }: ActionsProps) {
   return (
     <>
       {state === "completed" && !flow.outOfDateSteps ? null : (
-        <button type="button" onClick={() => void rerunFlow(id, true, onPrompt)}>
+        <button type="button" onClick={() => void rerunFlow(id, true)}>
           {state === "completed" ? "Rerun out-of-date steps" : "Rerun failed jobs"}
         </button>
       )}
@@ -203,7 +204,7 @@ function FlowActions({ flow, steps, step, onPrompt }: ActionsProps) {
           Rerun from {step}
         </button>
       )}
-      <button type="button" onClick={() => void rerunFlow(id, false, onPrompt)}>
+      <button type="button" onClick={() => void rerunFlow(id, false)}>
         Rerun
       </button>
       {isFormOpen && step !== undefined && (

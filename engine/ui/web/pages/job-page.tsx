@@ -19,7 +19,7 @@ import { withoutOverrides } from "../for-display.ts";
 import { type JobDocument, quoted } from "../job-draft.ts";
 import { ApprovalRequest } from "../parts/approval-request.tsx";
 import { Changes } from "../parts/changes.tsx";
-import type { Question } from "../parts/confirm.tsx";
+import { openQuestion } from "../parts/confirm.tsx";
 import { Copied } from "../parts/copied.tsx";
 import { ElementTable } from "../parts/element-table.tsx";
 import { JobFiles } from "../parts/job-files.tsx";
@@ -39,11 +39,10 @@ export type DetailPageProps = {
   readonly model: Model;
   readonly id: string;
   readonly now: number;
-  readonly onPrompt: (question: Question) => void;
 };
 
 /** The job page: status, attempts and live output. */
-export function JobPage({ model, id, now, onPrompt }: DetailPageProps) {
+export function JobPage({ model, id, now }: DetailPageProps) {
   const row = model.jobs.get(id);
   const { job, definition, problem } = useWhole(id, row);
   if (job === null) {
@@ -71,11 +70,11 @@ export function JobPage({ model, id, now, onPrompt }: DetailPageProps) {
             owner={job.principal}
             schedule={job.schedule}
           >
-            <Actions job={job} onPrompt={onPrompt} />
+            <Actions job={job} />
           </Allowed>
         </span>
       </header>
-      <ApprovalRequest job={job} onPrompt={onPrompt} />
+      <ApprovalRequest job={job} />
       {why === "" || awaitsApproval(job) ? null : <p className="why">{why}</p>}
       {job.newerRun === undefined ? null : (
         <p className="why">
@@ -148,11 +147,11 @@ function useWhole(id: string, row: Job | undefined) {
   };
 }
 
-function Actions({ job, onPrompt }: Pick<DetailPageProps, "onPrompt"> & { readonly job: Job }) {
+function Actions({ job }: { readonly job: Job }) {
   const { id, state, reason, finishedAt } = job;
   if (finishedAt > 0) {
     return (
-      <button type="button" onClick={() => void rerun(id, onPrompt)}>
+      <button type="button" onClick={() => void rerun(id)}>
         Rerun
       </button>
     );
@@ -166,7 +165,7 @@ function Actions({ job, onPrompt }: Pick<DetailPageProps, "onPrompt"> & { readon
           </button>
         </Allowed>
       )}
-      <button type="button" onClick={() => onPrompt(cancelJob(id, jobDisplayName(job)))}>
+      <button type="button" onClick={() => openQuestion.set(cancelJob(id, jobDisplayName(job)))}>
         Cancel
       </button>
     </>

@@ -12,7 +12,7 @@ import type { DetailPageProps } from "./job-page.tsx";
 import { PeriodChart } from "./timeline-page.tsx";
 
 /** One node: its usage, its properties, what runs on it and what ran in the last day. */
-export function NodePage({ model, id, now, onPrompt }: DetailPageProps) {
+export function NodePage({ model, id, now }: DetailPageProps) {
   const row = peerRows(model).find((one) => one.id === id);
   if (row === undefined) {
     return (
@@ -37,7 +37,7 @@ export function NodePage({ model, id, now, onPrompt }: DetailPageProps) {
         </span>
         <span className={`tone-${statusTone(row)}`}>{statusText(row)}</span>
         <span className="actions">
-          <NodeActions row={row} onPrompt={onPrompt} />
+          <NodeActions row={row} />
         </span>
       </header>
       {node === null ? null : <Details node={node} now={now} />}

@@ -7,7 +7,6 @@ import { alertKinds } from "../../view/schedule-text.ts";
 import { ApprovalRequest } from "../parts/approval-request.tsx";
 import { Chart } from "../parts/chart.tsx";
 import { ClusterWarnings } from "../parts/cluster-warnings.tsx";
-import type { Question } from "../parts/confirm.tsx";
 import { Link } from "../parts/link.tsx";
 import { useLosses } from "../parts/machine-losses.tsx";
 import { OverviewLists } from "../parts/overview-lists.tsx";
@@ -23,7 +22,6 @@ import { every, placeholderOf, REPORT_MILLIS, useRequest } from "../use-request.
 type OverviewPageProps = {
   readonly model: Model;
   readonly now: number;
-  readonly onPrompt: (question: Question) => void;
 };
 
 const BUCKETS_MIN = 4;
@@ -34,7 +32,7 @@ const LIST_LENGTH = { long: 5, short: 3 };
 const JOBS_REQUESTED = 50;
 
 /** The home page: what needs the user, what ran in the last day, and what runs next. */
-export function OverviewPage({ model, now, onPrompt }: OverviewPageProps) {
+export function OverviewPage({ model, now }: OverviewPageProps) {
   const change = `${every(REPORT_MILLIS, now)} ${alertKinds(model.status?.alerts ?? [])}`;
   const jobs = useRequest<OverviewRecord>(`/v1/overview?limit=${JOBS_REQUESTED}`, change);
   const path = `/v1/schedule-summaries?state=${ANY_STATE}&limit=${AXIS_ROWS}`;
@@ -51,7 +49,7 @@ export function OverviewPage({ model, now, onPrompt }: OverviewPageProps) {
         · <Link to={{ view: "cluster" }}>Show the cluster</Link>
       </ClusterWarnings>
       {undecided.slice(0, APPROVALS_LISTED).map((job) => (
-        <ApprovalRequest key={job.id} job={job} onPrompt={onPrompt} />
+        <ApprovalRequest key={job.id} job={job} />
       ))}
       {model.status !== null && undecided.length > APPROVALS_LISTED && (
         <p>

@@ -4,16 +4,11 @@ import { approvalText, jobDisplayName } from "../../view/job-rows.ts";
 import { originPrefix } from "../../view/runs/run-text.ts";
 import { decide } from "../actions.ts";
 import { Allowed } from "../allowed.tsx";
-import type { Question } from "./confirm.tsx";
+import { openQuestion } from "./confirm.tsx";
 import { Link } from "./link.tsx";
 
-type RequestProps = {
-  readonly job: Job | undefined;
-  readonly onPrompt: (question: Question) => void;
-};
-
 /** The question of a job that waits for approval, with its two answers. Otherwise nothing. */
-export function ApprovalRequest({ job, onPrompt }: RequestProps) {
+export function ApprovalRequest({ job }: { readonly job: Job | undefined }) {
   if (job === undefined || !awaitsApproval(job)) return null;
   const name = [originPrefix(job), jobDisplayName(job)].filter(Boolean).join(" › ");
   const request = { id: job.id, name: jobDisplayName(job), question: approvalText(job) };
@@ -24,13 +19,13 @@ export function ApprovalRequest({ job, onPrompt }: RequestProps) {
       </span>
       <Allowed to="Jobs.ApproveJob" owner={job.principal}>
         <span className="actions">
-          <button type="button" onClick={() => onPrompt(decide("reject", request))}>
+          <button type="button" onClick={() => openQuestion.set(decide("reject", request))}>
             Reject
           </button>
           <button
             type="button"
             className="strong"
-            onClick={() => onPrompt(decide("approve", request))}
+            onClick={() => openQuestion.set(decide("approve", request))}
           >
             Approve
           </button>

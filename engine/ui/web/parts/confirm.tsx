@@ -1,4 +1,5 @@
-import { type ReactNode, useEffect, useId, useRef } from "react";
+import { type ReactNode, useEffect, useId, useRef, useSyncExternalStore } from "react";
+import { SharedValue } from "../shared-value.ts";
 
 export type Question = {
   readonly title: string;
@@ -11,10 +12,12 @@ export type Question = {
   readonly alternative?: Pick<Question, "command" | "verb" | "onYes">;
 };
 
-type ConfirmProps = { readonly question: Question | null; readonly onClose: () => void };
+/** The question that waits for an answer. */
+export const openQuestion = new SharedValue<Question | null>(null);
 
 /** Confirms actions that move or stop jobs. The native dialog traps and restores focus. */
-export function Confirm({ question, onClose }: ConfirmProps): ReactNode {
+export function Confirm(): ReactNode {
+  const question = useSyncExternalStore(openQuestion.subscribe, openQuestion.now);
   const dialog = useRef<HTMLDialogElement>(null);
   const title = useId();
   useEffect(() => {
@@ -24,7 +27,7 @@ export function Confirm({ question, onClose }: ConfirmProps): ReactNode {
   const close = (): void => dialog.current?.close();
   const answers = question.alternative ? [question, question.alternative] : [question];
   return (
-    <dialog ref={dialog} onClose={onClose} aria-labelledby={title}>
+    <dialog ref={dialog} onClose={() => openQuestion.set(null)} aria-labelledby={title}>
       <h2 id={title}>{question.title}</h2>
       {question.facts.map((fact) => (
         <p key={fact}>{fact}</p>

@@ -11,14 +11,13 @@ import {
 } from "../../view/peer-rows.ts";
 import { drain, makeLeader, undrain } from "../actions.ts";
 import { Allowed } from "../allowed.tsx";
-import type { Question } from "./confirm.tsx";
+import { openQuestion } from "./confirm.tsx";
 import { Link } from "./link.tsx";
 
 type PeerTableProps = {
   readonly rows: readonly PeerRow[];
   /** A single server replicates nothing, so the columns for that are left out. */
   readonly isSingle: boolean;
-  readonly onPrompt: (question: Question) => void;
 };
 
 /** Column titles and their CSS classes, which right-align numbers and hide columns when narrow. */
@@ -35,7 +34,7 @@ const COLUMNS = {
 };
 
 /** The node table: each node's Raft role, replication progress and worker capacity. */
-export function PeerTable({ rows, isSingle, onPrompt }: PeerTableProps) {
+export function PeerTable({ rows, isSingle }: PeerTableProps) {
   const columns = Object.entries(COLUMNS).filter(
     ([title]) => !isSingle || !["Lag", "RTT"].includes(title),
   );
@@ -54,7 +53,7 @@ export function PeerTable({ rows, isSingle, onPrompt }: PeerTableProps) {
         </thead>
         <tbody>
           {rows.map((row) => (
-            <PeerLine key={row.id} row={row} isSingle={isSingle} onPrompt={onPrompt} />
+            <PeerLine key={row.id} row={row} isSingle={isSingle} />
           ))}
         </tbody>
       </table>
@@ -62,9 +61,9 @@ export function PeerTable({ rows, isSingle, onPrompt }: PeerTableProps) {
   );
 }
 
-type PeerLineProps = { readonly row: PeerRow; readonly onPrompt: PeerTableProps["onPrompt"] };
+type PeerLineProps = { readonly row: PeerRow };
 
-function PeerLine({ row, isSingle, onPrompt }: PeerLineProps & Pick<PeerTableProps, "isSingle">) {
+function PeerLine({ row, isSingle }: PeerLineProps & Pick<PeerTableProps, "isSingle">) {
   const { id, peer, node } = row;
   const role = peerRole(row);
   const isKnown = peer?.known === true && peer.matchIndex > 0;
@@ -85,16 +84,13 @@ function PeerLine({ row, isSingle, onPrompt }: PeerLineProps & Pick<PeerTablePro
       <td className="muted spare">{node === null ? "" : machineText(node)}</td>
       <td className="muted spare">{node?.version ?? ""}</td>
       <td className="actions">
-        <NodeActions row={row} onPrompt={onPrompt} />
+        <NodeActions row={row} />
       </td>
     </tr>
   );
 }
 
-export function NodeActions({
-  row: { id, node, peer, status, isLeader },
-  onPrompt,
-}: PeerLineProps) {
+export function NodeActions({ row: { id, node, peer, status, isLeader } }: PeerLineProps) {
   const isReady = node === null || node.eligibility === "ready" || node.eligibility === "";
   // A draining or full server would hand leadership on.
   const mayLead = !isLeader && peer?.role === "follower" && isReady && !node?.lowDisk;
@@ -102,7 +98,7 @@ export function NodeActions({
     <>
       <Allowed to="Nodes.DrainNode" owner={node?.owner ?? ""}>
         {isReady ? (
-          <button type="button" onClick={() => onPrompt(drain(id, node?.running ?? 0))}>
+          <button type="button" onClick={() => openQuestion.set(drain(id, node?.running ?? 0))}>
             Drain<span className="hidden"> {id}</span>
           </button>
         ) : (
@@ -118,7 +114,7 @@ export function NodeActions({
       </Allowed>
       {mayLead ? (
         <Allowed to="Cluster.TransferLeader">
-          <button type="button" onClick={() => onPrompt(makeLeader(id))}>
+          <button type="button" onClick={() => openQuestion.set(makeLeader(id))}>
             Make leader<span className="hidden">: {id}</span>
           </button>
         </Allowed>
