@@ -7,8 +7,7 @@ import {
   replacedText,
   takeOverText,
 } from "../../model/notes/run-changes.ts";
-import type { Question } from "./parts/confirm.tsx";
-import { openQuestion } from "./parts/confirm.tsx";
+import { openQuestion, type Question } from "./parts/confirm.tsx";
 import { type Problem, problemMessage, request } from "./request.ts";
 import { go } from "./route.ts";
 import { toasts } from "./toasts.ts";
@@ -178,4 +177,12 @@ async function cancelAll(jobs: readonly string[], done: string): Promise<void> {
     return toasts.show(problemMessage(answer.error), "error");
   }
   toasts.show(done, "ok");
+}
+
+/** Opens the new flow's page. Resolves to an error for the form, or to "". */
+export async function startFlow(path: string, body: object, key: string): Promise<string> {
+  const answer = await request<{ id: string }>("POST", path, { body, key });
+  if (!answer.ok) return problemMessage(answer.error);
+  go({ view: "flow", id: answer.value.id });
+  return "";
 }

@@ -69,7 +69,7 @@ export function App({ live, samples }: AppProps) {
     },
     [live, route, selected, sort],
   );
-  useKeys(VIEWS[route.view], act);
+  useKeys(keymapOf(route), act);
   const title = pageTitle(route, live.model);
   useEffect(() => {
     document.title = title;
@@ -162,20 +162,10 @@ function ToastLine() {
 }
 
 /** The submit form has only navigation shortcuts. */
-const VIEWS: Readonly<Record<Route["view"], View>> = {
-  overview: "cluster",
-  cluster: "cluster",
-  node: "job",
-  flows: "job",
-  timeline: "job",
-  schedule: "job",
-  jobs: "jobs",
-  job: "job",
-  flow: "job",
-  schedules: "job",
-  submit: "job",
-  help: "job",
-};
+function keymapOf({ view }: Route): View {
+  if (view === "overview" || view === "cluster") return "cluster";
+  return view === "jobs" ? view : "job";
+}
 
 /** Cycles through sorted, reversed and the default order. */
 function sortedBy(by: SortKey, before: JobSort): JobSort {

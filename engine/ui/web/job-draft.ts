@@ -1,17 +1,4 @@
-/** The form's raw field values. An empty field means the default. */
-export type JobDraft = {
-  readonly run: string;
-  readonly name: string;
-  readonly image: string;
-  readonly env: string;
-  readonly cpu: string;
-  readonly memory: string;
-  readonly timeout: string;
-  readonly retries: string;
-  readonly network: string;
-};
-
-export const EMPTY_DRAFT: JobDraft = {
+export const EMPTY_DRAFT = {
   run: "",
   name: "",
   image: "",
@@ -22,6 +9,9 @@ export const EMPTY_DRAFT: JobDraft = {
   retries: "",
   network: "",
 };
+
+/** The form's raw field values. An empty field means the default. */
+export type JobDraft = Readonly<typeof EMPTY_DRAFT>;
 
 export type JobDocument = Readonly<Record<string, unknown>>;
 

@@ -1,4 +1,4 @@
-import type { ClusterEvent, ClusterStatus, Node } from "../../client/client.ts";
+import type { ClusterStatus, WatchEvent } from "../../client/client.ts";
 import { createModel, type Model, reduce } from "../view/model.ts";
 import { type JobRow, jobFromRecord } from "./records.ts";
 import { type Problem, request } from "./request.ts";
@@ -11,21 +11,15 @@ const FINISHED_MAX = 5_000;
 const SILENCE_MILLIS = 6_000;
 const RETRY_MILLIS = 1_000;
 
+/** An event as REST sends it: its jobs are records. */
+type Rows<Kind> = Omit<Extract<WatchEvent, { kind: Kind }>, "kind" | "first" | "jobs"> & {
+  readonly jobs: readonly JobRow[];
+};
+
 type Frame = {
   readonly hello: { readonly nodeId: string; readonly clusterName: string };
-  readonly snapshot: {
-    readonly jobs: readonly JobRow[];
-    readonly nodes: readonly Node[];
-    readonly done: boolean;
-    readonly totalJobs: number;
-  };
-  readonly delta: {
-    readonly jobs: readonly JobRow[];
-    readonly nodes: readonly Node[];
-    readonly removedJobs: readonly string[];
-    readonly removedNodes: readonly string[];
-    readonly events: readonly ClusterEvent[];
-  };
+  readonly snapshot: Rows<"snapshot">;
+  readonly delta: Rows<"delta">;
   readonly status: ClusterStatus;
   readonly resync: object;
   readonly ping: object;
@@ -157,7 +151,7 @@ export class Live {
     else this.#open();
   }
 
-  #apply(event: Parameters<typeof reduce>[1]): void {
+  #apply(event: WatchEvent): void {
     reduce(this.model, event, Date.now());
     this.#paintSoon();
   }

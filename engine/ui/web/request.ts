@@ -1,3 +1,4 @@
+import { err, ok, type Result } from "../../lib/result.ts";
 import { withBasePath } from "./base-path.ts";
 
 /** An API error, in the format of RFC 9457. */
@@ -7,10 +8,6 @@ export type Problem = {
   readonly detail: string;
   readonly hint: string;
 };
-
-export type ApiResult<T> =
-  | { readonly ok: true; readonly value: T }
-  | { readonly ok: false; readonly error: Problem };
 
 const AWAY: Problem = {
   status: 0,
@@ -30,7 +27,7 @@ export async function request<T>(
   verb: "GET" | "POST",
   path: string,
   { body, key }: Sent = {},
-): Promise<ApiResult<T>> {
+): Promise<Result<T, Problem>> {
   try {
     const response = await fetch(withBasePath(path), {
       method: verb,
@@ -42,11 +39,9 @@ export async function request<T>(
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });
     const content: unknown = await response.json();
-    return response.ok
-      ? { ok: true, value: content as T }
-      : { ok: false, error: { ...AWAY, ...(content as Problem) } };
+    return response.ok ? ok(content as T) : err({ ...AWAY, ...(content as Problem) });
   } catch {
-    return { ok: false, error: AWAY };
+    return err(AWAY);
   }
 }
 

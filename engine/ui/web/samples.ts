@@ -11,20 +11,13 @@ export type Samples = {
   readonly commitMillis: (number | null)[];
 };
 
-export const noSamples = (): Samples => ({
-  at: [],
-  commits: [],
-  writeMillis: [],
-  commitMillis: [],
-});
-
 type Last = { readonly at: number; readonly commitIndex: number };
 
 /**
  * Samples one status per second. Another node's status may be slightly stale; that is no decrease.
  */
 export class Sampler {
-  readonly samples = noSamples();
+  readonly samples: Samples = { at: [], commits: [], writeMillis: [], commitMillis: [] };
   #last: Last | null = null;
 
   take(status: ClusterStatus, nowMillis: number): void {

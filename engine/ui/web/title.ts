@@ -2,24 +2,11 @@ import { jobDisplayName, stateTone } from "../view/job-rows.ts";
 import type { Model } from "../view/model.ts";
 import type { Route } from "./route.ts";
 
-const NAMES: Readonly<Record<Route["view"], string>> = {
-  overview: "Overview",
-  cluster: "Cluster",
-  node: "Node",
-  flows: "Flows",
-  timeline: "Timeline",
-  schedule: "Schedule",
-  jobs: "Jobs",
-  job: "Job",
-  flow: "Flow",
-  schedules: "Schedules",
-  submit: "Submit",
-  help: "Manual",
-};
-
 function pageName(route: Route): string {
-  if (route.view === "node") return `${NAMES.node} ${route.id}`;
-  return route.view === "schedule" ? `${NAMES.schedule} ${route.name}` : NAMES[route.view];
+  if (route.view === "help") return "Manual";
+  if (route.view === "node") return `Node ${route.id}`;
+  if (route.view === "schedule") return `Schedule ${route.name}`;
+  return route.view.charAt(0).toUpperCase() + route.view.slice(1);
 }
 
 /** The favicon: shows the open job's state, or a cluster problem. */

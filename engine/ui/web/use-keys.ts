@@ -24,10 +24,6 @@ const NAMES: Readonly<Record<string, string>> = {
   Escape: "escape",
   ArrowUp: "up",
   ArrowDown: "down",
-  PageUp: "pageup",
-  PageDown: "pagedown",
-  Home: "home",
-  End: "end",
 };
 
 /** Whether the key belongs to the browser: typing, an open dialog, or activating a control. */

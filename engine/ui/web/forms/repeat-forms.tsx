@@ -1,10 +1,9 @@
 import { backfillNotes } from "../../../records/backfill-notes.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { BackfillTimeRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
-import { runChangeFacts } from "../actions.ts";
+import { runChangeFacts, startFlow } from "../actions.ts";
 import { quoted } from "../job-draft.ts";
 import { problemMessage, request } from "../request.ts";
-import { go } from "../route.ts";
 import { toasts } from "../toasts.ts";
 import { useRequest } from "../use-request.ts";
 import { formField, ParameterForm, type Values } from "./parameter-form.tsx";
@@ -46,13 +45,10 @@ export function RerunFromStep({ flow: { id, schedule }, step, onClose }: RerunPr
     const current = "Definition" in values;
     return commandLine(`nl flow rerun ${id}`, Object.entries({ "from-step": from, only, current }));
   };
-  const run = async (values: Values, key: string): Promise<string> => {
+  const run = (values: Values, key: string): Promise<string> => {
     const { from, only } = selection(step, values);
     const body = { fromStep: from, onlyStep: only, current: "Definition" in values };
-    const answer = await request<{ id: string }>("POST", `/v1/flows/${id}/rerun`, { body, key });
-    if (!answer.ok) return problemMessage(answer.error);
-    go({ view: "flow", id: answer.value.id });
-    return "";
+    return startFlow(`/v1/flows/${id}/rerun`, body, key);
   };
   const form = { parameters: [SCOPE, definition], command, onClose };
   return <ParameterForm title={`Rerun from ${step}`} onRun={run} {...form} />;

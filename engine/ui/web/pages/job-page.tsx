@@ -28,11 +28,10 @@ import { JobState } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
 import { WhyWaiting } from "../parts/why-waiting.tsx";
 import { jobFromRecord } from "../records.ts";
-import { problemMessage } from "../request.ts";
 import type { Route } from "../route.ts";
 import { relativeTime } from "../times.ts";
 import { bytesText, Usage, usageTexts } from "../usage.ts";
-import { useRequest } from "../use-request.ts";
+import { placeholderOf, useRequest } from "../use-request.ts";
 import { EmptyPage } from "./empty-page.tsx";
 
 export type DetailPageProps = {
@@ -46,11 +45,7 @@ export function JobPage({ model, id, now }: DetailPageProps) {
   const row = model.jobs.get(id);
   const { job, definition, problem } = useWhole(id, row);
   if (job === null) {
-    return (
-      <EmptyPage title={`Job ${id}`}>
-        {problem === null ? "Loading …" : problemMessage(problem)}
-      </EmptyPage>
-    );
+    return <EmptyPage title={`Job ${id}`}>{placeholderOf(problem)}</EmptyPage>;
   }
   // An array's result is already shown next to its name.
   const why =

@@ -39,7 +39,7 @@ export function JobsPage({ model, filter, selected, now, sorting }: JobsPageProp
       {jobs.length === 0 ? null : (
         <JobTable
           jobs={jobs}
-          facts={{ now, nodes: model.nodes, jobs: model.jobs }}
+          facts={{ ...model, now }}
           selected={selected}
           sorting={sorting}
           byRun={byRun}

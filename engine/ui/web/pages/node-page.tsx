@@ -44,11 +44,7 @@ export function NodePage({ model, id, now }: DetailPageProps) {
       <section aria-labelledby="running">
         <h2 id="running">Running</h2>
         {jobs.length === 0 ? null : (
-          <JobTable
-            jobs={jobs}
-            facts={{ now, nodes: model.nodes, jobs: model.jobs }}
-            label="Table of running jobs"
-          />
+          <JobTable jobs={jobs} facts={{ ...model, now }} label="Table of running jobs" />
         )}
         <p className="muted">
           {elements > 0 ? `Array elements on this node: ${elements}. ` : ""}

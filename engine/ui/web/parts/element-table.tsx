@@ -27,11 +27,7 @@ export function ElementTable({ job, model, now }: ElementTableProps) {
     <section aria-labelledby="elements">
       <h2 id="elements">Elements</h2>
       <p className="muted">{elementSummary(job)}</p>
-      <JobTable
-        jobs={jobs}
-        facts={{ now, nodes: model.nodes, jobs: model.jobs }}
-        label="Table of array elements"
-      />
+      <JobTable jobs={jobs} facts={{ ...model, now }} label="Table of array elements" />
     </section>
   );
 }

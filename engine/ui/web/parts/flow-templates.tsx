@@ -1,8 +1,7 @@
 import { useState } from "react";
 import type { Template } from "../../../client/client.ts";
-import { ParameterForm, type Values } from "../forms/parameter-form.tsx";
-import { problemMessage, request } from "../request.ts";
-import { go } from "../route.ts";
+import { startFlow } from "../actions.ts";
+import { ParameterForm } from "../forms/parameter-form.tsx";
 import { useRequest } from "../use-request.ts";
 
 /** The templates that hold a flow, each with a form to run it. */
@@ -29,18 +28,12 @@ export function FlowTemplates() {
           title={`Run ${chosen.name}`}
           parameters={chosen.parameters}
           command={`nl flow run --type ${chosen.name}`}
-          onRun={(parameters, key) => runFlow(chosen.name, parameters, key)}
+          onRun={(parameters, key) =>
+            startFlow("/v1/flows", { type: chosen.name, parameters }, key)
+          }
           onClose={() => setChosen(null)}
         />
       )}
     </section>
   );
-}
-
-async function runFlow(type: string, parameters: Values, key: string): Promise<string> {
-  const body = { type, parameters };
-  const answer = await request<{ readonly id: string }>("POST", "/v1/flows", { body, key });
-  if (!answer.ok) return problemMessage(answer.error);
-  go({ view: "flow", id: answer.value.id });
-  return "";
 }

@@ -4,6 +4,7 @@ import { LOSSES_MILLIS, lossesKey } from "../../view/losses-key.ts";
 import type { Model } from "../../view/model.ts";
 import { nodeNames } from "../../view/node-order.ts";
 import { every, useRequest } from "../use-request.ts";
+import { TableHead } from "./table-head.tsx";
 import { useFirstRows } from "./use-first-rows.tsx";
 
 const MACHINES_LISTED = 10;
@@ -26,12 +27,7 @@ export function MachineLosses({ losses }: { readonly losses: Losses }) {
       <h2 id="machines">Machines</h2>
       <div className="wide card">
         <table>
-          <thead>
-            <tr>
-              <th scope="col">Machine</th>
-              <th scope="col">If it is lost</th>
-            </tr>
-          </thead>
+          <TableHead titles={["Machine", "If it is lost"]} />
           <tbody>
             {rows.map((machine) => (
               <tr key={machine.name}>

@@ -177,17 +177,11 @@ function Panel({ title, total, tone, none, all, more, children }: PanelProps) {
   );
 }
 
-type ScheduleItemProps = {
-  readonly name: string;
-  readonly time: string;
-  readonly children: string;
-};
+type ItemProps = { readonly time: string; readonly children: string };
 
-const ScheduleItem = ({ name, time, children }: ScheduleItemProps) => (
+const Item = ({ subject, time, children }: ItemProps & { readonly subject: ReactNode }) => (
   <li>
-    <span>
-      <Link to={{ view: "schedule", name }}>{name}</Link>
-    </span>
+    <span>{subject}</span>
     <span className="muted">{time}</span>
     <small className="muted" title={children}>
       {children}
@@ -195,32 +189,25 @@ const ScheduleItem = ({ name, time, children }: ScheduleItemProps) => (
   </li>
 );
 
-type JobItemProps = {
-  readonly job: Job;
-  readonly time: string;
-  readonly children: string;
-};
+const ScheduleItem = ({ name, ...item }: ItemProps & { readonly name: string }) => (
+  <Item subject={<Link to={{ view: "schedule", name }}>{name}</Link>} {...item} />
+);
 
-function JobItem({ job, time, children }: JobItemProps) {
+function JobItem({ job, ...item }: ItemProps & { readonly job: Job }) {
   const isWholeRun = job.flow === "" && originName(job) === jobDisplayName(job);
-  return (
-    <li>
-      <span>
-        {isWholeRun ? null : <Origin job={job} />}
-        <Link to={{ view: "job", id: job.id }}>
-          {isWholeRun ? originText(job) : jobDisplayName(job)}
-        </Link>
-      </span>
-      <span className="muted">{time}</span>
-      <small className="muted" title={children}>
-        {children}
-      </small>
-    </li>
+  const subject = (
+    <>
+      {isWholeRun ? null : <Origin job={job} />}
+      <Link to={{ view: "job", id: job.id }}>
+        {isWholeRun ? originText(job) : jobDisplayName(job)}
+      </Link>
+    </>
   );
+  return <Item subject={subject} {...item} />;
 }
 
 /** The flow or schedule that a job belongs to. */
-function Origin({ job }: Pick<JobItemProps, "job">) {
+function Origin({ job }: { readonly job: Job }) {
   const { schedule = "" } = job;
   const flow = job.flow || job.origin?.flowId || "";
   if (flow === "" && schedule === "") return null;
