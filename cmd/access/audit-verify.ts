@@ -29,7 +29,6 @@ export const auditVerify = command({
         last = found.last;
       }
     }
-    return 0;
   },
 });
 

@@ -86,18 +86,16 @@ export const login = command({
     const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
     world.err(`${user} (${role}), expires ${end} UTC; next: ${programName(world.env)} status\n`);
     if (file === undefined) printWorkerHint(role, world);
-    return 0;
   },
 });
 
-async function withInvitation(invocation: Invocation, world: World): Promise<number> {
+async function withInvitation(invocation: Invocation, world: World): Promise<void> {
   const flags = ["fingerprint", "issuer", "client-secret", "browser"];
   if (invocation.positionals.length > 1 || flags.some((name) => invocation.isGiven(name))) {
     throw new UsageError("an invitation takes no file or flags", "nl login 'LINK'");
   }
   const { acceptInvitation } = await import("./accept-invitation.ts");
   await acceptInvitation(invocation.first(), world);
-  return 0;
 }
 
 /** The device flow is preferred, because it also works over SSH. */

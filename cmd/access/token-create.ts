@@ -42,7 +42,6 @@ export const tokenCreate = command({
       const end = until.slice(0, 16).replace("T", " ");
       const revoke = asTyped(`nl token revoke ${made.tokenId}`, world.env);
       world.err(`${user} (${role}), expires ${end} UTC; to revoke it: ${revoke}\n${note}`);
-      return 0;
     });
   },
 });

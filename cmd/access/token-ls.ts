@@ -7,8 +7,5 @@ export const tokenLs = command({
   summary: "List your tokens (secrets are not shown); an administrator sees all",
   operation: "Access.ListCredentials",
   examples: ["nl token ls", "nl token ls -o wide"],
-  run: usingClient(async (client, { invocation, world }) => {
-    await printCredentials(client, "token", { invocation, world });
-    return 0;
-  }),
+  run: usingClient((client, context) => printCredentials(client, "token", context)),
 });

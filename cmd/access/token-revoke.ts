@@ -10,6 +10,5 @@ export const tokenRevoke = command({
   positionals: { name: "ID", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
     await revokeCredential(client, `token/${invocation.first()}`, world);
-    return 0;
   }),
 });

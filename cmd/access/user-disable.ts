@@ -4,7 +4,7 @@ import { unknownUserWarnings } from "../cli/name-notes.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { reportFormerMembers } from "./teams/former-members.ts";
 import { listWorkers, reportRemovedWorkers, reportStillStopped } from "./worker-effects.ts";
 
@@ -17,19 +17,17 @@ const switching = (
     operation: "Access.SetUser",
     examples: [`nl user ${one.name} alice`],
     positionals: { name: "NAME", min: 1, max: 1 },
-    run: (invocation, world) =>
-      withClient({ invocation, world }, async (client) => {
-        const name = invocation.first();
-        const warning = await unknownUserWarnings(client, [name]);
-        const workers = disabled ? await listWorkers(client, name) : [];
-        const change = () => client.setUser({ name, role: "", disabled }).then(orFail);
-        await reportFormerMembers({ client, world }, (one) => disabled && one === name, change);
-        world.err(`${name} ${message}\n${warning}`);
-        reportRemovedWorkers(workers, world);
-        if (disabled) await reportStoppedSchedules(client, name, world);
-        else await reportStillStopped(client, name, world);
-        return 0;
-      }),
+    run: usingClient(async (client, { invocation, world }) => {
+      const name = invocation.first();
+      const warning = await unknownUserWarnings(client, [name]);
+      const workers = disabled ? await listWorkers(client, name) : [];
+      const change = () => client.setUser({ name, role: "", disabled }).then(orFail);
+      await reportFormerMembers({ client, world }, (one) => disabled && one === name, change);
+      world.err(`${name} ${message}\n${warning}`);
+      reportRemovedWorkers(workers, world);
+      if (disabled) await reportStoppedSchedules(client, name, world);
+      else await reportStillStopped(client, name, world);
+    }),
   });
 
 /** The change has succeeded, even if the caller has just lost the right to list schedules. */

@@ -35,6 +35,5 @@ export const userInvite = command({
         teamNote +
         warnings.map((warning) => `warning: ${warning}\n`).join(""),
     );
-    return 0;
   }),
 });

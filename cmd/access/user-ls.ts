@@ -22,7 +22,6 @@ export const userLs = command({
     printRows(rows, PRINTING, { invocation, world });
     if (listsAll) world.err(`${listsOthers ? UNLISTED : ONLY_RECORDS}\n`);
     else if (others.length > 0) world.err(`${OMITTED}\n`);
-    return 0;
   }),
 });
 

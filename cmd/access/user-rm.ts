@@ -29,6 +29,5 @@ export const userRm = command({
       const resume = asTyped(`nl schedule resume ${definition.name}`, world.env);
       world.err(`schedule ${definition.name} of ${name} is paused; to resume it: ${resume}\n`);
     }
-    return 0;
   }),
 });

@@ -30,7 +30,6 @@ export const userSet = command({
       if (role === "viewer") reportRemovedWorkers(workers, world);
       else reportNewRole(workers, role, world);
       await reportStillStopped(client, name, world);
-      return 0;
     });
   },
 });

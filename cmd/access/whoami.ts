@@ -40,6 +40,5 @@ export const whoami = command({
       expiresAt: until,
     };
     printRecord({ fields, data, name: user }, { invocation, world });
-    return 0;
   }),
 });

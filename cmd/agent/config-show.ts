@@ -41,7 +41,6 @@ export const configShow = command({
       };
     });
     printRows(rows, typed.isSet("origin") ? WITH_ORIGIN : PRINTING, { invocation: typed, world });
-    return 0;
   },
 });
 

@@ -21,7 +21,6 @@ export const configValidate = command({
     const file = invocation.first();
     const count = await validateNodeFile(file, invocation, world);
     world.err(`${file}: ${counted(count, "setting")}, no errors\n`);
-    return 0;
   },
 });
 

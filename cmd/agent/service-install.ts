@@ -57,7 +57,6 @@ export const serviceInstall = command({
     const words = selfCommand("agent", "--dir", node, ...file, ...settingsIn(typed), ...owner);
     write(path, serviceUnit({ manager, command: words, user, uid, drainMillis }));
     world.err(`wrote ${path}\nstart it: ${startCommand(manager, user, node)}\n`);
-    return 0;
   },
 });
 

@@ -18,6 +18,9 @@ export type Positionals = {
   readonly orFlags?: readonly string[];
 };
 
+/** A command returns its exit code. One that can only succeed or throw returns nothing. */
+export type Ending = Promise<number> | Promise<void>;
+
 export type CommandOptions = {
   readonly name: string;
   /** One line that starts with a verb. */
@@ -44,7 +47,7 @@ export type CommandOptions = {
   readonly hidden?: boolean;
   /** The command acts on this machine or selects its own cluster, so contexts do not apply. */
   readonly ignoresContext?: boolean;
-  readonly run: (invocation: Invocation, world: World) => Promise<number>;
+  readonly run: (invocation: Invocation, world: World) => Ending;
 };
 
 /** The parts of a declaration that citty has no field for. */
@@ -61,7 +64,7 @@ export type NlCommand = CommandDef & {
   readonly args: ArgsDef;
   readonly operation: CommandOptions["operation"];
   readonly strict: Strictness;
-  readonly start: CommandOptions["run"];
+  readonly start: (invocation: Invocation, world: World) => Promise<number>;
 };
 
 const NO_POSITIONALS: Positionals = { name: "", min: 0, max: 0 };
@@ -83,7 +86,9 @@ export function command(options: CommandOptions): NlCommand {
     takesCommand: options.takesCommand ?? false,
     ignoresContext: options.ignoresContext ?? false,
   };
-  return { ...definition, args, operation: options.operation, strict, start: options.run };
+  const start: NlCommand["start"] = async (invocation, world) =>
+    (await options.run(invocation, world)) ?? 0;
+  return { ...definition, args, operation: options.operation, strict, start };
 }
 
 export const isLeaf = (definition: CommandDef): definition is NlCommand => "strict" in definition;

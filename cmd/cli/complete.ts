@@ -20,6 +20,5 @@ export const completeIn = (root: CommandDef): NlCommand =>
         withClient({ invocation: withShortTimeout, world: { ...world, err: () => {} } }, query),
       );
       if (words.length > 0) world.out(`${words.join("\n")}\n`);
-      return 0;
     },
   });

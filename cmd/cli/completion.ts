@@ -53,6 +53,5 @@ export const completion = command({
       );
     }
     world.out(script);
-    return 0;
   },
 });

@@ -8,7 +8,7 @@ export const version = command({
   summary: "Print the version of nl",
   operation: "local",
   examples: ["nl version", "nl version -o json"],
-  run: (invocation, world) => {
+  run: async (invocation, world) => {
     if (outputFormat(invocation) === "table") world.out(`${versionLine()}\n`);
     else {
       const commit = sourceCommit();
@@ -20,6 +20,5 @@ export const version = command({
       ] as const;
       printRecord({ fields, data, name: VERSION }, { invocation, world });
     }
-    return Promise.resolve(0);
   },
 });

@@ -61,6 +61,5 @@ export const clusterInit = command({
     world.err(`  add servers  ${program} cluster join\n\n`);
     world.err("! a single server cannot tolerate a failure: add two more\n");
     world.out(`${directory}\n`);
-    return 0;
   },
 });

@@ -35,7 +35,7 @@ export const clusterJoin = command({
       const [id = ""] = revoked.split(".");
       orFail(await client.revokeJoinToken(id));
       world.err(`token ${id} revoked\n`);
-      return 0;
+      return;
     }
     const lifetimeMillis = durationFlag("expires", invocation.text("expires") ?? "1h");
     if (lifetimeMillis === 0) {
@@ -71,7 +71,6 @@ export const clusterJoin = command({
       `\nthe token can be used ${uses === 1 ? "once" : `${uses} times`} and expires ${until} ` +
         "UTC\n",
     );
-    return 0;
   }),
 });
 

@@ -55,10 +55,9 @@ export const clusterLeave = command({
         world.err(
           `${nodeId} is leaving; check progress with: ${programName(world.env)} cluster members\n`,
         );
-        return 0;
+        return;
       }
       await awaitLeave(leaving);
-      return 0;
     });
   },
 });

@@ -20,7 +20,6 @@ export const clusterLog = command({
     printRows(log.entries, entryPrinting, { invocation, world });
     const { firstAvailableIndex, lastIndex, commitIndex } = log;
     world.err(`log ${firstAvailableIndex}–${lastIndex}, committed up to ${commitIndex}\n`);
-    return 0;
   }),
 });
 

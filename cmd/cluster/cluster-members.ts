@@ -17,7 +17,7 @@ export const clusterMembers = command({
     );
     printRows(rows, PRINTING, { invocation, world });
     const format = outputFormat(invocation);
-    if (format !== "table" && format !== "wide") return 0;
+    if (format !== "table" && format !== "wide") return;
     for (const { nodeId, peerId, removedAt } of listed.former) {
       const at = new Date(removedAt).toISOString().slice(0, 16).replace("T", " ");
       world.err(`  ${nodeId} (peer ${peerId}) left at ${at}\n`);
@@ -30,7 +30,6 @@ export const clusterMembers = command({
         "! membership change in progress: both the old and the new voters must reach a quorum\n",
       );
     await reportVoters(client, listed.members, { world });
-    return 0;
   }),
 });
 

@@ -49,7 +49,6 @@ export const clusterResume = command({
   run: usingClient(async (client, { world }) => {
     const { existed } = orFail(await client.resumeCluster());
     world.err(existed ? "the cluster is not paused\n" : "the cluster starts jobs again\n");
-    return 0;
   }),
 });
 

@@ -26,7 +26,6 @@ export const clusterPromote = command({
       if (warning) world.err(`warning: ${cleanLine(warning)}\n`);
       await awaitMembers({ client, world, limit }, (listed) => keptFrom(listed, nodeId));
       world.err(`${nodeId} is now a voter\n`);
-      return 0;
     });
   },
 });

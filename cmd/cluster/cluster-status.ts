@@ -5,7 +5,7 @@ import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { numeric, outputFormat, type Printing, printRecord, printRows } from "../print/print.ts";
 
 export const clusterStatus = command({
@@ -13,11 +13,10 @@ export const clusterStatus = command({
   summary: "Show the leader, the Raft log position and each member's lag",
   operation: "Cluster.GetStatus",
   examples: ["nl cluster status", "nl cluster status -o wide", "nl cluster status -o json"],
-  run: (invocation, world) =>
-    withClient({ invocation, world }, (client) => show(client, { invocation, world })),
+  run: usingClient(show),
 });
 
-async function show(client: Client, context: CommandContext): Promise<number> {
+async function show(client: Client, context: CommandContext): Promise<void> {
   const status = orFail(await client.getStatus());
   const format = outputFormat(context.invocation);
   printRecord(statusRecord(status, format === "wide"), context);
@@ -27,7 +26,6 @@ async function show(client: Client, context: CommandContext): Promise<number> {
   }
   if (status.pause) context.world.err(`! ${pauseText(status.pause, context.world.now())}\n`);
   for (const warning of status.warnings) context.world.err(`! ${status.nodeId}: ${warning}\n`);
-  return 0;
 }
 
 const statusRecord = (status: ClusterStatus, isWide: boolean) => ({

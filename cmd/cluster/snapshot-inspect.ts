@@ -23,7 +23,6 @@ export const snapshotInspect = command({
     const { backup, ...saved } = await read();
     if (backup !== null) orFail(await backup.readUploads());
     printRecord(snapshotRecord(saved, backup?.manifest ?? null), { invocation, world });
-    return 0;
   },
 });
 

@@ -55,7 +55,7 @@ export const snapshotRestore = command({
 
 const COUNTS = ["1", "3", "5"];
 
-async function runRestore(invocation: Invocation, world: World): Promise<number> {
+async function runRestore(invocation: Invocation, world: World): Promise<void> {
   const given = invocation.text("dir");
   if (given === null)
     throw new UsageError("--dir is missing", "specify a directory for the new cluster");
@@ -97,7 +97,6 @@ async function runRestore(invocation: Invocation, world: World): Promise<number>
   if (nodes === null) await restoreHere({ root, invocation, saved, steps, world });
   else await restoreElsewhere({ root, nodes, saved, world });
   world.err(text);
-  return 0;
 }
 
 type RestoredNode = {

@@ -35,7 +35,6 @@ export const snapshotResume = command({
       // A second run would undo the pauses and holds that users make from now on.
       renameSync(path, `${path}.done`);
       await reportLosses(client, world);
-      return 0;
     });
   },
 });

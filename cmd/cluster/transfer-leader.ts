@@ -17,6 +17,5 @@ export const transferLeader = command({
     const { leaderId, term, warning } = orFail(await client.transferLeader(target));
     if (warning) world.err(`warning: ${cleanLine(warning)}\n`);
     world.err(`${cleanLine(leaderId)} is the leader, term ${term}\n`);
-    return 0;
   }),
 });

@@ -42,7 +42,6 @@ export const contextLs = command({
     type Row = (typeof rows)[number];
     const printing = { columns, data: (row: Row) => row, name: (row: Row) => row.name };
     printRows(rows, printing, { invocation, world });
-    return 0;
   },
 });
 
@@ -59,7 +58,6 @@ export const contextCurrent = command({
     } catch {
       // Keep file errors out of the shell prompt: the next command reports them.
     }
-    return 0;
   },
 });
 
@@ -78,7 +76,6 @@ export const contextUse = command({
     });
     const hiding = hidingVariable(world.env);
     if (hiding !== undefined) world.err(`${hiding} is set and takes precedence: unset ${hiding}\n`);
-    return 0;
   },
 });
 
@@ -117,7 +114,6 @@ export const contextAdd = command({
         `${change} ${name}; to select it: ${asTyped(`nl context use ${name}`, world.env)}\n`,
       );
     }
-    return 0;
   },
 });
 
@@ -135,6 +131,5 @@ export const contextRm = command({
       const { [name]: _removed, ...others } = contexts;
       return { ...rest, current: current === name ? "" : current, contexts: others };
     });
-    return 0;
   },
 });

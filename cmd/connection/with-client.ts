@@ -1,7 +1,7 @@
 import type { Client } from "../../engine/client/client.ts";
-import type { CommandOptions } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
-import type { CommandContext } from "../cli/world.ts";
+import type { CommandContext, World } from "../cli/world.ts";
 import { readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
@@ -10,8 +10,8 @@ import { noteMembers } from "./known-members.ts";
 
 /** The `run` of a command that does all of its work with a client. */
 export const usingClient =
-  (work: (client: Client, context: CommandContext) => Promise<number>): CommandOptions["run"] =>
-  (invocation, world) =>
+  <T>(work: (client: Client, context: CommandContext) => Promise<T>) =>
+  (invocation: Invocation, world: World): Promise<T> =>
     withClient({ invocation, world }, (client) => work(client, { invocation, world }));
 
 /** Runs a command's work with a client, and always closes the client afterwards. */

@@ -21,7 +21,6 @@ export const defaultsLs = command({
   examples: ["nl defaults ls", "nl defaults ls -o json"],
   run: usingClient(async (client, { invocation, world }) => {
     printRows(defaultsRows(orFail(await client.getJobDefaults())), PRINTING, { invocation, world });
-    return 0;
   }),
 });
 
@@ -82,11 +81,10 @@ function parseChange(field: Defaultable, text: string): Changes {
   return field === "memory" ? { memoryBytes: parsed.value } : { timeoutMillis: parsed.value };
 }
 
-const send = (changes: readonly Changes[], invocation: Invocation, world: World): Promise<number> =>
+const send = (changes: readonly Changes[], invocation: Invocation, world: World): Promise<void> =>
   withClient({ invocation, world }, async (client) => {
     const values = orFail(await client.setJobDefaults(Object.assign({}, ...changes)));
     printRows(defaultsRows(values), PRINTING, { invocation, world });
-    return 0;
   });
 
 function defaultsRows(values: Changes): readonly Row[] {

@@ -26,6 +26,5 @@ export const nodeKill = command({
     stopUnits(new NodeUnits(root, world.env), [id]);
     const again = `${programName(world.env)} node start ${id}`;
     world.err(`killed ${id} (pid ${pid}); its tasks keep running. Start it again: ${again}\n`);
-    return 0;
   },
 });

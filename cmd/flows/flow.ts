@@ -51,7 +51,6 @@ export const flowLs = command({
       cursor = page.nextCursor ?? "";
     } while (cursor !== "");
     printRows([...flows.values()], printing(world.now()), { invocation, world });
-    return 0;
   }),
 });
 
@@ -69,7 +68,7 @@ export const flowShow = command({
   run: usingScheduleClient(async (client, { invocation, world }) => {
     const run = await runOfFlowWord(client, invocation.first(), { invocation, world });
     const { flow, steps } = run ?? orFail(await client.getFlow(invocation.first()));
-    if (flow === undefined) return 0;
+    if (flow === undefined) return;
     const hasFailure = run?.hasFlow !== false && steps.some(({ job }) => job?.state === "failed");
     const changes = hasFailure ? await fetchChanges(client, { flow: flow.id }, world) : [];
     if (isForPeople(outputFormat(invocation))) {
@@ -86,7 +85,7 @@ export const flowShow = command({
       printRepairNotes([outOfDateFlowNote(flow)], world);
       if (flow.newerRun) world.err(`nl: flow ${flow.id} has a newer run: ${flow.newerRun}\n`);
       await printFailures(client, { flow, steps }, world);
-      return 0;
+      return;
     }
     const data = versioned({
       ...flowRecord(flow),
@@ -98,7 +97,6 @@ export const flowShow = command({
       steps.map(({ job }) => job?.id ?? ""),
       { invocation, world },
     );
-    return 0;
   }),
 });
 
@@ -153,7 +151,6 @@ export const flowCancel = command({
     }
     const kept = live.filter(({ isFinally }) => isFinally).map(({ name }) => cleanLine(name));
     if (kept.length > 0) world.err(`finally steps still run: ${kept.join(", ")}\n`);
-    return 0;
   }),
 });
 

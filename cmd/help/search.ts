@@ -38,7 +38,6 @@ export const searchCommand = (root: CommandDef): NlCommand =>
         const printing = { columns: [], data: (one: Line) => one, name: (one: Line) => one.page };
         printRows(matches, printing, { invocation, world });
       }
-      return 0;
     },
   });
 

@@ -57,7 +57,6 @@ export const history = command({
         printData(data, jobAndFlowNames(answer), { invocation, world });
       }
       reportOmissions(answer, name, world);
-      return 0;
     });
   },
 });

@@ -66,7 +66,6 @@ export const timeline = command({
         const timezone = localZone();
         printLines(timelineLines(answer, { by, columns: world.columns, timezone }), world);
       }
-      return 0;
     });
   },
 });

@@ -31,7 +31,6 @@ export const dlqLs = command({
       list.add(isForPeople(format) ? await withFailedItems(client, jobs) : jobs);
     }
     list.end();
-    return 0;
   }),
 });
 

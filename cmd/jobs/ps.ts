@@ -8,7 +8,7 @@ import { programName } from "../cli/program-name.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext, World } from "../cli/world.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat } from "../print/print.ts";
 import { afterControl, CLEAR_SCREEN } from "../print/terminal-controls.ts";
 import { DATE_ARGS } from "../schedules/named-run.ts";
@@ -56,12 +56,11 @@ export const ps = command({
   repeat: SELECT_REPEAT,
   alone: { "-a": "all" },
   positionals: { ...SOME_JOBS.positionals, min: 0 },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, (client) =>
-      invocation.isSet("watch")
-        ? watchJobs(client, invocation, world)
-        : listJobs(client, invocation, world),
-    ),
+  run: usingClient((client, { invocation, world }) =>
+    invocation.isSet("watch")
+      ? watchJobs(client, invocation, world)
+      : listJobs(client, invocation, world),
+  ),
 });
 
 type Lister = Pick<

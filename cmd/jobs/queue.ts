@@ -4,7 +4,7 @@ import { command, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 import { isForPeople, numeric, outputFormat, type Printing } from "../print/print.ts";
 import { OwnedList } from "./owned-list.ts";
 
@@ -23,8 +23,7 @@ export const queue = command({
       `Maximum number of jobs (default ${LIMIT_DEFAULT} in a table on a terminal, otherwise all)`,
     ),
   },
-  run: (invocation, world) =>
-    withClient({ invocation, world }, (client) => listQueue(client, invocation, world)),
+  run: usingClient((client, { invocation, world }) => listQueue(client, invocation, world)),
 });
 
 /** Output for programs is not truncated: one page would be mistaken for the full list. */
@@ -32,7 +31,7 @@ export async function listQueue(
   client: Pick<Client, "listQueue" | "whoAmI">,
   invocation: Invocation,
   world: World,
-): Promise<number> {
+): Promise<void> {
   const format = outputFormat(invocation);
   const isPaged = isForPeople(format) && world.outIsTerminal;
   const limit =
@@ -48,7 +47,7 @@ export async function listQueue(
     list.end();
     if (cursor !== "") world.err(`showing ${printedCount} of ${page.total}; more with --limit\n`);
     if (printedCount === 0 && isForPeople(format)) world.err("the queue is empty\n");
-    return 0;
+    return;
   }
 }
 

@@ -28,6 +28,5 @@ export const nodeLogs = command({
       );
     }
     if (note !== "") world.err(`! ${cleanLine(note)}\n`);
-    return 0;
   }),
 });

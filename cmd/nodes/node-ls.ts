@@ -30,7 +30,6 @@ export const nodeLs = command({
     if (isTable) {
       for (const note of nodeNotes(sorted, world.now())) world.err(`! ${note}\n`);
     }
-    return 0;
   }),
 });
 

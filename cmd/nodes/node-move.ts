@@ -55,7 +55,7 @@ export const nodeMove = command({
   },
 });
 
-async function move(node: MachineNode, invocation: Invocation, world: World): Promise<number> {
+async function move(node: MachineNode, invocation: Invocation, world: World): Promise<void> {
   const { directory, nodeId } = node;
   const given = listenAddresses(invocation);
   if (given === null) throw new UsageError("--listen is missing", "see: nl help runbook");
@@ -80,10 +80,9 @@ async function move(node: MachineNode, invocation: Invocation, world: World): Pr
     await new NodeService(installedProgram(), directory).start(installed.flags);
   else {
     world.err(`${nodeId} has the address ${rpcAddress}; start its agent, without --listen\n`);
-    return 0;
+    return;
   }
   world.err(`${nodeId} is running at ${rpcAddress}\n`);
-  return 0;
 }
 
 /** Firewalls and bookmarks name a custom HTTPS port, so it moves to the new host. */

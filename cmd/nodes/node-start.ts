@@ -46,7 +46,6 @@ export const nodeStart = command({
     await withRootLock(isJoined ? directory : root, world, () =>
       start(node, { invocation, world }),
     );
-    return 0;
   },
 });
 

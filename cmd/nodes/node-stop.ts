@@ -38,7 +38,6 @@ export const nodeStop = command({
     if (wasRunning === null) throw new Interrupted("to stop immediately, repeat this with --now");
     const outcome = wasRunning ? `stopped ${nodeId}` : `${nodeId} was not running`;
     world.err(`${outcome}; to start it: ${asTyped(startHint(directory, context), world.env)}\n`);
-    return 0;
   },
 });
 

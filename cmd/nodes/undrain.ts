@@ -21,6 +21,5 @@ export const undrain = command({
         world.err(`${ids[at]} was not drained\n`);
       else orFail(answer);
     }
-    return 0;
   }),
 });

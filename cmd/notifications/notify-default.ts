@@ -33,7 +33,6 @@ export const notifyDefault = command({
     if (isOff || receivers.length > 0) orFail(await client.setDefaultReceivers({ receivers }));
     const stored = orFail(await client.getDefaultReceivers());
     printRows(stored.receivers, PRINTING, { invocation, world });
-    return 0;
   }),
 });
 

@@ -36,6 +36,5 @@ export const notifyNodes = command({
     const all = { receiver: host || "none", format, secret, "set by": principal };
     const fields = Object.entries(all).filter(([, value]) => value !== "");
     printRecord({ fields, data: receiver, name: host }, { invocation, world });
-    return 0;
   }),
 });

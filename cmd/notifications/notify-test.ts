@@ -45,7 +45,6 @@ export const notifyTest = command({
       if (untested !== "") world.err(`! ${nodeId} was not tested, because ${untested}\n`);
     }
     await warnOfOtherServers(client, others.length, world);
-    return 0;
   }),
 });
 

@@ -55,7 +55,6 @@ export const result = command({
       await resultText(client.readArtifacts(request, world.interrupted), request),
     );
     world.out(job.spec?.resultFormat === "text" ? `${JSON.parse(json)}\n` : json);
-    return 0;
   }),
 });
 

@@ -17,7 +17,6 @@ export const quotaLs = command({
   run: usingClient(async (client, { invocation, world }) => {
     const { quotas } = orFail(await client.listQuotas());
     printRows(quotas, PRINTING, { invocation, world });
-    return 0;
   }),
 });
 
@@ -51,7 +50,6 @@ export const quotaSet = command({
       const { running, jobs, share } = limits;
       const words = `running ${formatLimit(running)}, jobs ${formatLimit(jobs)}, share ${formatLimit(share)}`;
       world.err(`quota of ${user}: ${words}\n${note}`);
-      return 0;
     });
   },
 });
@@ -84,7 +82,6 @@ export const quotaRm = command({
     const quota = { user, running: 0, jobs: 0, share: 0 };
     orFail(await client.setQuota(quota));
     world.err(`${user} has no quota\n${unknownWarning("quota of", user, known)}`);
-    return 0;
   }),
 });
 

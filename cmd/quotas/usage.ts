@@ -32,11 +32,10 @@ export const usage = command({
     return withClient({ invocation, world }, async (client) => {
       if (byNode) {
         printRows(orFail(await client.getLiveUsage()).nodes, NODES, { invocation, world });
-        return 0;
+        return;
       }
       const { days } = orFail(await client.listUsage({ since, byLabel }));
       printRows(days.map(usageRecord), DAYS, { invocation, world });
-      return 0;
     });
   },
 });

@@ -16,7 +16,6 @@ export const resourceLs = command({
   examples: ["nl resource ls"],
   run: usingClient(async (client, { invocation, world }) => {
     printRows(orFail(await client.listResources()).pools, PRINTING, { invocation, world });
-    return 0;
   }),
 });
 
@@ -45,7 +44,6 @@ export const resourceSet = command({
       world.err(
         `${name}: ${amount} ${describeScope(node)}\n${newNameNote("resource", name, known)}`,
       );
-      return 0;
     });
   },
 });
@@ -73,7 +71,6 @@ export const resourceRm = command({
       const changes = isWhole ? [] : [{ node, amount: undefined }];
       orFail(await client.setResource({ name, changes, replace: isWhole, dryRun: false }));
       world.err(`removed the ${what}\n`);
-      return 0;
     });
   },
 });

@@ -78,7 +78,6 @@ export const scheduleAdd = command({
       if (change !== "same") world.err(effectLines(linkEffects(name, [spec.here], world.env)));
       if (hasDefaultZone && setsZone(planned)) noteDefaultZone([name], world);
       if (change === "created") warnUnlessAtBoot({ invocation, world });
-      return 0;
     });
   },
 });

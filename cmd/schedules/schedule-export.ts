@@ -46,7 +46,6 @@ export const scheduleExport = command({
     }
     const file = { schedules: Object.fromEntries(definitions) };
     world.out(isJson ? `${JSON.stringify(file)}\n` : toYaml(file));
-    return 0;
   }),
 });
 

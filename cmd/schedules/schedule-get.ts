@@ -24,7 +24,7 @@ export const scheduleGet = command({
   positionals: { name: "NAME", min: 1, max: 1 },
   run: usingScheduleClient(async (client, { invocation, world }) => {
     const { schedule, waitingRuns } = orFail(await client.getSchedule(invocation.first()));
-    if (schedule?.definition === undefined) return 0;
+    if (schedule?.definition === undefined) return;
     const { definition, principal, nextAt, history, waiting } = schedule;
     const { name, description, timezone, overlap, paused, jobs, accept } = definition;
     const except = definition.triggers?.except ?? [];
@@ -64,7 +64,6 @@ export const scheduleGet = command({
     const { definition: _, ...editable } = record;
     const data = outputFormat(invocation) === "yaml" ? editable : record;
     printRecord({ fields, data, name }, { invocation, world });
-    return 0;
   }),
 });
 

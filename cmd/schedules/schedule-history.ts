@@ -50,7 +50,6 @@ export const scheduleHistory = command({
     if (incompleteUntil !== undefined && described.length > 0 && runs.length !== limit) {
       world.err(`note: the records are incomplete up to ${zonedTime(incompleteUntil, timezone)}\n`);
     }
-    return 0;
   }),
 });
 

@@ -26,7 +26,6 @@ export const scheduleLs = command({
       if (status.ok && status.value.pause)
         world.err("nl: the cluster is paused, so no run starts until nl cluster resume\n");
     }
-    return 0;
   }),
 });
 

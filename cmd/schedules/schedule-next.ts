@@ -28,7 +28,6 @@ export const scheduleNext = command({
     return withScheduleClient({ invocation, world }, async (client) => {
       const { schedule, next } = orFail(await client.getSchedule(name, { nextCount, after }));
       printRows(next, printing(schedule?.definition?.timezone ?? "UTC"), { invocation, world });
-      return 0;
     });
   },
 });

@@ -1,6 +1,6 @@
 import { command, type NlCommand } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { withClient } from "../connection/with-client.ts";
+import { usingClient } from "../connection/with-client.ts";
 
 const switching = (
   one: Pick<Parameters<typeof command>[0], "name" | "summary">,
@@ -11,15 +11,13 @@ const switching = (
     operation: "Schedules.PauseSchedule",
     examples: [`nl schedule ${one.name} nightly`],
     positionals: { name: "NAME", min: 1, max: 1 },
-    run: (invocation, world) =>
-      withClient({ invocation, world }, async (client) => {
-        const name = invocation.first();
-        const { existed } = orFail(await client.pauseSchedule(name, paused));
-        world.err(
-          `schedule ${name} ${existed ? `is already ${paused ? "paused" : "active"}` : message}\n`,
-        );
-        return 0;
-      }),
+    run: usingClient(async (client, { invocation, world }) => {
+      const name = invocation.first();
+      const { existed } = orFail(await client.pauseSchedule(name, paused));
+      world.err(
+        `schedule ${name} ${existed ? `is already ${paused ? "paused" : "active"}` : message}\n`,
+      );
+    }),
   });
 
 export const schedulePause = switching(

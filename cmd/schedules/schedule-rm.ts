@@ -25,6 +25,5 @@ export const scheduleRm = command({
       ["dropped", "expiring", "carried", "held"].includes(kind),
     );
     world.err(effectLines(effects));
-    return 0;
   }),
 });

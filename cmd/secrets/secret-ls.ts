@@ -12,7 +12,6 @@ export const secretLs = command({
   run: usingClient(async (client, { invocation, world }) => {
     const { secrets } = orFail(await client.listSecrets());
     printRows(secrets, PRINTING, { invocation, world });
-    return 0;
   }),
 });
 

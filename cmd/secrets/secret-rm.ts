@@ -17,6 +17,5 @@ export const secretRm = command({
         `warning: it is still used by ${usedBy.join(", ")}; to set it again: nl secret set ${name}\n`,
       );
     }
-    return 0;
   }),
 });

@@ -48,7 +48,6 @@ export const secretSet = command({
         `secret ${name} is ${existed ? "updated for jobs that start from now on" : "set"}: ` +
           `${use}\n${notes}`,
       );
-      return 0;
     });
   },
 });

@@ -12,7 +12,7 @@ export const slurmLink = command({
   examples: ["nl slurm link ~/.local/bin"],
   positionals: { name: "DIR", min: 1, max: 1 },
   ignoresContext: true,
-  run(invocation, world) {
+  async run(invocation, world) {
     const directory = resolve(invocation.first());
     const searched = (world.env["PATH"] ?? "").split(":").map((one) => resolve(one));
     const slurm = searched.map((one) => join(one, "sbatch")).find(isAnotherProgram);
@@ -41,7 +41,6 @@ export const slurmLink = command({
     }
     if (!searched.includes(directory)) world.err(`add ${directory} to PATH to use them\n`);
     world.err(`to remove them: rm ${links.map(shellWord).join(" ")}\n`);
-    return Promise.resolve(0);
   },
 });
 

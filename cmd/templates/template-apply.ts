@@ -52,7 +52,6 @@ export const templateApply = command({
         const use = `${programName(world.env)} ${verb} --type ${called}`;
         world.err(`template ${called} ${change}: ${use}\n`);
       }
-      return 0;
     });
   },
 });

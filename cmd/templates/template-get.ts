@@ -19,6 +19,5 @@ export const templateGet = command({
     } else {
       world.out(yamlText(document));
     }
-    return 0;
   }),
 });

@@ -12,7 +12,6 @@ export const templateLs = command({
   run: usingClient(async (client, { invocation, world }) => {
     const { templates } = orFail(await client.listTemplates());
     printRows(templates, PRINTING, { invocation, world });
-    return 0;
   }),
 });
 

@@ -36,7 +36,6 @@ export const templateRender = command({
       await uploads.send(client);
       const isJson = isJsonFormat(outputFormat(invocation));
       world.out(isJson ? `${JSON.stringify(job)}\n` : yamlText(job));
-      return 0;
     });
   },
 });

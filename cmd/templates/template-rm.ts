@@ -12,6 +12,5 @@ export const templateRm = command({
     const name = invocation.first();
     orFail(await client.removeTemplate(name));
     world.err(`template ${name} removed\n`);
-    return 0;
   }),
 });

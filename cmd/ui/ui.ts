@@ -18,7 +18,6 @@ export const ui = command({
     const data = { url, expiresAt: new Date(login.expiresAt).toISOString() };
     printValue(url, data, { invocation, world });
     world.err(`this link works once and expires in two minutes\n${note}`);
-    return 0;
   }),
 });
 

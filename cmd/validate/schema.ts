@@ -10,6 +10,5 @@ export const schema = command({
   positionals: { name: "KIND", min: 1, max: 1 },
   run: async (invocation, world) => {
     world.out(await schemaText(oneOf("KIND", invocation.first(), SCHEMA_KINDS)));
-    return 0;
   },
 });

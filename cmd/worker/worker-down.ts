@@ -31,7 +31,6 @@ export const workerDown = command({
     const context = { invocation, world };
     const host = HostNode.personal({ dir: workerDirectory(context) }, world);
     await withRootLock(host.directory, world, () => takeDown(host, context));
-    return 0;
   },
 });
 

@@ -49,6 +49,5 @@ export const workerUp = command({
     );
     for (const { detail, fix } of findMissingGroups([dir]))
       world.err(`  ! ${detail}\n    ${asTyped(fix, world.env)}\n`);
-    return 0;
   },
 });

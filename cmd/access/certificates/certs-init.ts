@@ -42,7 +42,6 @@ export const certsInit = command({
     );
     world.err(`created a CA for "${clusterId}" in ${directory}\n`);
     world.out(`${directory}\n`);
-    return 0;
   },
 });
 

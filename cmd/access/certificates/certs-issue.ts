@@ -66,7 +66,6 @@ export const certsIssue = command({
           `  ${programName(world.env)} --addr HOST:PORT whoami\n${userNote}`,
       );
       if (role === "admin") await reportPromotion(client, user, world);
-      return 0;
     }).catch((cause: unknown) => {
       if (created !== undefined) orNull(() => rmdirSync(directory));
       throw cause;

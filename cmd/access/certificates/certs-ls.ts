@@ -7,8 +7,5 @@ export const certsLs = command({
   summary: "List issued and revoked user certificates",
   operation: "Access.ListCredentials",
   examples: ["nl certs ls"],
-  run: usingClient(async (client, { invocation, world }) => {
-    await printCredentials(client, "certificate", { invocation, world });
-    return 0;
-  }),
+  run: usingClient((client, context) => printCredentials(client, "certificate", context)),
 });

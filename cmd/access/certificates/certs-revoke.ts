@@ -14,6 +14,5 @@ export const certsRevoke = command({
     await revokeCredential(client, `certificate/${serial}`, world);
     const lists = ["nl token ls", "nl certs ls"].map((line) => asTyped(line, world.env));
     world.err(`the user's other credentials remain valid; see ${lists.join(" and ")}\n`);
-    return 0;
   }),
 });

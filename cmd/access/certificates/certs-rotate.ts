@@ -50,7 +50,6 @@ export const certsRotate = command({
       // Also rotate the caller's certificate with the CA, or they would be locked out first.
       if (nodes.length === 0) rows.push(...(await rotateSelected(client, { invocation, world })));
       printRows(rows, PRINTING, { invocation, world });
-      return 0;
     });
   },
 });

@@ -34,7 +34,6 @@ export const certsShow = command({
       ...[["authority", fingerprint] as const, ["file", file] as const],
     ];
     printRecord({ fields, data, name: serial }, { invocation, world });
-    return 0;
   },
 });
 

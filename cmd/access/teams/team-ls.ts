@@ -11,7 +11,6 @@ export const teamLs = command({
   examples: ["nl team ls", "nl team ls -o json"],
   run: usingClient(async (client, context) => {
     printRows(orFail(await client.listTeams()).teams, PRINTING, context);
-    return 0;
   }),
 });
 

@@ -16,6 +16,5 @@ export const teamRm = command({
       (_member, team) => team.name === name,
       () => client.removeTeam(name).then(orFail),
     );
-    return 0;
   }),
 });

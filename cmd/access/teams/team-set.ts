@@ -32,6 +32,5 @@ export const teamSet = command({
     const use = asTyped(`nl team use ${name}`, world.env);
     const next = `to share a schedule, set "team: ${name}" in it; to act as the team: ${use}`;
     world.err(`team ${name}: ${members.join(", ")}; ${next}\n${notes}`);
-    return 0;
   },
 });

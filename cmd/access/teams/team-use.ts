@@ -42,7 +42,6 @@ export const teamUse = command({
       await obtainTeamCertificate(client, team, out);
       world.out(`${resolve(out)}\n`);
     });
-    return 0;
   },
 });
 

@@ -32,7 +32,6 @@ export const clusterRemove = command({
     requireSsh(world, "nl cluster leave");
     return withClient({ invocation, world }, async (client) => {
       await new HostRemoval(client, { invocation, world }).run();
-      return 0;
     });
   },
 });

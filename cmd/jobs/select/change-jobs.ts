@@ -13,7 +13,7 @@ import type { Invocation } from "../../cli/invocation.ts";
 import { EXIT_FAILED, EXIT_PARTLY_FAILED } from "../../cli/report-error.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { CommandContext, World } from "../../cli/world.ts";
-import { withClient } from "../../connection/with-client.ts";
+import { usingClient } from "../../connection/with-client.ts";
 import { outputFormat } from "../../print/print.ts";
 import { callEach, listLine } from "./call-each.ts";
 import {
@@ -89,10 +89,7 @@ export function selectingCommand<T>(options: Omit<ChangeOptions<T>, "call">, run
     args: { ...args, ...SELECT_ARGS, ...args },
     repeat: [...repeat, ...SELECT_REPEAT],
     foreign: options.foreign ?? {},
-    run: (invocation, world) =>
-      withClient({ invocation, world }, (client) =>
-        interruptible(run(client, { invocation, world }), world),
-      ),
+    run: usingClient((client, context) => interruptible(run(client, context), context.world)),
   });
 }
 

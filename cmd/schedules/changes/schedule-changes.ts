@@ -37,7 +37,6 @@ export const scheduleChanges = command({
     }));
     const timezone = versions.at(-1)?.schedule?.definition?.timezone ?? "UTC";
     printRows(rows.reverse(), printing(timezone), { invocation, world });
-    return 0;
   }),
 });
 

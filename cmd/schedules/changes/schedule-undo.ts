@@ -58,7 +58,6 @@ export const scheduleUndo = command({
     if (invocation.isSet("dry-run")) world.err("dry run: nothing was changed\n");
     if (project !== undefined) world.err(projectWarning(name, project, step.change));
     world.err(unrestoredWarning(reverted[0].before, preview ?? recorded.schedule));
-    return 0;
   }),
 });
 
