@@ -2,7 +2,6 @@ import { ROLES } from "../../engine/security/identity.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { unknownUserWarnings } from "../cli/name-notes.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
 import {
   listWorkers,
@@ -19,8 +18,7 @@ export const userSet = command({
   args: { role: valueFlag("ROLE", `Role: ${ROLES.join(", ")}`) },
   positionals: { name: "NAME", min: 1, max: 1 },
   run: async (invocation, world) => {
-    const role = invocation.text("role");
-    if (role === null) throw new UsageError("--role is missing", "see: nl help roles");
+    const role = invocation.required("role", "see: nl help roles");
     return withClient({ invocation, world }, async (client) => {
       const name = invocation.first();
       const warning = await unknownUserWarnings(client, [name]);

@@ -46,3 +46,7 @@ export function fsFailure(cause: unknown): NlFailure | null {
   const subject = where === undefined ? syscall : where;
   return nlFailure("refused", `${subject}: ${what} (${code})`, hint);
 }
+
+/** The failure for an input file that the user has named. */
+export const unreadableInput = (file: string, why: string): NlFailure =>
+  nlFailure("invalid_argument", `cannot read ${file}: ${why}`, "check the path");

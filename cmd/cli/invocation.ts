@@ -45,6 +45,13 @@ export class Invocation {
     return typeof value === "string" ? value : null;
   }
 
+  /** The value of a flag without which the command cannot run. */
+  required(name: string, hint: string): string {
+    const text = this.text(name);
+    if (text === null) throw new UsageError(`--${name} is missing`, hint);
+    return text;
+  }
+
   isGiven(name: string): boolean {
     return this.#flags.has(name);
   }

@@ -1,11 +1,12 @@
 import type { Client, ListMembersResponse } from "../../engine/client/client.ts";
 import type { WaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
-import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 
 const POLL_MILLIS = 250;
+const CONTINUES = "the change continues in the background; check it with: nl cluster members";
 
 /**
  * Polls the members until `pendingChange` returns null, showing its other results as progress. A failed
@@ -32,21 +33,11 @@ export async function awaitMembers(
       if (pending === null) return;
       waiting = pending;
       progress.show(null, waiting);
-      if (world.interrupted.aborted)
-        throw new Interrupted(
-          "the change continues in the background; check it with: nl cluster members",
-        );
-      if (limit.signal.aborted) throw late(waiting);
+      if (world.interrupted.aborted) throw new Interrupted(CONTINUES);
+      if (limit.signal.aborted) throw nlFailure("timed_out", `timed out: ${waiting}`, CONTINUES);
       await limit.within(Bun.sleep(POLL_MILLIS));
     }
   } finally {
     progress.clear();
   }
 }
-
-const late = (waiting: string): NlFailure =>
-  nlFailure(
-    "timed_out",
-    `timed out: ${waiting}`,
-    "the change continues in the background; check it with: nl cluster members",
-  );

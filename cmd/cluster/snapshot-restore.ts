@@ -56,10 +56,7 @@ export const snapshotRestore = command({
 const COUNTS = ["1", "3", "5"];
 
 async function runRestore(invocation: Invocation, world: World): Promise<void> {
-  const given = invocation.text("dir");
-  if (given === null)
-    throw new UsageError("--dir is missing", "specify a directory for the new cluster");
-  const root = resolve(given);
+  const root = resolve(invocation.required("dir", "specify a directory for the new cluster"));
   const nodes = readNodeFlags(invocation);
   checkNewDirectory(root);
   const keyFile = invocation.text("ca-key");

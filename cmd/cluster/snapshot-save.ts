@@ -13,7 +13,7 @@ import { writeSnapshotFile } from "../../engine/offline/snapshot-file.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { command, switchFlag } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
@@ -67,16 +67,20 @@ function checkTarget(name: string, mayReplace: boolean, world: World): void {
     throw new UsageError("cannot write a binary snapshot to a terminal", "nl snapshot save FILE");
   }
   const found = statSync(name, { throwIfNoEntry: false });
-  if (found?.isFile() === false) throw new NlFailure(notFile(name));
-  if (!mayReplace && found !== undefined) throw new NlFailure(taken(name));
+  if (found?.isFile() === false) throw notFile(name);
+  if (!mayReplace && found !== undefined) throw taken(name);
 }
 
-const taken = (path: string): NlError =>
-  nlError("refused", `${path} already exists`, "choose another name, or overwrite it with --force");
+const taken = (path: string): NlFailure =>
+  nlFailure(
+    "refused",
+    `${path} already exists`,
+    "choose another name, or overwrite it with --force",
+  );
 
 /** The snapshot is renamed into position, which would replace a device such as /dev/null. */
-const notFile = (path: string): NlError =>
-  nlError(
+const notFile = (path: string): NlFailure =>
+  nlFailure(
     "refused",
     `${path} is not a file`,
     "specify a regular file; it is created once the snapshot is complete",

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import type { PoolEvents } from "../../engine/client/node-pool.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { type NlError, nlError } from "../../engine/model/error-code.ts";
+import type { NlError } from "../../engine/model/error-code.ts";
 import { parseAddresses } from "../cli/input/address-flag.ts";
 import { decodeLossless } from "../cli/input/decode-text.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
+import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import {
   advertisedAddresses,
@@ -124,13 +124,13 @@ export async function connectWith(
   try {
     return connect({ addresses, credentials, requestTimeoutMillis: timeout, ...events });
   } catch (cause) {
-    throw new NlFailure(unusable(paths, cause));
+    throw unusable(paths, cause);
   }
 }
 
 /** Explains the TLS library's obscure error by naming the files and what they must contain. */
-const unusable = ({ cert, key }: Credentials, cause: unknown): NlError =>
-  nlError(
+const unusable = ({ cert, key }: Credentials, cause: unknown): NlFailure =>
+  nlFailure(
     "unauthenticated",
     `${cert} and ${key} are not a valid certificate and key pair (${String(cause)})`,
     "specify a matching pair with --cert and --key",

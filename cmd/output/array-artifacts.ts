@@ -1,6 +1,5 @@
 import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
-import { nlError } from "../../engine/model/error-code.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
@@ -71,7 +70,7 @@ async function eachElement(reading: Reading, list: boolean, take: Take): Promise
   const { client, world, array, path } = reading;
   if (array.finishedAt === 0) {
     const hint = `wait for it first: nl wait ${array.id}`;
-    throw new NlFailure(nlError("wrong_state", `array ${array.id} has not finished`, hint));
+    throw nlFailure("wrong_state", `array ${array.id} has not finished`, hint);
   }
   const { created, absence } = expectedElements(reading);
   const missing = new ElementProblems();
@@ -107,7 +106,7 @@ async function eachElement(reading: Reading, list: boolean, take: Take): Promise
       `nl: artifacts are missing from these elements:\n${missing.text(world.errIsTerminal)}`,
     );
   if (deleted + missing.count > 0) return EXIT_PARTLY_FAILED;
-  if (counts.files === 0 && !list) throw new NlFailure(noArtifacts());
+  if (counts.files === 0 && !list) throw noArtifacts();
   return 0;
 }
 

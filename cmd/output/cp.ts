@@ -1,10 +1,9 @@
 import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -43,8 +42,8 @@ export const cp = command({
     const [from = "", target] = invocation.positionals;
     const list = invocation.isSet("ls");
     const [word = "", ...rest] = from.split(":");
-    if (rest.length === 0 && !list) throw new NlFailure(noPath(from));
-    if (target === undefined && !list) throw new NlFailure(noTarget());
+    if (rest.length === 0 && !list) throw noPath(from);
+    if (target === undefined && !list) throw noTarget();
     const path = rest.join(":").replace(/^(\.(\/|$))+|\/+$/g, "");
     const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
     const { id: jobId, isByName } = await resolveStep(
@@ -151,14 +150,14 @@ async function copyArray(copying: Copying, array: Job): Promise<number> {
 }
 
 const noPath = (from: string) =>
-  nlError(
+  nlFailure(
     "invalid_argument",
     `"${from}" is not JOB:PATH`,
     `to copy all artifacts, add a colon: ${from}:`,
   );
 
 const noTarget = () =>
-  nlError("invalid_argument", "no destination specified", "add a directory, or . for this one");
+  nlFailure("invalid_argument", "no destination specified", "add a directory, or . for this one");
 
 const PRINTING: Printing<ArtifactPiece> = {
   columns: [

@@ -1,8 +1,7 @@
 import { resultName } from "../../engine/model/artifact-paths.ts";
-import { nlError } from "../../engine/model/error-code.ts";
 import { NO_RESULT, resultText } from "../../engine/records/result-text.ts";
 import { command, valueFlag } from "../cli/command.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
@@ -59,4 +58,4 @@ export const result = command({
 });
 
 const failure = (what: string, hint: string): NlFailure =>
-  new NlFailure(nlError("wrong_state", `the job ${what}`, hint));
+  nlFailure("wrong_state", `the job ${what}`, hint);

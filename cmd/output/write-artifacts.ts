@@ -3,8 +3,8 @@ import { basename, dirname, join } from "node:path";
 import type { ArtifactPiece } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import type { Result } from "../../engine/lib/result.ts";
-import { type NlError, nlError } from "../../engine/model/error-code.ts";
-import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import type { NlError } from "../../engine/model/error-code.ts";
+import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { type Entry, setTime, writeEntries } from "./write-entries.ts";
 
@@ -22,7 +22,7 @@ type Chunks = AsyncIterable<Result<ArtifactPiece, NlError>>;
 
 /** Writes files as `cp -r` would. Each gets its final name only when it is complete. */
 export async function writeArtifacts(chunks: Chunks, wanted: Wanted): Promise<void> {
-  if ((await writeFiles(chunks, wanted)) === 0) throw new NlFailure(noArtifacts());
+  if ((await writeFiles(chunks, wanted)) === 0) throw noArtifacts();
 }
 
 /** Returns the number of files, links and directories. */
@@ -36,7 +36,7 @@ export async function writeFiles(chunks: Chunks, wanted: Wanted): Promise<number
   }
   const count = await writeRegularFiles(regularFiles(), wanted);
   if (wanted.target === "-") {
-    if (count === 0 && others.length > 0) throw new NlFailure(notOneFile(wanted.path));
+    if (count === 0 && others.length > 0) throw notOneFile(wanted.path);
     return count;
   }
   const entries = others.map((chunk): Entry => ({ chunk, destination: entryPath(chunk, wanted) }));
@@ -61,7 +61,7 @@ async function writeRegularFiles(chunks: Chunks, wanted: Wanted): Promise<number
       if (chunk.offset === 0) {
         file?.finish();
         file = null;
-        if (wanted.target === "-" && count > 0) throw new NlFailure(notOneFile(wanted.path));
+        if (wanted.target === "-" && count > 0) throw notOneFile(wanted.path);
         file = wanted.target === "-" ? onOutput(chunk, wanted) : new WrittenFile(chunk, wanted);
         count += 1;
       }
@@ -81,7 +81,7 @@ function onOutput(
   { path, sizeBytes }: ArtifactPiece,
   { path: requestedPath, world }: Wanted,
 ): OpenFile {
-  if (path !== requestedPath) throw new NlFailure(notOneFile(requestedPath));
+  if (path !== requestedPath) throw notOneFile(requestedPath);
   let bytes = 0;
   return {
     write(data) {
@@ -135,7 +135,7 @@ class WrittenFile {
 /** The destination path; files in a requested directory keep their relative paths. */
 function destinationOf(found: string, { path, target }: Wanted): string {
   // Paths come from another machine and are not trusted.
-  if (found.split("/").includes("..")) throw new NlFailure(unsafePath(found));
+  if (found.split("/").includes("..")) throw unsafePath(found);
   const isDirectory = statSync(target, { throwIfNoEntry: false })?.isDirectory() === true;
   if (found === path)
     return isDirectory || target.endsWith("/") ? join(target, basename(path)) : target;
@@ -146,25 +146,25 @@ function destinationOf(found: string, { path, target }: Wanted): string {
 function checkWhole(path: string, bytes: number, sizeBytes: number): void {
   if (bytes === sizeBytes) return;
   const sentence = `received only ${bytes} of ${sizeBytes} bytes of ${path}`;
-  throw new NlFailure(nlError("output_incomplete", sentence, "try again"));
+  throw nlFailure("output_incomplete", sentence, "try again");
 }
 
-const notOneFile = (path: string): NlError =>
-  nlError(
+const notOneFile = (path: string): NlFailure =>
+  nlFailure(
     "invalid_argument",
     `${path || "the selection"} is not a single file`,
     "specify a destination directory",
   );
 
-const unsafePath = (path: string): NlError =>
-  nlError(
+const unsafePath = (path: string): NlFailure =>
+  nlFailure(
     "refused",
     `${path} would be written outside the destination directory`,
     "to list the artifacts: nl cp --ls",
   );
 
-export const noArtifacts = (): NlError =>
-  nlError(
+export const noArtifacts = (): NlFailure =>
+  nlFailure(
     "not_found",
     "the job has no artifacts",
     "to keep files as artifacts: nl run --artifact 'out/*.csv'",

@@ -17,7 +17,7 @@ import { withScheduleClient } from "../connection/with-schedule-client.ts";
 import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
 import { completeSpec } from "../jobs/submit/run-job.ts";
 import { FIELD_ARGS, SPEC_REPEAT } from "../jobs/submit/spec-flags.ts";
-import { rejection } from "../jobs/submit/spec-values.ts";
+import { orReject } from "../jobs/submit/spec-values.ts";
 import { printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "../templates/type-flags.ts";
@@ -125,9 +125,7 @@ async function readTiming(
   });
   const document = { ...Object.fromEntries(fields), run: "true" };
   const { parseSchedule } = await import("../../engine/documents/schedules/schedule-document.ts");
-  const parsed = parseSchedule(name, document);
-  if (!parsed.ok) throw rejection(parsed.error);
-  return parsed.value;
+  return orReject(parseSchedule(name, document));
 }
 
 /** An invalid time or an unknown zone is reported with the other fields. */

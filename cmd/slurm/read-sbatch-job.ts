@@ -14,7 +14,7 @@ import { SBATCH_OPTIONS } from "../jobs/submit/batch/directives.ts";
 import { taskOptionsIn } from "../jobs/submit/batch/task-counts.ts";
 import { batchScriptHere, ownUmask } from "../jobs/submit/here.ts";
 import { parseSpec, readText } from "../jobs/submit/spec-file.ts";
-import { rejection } from "../jobs/submit/spec-values.ts";
+import { orReject, rejection } from "../jobs/submit/spec-values.ts";
 import { fitTasks, reductionWarnings } from "./fit-tasks.ts";
 import {
   exportedVariables,
@@ -87,8 +87,7 @@ export async function readSbatchJob(
   };
   const args = line.operands.slice(1);
   const script = readBatchScript(text, name, { args, isHere: true, editOptions });
-  if (!script.ok) throw rejection(script.error);
-  const { fields, directory, left } = script.value;
+  const { fields, directory, left } = orReject(script);
   const env = { ...jobVariables(all, world.env), ...(fields["env"] as Fields) };
   const after = await resolveAll((fields["after"] ?? []) as readonly Dependency[], cluster);
   const array = withoutPlainItems(fields["array"] as ArrayFields | undefined);

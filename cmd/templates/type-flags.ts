@@ -5,7 +5,7 @@ import { checkLargePayload } from "../../engine/documents/templates/check-large-
 import { type JobSpec, SPEC_FILES_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
 import { valueFlag } from "../cli/command.ts";
-import { describeSystemError } from "../cli/fs-failure.ts";
+import { describeSystemError, unreadableInput } from "../cli/fs-failure.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -124,8 +124,7 @@ async function readPayload(given: string, world: World): Promise<Uint8Array> {
     // A text may be too long for a file name, or happen to name a directory.
     const isFile = found !== undefined && !found.isDirectory();
     if (!isFile && !FILE_NAME.test(given)) return asText(given, world);
-    const sentence = `cannot read ${given}: ${describeSystemError(cause)}`;
-    throw nlFailure("invalid_argument", sentence, "check the path");
+    throw unreadableInput(given, describeSystemError(cause));
   }
   if (!FILE_NAME.test(given)) return asText(given, world);
   const sentence = `--payload: file ${given} not found`;

@@ -7,7 +7,6 @@ import { command, valueFlag } from "../../cli/command.ts";
 import { knownUsers, newNameNote } from "../../cli/name-notes.ts";
 import { type NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { programName } from "../../cli/program-name.ts";
-import { UsageError } from "../../cli/usage-error.ts";
 import { certificateUser } from "../user-name.ts";
 import { reportPromotion } from "../worker-effects.ts";
 import { withCredentialsOrServerKey } from "./server-owner.ts";
@@ -32,10 +31,8 @@ export const certsIssue = command({
     ),
   },
   run: async (invocation, world) => {
-    const user = invocation.text("user");
-    const role = invocation.text("role");
-    if (user === null) throw new UsageError("--user is missing", "see: nl certs issue --help");
-    if (role === null) throw new UsageError("--role is missing", "see: nl help roles");
+    const user = invocation.required("user", "see: nl certs issue --help");
+    const role = invocation.required("role", "see: nl help roles");
     const directory = resolve(invocation.text("out") ?? user);
     if (existsSync(join(directory, "client.pem"))) throw taken(directory);
     const { createKeyRequest } = await import(

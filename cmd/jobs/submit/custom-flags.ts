@@ -3,10 +3,8 @@ import { basename, resolve } from "node:path";
 import { parseEnvFile } from "../../../engine/documents/jobs/env-file.ts";
 import { parseNotify } from "../../../engine/documents/jobs/relation-syntax.ts";
 import { parseSecret, parseVolume } from "../../../engine/documents/jobs/sandbox-syntax.ts";
-import { type SpecError, specError } from "../../../engine/documents/jobs/spec-error.ts";
+import { specError } from "../../../engine/documents/jobs/spec-error.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
-import type { Result } from "../../../engine/lib/result.ts";
-import { nlError } from "../../../engine/model/error-code.ts";
 import {
   ARRAY_COUNT_MAX,
   CONDITIONS,
@@ -18,16 +16,16 @@ import {
   WHENS,
 } from "../../../engine/model/job-spec.ts";
 import { TO_NONE, withoutNone } from "../../../engine/model/notifications/receiver.ts";
-import { describeSystemError } from "../../cli/fs-failure.ts";
+import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
 import { decodeLossless } from "../../cli/input/decode-text.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";
-import { NlFailure } from "../../cli/nl-failure.ts";
+import { nlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { parseArrayIndexes } from "./array-indexes.ts";
 import { hereFlag } from "./here.ts";
-import { oneOf, pairs, rejection, type SpecChange } from "./spec-values.ts";
+import { oneOf, orReject, pairs, rejection, type SpecChange } from "./spec-values.ts";
 
 export type Caller = Pick<World, "env" | "err">;
 
@@ -51,8 +49,8 @@ function envFlags(invocation: Invocation, world: Caller): SpecChange {
 }
 
 function sandboxFlags(invocation: Invocation): SpecChange {
-  const volumes = invocation.list("volume").map((one) => orThrow(parseVolume(fromHere(one))));
-  const secrets = invocation.list("secret").map((one) => orThrow(parseSecret(one)));
+  const volumes = invocation.list("volume").map((one) => orReject(parseVolume(fromHere(one))));
+  const secrets = invocation.list("secret").map((one) => orReject(parseSecret(one)));
   const files = invocation.list("copy").map(readCopied);
   const stdin = invocation.text("stdin");
   const input = stdin === null ? null : readSmall(stdin).toString("base64");
@@ -94,7 +92,7 @@ function relationFlags(invocation: Invocation): SpecChange {
 
 /** Receivers add to those of a file. `none` replaces them, and they replace `none`. */
 function notifyFlag(invocation: Invocation): SpecChange {
-  const added = orThrow(parseNotify([...new Set(invocation.list("notify"))]));
+  const added = orReject(parseNotify([...new Set(invocation.list("notify"))]));
   const when = oneOf("notify-when", invocation.text("notify-when") ?? "failure", WHENS);
   if (invocation.isGiven("notify-when") && withoutNone(added).length === 0) {
     throw new UsageError("--notify-when needs a receiver", "add --notify mailto:ADDRESS, or a URL");
@@ -168,11 +166,6 @@ export function withOwnValue(text: string, own: World["env"]): string {
 const fromHere = (volume: string): string =>
   volume.replace(/^\.[^:]*/, (directory) => resolve(directory));
 
-function orThrow<T>(read: Result<T, SpecError>): T {
-  if (read.ok) return read.value;
-  throw rejection(read.error);
-}
-
 /** `FILE:PATH`; a path that ends with / is a directory, as for `cp`. */
 function readCopied(pair: string): SpecFile {
   const colon = pair.lastIndexOf(":");
@@ -192,7 +185,7 @@ function readEnvFile(file: string, world: Caller): Readonly<Record<string, strin
     (warning) => world.err(`${cleanLine(`${file}: ${warning}`)}\n`),
   );
   if (parsedFile.ok) return parsedFile.value;
-  throw new NlFailure(nlError("invalid_argument", `${file}: ${parsedFile.error}`, "NAME=VALUE"));
+  throw nlFailure("invalid_argument", `${file}: ${parsedFile.error}`, "NAME=VALUE");
 }
 
 function readSmall(file: string): Buffer {
@@ -200,14 +193,8 @@ function readSmall(file: string): Buffer {
     const size = statSync(file).size;
     if (size <= SPEC_FILES_BYTES_MAX) return readFileSync(file);
   } catch (cause) {
-    throw new NlFailure(
-      nlError(
-        "invalid_argument",
-        `cannot read ${file}: ${describeSystemError(cause)}`,
-        "check the path",
-      ),
-    );
+    throw unreadableInput(file, describeSystemError(cause));
   }
   const sentence = `${file} is larger than the ${SPEC_FILES_BYTES_MAX / 1024} KiB that can be stored with a job`;
-  throw new NlFailure(nlError("too_large", sentence, "use --upload DIR for larger files"));
+  throw nlFailure("too_large", sentence, "use --upload DIR for larger files");
 }

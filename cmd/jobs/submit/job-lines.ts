@@ -5,11 +5,11 @@ import { specLineError, withoutComma } from "../../../engine/documents/jobs/spec
 import { splitJobId } from "../../../engine/documents/returned-records.ts";
 import { isMapping } from "../../../engine/lib/is-mapping.ts";
 import { err, ok, type Result } from "../../../engine/lib/result.ts";
-import { ERROR_CODES, nlError } from "../../../engine/model/error-code.ts";
+import { ERROR_CODES } from "../../../engine/model/error-code.ts";
 import { isJobId, mintJobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { bunRandom } from "../../../engine/node/bun-platform.ts";
-import { describeSystemError } from "../../cli/fs-failure.ts";
+import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
 import { splitLines } from "../../cli/input/read-lines.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
@@ -50,13 +50,10 @@ function fileSize(file: string): number {
     const found = statSync(file);
     if (!found.isDirectory()) return found.isFile() ? found.size : 0;
   } catch (cause) {
-    throw cannotRead(file, describeSystemError(cause));
+    throw unreadableInput(file, describeSystemError(cause));
   }
-  throw cannotRead(file, "it is a directory");
+  throw unreadableInput(file, "it is a directory");
 }
-
-const cannotRead = (file: string, why: string): NlFailure =>
-  new NlFailure(nlError("invalid_argument", `cannot read ${file}: ${why}`, "check the path"));
 
 /** Resolves a spec's references: the fields of its template and the hash of its upload. */
 export type Completion = {

@@ -1,8 +1,7 @@
 import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
-import { nlError } from "../../../engine/model/error-code.ts";
 import { isJobId } from "../../../engine/model/ids.ts";
-import { NlFailure } from "../../cli/nl-failure.ts";
+import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import { jobPages } from "../select/job-pages.ts";
 import { LIVE_STATES } from "../select/job-states.ts";
@@ -65,16 +64,14 @@ async function idOfName(
 const ambiguous = (
   message: string,
   hint = "use a full id, or --name if the command has that flag",
-): NlFailure => new NlFailure(nlError("ambiguous_id", message, hint));
+): NlFailure => nlFailure("ambiguous_id", message, hint);
 
 const noSuchName = (word: string): NlFailure => {
   const message = `no job matches the name or id prefix ${cleanLine(word)}`;
-  return new NlFailure(
-    nlError(
-      "not_found",
-      message,
-      "for the steps of a flow or schedule, use --flow NAME; to list all jobs: nl ps --all",
-    ),
+  return nlFailure(
+    "not_found",
+    message,
+    "for the steps of a flow or schedule, use --flow NAME; to list all jobs: nl ps --all",
   );
 };
 

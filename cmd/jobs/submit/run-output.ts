@@ -1,7 +1,7 @@
 import type { Client, OutputChunk } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
-import { type NlError, nlError } from "../../../engine/model/error-code.ts";
-import { NlFailure } from "../../cli/nl-failure.ts";
+import type { NlError } from "../../../engine/model/error-code.ts";
+import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
 import { gapSentence, hasGap } from "../../output/output-gap.ts";
 import { previousAttempt } from "../../output/previous-attempt.ts";
@@ -84,17 +84,15 @@ export class RunOutput {
   end(): void {
     if (this.#gap === null) return;
     const hint = `to read the stored output: nl logs ${cleanLine(this.#jobId)}`;
-    throw new NlFailure(nlError("output_incomplete", this.#gap, hint));
+    throw nlFailure("output_incomplete", this.#gap, hint);
   }
 }
 
 const tornOutput = (id: string): NlFailure =>
-  new NlFailure(
-    nlError(
-      "output_incomplete",
-      `${id} was restarted, and output of the previous attempt that was written to a pipe ` +
-        "or a shared file cannot be discarded",
-      `the job continues: nl wait ${id}, then nl logs ${id}; use --retries or --on-lost to ` +
-        "print the output of every attempt",
-    ),
+  nlFailure(
+    "output_incomplete",
+    `${id} was restarted, and output of the previous attempt that was written to a pipe ` +
+      "or a shared file cannot be discarded",
+    `the job continues: nl wait ${id}, then nl logs ${id}; use --retries or --on-lost to ` +
+      "print the output of every attempt",
   );

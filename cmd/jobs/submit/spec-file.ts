@@ -8,13 +8,12 @@ import { nameOfProgram } from "../../../engine/documents/jobs/plain-spec.ts";
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { isMapping } from "../../../engine/lib/is-mapping.ts";
-import { nlError } from "../../../engine/model/error-code.ts";
 import { JOB_FIELDS } from "../../../engine/model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
-import { describeSystemError } from "../../cli/fs-failure.ts";
+import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
 import { decodeLossless } from "../../cli/input/decode-text.ts";
 import type { Invocation } from "../../cli/invocation.ts";
-import { NlFailure } from "../../cli/nl-failure.ts";
+import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import type { CommandContext, World } from "../../cli/world.ts";
 import { withTypes } from "../../templates/typed-jobs.ts";
 import type { Uploads } from "../../uploads/uploads.ts";
@@ -54,7 +53,7 @@ export async function readSpecFile(
     const toFailure = (error: SpecError) => locateError(document, [], { where: name, error });
     return { fields: value as Record<string, unknown>, written, toFailure };
   }
-  throw new NlFailure(nlError("invalid_spec", `${name}: a job spec must be a mapping of fields`));
+  throw nlFailure("invalid_spec", `${name}: a job spec must be a mapping of fields`);
 }
 
 /** A job file can also start with `#!`, to be executable, or have `#SBATCH` in a comment. */
@@ -116,7 +115,7 @@ export function rejectOtherKind(value: unknown, file: string, fields: readonly s
   const field = fields.find((name) => Object.hasOwn(value, name));
   if (field === undefined) return;
   const sentence = `${inputName(file)}: a file with the field ${field} needs another command`;
-  throw new NlFailure(nlError("invalid_spec", sentence, `${TAKEN_BY[field]} ${file}`));
+  throw nlFailure("invalid_spec", sentence, `${TAKEN_BY[field]} ${file}`);
 }
 
 export const readDocumentFile = async (file: string, world: World): Promise<SpecDocument> =>
@@ -144,9 +143,7 @@ export async function parseDocument(
   if (parsed.ok) return { ...parsed.value, lineOf: (path) => shifted(parsed.value.lineOf(path)) };
   const { line, otherLine = 0, suggestion } = parsed.error;
   const error = { ...parsed.error, line: shifted(line), otherLine: shifted(otherLine) };
-  throw new NlFailure(
-    nlError("invalid_spec", `${name}: ${describeDocumentError(error)}`, suggestion),
-  );
+  throw nlFailure("invalid_spec", `${name}: ${describeDocumentError(error)}`, suggestion);
 }
 
 /** Validates a document against the job spec schema; an error names its field. */
@@ -184,19 +181,11 @@ async function readBounded(file: string, bytesMax: number): Promise<string> {
       await handle.close();
     }
   } catch (cause) {
-    throw new NlFailure(
-      nlError(
-        "invalid_argument",
-        `cannot read ${file}: ${describeSystemError(cause)}`,
-        "check the path",
-      ),
-    );
+    throw unreadableInput(file, describeSystemError(cause));
   }
-  throw new NlFailure(
-    nlError(
-      "too_large",
-      `${file} is larger than ${bytesMax} bytes`,
-      "a file must contain a single job spec; for a long list of items, use array.items_file",
-    ),
+  throw nlFailure(
+    "too_large",
+    `${file} is larger than ${bytesMax} bytes`,
+    "a file must contain a single job spec; for a long list of items, use array.items_file",
   );
 }

@@ -92,9 +92,7 @@ function parseValue({ field, path }: FieldEntry, name: string, invocation: Invoc
   if (text === null) return null;
   if (field.type === "choice") return oneOf(path, text, field.choices.filter(Boolean));
   if (!isNumeric(field)) return text;
-  const number = parseNumberField(path, field, text);
-  if (number.ok) return number.value;
-  throw rejection(number.error);
+  return orReject(parseNumberField(path, field, text));
 }
 
 function flagDefinition(field: Field, flag: Flag, repeats: boolean): ArgsDef[string] {

@@ -1,9 +1,8 @@
 import { notOneOf, type SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import type { Result } from "../../../engine/lib/result.ts";
-import { nlError } from "../../../engine/model/error-code.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import type { Invocation } from "../../cli/invocation.ts";
-import { NlFailure } from "../../cli/nl-failure.ts";
+import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
 /** Applies flags to a spec, leaving the other fields unchanged. */
@@ -16,14 +15,14 @@ export function oneOf<T extends string>(field: string, text: string, words: read
 }
 
 /** Returns the spec, or throws a failure whose message starts with the field. */
-export function orReject(checked: Result<JobSpec, SpecError>): JobSpec {
+export function orReject<T>(checked: Result<T, SpecError>): T {
   if (checked.ok) return checked.value;
   throw rejection(checked.error);
 }
 
 export function rejection({ field, message, suggestion }: SpecError): NlFailure {
   const where = field === "" ? "" : `${field}: `;
-  return new NlFailure(nlError("invalid_spec", `${where}${message}`, suggestion));
+  return nlFailure("invalid_spec", `${where}${message}`, suggestion);
 }
 
 export function pairs(flag: string, texts: readonly string[]): Readonly<Record<string, string>> {
