@@ -83,40 +83,34 @@ export const tree: NlGroup = group(
       run: async () => (await import("./jobs/run.ts")).run,
       map: async () => (await import("./map/map.ts")).map,
       submit: async () => (await import("./jobs/submit.ts")).submit,
-      slurm: () =>
-        group({
-          meta: { name: "slurm", description: "Install Slurm's commands (nl help slurm)" },
-          subCommands: { link: async () => (await import("./slurm/slurm-link.ts")).slurmLink },
-        }),
+      slurm: subGroup("slurm", "Install Slurm's commands (nl help slurm)", {
+        link: async () => (await import("./slurm/slurm-link.ts")).slurmLink,
+      }),
       apply: async () => (await import("./apply/apply.ts")).apply,
       validate: async () => (await import("./validate/validate.ts")).validate,
       schema: async () => (await import("./validate/schema.ts")).schema,
-      schedule: () =>
-        group(
-          {
-            meta: { name: "schedule", description: "Manage schedules (cron jobs)" },
-            subCommands: {
-              add: async () => (await import("./schedules/schedule-add.ts")).scheduleAdd,
-              ls: async () => (await import("./schedules/schedule-ls.ts")).scheduleLs,
-              get: async () => (await import("./schedules/schedule-get.ts")).scheduleGet,
-              export: async () => (await import("./schedules/schedule-export.ts")).scheduleExport,
-              next: async () => (await import("./schedules/schedule-next.ts")).scheduleNext,
-              history: async () =>
-                (await import("./schedules/schedule-history.ts")).scheduleHistory,
-              run: async () => (await import("./schedules/schedule-run.ts")).scheduleRun,
-              backfill: async () =>
-                (await import("./schedules/schedule-backfill.ts")).scheduleBackfill,
-              pause: async () => (await import("./schedules/schedule-pause.ts")).schedulePause,
-              resume: async () => (await import("./schedules/schedule-pause.ts")).scheduleResume,
-              rm: async () => (await import("./schedules/schedule-rm.ts")).scheduleRm,
-              changes: async () =>
-                (await import("./schedules/changes/schedule-changes.ts")).scheduleChanges,
-              undo: async () => (await import("./schedules/changes/schedule-undo.ts")).scheduleUndo,
-              import: async () => (await import("./schedules/schedule-import.ts")).scheduleImport,
-            },
-          },
-          SCHEDULE_WORDS,
-        ),
+      schedule: subGroup(
+        "schedule",
+        "Manage schedules (cron jobs)",
+        {
+          add: async () => (await import("./schedules/schedule-add.ts")).scheduleAdd,
+          ls: async () => (await import("./schedules/schedule-ls.ts")).scheduleLs,
+          get: async () => (await import("./schedules/schedule-get.ts")).scheduleGet,
+          export: async () => (await import("./schedules/schedule-export.ts")).scheduleExport,
+          next: async () => (await import("./schedules/schedule-next.ts")).scheduleNext,
+          history: async () => (await import("./schedules/schedule-history.ts")).scheduleHistory,
+          run: async () => (await import("./schedules/schedule-run.ts")).scheduleRun,
+          backfill: async () => (await import("./schedules/schedule-backfill.ts")).scheduleBackfill,
+          pause: async () => (await import("./schedules/schedule-pause.ts")).schedulePause,
+          resume: async () => (await import("./schedules/schedule-pause.ts")).scheduleResume,
+          rm: async () => (await import("./schedules/schedule-rm.ts")).scheduleRm,
+          changes: async () =>
+            (await import("./schedules/changes/schedule-changes.ts")).scheduleChanges,
+          undo: async () => (await import("./schedules/changes/schedule-undo.ts")).scheduleUndo,
+          import: async () => (await import("./schedules/schedule-import.ts")).scheduleImport,
+        },
+        SCHEDULE_WORDS,
+      ),
       ps: async () => (await import("./jobs/ps.ts")).ps,
       queue: async () => (await import("./jobs/queue.ts")).queue,
       explain: async () => (await import("./jobs/explain.ts")).explain,
@@ -168,22 +162,20 @@ export const tree: NlGroup = group(
             cancel: async () => (await import("./jobs/cancel.ts")).cancel,
           },
         }),
-      node: () =>
-        group(
-          {
-            meta: { name: "node", description: "List nodes; stop, start or move local ones" },
-            subCommands: {
-              ls: async () => (await import("./nodes/node-ls.ts")).nodeLs,
-              logs: async () => (await import("./nodes/node-logs.ts")).nodeLogs,
-              kill: async () => (await import("./dev-cluster/node-kill.ts")).nodeKill,
-              stop: async () => (await import("./nodes/node-stop.ts")).nodeStop,
-              start: async () => (await import("./nodes/node-start.ts")).nodeStart,
-              move: async () => (await import("./nodes/node-move.ts")).nodeMove,
-              run: async () => (await import("./dev-cluster/at-boot/node-run.ts")).nodeRun,
-            },
-          },
-          NODE_WORDS,
-        ),
+      node: subGroup(
+        "node",
+        "List nodes; stop, start or move local ones",
+        {
+          ls: async () => (await import("./nodes/node-ls.ts")).nodeLs,
+          logs: async () => (await import("./nodes/node-logs.ts")).nodeLogs,
+          kill: async () => (await import("./dev-cluster/node-kill.ts")).nodeKill,
+          stop: async () => (await import("./nodes/node-stop.ts")).nodeStop,
+          start: async () => (await import("./nodes/node-start.ts")).nodeStart,
+          move: async () => (await import("./nodes/node-move.ts")).nodeMove,
+          run: async () => (await import("./dev-cluster/at-boot/node-run.ts")).nodeRun,
+        },
+        NODE_WORDS,
+      ),
       worker: subGroup("worker", "Run your jobs under your own Unix account", {
         up: async () => (await import("./worker/worker-up.ts")).workerUp,
         down: async () => (await import("./worker/worker-down.ts")).workerDown,
@@ -265,21 +257,19 @@ export const tree: NlGroup = group(
         validate: async () => (await import("./agent/config-validate.ts")).configValidate,
         reload: async () => (await import("./agent/config-reload.ts")).configReload,
       }),
-      user: () =>
-        group(
-          {
-            meta: { name: "user", description: "Manage users and their roles" },
-            subCommands: {
-              ls: async () => (await import("./access/user-ls.ts")).userLs,
-              invite: async () => (await import("./access/user-invite.ts")).userInvite,
-              set: async () => (await import("./access/user-set.ts")).userSet,
-              disable: async () => (await import("./access/user-disable.ts")).userDisable,
-              enable: async () => (await import("./access/user-disable.ts")).userEnable,
-              rm: async () => (await import("./access/user-rm.ts")).userRm,
-            },
-          },
-          USER_WORDS,
-        ),
+      user: subGroup(
+        "user",
+        "Manage users and their roles",
+        {
+          ls: async () => (await import("./access/user-ls.ts")).userLs,
+          invite: async () => (await import("./access/user-invite.ts")).userInvite,
+          set: async () => (await import("./access/user-set.ts")).userSet,
+          disable: async () => (await import("./access/user-disable.ts")).userDisable,
+          enable: async () => (await import("./access/user-disable.ts")).userEnable,
+          rm: async () => (await import("./access/user-rm.ts")).userRm,
+        },
+        USER_WORDS,
+      ),
       team: subGroup("team", "Manage teams, and act as one", {
         ls: async () => (await import("./access/teams/team-ls.ts")).teamLs,
         set: async () => (await import("./access/teams/team-set.ts")).teamSet,

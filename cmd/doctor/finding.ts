@@ -9,23 +9,10 @@ export type Finding = {
   readonly fix: string;
 };
 
-export const fine = (check: string, detail: string): Finding => ({
-  check,
-  state: "ok",
-  detail,
-  fix: "",
-});
+const finding =
+  (state: Finding["state"]) =>
+  (check: string, detail: string, fix = ""): Finding => ({ check, state, detail, fix });
 
-export const warning = (check: string, detail: string, fix = ""): Finding => ({
-  check,
-  state: "warning",
-  detail,
-  fix,
-});
-
-export const failure = (check: string, detail: string, fix = ""): Finding => ({
-  check,
-  state: "failure",
-  detail,
-  fix,
-});
+export const fine = finding("ok");
+export const warning = finding("warning");
+export const failure = finding("failure");

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import type { ArgsDef } from "citty";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
+import { switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
 
@@ -21,28 +22,15 @@ export type MapInput = {
 };
 
 export const INPUT_ARGS = {
-  null: {
-    type: "boolean",
-    alias: ["0"],
-    description: "Items on standard input end with NUL, as from find -print0",
-  },
-  colsep: {
-    type: "string",
-    valueHint: "SEP",
-    description: "Split each item into {1}, {2}, … at this character or regular expression",
-  },
-  csv: { type: "boolean", description: "Read standard input as CSV, with one item per row" },
-  header: { type: "boolean", description: "The first row names the columns, as in {sample}" },
-  "max-args": {
-    type: "string",
-    alias: ["n"],
-    valueHint: "N",
-    description: "Pass up to N items to each command",
-  },
-  shell: {
-    type: "boolean",
-    description: "Run the command as a script of sh; without a command, each item is a script",
-  },
+  null: switchFlag("Items on standard input end with NUL, as from find -print0", "0"),
+  colsep: valueFlag(
+    "SEP",
+    "Split each item into {1}, {2}, … at this character or regular expression",
+  ),
+  csv: switchFlag("Read standard input as CSV, with one item per row"),
+  header: switchFlag("The first row names the columns, as in {sample}"),
+  "max-args": valueFlag("N", "Pass up to N items to each command", "n"),
+  shell: switchFlag("Run the command as a script of sh; without a command, each item is a script"),
 } as const satisfies ArgsDef;
 
 const FROM_FILE = "read the items from standard input: nl map -- COMMAND <FILE";

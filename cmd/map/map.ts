@@ -1,6 +1,6 @@
 import type { ArgsDef } from "citty";
 import { cleanText } from "../../engine/lib/clean-text.ts";
-import { command } from "../cli/command.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
@@ -21,12 +21,8 @@ const { array: _, "all-nodes": __, ...JOB_ARGS } = SPEC_ARGS;
 
 const SUBMIT_ARGS = {
   ...INPUT_ARGS,
-  "dry-run": { type: "boolean", description: "Print the commands instead of running them" },
-  detach: {
-    type: "boolean",
-    alias: ["d"],
-    description: "Print the array's id and return without waiting",
-  },
+  "dry-run": switchFlag("Print the commands instead of running them"),
+  detach: switchFlag("Print the array's id and return without waiting", "d"),
 } as const satisfies ArgsDef;
 
 const PRINTED_AT_ONCE = 64 * 1024;
@@ -45,17 +41,13 @@ export const map = command({
   ],
   args: {
     ...SUBMIT_ARGS,
-    "keep-order": { type: "boolean", alias: ["k"], description: "Print output in input order" },
-    tag: { type: "boolean", description: "Prefix each line of output with its item and a tab" },
-    "line-buffer": {
-      type: "boolean",
-      description: "Print lines as they come, not when an item has finished",
-    },
-    attach: {
-      type: "string",
-      valueHint: "ID",
-      description: "Follow an existing array and print all its output; a name includes its reruns",
-    },
+    "keep-order": switchFlag("Print output in input order", "k"),
+    tag: switchFlag("Prefix each line of output with its item and a tab"),
+    "line-buffer": switchFlag("Print lines as they come, not when an item has finished"),
+    attach: valueFlag(
+      "ID",
+      "Follow an existing array and print all its output; a name includes its reruns",
+    ),
     ...JOB_ARGS,
   },
   repeat: SPEC_REPEAT,
