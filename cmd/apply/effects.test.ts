@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { orFail } from "../cli/nl-failure.ts";
-import { affectedSchedules } from "../cluster/rolling/affected-schedules.ts";
 import { findSchedules } from "../doctor/check-schedules.ts";
+import { affectedSchedules } from "../legacy/affected-schedules.ts";
 import { Repository } from "./testing/repository.ts";
 
 let repository: Repository;

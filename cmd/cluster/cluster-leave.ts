@@ -1,9 +1,7 @@
-import type { Client, ListMembersResponse, Node } from "../../engine/client/client.ts";
-import { formatDuration } from "../../engine/lib/format-duration.ts";
+import type { Client, ListMembersResponse } from "../../engine/client/client.ts";
 import { ok } from "../../engine/lib/result.ts";
 import { MACHINES_LEVEL } from "../../engine/model/feature-level.ts";
 import { leaveMillis } from "../../engine/model/node/drain-request.ts";
-import { hasPublished, longestKeepMillis } from "../../engine/model/node/server-settings.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { givenDuration } from "../cli/input/duration-flag.ts";
 import { answered, TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
@@ -12,6 +10,7 @@ import { programName } from "../cli/program-name.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { forgetLocalNode } from "../dev-cluster/forget-local-node.ts";
+import { retentionWarning } from "../legacy/retention-warning.ts";
 import { reportRunningJobs } from "../nodes/report-running-jobs.ts";
 import { resolveNodeId } from "../nodes/resolve-node-id.ts";
 import { awaitMembers } from "./await-members.ts";
@@ -79,18 +78,6 @@ export async function startLeave(leaving: Leaving, deadline: number | null): Pro
   await answered(client.removeMember({ nodeId, deadlineMillis }), { limit, world });
   world.err(warning);
   await limit.within(reportRunningJobs(client, { nodeId, deadlineMillis }, world));
-}
-
-/** At an earlier level, the longest `keep-jobs` leaves with its server. Empty if it stays. */
-export function retentionWarning(
-  nodes: readonly Pick<Node, "id" | "roles" | "labels">[],
-  nodeId: string,
-): string {
-  const before = longestKeepMillis(nodes.filter(hasPublished));
-  const after = longestKeepMillis(nodes.filter(({ id }) => id !== nodeId));
-  if (after >= before) return "";
-  const change = `keep-jobs falls from ${formatDuration(before)} to ${formatDuration(after)}`;
-  return `! without ${nodeId}, ${change}, and older jobs are deleted; to keep them, set it on another server now\n`;
 }
 
 /** Waits until the node has left, and reports what that means for the cluster. */

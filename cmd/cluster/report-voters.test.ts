@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { retentionWarning } from "./cluster-leave.ts";
+import { retentionWarning } from "../legacy/retention-warning.ts";
 import { votersText } from "./report-voters.ts";
 
 test.each([

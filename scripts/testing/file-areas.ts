@@ -77,7 +77,7 @@ export const INTEGRATION_AREAS = areasIn("tests/integrations", {
   "python-client": OPENAPI,
   "real-programs": "engine/task-host/drivers/ engine/task-host/here/",
   recipes: "cmd/jobs/ cmd/help/integrations.md",
-  "rolling-changes": `cmd/cluster/rolling/ ${RUNBOOK}`,
+  "rolling-changes": `cmd/cluster/rolling/ cmd/legacy/ ${RUNBOOK}`,
   "rootless-reuse": `${DOCKER} tests/contracts/reused-containers.test.ts`,
   "runbook-recovery": `engine/offline/ cmd/cluster/{cluster-recover,cluster-repair,snapshot-*}.ts ${RUNBOOK}`,
   schemathesis: OPENAPI,

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { affectedSchedules } from "../../cmd/cluster/rolling/affected-schedules.ts";
+import { affectedSchedules } from "../../cmd/legacy/affected-schedules.ts";
 import { getSchedule, listSchedules } from "../../engine/api/schedules/read-schedules.ts";
 import { OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../engine/model/feature-level.ts";
 import { GetScheduleRequest } from "../../proto/gen/nl/v1/schedules.ts";

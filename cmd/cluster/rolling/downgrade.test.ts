@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { VERSION } from "../../cli/version.ts";
+import { lostVotes } from "../../legacy/lost-votes.ts";
 import { describeDowngrade } from "./downgrade.ts";
-import { lostVotes } from "./upgrade-warnings.ts";
 
 test("only a node of a later version makes a change a downgrade", () => {
   const others = ["", "dev", "1.0.0", VERSION].map((version) => ({ id: "n1", version }));

@@ -1,12 +1,12 @@
-import type { Client } from "../../../engine/client/client.ts";
+import type { Client } from "../../engine/client/client.ts";
 import {
   allOutcomeWarnings,
   resumesWarnings,
-} from "../../../engine/documents/schedules/outcome-warnings.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
-import { FLOWS_LEVEL, OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
-import { asFailure, orFail } from "../../cli/nl-failure.ts";
-import { storedDefinitions } from "../../schedules/stored-definitions.ts";
+} from "../../engine/documents/schedules/outcome-warnings.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { FLOWS_LEVEL, OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../engine/model/feature-level.ts";
+import { asFailure, orFail } from "../cli/nl-failure.ts";
+import { storedDefinitions } from "../schedules/stored-definitions.ts";
 import { lostAlerts } from "./lost-alerts.ts";
 
 type Reader = Pick<Client, "listSchedules" | "getSchedule" | "getScheduleHistory">;

@@ -1,13 +1,13 @@
-import type { Client } from "../../../engine/client/client.ts";
+import type { Client } from "../../engine/client/client.ts";
 import {
   allOutcomeWarnings,
   hasCursor,
   isPoll,
   mayBeEmptyAmong,
-} from "../../../engine/documents/schedules/outcome-warnings.ts";
-import { localDate, localTime } from "../../../engine/lib/local-time.ts";
-import { orFail } from "../../cli/nl-failure.ts";
-import type { StoredDefinition } from "../../schedules/stored-definitions.ts";
+} from "../../engine/documents/schedules/outcome-warnings.ts";
+import { localDate, localTime } from "../../engine/lib/local-time.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import type { StoredDefinition } from "../schedules/stored-definitions.ts";
 
 type Reader = Pick<Client, "getSchedule" | "getScheduleHistory">;
 
