@@ -2,11 +2,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { NodeId } from "../../engine/model/ids.ts";
-import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import { createCluster } from "../../engine/node/create-cluster.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { shellWord } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
+import { advertisedAddresses } from "../data-root/cluster-file.ts";
 import { findFreePorts } from "../data-root/ports.ts";
 import { DEFAULT_PORT } from "../dev-cluster/create-cluster.ts";
 import { stopCluster } from "../dev-cluster/stop-cluster.ts";
@@ -25,15 +25,8 @@ export async function ephemeralDirectory(
     await createCluster({
       directory: root,
       name: "ephemeral",
-      nodes: [
-        {
-          id: node.id as NodeId,
-          rpcAddress: `127.0.0.1:${node.rpcPort}`,
-          httpAddress: `127.0.0.1:${node.httpPort}`,
-        },
-      ],
+      nodes: [{ id: node.id as NodeId, ...advertisedAddresses({}, node) }],
       user: "admin",
-      platform: { clock: bunClock(), random: bunRandom() },
       files: (clusterId) => ({
         "cluster.json": JSON.stringify({ format: 1, name: "ephemeral", clusterId, nodes: [node] }),
       }),

@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { NodeId } from "../../engine/model/ids.ts";
-import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import { createCluster } from "../../engine/node/create-cluster.ts";
 import { readNodeAddresses } from "../../engine/node/node-addresses.ts";
 import { Invocation } from "../cli/invocation.ts";
@@ -22,9 +21,7 @@ beforeEach(async () => {
     directory: join(parent, "made"),
     name: "blue",
     user: "admin",
-    files: () => ({}),
     nodes: [{ id: "n1" as NodeId, ...here }],
-    platform: { clock: bunClock(), random: bunRandom() },
   });
 });
 afterEach(() => rmSync(parent, { recursive: true }));

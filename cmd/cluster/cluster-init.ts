@@ -1,7 +1,6 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { NodeId } from "../../engine/model/ids.ts";
-import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import { createCluster } from "../../engine/node/create-cluster.ts";
 import { certificateUser } from "../access/user-name.ts";
 import { LISTEN_ARGS, listenAddresses } from "../agent/settings/listen-addresses.ts";
@@ -48,8 +47,6 @@ export const clusterInit = command({
         name,
         user: certificateUser(world.env),
         nodes: [{ id: "n1" as NodeId, ...addresses }],
-        platform: { clock: bunClock(), random: bunRandom() },
-        files: () => ({}),
       }),
     );
     const program = programName(world.env);

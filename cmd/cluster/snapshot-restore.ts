@@ -2,7 +2,6 @@ import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import type { NodeId } from "../../engine/model/ids.ts";
-import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import { createCluster } from "../../engine/node/create-cluster.ts";
 import type { RestoreSource } from "../../engine/node/restore-cluster.ts";
 import { counted } from "../../engine/ui/view/format.ts";
@@ -92,7 +91,10 @@ async function runRestore(invocation: Invocation, world: World): Promise<void> {
   };
   const saved = { ...read, caKeyPem, onRestored };
   if (nodes === null) await restoreHere({ root, invocation, saved, steps, world });
-  else await restoreElsewhere({ root, nodes, saved, world });
+  else {
+    const [name, user] = [saved.state.clusterName, certificateUser(world.env)];
+    orFail(await createCluster({ directory: root, name, nodes, saved, user }));
+  }
   world.err(text);
 }
 
@@ -161,24 +163,4 @@ async function restoreHere(options: {
   if (old === null && options.invocation.isGiven("port-base")) return;
   const note = addressNote(old, cluster.nodes[0]?.rpcPort ?? 0, programName(world.env));
   world.err(`${cleanLine(note)}\n`);
-}
-
-async function restoreElsewhere(options: {
-  readonly root: string;
-  readonly nodes: readonly RestoredNode[];
-  readonly saved: RestoreSource;
-  readonly world: World;
-}): Promise<void> {
-  const { root, nodes, saved, world } = options;
-  orFail(
-    await createCluster({
-      directory: root,
-      name: saved.state.clusterName,
-      nodes,
-      saved,
-      user: certificateUser(world.env),
-      platform: { clock: bunClock(), random: bunRandom() },
-      files: () => ({}),
-    }),
-  );
 }

@@ -3,7 +3,6 @@ import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import type { NodeId } from "../../engine/model/ids.ts";
-import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import { createCluster } from "../../engine/node/create-cluster.ts";
 import type { RestoreSource } from "../../engine/node/restore-cluster.ts";
 import { certificateUser } from "../access/user-name.ts";
@@ -11,7 +10,12 @@ import { HTTP_OFFSET } from "../agent/settings/listen-addresses.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { clusterText, type LocalCluster, type LocalNode } from "../data-root/cluster-file.ts";
+import {
+  advertisedAddresses,
+  clusterText,
+  type LocalCluster,
+  type LocalNode,
+} from "../data-root/cluster-file.ts";
 import { nearestExisting } from "../data-root/data-root.ts";
 import { PORT_STEP, reserveFreePorts, reservePorts } from "../data-root/ports.ts";
 import type { Steps } from "../print/steps.ts";
@@ -86,14 +90,9 @@ async function create(plan: {
     await createCluster({
       directory: root,
       name,
-      nodes: nodes.map(({ id, rpcPort, httpPort }) => ({
-        id: id as NodeId,
-        rpcAddress: `127.0.0.1:${rpcPort}`,
-        httpAddress: `127.0.0.1:${httpPort}`,
-      })),
+      nodes: nodes.map((node) => ({ id: node.id as NodeId, ...advertisedAddresses({}, node) })),
       user,
       ...(saved === null ? {} : { saved }),
-      platform: { clock: bunClock(), random: bunRandom() },
       files: (id) => ({ "cluster.json": clusterText(describe(id)) }),
     }),
   );

@@ -8,7 +8,6 @@ import { value } from "../api/testing/live-cluster.ts";
 import type { NodeId, PeerId } from "../model/ids.ts";
 import { openStoppedNode } from "../offline/stopped-node.ts";
 import { roleOfUser } from "../state/access/role-of-user.ts";
-import { bunClock, bunRandom } from "./bun-platform.ts";
 import { createCluster } from "./create-cluster.ts";
 
 test.skipIf(isMissing("root"))(
@@ -23,8 +22,6 @@ test.skipIf(isMissing("root"))(
         name: "nl",
         nodes: [{ id: "n1" as NodeId, rpcAddress: "127.0.0.1:1", httpAddress: "127.0.0.1:2" }],
         user: "admin",
-        platform: { clock: bunClock(), random: bunRandom() },
-        files: () => ({}),
       });
 
       await expect(created).rejects.toMatchObject({ code: "ENOSPC" });
@@ -44,8 +41,6 @@ test("a new cluster knows its founder's role before her first call", async () =>
     name: "nl",
     nodes: [{ id: self.nodeId, rpcAddress: "127.0.0.1:1", httpAddress: "127.0.0.1:2" }],
     user: "fay",
-    platform: { clock: bunClock(), random: bunRandom() },
-    files: () => ({}),
   });
 
   const { state, log } = value(openStoppedNode(join(parent, "cluster", "n1"), self));

@@ -6,7 +6,6 @@ import { err, ok, type Result } from "../lib/result.ts";
 import { failWith, type NlError, nlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { following, type NodeId, type PeerId, type Term, type UnixMillis } from "../model/ids.ts";
-import type { Clock } from "../platform/clock.ts";
 import type { Random } from "../platform/random.ts";
 import type { SnapshotMeta } from "../raft/types.ts";
 import {
@@ -32,6 +31,7 @@ import type { Bootstrap } from "../state/command.ts";
 import { type ClusterState, createState } from "../state/create-state.ts";
 import { encodeState } from "../state/snapshot/state-walk.ts";
 import { createClusterDirectories, type NewNode } from "../storage/data-directory.ts";
+import { bunClock, bunRandom } from "./bun-platform.ts";
 import { nodeAddressesPath, nodeAddressesText, splitAddress } from "./node-addresses.ts";
 import { resealSecrets } from "./reseal-secrets.ts";
 import {
@@ -55,13 +55,12 @@ export type NewCluster = {
   }[];
   /** User name of the administrator's certificate. */
   readonly user: string;
-  readonly platform: { readonly clock: Clock; readonly random: Random };
   /** For nodes of an earlier release. The leader raises it if they support a higher one. */
   readonly featureLevel?: number;
   /** Initial state, saved from another cluster. This call consumes it. */
   readonly saved?: RestoreSource;
   /** Extra files, by name, that are written before the directory appears. */
-  readonly files: (clusterId: string) => Readonly<Record<string, string>>;
+  readonly files?: (clusterId: string) => Readonly<Record<string, string>>;
 };
 
 type Population = {
@@ -88,7 +87,7 @@ const BOOTSTRAP_TERM = 1 as Term;
 
 /** Returns the new cluster's ID. Atomic: a crash leaves the whole cluster or nothing. */
 export async function createCluster(plan: NewCluster): Promise<Result<string, NlError>> {
-  const { clock, random } = plan.platform;
+  const [clock, random] = [bunClock(), bunRandom()];
   const backup = plan.saved?.backup ?? null;
   const clusterId = backup?.saved.state.clusterId ?? `${plan.name}-${randomText(random, 8)}`;
   // The ID appears in every certificate of the cluster.
@@ -115,7 +114,7 @@ export async function createCluster(plan: NewCluster): Promise<Result<string, Nl
   const authority = signing.value;
   const { saved, user } = plan;
   const authorities = backup?.authority ?? authority;
-  const population = { plan, authority, authorities, files: plan.files(clusterId) };
+  const population = { plan, authority, authorities, files: plan.files?.(clusterId) ?? {} };
   if (saved === undefined) {
     const state = createState(bootstrap);
     const client = await issueListed(state, authority, { user, now: bootstrap.at });
@@ -216,7 +215,7 @@ function sealingKeyOf({ keyPem, clusterId }: Authority): SealingKey {
 
 async function populate(staging: string, population: Population): Promise<void> {
   const { plan, authorities, client, files } = population;
-  const now = plan.platform.clock.now();
+  const now = bunClock().now();
   for (const { id, rpcAddress, httpAddress } of plan.nodes) {
     await writeNodeCertificates(staging, population, { id, rpcAddress, now });
     const addresses = nodeAddressesText({ rpcAddress, httpAddress });

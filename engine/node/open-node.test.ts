@@ -3,7 +3,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { NodeId } from "../model/ids.ts";
-import { bunClock, bunRandom } from "./bun-platform.ts";
 import { createCluster } from "./create-cluster.ts";
 import { checkSettings, openNode } from "./open-node.ts";
 
@@ -18,8 +17,6 @@ test("a corrupt CA key is detected before a joining node needs it", async () => 
     name: "nl",
     nodes: [{ id: "n1" as NodeId, rpcAddress: "127.0.0.1:1", httpAddress: "127.0.0.1:2" }],
     user: "admin",
-    platform: { clock: bunClock(), random: bunRandom() },
-    files: () => ({}),
   });
   const node = join(directory, "n1");
   const before = await checkSettings(node);

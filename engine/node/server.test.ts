@@ -7,7 +7,6 @@ import { freePorts } from "../api/testing/live-cluster.ts";
 import type { NodeId } from "../model/ids.ts";
 import { defaultNodeConfig } from "../model/node/default-node-config.ts";
 import { AMPLE_DISK } from "../storage/disk/disk-watch.ts";
-import { bunClock, bunRandom } from "./bun-platform.ts";
 import { createCluster } from "./create-cluster.ts";
 import { openNode } from "./open-node.ts";
 import { startNode } from "./server.ts";
@@ -21,9 +20,7 @@ async function starting(host: string, port: number, bindHost: string | null) {
     directory,
     name: "blue",
     user: "admin",
-    files: () => ({}),
     nodes: [{ id: "n1" as NodeId, rpcAddress, httpAddress }],
-    platform: { clock: bunClock(), random: bunRandom() },
   });
   const config = defaultNodeConfig({ cores: 1, profile: "development" });
   const started = await startNode({

@@ -4,7 +4,6 @@ import { selfCommand } from "../../../cmd/cli/process/self-command.ts";
 import { nodeDirectory } from "../../../cmd/data-root/cluster-file.ts";
 import { findFreePorts } from "../../../cmd/data-root/ports.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
-import { bunClock, bunRandom } from "../../../engine/node/bun-platform.ts";
 import { createCluster } from "../../../engine/node/create-cluster.ts";
 import { CERTIFICATE_FILES } from "../../../engine/security/certificates/certificate-files.ts";
 import { CLUSTER_SERVER_NAME } from "../../../engine/security/certificates/server-name.ts";
@@ -107,8 +106,6 @@ async function createDirectories(root: string): Promise<readonly Target[]> {
         rpcAddress: `127.0.0.1:${rpcPort}`,
         httpAddress: `127.0.0.1:${httpPort}`,
       })),
-      platform: { clock: bunClock(), random: bunRandom() },
-      files: () => ({}),
     }),
   );
   return nodes.map(({ rpcPort }) => nodeTarget(root, rpcPort));

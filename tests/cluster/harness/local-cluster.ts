@@ -5,7 +5,6 @@ import { agentPid, logSince, startAgent } from "../../../cmd/data-root/node-proc
 import { findFreePorts } from "../../../cmd/data-root/ports.ts";
 import { connect, type GrpcClient } from "../../../engine/client/grpc-client.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
-import { bunClock, bunRandom } from "../../../engine/node/bun-platform.ts";
 import { createCluster } from "../../../engine/node/create-cluster.ts";
 import { type StoredPack, storedPacks } from "../../../engine/storage/testing/stored-packs.ts";
 import type { Lab } from "./lab.ts";
@@ -134,7 +133,6 @@ export class LocalCluster {
         rpcAddress: `${this.host}:${rpcPort}`,
         httpAddress: `${this.host}:${httpPort}`,
       })),
-      platform: { clock: bunClock(), random: bunRandom() },
       files: (clusterId) => ({
         "cluster.json": JSON.stringify({ format: 1, name: "dev", clusterId, nodes }),
       }),
