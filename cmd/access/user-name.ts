@@ -1,6 +1,6 @@
-import { readFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { orNull } from "../../engine/lib/result.ts";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import type { World } from "../cli/world.ts";
 
 /** The login name, reduced to the characters that a certificate allows. */
@@ -33,11 +33,7 @@ function fromSystem(): string {
 }
 
 function fromPasswordFile(): string {
-  try {
-    const uid = String(process.getuid?.() ?? "");
-    const lines = readFileSync("/etc/passwd", "utf8").split("\n");
-    return lines.find((line) => line.split(":")[2] === uid)?.split(":")[0] ?? "";
-  } catch {
-    return ""; // No such file here.
-  }
+  const uid = String(process.getuid?.() ?? "");
+  const lines = (tryReadFile("/etc/passwd") ?? "").split("\n");
+  return lines.find((line) => line.split(":")[2] === uid)?.split(":")[0] ?? "";
 }

@@ -123,11 +123,7 @@ function rejectMember(invocation: Invocation): void {
 
 /** If the log's reader is gone or too slow, lines are dropped and the node keeps serving. */
 function writeLog(line: string): void {
-  try {
-    writeSync(2, line);
-  } catch {
-    return;
-  }
+  succeeds(() => writeSync(2, line));
 }
 
 type Serving = {

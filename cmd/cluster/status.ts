@@ -21,7 +21,7 @@ import { addressesNamed, memberCache } from "../connection/connect.ts";
 import { saveMembers } from "../connection/known-members.ts";
 import { nodesUp } from "../connection/nodes-up.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { readClusterFile } from "../data-root/cluster-file.ts";
+import { localNodes } from "../data-root/cluster-file.ts";
 import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { bootFields } from "../dev-cluster/at-boot/boot-state.ts";
@@ -96,9 +96,9 @@ function capacityNotes(nodes: readonly Node[], down: readonly string[]): readonl
 
 /** Local nodes' processes can be checked directly; the leader detects an exit slightly later. */
 function endedNodes(root: string): readonly string[] {
-  const cluster = readClusterFile(root);
-  const nodes = cluster.ok ? (cluster.value?.nodes ?? []) : [];
-  return nodes.filter(({ id }) => agentPid(root, id) === null).map(({ id }) => id);
+  return localNodes(root)
+    .filter(({ id }) => agentPid(root, id) === null)
+    .map(({ id }) => id);
 }
 
 type More = {

@@ -73,16 +73,12 @@ export async function requireNoLeaderAt(
   addresses: readonly string[],
 ): Promise<void> {
   if (addresses.length === 0) return;
-  const credentials = ownCredentials(directory);
-  const client = connect({ addresses, credentials, requestTimeoutMillis: REQUEST_TIMEOUT_MILLIS });
-  const status = await client.getStatus();
-  client.close();
-  if (!status.ok && status.error.code === "refused") throw new NlFailure(status.error);
-  if (!status.ok || !status.value.ready || status.value.leaderId === "") return;
+  const status = await statusAt(addresses, ownCredentials(directory));
+  if (!status?.ready || status.leaderId === "") return;
   throw nlFailure(
     "refused",
     `a healthy majority is responding at ${addresses.join(", ")} with leader ` +
-      `${status.value.leaderId}; nothing was changed`,
+      `${status.leaderId}; nothing was changed`,
     "start this node with the addresses of the others: nl agent --dir DIR --addr LIST",
   );
 }
@@ -97,20 +93,20 @@ async function queryMemberStatus(
   { nodeId, address }: OtherMember,
   credentials: Credentials,
 ): Promise<MemberAnswer["reported"]> {
-  const client = connect({
-    addresses: [address],
-    credentials,
-    requestTimeoutMillis: REQUEST_TIMEOUT_MILLIS,
-  });
+  const status = await statusAt([address], credentials);
+  // The client may have been redirected to another member; only this member's response counts.
+  return status?.nodeId === nodeId ? status : null;
+}
+
+/** Null if no node responds. */
+async function statusAt(addresses: readonly string[], credentials: Credentials) {
+  const client = connect({ addresses, credentials, requestTimeoutMillis: REQUEST_TIMEOUT_MILLIS });
   const status = await client.getStatus();
   client.close();
   // Either the cluster removed this node, so its data must not be used, or a clock is wrong and
   // certificates cannot identify any member.
   if (!status.ok && status.error.code === "refused") throw new NlFailure(status.error);
-  // The client may have been redirected to another member; only this member's response counts.
-  if (!status.ok || status.value.nodeId !== nodeId) return null;
-  const { leaderId, ready } = status.value;
-  return { leaderId, ready };
+  return status.ok ? status.value : null;
 }
 
 /**

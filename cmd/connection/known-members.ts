@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, rmSync, statSync, utimesSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Client, ClusterStatus } from "../../engine/client/client.ts";
-import { succeeds } from "../../engine/lib/result.ts";
+import { orNull, succeeds } from "../../engine/lib/result.ts";
 import { isLoopback } from "../../engine/model/node/is-loopback.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
@@ -115,9 +115,5 @@ const absentMembers = ({ path }: MemberCache): readonly string[] =>
     .flatMap((line) => (line.startsWith(ABSENT) ? line.slice(ABSENT.length) : []));
 
 function isFresh({ path }: MemberCache, now: number): boolean {
-  try {
-    return Math.abs(now - statSync(path).mtimeMs) < REFRESH_MILLIS;
-  } catch {
-    return false;
-  }
+  return orNull(() => Math.abs(now - statSync(path).mtimeMs) < REFRESH_MILLIS) === true;
 }

@@ -2,7 +2,7 @@ import type { Client } from "../../engine/client/client.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import type { CommandContext, World } from "../cli/world.ts";
-import { readClusterFile } from "../data-root/cluster-file.ts";
+import { localNodes } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { addressesNamed, memberCache, openClient } from "./connect.ts";
@@ -36,7 +36,6 @@ export async function withClient<T>(
 /** The client cannot suggest `nl up` itself: for a colleague, that creates a second cluster. */
 function isStoppedHere({ invocation, world }: CommandContext): boolean {
   const root = dataRoot(invocation.text("data"), world.env);
-  const cluster = addressesNamed(invocation, world) ? null : readClusterFile(root);
-  const nodes = cluster?.ok ? (cluster.value?.nodes ?? []) : [];
+  const nodes = addressesNamed(invocation, world) ? [] : localNodes(root);
   return nodes.length > 0 && nodes.every(({ id }) => agentPid(root, id) === null);
 }

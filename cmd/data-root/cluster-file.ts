@@ -94,6 +94,12 @@ export function readClusterFile(root: string): Result<LocalCluster | null, NlErr
   return ok(parsed as LocalCluster);
 }
 
+/** Empty if there is no cluster file, or it cannot be read. */
+export function localNodes(root: string): readonly LocalNode[] {
+  const cluster = readClusterFile(root);
+  return cluster.ok ? (cluster.value?.nodes ?? []) : [];
+}
+
 const isLocalNode = (node: unknown): boolean => {
   const { id, rpcPort, httpPort } = Object(node) as Partial<LocalNode>;
   return typeof id === "string" && [rpcPort, httpPort].every(Number.isInteger);

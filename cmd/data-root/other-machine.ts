@@ -1,14 +1,12 @@
 import { basename, dirname } from "node:path";
 import { isLogLocked } from "../../engine/node/is-log-locked.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
-import { agentFile, nodeDirectory, readClusterFile } from "./cluster-file.ts";
+import { agentFile, localNodes, nodeDirectory } from "./cluster-file.ts";
 import { otherOrigin } from "./process-file.ts";
 
 /** Throws if a node of the cluster runs on another machine that shares `root`, as over NFS. */
 export function rejectClusterElsewhere(root: string): void {
-  const cluster = readClusterFile(root);
-  const nodes = cluster.ok ? (cluster.value?.nodes ?? []) : [];
-  for (const { id } of nodes) rejectNodeElsewhere(nodeDirectory(root, id));
+  for (const { id } of localNodes(root)) rejectNodeElsewhere(nodeDirectory(root, id));
 }
 
 /** The record alone could be from before a reboot, a crash or a move, so the log's lock decides. */

@@ -2,6 +2,7 @@ import { readdirSync, readlinkSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { networkInterfaces } from "node:os";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
+import { processIds } from "./process-scan.ts";
 
 /** The distance between candidate port ranges. */
 export const PORT_STEP = 100;
@@ -107,7 +108,7 @@ export async function firstTaken(first: number, count: number): Promise<number |
 export function describePortHolder(port: number): string {
   const inode = listeningInode(port);
   if (inode === null) return "another process";
-  for (const pid of readdirSync("/proc").filter((name) => /^\d+$/.test(name))) {
+  for (const pid of processIds()) {
     if (holdsSocket(pid, inode)) return `${processCommand(pid)} (pid ${pid})`;
   }
   return "another user's process";
@@ -130,7 +131,7 @@ function readLines(path: string): readonly string[] {
   return tryReadFile(path)?.split("\n") ?? [];
 }
 
-function holdsSocket(pid: string, inode: string): boolean {
+function holdsSocket(pid: number, inode: string): boolean {
   try {
     return readdirSync(`/proc/${pid}/fd`).some(
       (fd) => readlinkSync(`/proc/${pid}/fd/${fd}`) === `socket:[${inode}]`,
@@ -140,6 +141,6 @@ function holdsSocket(pid: string, inode: string): boolean {
   }
 }
 
-function processCommand(pid: string): string {
+function processCommand(pid: number): string {
   return readLines(`/proc/${pid}/comm`)[0] ?? "a process";
 }

@@ -74,7 +74,7 @@ function servedDirectory(
 const isProgram = (words: readonly string[], index: number): boolean =>
   index === 0 || basename(words[index] ?? "") === "nl.ts";
 
-function processIds(): readonly number[] {
+export function processIds(): readonly number[] {
   try {
     return readdirSync("/proc")
       .filter((name) => /^\d+$/.test(name))

@@ -1,5 +1,5 @@
 import { counted } from "../../engine/ui/view/format.ts";
-import { readClusterFile } from "../data-root/cluster-file.ts";
+import { localNodes } from "../data-root/cluster-file.ts";
 import { agentPid, signal, stopAgent, taskHosts } from "../data-root/node-process.ts";
 import { waitForExit } from "../data-root/process-file.ts";
 import { type NodeProcess, processesUnder } from "../data-root/process-scan.ts";
@@ -70,10 +70,8 @@ function running(
   { only, except }: Stopping,
 ): readonly NodeProcess[] {
   const found = new Map<number, NodeProcess>();
-  const cluster = readClusterFile(root);
   // If cluster.json is damaged, the process scan below still finds the processes.
-  const listed = cluster.ok ? (cluster.value?.nodes ?? []) : [];
-  for (const nodeId of only ?? listed.map(({ id }) => id)) {
+  for (const nodeId of only ?? localNodes(root).map(({ id }) => id)) {
     for (const pid of pidsOf(root, kind, nodeId)) found.set(pid, { pid, kind, nodeId });
   }
   for (const each of processesUnder(root)) if (each.kind === kind) found.set(each.pid, each);

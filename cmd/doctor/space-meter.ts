@@ -1,5 +1,6 @@
 import { lstatSync, readdirSync, readlinkSync, type Stats, statSync } from "node:fs";
 import { orNull } from "../../engine/lib/result.ts";
+import { processIds } from "../data-root/process-scan.ts";
 
 export type DeletedFile = { readonly path: string; readonly bytes: number };
 
@@ -49,8 +50,7 @@ export class SpaceMeter {
   deletedFiles(): readonly DeletedFile[] {
     const list = (directory: string): readonly string[] =>
       orNull(() => readdirSync(directory)) ?? [];
-    return list("/proc")
-      .filter((name) => /^\d+$/.test(name))
+    return processIds()
       .flatMap((pid) => list(`/proc/${pid}/fd`).map((fd) => `/proc/${pid}/fd/${fd}`))
       .flatMap((link) => {
         const path = orNull(() => readlinkSync(link)) ?? "";

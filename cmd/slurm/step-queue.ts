@@ -1,5 +1,6 @@
-import { mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkSync } from "node:fs";
+import { mkdirSync, readdirSync, readlinkSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import type { StepPlan } from "./plan-step.ts";
 
 /**
@@ -54,11 +55,7 @@ function holdMoreThan(steps: Set<Holder>, cpus: number): boolean {
 
 /** Tells a process from a later one with its pid. Null once it has exited. */
 function startTimeOf(pid: string): string | null {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-    return fields[0] === "Z" ? null : (fields[START_TIME_FIELD] ?? null);
-  } catch {
-    return null;
-  }
+  const stat = tryReadFile(`/proc/${pid}/stat`) ?? "";
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  return fields[0] === "Z" ? null : (fields[START_TIME_FIELD] ?? null);
 }

@@ -1,5 +1,6 @@
 import { writeSync } from "node:fs";
 import { basename, dirname } from "node:path";
+import { succeeds } from "../../../engine/lib/result.ts";
 import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { command } from "../../cli/command.ts";
@@ -131,10 +132,7 @@ async function serveChanges(node: HostNode, next: NextRequest): Promise<Request 
 
 /** Returns false if the connection has ended. */
 function reply<K extends keyof Replies>(kind: K, message: Replies[K]): boolean {
-  try {
-    writeSync(1, `\n${MESSAGE_PREFIX}${JSON.stringify({ kind, ...message })}\n`);
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() =>
+    writeSync(1, `\n${MESSAGE_PREFIX}${JSON.stringify({ kind, ...message })}\n`),
+  );
 }

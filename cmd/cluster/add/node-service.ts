@@ -21,6 +21,7 @@ import { runTool } from "../../cli/process/run-tool.ts";
 import { nodeLog } from "../../data-root/cluster-file.ts";
 import { joinedDirectory, withoutLinks } from "../../data-root/data-root.ts";
 import { agentPid, logBytes, logSince, stopAgent } from "../../data-root/node-process.ts";
+import { processIds } from "../../data-root/process-scan.ts";
 import { rejectRestartFromJob } from "../../data-root/restart-from-job.ts";
 import {
   cronWord,
@@ -262,9 +263,7 @@ export class NodeService {
 }
 
 function isRunByOthers(program: string): boolean {
-  const pids = readdirSync("/proc").filter(
-    (name) => /^\d+$/.test(name) && name !== `${process.pid}`,
-  );
+  const pids = processIds().filter((pid) => pid !== process.pid);
   return pids.some((pid) => tryReadFile(`/proc/${pid}/cmdline`)?.startsWith(`${program}\0agent\0`));
 }
 

@@ -1,12 +1,13 @@
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { err, ok, orNull, type Result } from "../../../engine/lib/result.ts";
+import { err, ok, type Result } from "../../../engine/lib/result.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import { quoted, unitDirectory } from "../../agent/service-unit.ts";
 import { asTyped, shellWord } from "../../cli/program-name.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { nodeDirectory } from "../../data-root/cluster-file.ts";
 import { dataRoot } from "../../data-root/data-root.ts";
+import { processIds } from "../../data-root/process-scan.ts";
 import { localNodeIds } from "../restart-hint.ts";
 import { readBootFile } from "./boot-file.ts";
 import { hasCronLine } from "./cron-line.ts";
@@ -37,7 +38,7 @@ export const bootDoubt = (method: string): string => (method === CRON ? cronDoub
 
 /** A crontab has no effect without a daemon. This user may be unable to see one that runs. */
 export function cronDoubt(): string {
-  const pids = (orNull(() => readdirSync("/proc")) ?? []).filter((name) => /^\d+$/.test(name));
+  const pids = processIds();
   const hasDaemon = pids.some((pid) => /^\w?crond?\n/.test(tryReadFile(`/proc/${pid}/comm`) ?? ""));
   return hasDaemon ? "" : ", but no running cron daemon was found";
 }
