@@ -1,5 +1,4 @@
 import { createReadStream } from "node:fs";
-import { mkdir } from "node:fs/promises";
 import type { IdentityProvider } from "../../engine/client/log-in.ts";
 import { hasInvitation } from "../../engine/model/users/invitation.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
@@ -16,6 +15,7 @@ import { loginDirectory, rememberRemote } from "../connection/remote-cluster.ts"
 import { readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { printWorkerHint } from "../worker/worker-hint.ts";
+import { obtainIdentity } from "./obtain-identity.ts";
 
 const HTTPS_PORT = 7181;
 const TOKEN_BYTES_MAX = 16 * 1024;
@@ -70,17 +70,10 @@ export const login = command({
             world,
           )
         : await readToken(file, world);
-    const { createKeyRequest } = await import("../../engine/security/certificates/certificates.ts");
-    const { saveIdentity } = await import(
-      "../../engine/security/certificates/certificate-files.ts"
+    const { addresses, expiresAt, user, role } = await obtainIdentity(
+      loginDirectory(root),
+      (requestPem) => logIn(address, { trust, token, requestPem }),
     );
-    const { requestPem, keyPem } = await createKeyRequest();
-    const found = orFail(await logIn(address, { trust, token, requestPem }));
-    const { certificatePem, caPem, addresses, expiresAt, user, role } = found;
-    const directory = loginDirectory(root);
-    await mkdir(directory, { recursive: true, mode: 0o700 });
-    const saved = await saveIdentity(directory, "client", { certificatePem, keyPem, caPem });
-    if (!saved.ok) throw nlFailure("refused", `cannot write ${saved.error.path}`);
     rememberRemote(root, { format: 1, at: address, addresses, expiresAt });
     forgetMembers(directoryCache(root));
     const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");

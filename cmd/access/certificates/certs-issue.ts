@@ -5,8 +5,9 @@ import { orNull } from "../../../engine/lib/result.ts";
 import { ROLES } from "../../../engine/security/identity.ts";
 import { command, valueFlag } from "../../cli/command.ts";
 import { knownUsers, newNameNote } from "../../cli/name-notes.ts";
-import { type NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
+import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import { programName } from "../../cli/program-name.ts";
+import { obtainIdentity } from "../obtain-identity.ts";
 import { certificateUser } from "../user-name.ts";
 import { reportPromotion } from "../worker-effects.ts";
 import { withCredentialsOrServerKey } from "./server-owner.ts";
@@ -35,24 +36,17 @@ export const certsIssue = command({
     const role = invocation.required("role", "see: nl help roles");
     const directory = resolve(invocation.text("out") ?? user);
     if (existsSync(join(directory, "client.pem"))) throw taken(directory);
-    const { createKeyRequest } = await import(
-      "../../../engine/security/certificates/certificates.ts"
-    );
-    const { saveIdentity } = await import(
-      "../../../engine/security/certificates/certificate-files.ts"
-    );
     // Create the directory first, so that no certificate is issued that cannot be saved.
     const created = await mkdir(directory, { recursive: true, mode: 0o700 });
-    const { requestPem, keyPem } = await createKeyRequest();
     return withCredentialsOrServerKey({ invocation, world }, async (client, server) => {
       const origin =
         server && `with the CA key of ${server.nodeId}, by ${certificateUser(world.env)}`;
       const note = invocation.text("note") ?? origin ?? "";
       const userNote = newNameNote("user", user, await knownUsers(client));
-      const issued = orFail(await client.issueCertificate({ user, role, requestPem, note }));
-      const { certificatePem, caPem, serial, expiresAt } = issued;
-      const saved = await saveIdentity(directory, "client", { certificatePem, keyPem, caPem });
-      if (!saved.ok) throw unsaved(saved.error.path);
+      const sign = (requestPem: string) =>
+        client.issueCertificate({ user, role, requestPem, note });
+      const hint = "free some disk space, then issue a new certificate: --out DIR";
+      const { serial, expiresAt } = await obtainIdentity(directory, sign, hint);
       world.out(`${directory}\n`);
       const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
       if (origin !== null) world.err(`issued ${origin}\n`);
@@ -75,11 +69,4 @@ const taken = (directory: string): NlFailure =>
     "wrong_state",
     `${directory} already contains a certificate`,
     "specify another directory: --out DIR",
-  );
-
-const unsaved = (path: string): NlFailure =>
-  nlFailure(
-    "refused",
-    `cannot write ${path}`,
-    "free some disk space, then issue a new certificate: --out DIR",
   );

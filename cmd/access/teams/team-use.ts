@@ -10,6 +10,7 @@ import { UsageError } from "../../cli/usage-error.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { hidingVariable } from "../../connection/contexts.ts";
 import { withClient } from "../../connection/with-client.ts";
+import { obtainIdentity } from "../obtain-identity.ts";
 import {
   certificateIn,
   type Origin,
@@ -79,13 +80,6 @@ export async function obtainTeamCertificate(
   team: string,
   directory: string,
 ): Promise<void> {
-  const { createKeyRequest } = await import(
-    "../../../engine/security/certificates/certificates.ts"
-  );
-  const files = await import("../../../engine/security/certificates/certificate-files.ts");
   await mkdir(directory, { recursive: true, mode: 0o700 });
-  const { requestPem, keyPem } = await createKeyRequest();
-  const issued = orFail(await client.issueTeamCertificate(team, requestPem));
-  const saved = await files.saveIdentity(directory, "client", { ...issued, keyPem });
-  if (!saved.ok) throw nlFailure("refused", `cannot write ${saved.error.path}`);
+  await obtainIdentity(directory, (requestPem) => client.issueTeamCertificate(team, requestPem));
 }
