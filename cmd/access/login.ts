@@ -14,6 +14,7 @@ import { directoryCache, forgetMembers } from "../connection/known-members.ts";
 import { loginDirectory, rememberRemote } from "../connection/remote-cluster.ts";
 import { readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot, forPeople } from "../data-root/data-root.ts";
+import { shortTime } from "../print/short-time.ts";
 import { printWorkerHint } from "../worker/worker-hint.ts";
 import { obtainIdentity } from "./obtain-identity.ts";
 
@@ -76,7 +77,7 @@ export const login = command({
     );
     rememberRemote(root, { format: 1, at: address, addresses, expiresAt });
     forgetMembers(directoryCache(root));
-    const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
+    const end = shortTime(expiresAt);
     world.err(`${user} (${role}), expires ${end} UTC; next: ${programName(world.env)} status\n`);
     if (file === undefined) printWorkerHint(role, world);
   },

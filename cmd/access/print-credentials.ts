@@ -3,6 +3,7 @@ import { isSpentLock } from "../../engine/model/users/rolling-users.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { type Printing, printRows } from "../print/print.ts";
+import { shortTime } from "../print/short-time.ts";
 
 /** Prints the unexpired tokens or certificates. */
 export async function printCredentials(
@@ -17,7 +18,6 @@ export async function printCredentials(
 
 const credentialName = ({ id }: Credential): string => id.slice(id.indexOf("/") + 1);
 const isoTime = (at: number): string => new Date(at).toISOString();
-const shortTime = (at: number): string => isoTime(at).slice(0, 16).replace("T", " ");
 
 const PRINTING: Printing<Credential> = {
   columns: [

@@ -7,6 +7,7 @@ import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
 import { printValue } from "../print/print-value.ts";
+import { shortTime } from "../print/short-time.ts";
 
 export const tokenCreate = command({
   name: "create",
@@ -39,7 +40,7 @@ export const tokenCreate = command({
       const until = new Date(expiresAt).toISOString();
       const data = { token, id: made.tokenId, user, role, expiresAt: until };
       printValue(token, data, { invocation, world });
-      const end = until.slice(0, 16).replace("T", " ");
+      const end = shortTime(expiresAt);
       const revoke = asTyped(`nl token revoke ${made.tokenId}`, world.env);
       world.err(`${user} (${role}), expires ${end} UTC; to revoke it: ${revoke}\n${note}`);
     });

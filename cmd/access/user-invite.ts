@@ -4,6 +4,7 @@ import { knownTeams, knownUsers, newNameNote } from "../cli/name-notes.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { usingClient } from "../connection/with-client.ts";
+import { shortTime } from "../print/short-time.ts";
 
 export const userInvite = command({
   name: "invite",
@@ -25,7 +26,7 @@ export const userInvite = command({
       : newNameNote("user", name, users);
     const teamNote = team && newNameNote("team", team, await knownTeams(client));
     const { link, role, tokenId, expiresAt, warnings } = orFail(await client.inviteUser(request));
-    const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
+    const end = shortTime(expiresAt);
     world.out(`${link}\n`);
     world.err(
       `invited ${name} (${role})${team && `, team ${team}`}; the link works once, until ${end} UTC\n` +

@@ -3,6 +3,7 @@ import { command, switchFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
+import { shortTime } from "../print/short-time.ts";
 
 export const userLs = command({
   name: "ls",
@@ -30,18 +31,12 @@ const UNLISTED =
 const OMITTED = "note: users without a record can log in too; to list them, add --all";
 const ONLY_RECORDS = "users without a stored role are listed by nl certs ls and nl token ls";
 
-const updateTime = ({ updatedAt }: User): string => new Date(updatedAt).toISOString();
-
 const PRINTING: Printing<User & { readonly knownFrom: string }> = {
   columns: [
     { title: "USER", value: ({ name }) => name },
     { title: "ROLE", value: ({ role }) => role || "(from credential)" },
     { title: "STATE", value: ({ disabled }) => (disabled ? "disabled" : "enabled") },
-    {
-      title: "CHANGED",
-      value: (user) =>
-        user.updatedAt === 0 ? "-" : updateTime(user).slice(0, 16).replace("T", " "),
-    },
+    { title: "CHANGED", value: ({ updatedAt }) => (updatedAt === 0 ? "-" : shortTime(updatedAt)) },
     { title: "BY", value: ({ principal }) => principal.replace("user/", "") || "-" },
     { title: "KNOWN FROM", value: ({ knownFrom }) => knownFrom },
   ],
@@ -49,7 +44,7 @@ const PRINTING: Printing<User & { readonly knownFrom: string }> = {
     name: user.name,
     role: user.role,
     disabled: user.disabled,
-    updatedAt: updateTime(user),
+    updatedAt: new Date(user.updatedAt).toISOString(),
     by: user.principal,
     knownFrom: user.knownFrom,
   }),

@@ -2,6 +2,7 @@ import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { printRecord } from "../print/print.ts";
+import { shortTime } from "../print/short-time.ts";
 
 export const whoami = command({
   name: "whoami",
@@ -28,7 +29,7 @@ export const whoami = command({
           : `${role} (the ${credentialKind} has the role ${credentialRole})`,
       ] as const,
       ["by", `${credentialKind} ${credentialId}`] as const,
-      ["until", until.slice(0, 16).replace("T", " ")] as const,
+      ["until", shortTime(me.expiresAt)] as const,
     ];
     const data = {
       user,

@@ -2,13 +2,12 @@ import type { Client, Node } from "../../engine/client/client.ts";
 import { plainSpec } from "../../engine/documents/jobs/plain-spec.ts";
 import { warningTexts } from "../../engine/documents/warnings.ts";
 import { MACHINE_LABEL, machineName, offersAccount } from "../../engine/model/here.ts";
-import { mintJobId } from "../../engine/model/ids.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { hasSeveralMachines, listedMachines } from "../../engine/model/machine-list.ts";
 import type { MachineLoss } from "../../engine/model/node/losses.ts";
 import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
-import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { newId } from "../jobs/new-id.ts";
 import type { Step } from "./plan.ts";
 
 type Location = Pick<JobSpec, "here" | "machine">;
@@ -118,7 +117,7 @@ const notTested = (machine: string, reason: string): string =>
 /** The job is removed, so that its failure does not appear among the user's own. */
 async function runTest({ here, machine }: Location, checking: Checking): Promise<string> {
   const { client, interrupted } = checking;
-  const jobId = mintJobId((n) => bunRandom().below(n));
+  const jobId = newId();
   const submitted = await client.submitJob({ jobId, spec: testSpec({ here, machine }) });
   if (!submitted.ok) return notTested(machine, submitted.error.message);
   const signal = AbortSignal.any([interrupted, AbortSignal.timeout(WAIT_MILLIS)]);

@@ -1,4 +1,4 @@
-import { isMapping } from "../../engine/lib/is-mapping.ts";
+import { mapping } from "../../engine/documents/flows/each-job.ts";
 import { INHERITED_VARIABLE } from "../../engine/model/here.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
 import { listedMachines } from "../../engine/model/machine-list.ts";
@@ -81,8 +81,6 @@ const hereJobs = ({ before, after }: Versions): readonly Versions[] =>
       })),
     )
     .filter((job) => job.after["here"]);
-
-const mapping = (value: unknown): Values => (isMapping(value) ? value : {});
 
 const machinesOf = ({ machine = "" }: Values): readonly string[] => listedMachines(`${machine}`);
 

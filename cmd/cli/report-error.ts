@@ -1,5 +1,6 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { ERROR_CODES, type NlError } from "../../engine/model/error-code.ts";
+import { isJsonFormat } from "../print/print.ts";
 import { fsFailure } from "./fs-failure.ts";
 import { Interrupted } from "./interrupted.ts";
 import { NlFailure } from "./nl-failure.ts";
@@ -56,10 +57,8 @@ export function reportError(error: NlError, world: World, format: string | null)
 function reportAll(failure: NlFailure, world: World, format: string | null): void {
   reportError(failure.error, world, format);
   // Programs parse one object.
-  for (const other of isJson(format) ? [] : failure.others) reportError(other, world, format);
+  for (const other of isJsonFormat(format) ? [] : failure.others) reportError(other, world, format);
 }
-
-const isJson = (format: string | null): boolean => format === "json" || format === "jsonl";
 
 type ErrorText = { readonly code: string; readonly message: string; readonly hint: string };
 
@@ -69,7 +68,7 @@ function printError(
   format: string | null,
 ): void {
   const hint = asTyped(rest.hint, world.env);
-  if (isJson(format)) {
+  if (isJsonFormat(format)) {
     world.err(`${JSON.stringify({ error: { code, message, hint } })}\n`);
     return;
   }

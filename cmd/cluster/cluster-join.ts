@@ -7,6 +7,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { listenHint } from "../dev-cluster/listen-host.ts";
 import { printRecord } from "../print/print.ts";
+import { shortTime } from "../print/short-time.ts";
 import { joinAddresses, LOOPBACK_ONLY } from "./join-addresses.ts";
 
 export const clusterJoin = command({
@@ -66,7 +67,7 @@ export const clusterJoin = command({
       { fields: [["", line]], data: { ...made, command: line }, name: made.token },
       { invocation, world },
     );
-    const until = new Date(made.expiresAt).toISOString().slice(0, 16).replace("T", " ");
+    const until = shortTime(made.expiresAt);
     world.err(
       `\nthe token can be used ${uses === 1 ? "once" : `${uses} times`} and expires ${until} ` +
         "UTC\n",

@@ -3,6 +3,7 @@ import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
+import { shortTime } from "../print/short-time.ts";
 import { reportVoters } from "./report-voters.ts";
 
 export const clusterMembers = command({
@@ -19,8 +20,7 @@ export const clusterMembers = command({
     const format = outputFormat(invocation);
     if (format !== "table" && format !== "wide") return;
     for (const { nodeId, peerId, removedAt } of listed.former) {
-      const at = new Date(removedAt).toISOString().slice(0, 16).replace("T", " ");
-      world.err(`  ${nodeId} (peer ${peerId}) left at ${at}\n`);
+      world.err(`  ${nodeId} (peer ${peerId}) left at ${shortTime(removedAt)}\n`);
     }
     for (const { nodeId } of listed.members.filter(({ known, active }) => known && !active)) {
       world.err(`! ${nodeId} is not responding\n`);

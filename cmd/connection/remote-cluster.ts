@@ -5,6 +5,7 @@ import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { clientDirectory, clusterFile } from "../data-root/cluster-file.ts";
+import { shortTime } from "../print/short-time.ts";
 
 /** A remote cluster that the user logged in to with `nl login`. */
 export type RemoteCluster = {
@@ -36,7 +37,7 @@ export function readRemote(root: string, now: number): readonly string[] | null 
   if (remote === null) return null;
   const { at, addresses, expiresAt } = remote;
   if (expiresAt > now) return addresses;
-  const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
+  const end = shortTime(expiresAt);
   throw nlFailure("unauthenticated", `the login to ${at} expired at ${end} UTC`, `nl login ${at}`);
 }
 

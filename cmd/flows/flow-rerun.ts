@@ -7,7 +7,7 @@ import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { newId } from "../jobs/rerun.ts";
+import { newId } from "../jobs/new-id.ts";
 import { inputName } from "../jobs/submit/locate-error.ts";
 import { printId } from "../jobs/submit/run-job.ts";
 import { outputFormat } from "../print/print.ts";

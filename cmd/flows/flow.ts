@@ -16,6 +16,7 @@ import { fetchChanges, printChanges } from "../history/changes.ts";
 import { LIVE_STATES } from "../jobs/select/job-states.ts";
 import { isForPeople, numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
+import { shortTime } from "../print/short-time.ts";
 import { DATE_ARGS, runName, runOfFlowWord } from "../schedules/named-run.ts";
 import { printRemarks } from "../schedules/print-remarks.ts";
 import { printFailures } from "../schedules/run-failures.ts";
@@ -167,10 +168,7 @@ const printing = (now: number): Printing<FlowInfo> => ({
     { title: "NAME", value: ({ name }) => name, shrinks: true },
     { title: "STATE", value: (flow) => flow.state + stateSuffix(flow) },
     { title: "JOBS", value: flowCounts, shrinks: true },
-    {
-      title: "SUBMITTED",
-      value: (flow) => flowRecord(flow).submittedAt.slice(0, 16).replace("T", " "),
-    },
+    { title: "SUBMITTED", value: ({ submittedAt }) => shortTime(submittedAt) },
     { title: "SCHEDULED", value: ({ scheduledAt, timezone }) => runDate(scheduledAt, timezone) },
     numeric("TOOK", (flow) => runDuration(flow, now)),
     { title: "BY", value: ({ principal }) => principal, isWide: true },

@@ -1,9 +1,7 @@
 import type { Client, Job } from "../../engine/client/client.ts";
 import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
 import { failWith } from "../../engine/model/error-code.ts";
-import { type JobId, mintJobId } from "../../engine/model/ids.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
-import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { definitionOf } from "../../engine/records/definition.ts";
 import { TO_CHANGE_PRIORITY } from "../cli/alternatives.ts";
 import { switchFlag, valueFlag } from "../cli/command.ts";
@@ -17,6 +15,7 @@ import { jobToRerun, submitRerun } from "../flows/submit-rerun.ts";
 import { DATE_ARGS, runName } from "../schedules/named-run.ts";
 import { printRemarksOfJobs } from "../schedules/print-remarks.ts";
 import { Uploads } from "../uploads/uploads.ts";
+import { newId } from "./new-id.ts";
 import { withinParallelLimits } from "./parallel-reruns.ts";
 import { changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
@@ -174,13 +173,11 @@ export function partialRunNote({ id, spec, array, rerunOf, flow }: Job): string 
   return `job ${id} has only ${only.length} of ${count} elements, and so does its rerun; to run all: ${hint}`;
 }
 
-export const newId = (): JobId => mintJobId((n) => bunRandom().below(n));
-
 /** All changes in the form of `--set`. Sends the upload. */
 async function readChanges(client: Client, context: CommandContext): Promise<readonly string[]> {
   const { invocation, world } = context;
   const given = invocation.list("env").map((one) => withOwnValue(one, world.env));
-  const variables = Object.entries(pairs("env", given));
+  const variables = Object.entries(pairs("--env", given));
   const changes = [
     ...invocation.list("set"),
     ...variables.map(([key, value]) => `env.${key}=${value}`),

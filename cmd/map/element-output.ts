@@ -6,6 +6,7 @@ import type { NlError } from "../../engine/model/error-code.ts";
 import { type ItemLayout, splitValues } from "../../engine/model/job-fields/item-values.ts";
 import type { World } from "../cli/world.ts";
 import { gapSentence, hasGap } from "../output/output-gap.ts";
+import { prefetched } from "../output/prefetched.ts";
 import { nameBytes } from "../print/display-line.ts";
 import type { OutputTarget } from "../print/output-target.ts";
 
@@ -55,7 +56,7 @@ export class ElementOutput {
       if (job === undefined || !hasOutput || signal.aborted) continue;
       if (job.id === "") this.#options.onGap(job, "it was deleted");
       else if (output !== undefined) opened.push([job, output.chunks.map(ok)]);
-      else opened.push([job, started(this.#read(job, signal))]);
+      else opened.push([job, prefetched(this.#read(job, signal))]);
       const first = opened.length === READS_MAX ? opened.shift() : undefined;
       if (first !== undefined) await this.#copy(...first);
     }
@@ -135,15 +136,6 @@ async function* untilUnreachable(
 function gapIn(result: Result<OutputChunk, NlError>): string {
   if (!result.ok) return result.error.message;
   return hasGap(result.value) ? gapSentence(result.value) : "";
-}
-
-/** Sends the request now, instead of when the first chunk is needed. */
-function started(chunks: Chunks): Chunks {
-  const iterator = chunks[Symbol.asyncIterator]();
-  const first = iterator.next();
-  return (async function* () {
-    for (let next = await first; !next.done; next = await iterator.next()) yield next.value;
-  })();
 }
 
 /** One stream of one element. Without a tag, its bytes pass unchanged. */

@@ -8,6 +8,7 @@ import type { OutputTarget } from "../print/output-target.ts";
 import type { Format } from "../print/print.ts";
 import { positionOfLastLines } from "./last-lines.ts";
 import { LogPrinter } from "./log-printer.ts";
+import { prefetched } from "./prefetched.ts";
 
 export type LogOptions = {
   readonly follow: boolean;
@@ -121,16 +122,6 @@ async function inOrder(
 }
 
 type Chunks = AsyncIterable<Result<OutputChunk, NlError>>;
-
-/** Starts the generator immediately and buffers its first item. */
-function prefetched<T>(items: AsyncGenerator<T>): AsyncIterable<T> {
-  const first = items.next();
-  return {
-    async *[Symbol.asyncIterator]() {
-      for (let item = await first; item.done !== true; item = await items.next()) yield item.value;
-    },
-  };
-}
 
 async function* readChunks(
   client: Reader,

@@ -34,7 +34,8 @@ export const numeric = <Row>(title: string, value: (row: Row) => string): Column
 export const FORMATS = ["table", "wide", "json", "jsonl", "yaml", "name"] as const;
 export type Format = (typeof FORMATS)[number];
 
-export const isJsonFormat = (format: Format): boolean => format === "json" || format === "jsonl";
+export const isJsonFormat = (format: string | null): boolean =>
+  format === "json" || format === "jsonl";
 
 export function outputFormat(invocation: Invocation): Format {
   if (invocation.isSet("quiet")) return "name";

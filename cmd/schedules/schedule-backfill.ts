@@ -1,7 +1,5 @@
 import type { Backfill, Client } from "../../engine/client/client.ts";
-import { mintJobId } from "../../engine/model/ids.ts";
 import { BACKFILL_PARALLEL_MAX } from "../../engine/model/schedule.ts";
-import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { backfillRecord, backfillTimeRecord } from "../../engine/records/schedule-record.ts";
 import type { BackfillTimeRecord } from "../../engine/records/schedule-schema.ts";
 import { runDate } from "../../engine/ui/view/runs/run-text.ts";
@@ -15,6 +13,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withScheduleClient } from "../connection/with-schedule-client.ts";
 import { stepFlag } from "../flows/step-flag.ts";
+import { newId } from "../jobs/new-id.ts";
 import { displayLine } from "../print/display-line.ts";
 import { type Printing, printRecord, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
@@ -58,7 +57,7 @@ export const scheduleBackfill = command({
     return withScheduleClient(io, async (client) => {
       if (invocation.toggle("cancel")) orFail(await client.cancelBackfill(name));
       if (options === null) return report(client, io, await fetchBackfill(client, name));
-      const backfillId = mintJobId((n) => bunRandom().below(n));
+      const backfillId = newId();
       await noteBackfill(client, { name, backfillId, ...options }, world);
       const answer = orFail(await client.backfillSchedule({ name, backfillId, ...options }));
       world.err(effectLines(answer.effects));

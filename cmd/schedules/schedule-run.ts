@@ -1,12 +1,11 @@
 import type { Client } from "../../engine/client/client.ts";
-import { mintJobId } from "../../engine/model/ids.ts";
-import { bunRandom } from "../../engine/node/bun-platform.ts";
 import { alertText } from "../../engine/ui/view/schedule-text.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
+import { newId } from "../jobs/new-id.ts";
 import { readParameters, TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
 import { printRemarksOfJobs } from "./print-remarks.ts";
 import { awaitRun } from "./wait-for-run.ts";
@@ -37,7 +36,7 @@ export const scheduleRun = command({
   positionals: { name: "NAME", min: 1, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
     const name = invocation.first();
-    const jobId = mintJobId((n) => bunRandom().below(n));
+    const jobId = newId();
     const parameters = readParameters(invocation.list("param"));
     const previousResult = invocation.text("previous-result") ?? undefined;
     const unsetPreviousResult = invocation.isSet("unset-previous-result") || undefined;

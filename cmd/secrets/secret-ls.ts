@@ -3,6 +3,7 @@ import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
+import { shortTime } from "../print/short-time.ts";
 
 export const secretLs = command({
   name: "ls",
@@ -15,19 +16,17 @@ export const secretLs = command({
   }),
 });
 
-const updateTime = ({ updatedAt }: Secret): string => new Date(updatedAt).toISOString();
-
 const PRINTING: Printing<Secret> = {
   columns: [
     { title: "NAME", value: ({ name }) => name },
     { title: "USERS", value: ({ users }) => users.join(","), shrinks: true },
-    { title: "SET", value: (secret) => updateTime(secret).slice(0, 16).replace("T", " ") },
+    { title: "SET", value: ({ updatedAt }) => shortTime(updatedAt) },
     { title: "BY", value: ({ principal }) => principal.replace("user/", "") },
   ],
   data: (secret) => ({
     name: secret.name,
     users: secret.users,
-    updatedAt: updateTime(secret),
+    updatedAt: new Date(secret.updatedAt).toISOString(),
     by: secret.principal,
   }),
   name: ({ name }) => name,

@@ -11,6 +11,7 @@ import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { specFlags } from "../jobs/submit/spec-flags.ts";
+import { pairs } from "../jobs/submit/spec-values.ts";
 import type { UploadContext } from "../uploads/uploads.ts";
 
 /** Flags that create a job from a template. */
@@ -43,14 +44,7 @@ export function readType(invocation: Invocation): TypedJob | null {
   return null;
 }
 
-export function readParameters(pairs: readonly string[]): Readonly<Record<string, string>> {
-  const table = pairs.map((pair): readonly [string, string] => {
-    const equals = pair.indexOf("=");
-    if (equals <= 0) throw new UsageError(`"${pair}" is not NAME=VALUE`, "-p NAME=VALUE");
-    return [pair.slice(0, equals), pair.slice(equals + 1)];
-  });
-  return Object.fromEntries(table);
-}
+export const readParameters = (texts: readonly string[]) => pairs("-p", texts, "NAME=VALUE");
 
 /**
  * The spec to run, with the flags applied. `own`, the spec of a job without a template, is read

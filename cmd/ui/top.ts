@@ -5,7 +5,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import { memberCache, openClient } from "../connection/connect.ts";
 import { noteMembers } from "../connection/known-members.ts";
 import { runExecSession, SHELL } from "../jobs/exec-session.ts";
-import { newId } from "../jobs/rerun.ts";
+import { newId } from "../jobs/new-id.ts";
 
 export const top = command({
   name: "top",

@@ -7,6 +7,7 @@ import { command, valueFlag } from "../../cli/command.ts";
 import { knownUsers, newNameNote } from "../../cli/name-notes.ts";
 import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import { programName } from "../../cli/program-name.ts";
+import { shortTime } from "../../print/short-time.ts";
 import { obtainIdentity } from "../obtain-identity.ts";
 import { certificateUser } from "../user-name.ts";
 import { reportPromotion } from "../worker-effects.ts";
@@ -48,7 +49,7 @@ export const certsIssue = command({
       const hint = "free some disk space, then issue a new certificate: --out DIR";
       const { serial, expiresAt } = await obtainIdentity(directory, sign, hint);
       world.out(`${directory}\n`);
-      const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
+      const end = shortTime(expiresAt);
       if (origin !== null) world.err(`issued ${origin}\n`);
       world.err(
         `${user} (${role}), serial ${serial}, expires ${end} UTC.\n` +

@@ -1,12 +1,12 @@
 import type { Client, Job, Node } from "../../../engine/client/client.ts";
 import { plainSpec } from "../../../engine/documents/jobs/plain-spec.ts";
-import { type JobId, mintJobId } from "../../../engine/model/ids.ts";
+import type { JobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { type NodeChange, settingFlags } from "../../../engine/model/node/node-change.ts";
 import { TEST_JOB_NAME } from "../../../engine/model/test-job.ts";
-import { bunRandom } from "../../../engine/node/bun-platform.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { type NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
+import { newId } from "../../jobs/new-id.ts";
 
 type TestJob = {
   /** Null if the cluster has rejected the job. */
@@ -36,7 +36,7 @@ export async function submitTestJob(
   nodeId: string,
   fields: Partial<JobSpec> = {},
 ): Promise<JobId | null> {
-  const jobId = mintJobId((n) => bunRandom().below(n));
+  const jobId = newId();
   const spec = {
     ...plainSpec(["true"]),
     name: TEST_JOB_NAME,

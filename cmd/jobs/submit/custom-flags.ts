@@ -44,7 +44,7 @@ export const customFlags = (invocation: Invocation, world: Caller): readonly Spe
 function envFlags(invocation: Invocation, world: Caller): SpecChange {
   const files = invocation.list("env-file").map((file) => readEnvFile(file, world));
   const given = invocation.list("env").map((one) => withOwnValue(one, world.env));
-  const variables = { ...Object.assign({}, ...files), ...pairs("env", given) };
+  const variables = { ...Object.assign({}, ...files), ...pairs("--env", given) };
   return (spec) => ({ ...spec, env: { ...spec.env, ...variables } });
 }
 

@@ -6,13 +6,13 @@ import { splitJobId } from "../../../engine/documents/returned-records.ts";
 import { isMapping } from "../../../engine/lib/is-mapping.ts";
 import { err, ok, type Result } from "../../../engine/lib/result.ts";
 import { ERROR_CODES } from "../../../engine/model/error-code.ts";
-import { isJobId, mintJobId } from "../../../engine/model/ids.ts";
+import { isJobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
-import { bunRandom } from "../../../engine/node/bun-platform.ts";
 import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
 import { splitLines } from "../../cli/input/read-lines.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
+import { newId } from "../new-id.ts";
 import { parseSpec } from "./spec-file.ts";
 import type { SpecChange } from "./spec-values.ts";
 
@@ -88,7 +88,7 @@ export async function parseLine(
     const { value, written } = (await complete?.document(line, id !== undefined)) ?? line;
     const spec = flags(await parseSpec(value, written));
     await complete?.validated(spec);
-    return ok({ jobId: id ?? mintJobId((n) => bunRandom().below(n)), spec });
+    return ok({ jobId: id ?? newId(), spec });
   } catch (cause) {
     if (cause instanceof NlFailure && isOfLine(cause))
       return err(withHint(cause.error.message, cause.error.hint));

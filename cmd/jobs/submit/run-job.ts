@@ -3,9 +3,8 @@ import { idFromKey, KEY_LENGTH_MAX } from "../../../engine/documents/jobs/id-fro
 import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
 import { commandWarnings } from "../../../engine/documents/value-warnings.ts";
 import { type Warning, warningTexts } from "../../../engine/documents/warnings.ts";
-import { isJobId, type JobId, mintJobId } from "../../../engine/model/ids.ts";
+import { isJobId, type JobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
-import { bunRandom } from "../../../engine/node/bun-platform.ts";
 import { versioned } from "../../../engine/records/versioned.ts";
 import { whenAborted } from "../../cli/input/wait-timeout.ts";
 import { Interrupted, UNREAD } from "../../cli/interrupted.ts";
@@ -22,6 +21,7 @@ import { wantedSpec } from "../../templates/type-flags.ts";
 import { typedSpec } from "../../templates/typed-spec.ts";
 import { Uploads } from "../../uploads/uploads.ts";
 import { cancelOnInterrupt } from "../cancel-on-interrupt.ts";
+import { newId } from "../new-id.ts";
 import { reportEnd } from "../notes/report-end.ts";
 import { BufferedInput } from "./buffered-input.ts";
 import { compareInput } from "./compare-input.ts";
@@ -184,7 +184,7 @@ export function printId(id: JobId, format: Format, world: World): void {
 
 export function chosenId(invocation: Invocation): JobId {
   const given = invocation.text("id");
-  if (given === null) return mintJobId((n) => bunRandom().below(n));
+  if (given === null) return newId();
   if (isJobId(given)) return given;
   throw new UsageError(
     `"${given}" is not a job id`,

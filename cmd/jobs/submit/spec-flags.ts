@@ -78,7 +78,7 @@ function flagChange(entry: FieldEntry, invocation: Invocation): SpecChange {
     return (spec) => withValue(spec, entry, [...(valueIn(spec, entry) as string[]), ...items]);
   }
   if (field.type === "mapping") {
-    const added = pairs(name, invocation.list(name));
+    const added = pairs(`--${name}`, invocation.list(name));
     return (spec) => withValue(spec, entry, { ...(valueIn(spec, entry) as Values), ...added });
   }
   const value = parseValue(entry, name, invocation);

@@ -25,10 +25,14 @@ export function rejection({ field, message, suggestion }: SpecError): NlFailure 
   return nlFailure("invalid_spec", `${where}${message}`, suggestion);
 }
 
-export function pairs(flag: string, texts: readonly string[]): Readonly<Record<string, string>> {
+export function pairs(
+  flag: string,
+  texts: readonly string[],
+  form = "KEY=VALUE",
+): Readonly<Record<string, string>> {
   const table: [string, string][] = texts.map((pair) => {
     const equals = pair.indexOf("=");
-    if (equals <= 0) throw new UsageError(`"${pair}" is not KEY=VALUE`, `--${flag} KEY=VALUE`);
+    if (equals <= 0) throw new UsageError(`"${pair}" is not ${form}`, `${flag} ${form}`);
     return [pair.slice(0, equals), pair.slice(equals + 1)];
   });
   return Object.fromEntries(table);

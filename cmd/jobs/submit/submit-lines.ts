@@ -7,6 +7,7 @@ import { interruptible } from "../../cli/input/wait-timeout.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import { EXIT_FAILED, EXIT_PARTLY_FAILED, reportError } from "../../cli/report-error.ts";
 import type { World } from "../../cli/world.ts";
+import { isJsonFormat } from "../../print/print.ts";
 import { ProgressLine } from "../../print/progress-line.ts";
 import { type Completion, parseLine, type Source } from "./job-lines.ts";
 import { RejectedLines } from "./rejected-lines.ts";
@@ -151,13 +152,13 @@ class Submitting {
     this.#submitted += 1;
     const { world, format } = this.#options;
     if (world.outIsTerminal) this.#progress.clear();
-    world.out(isJson(format) ? `${JSON.stringify(versioned({ line, id }))}\n` : `${id}\n`);
+    world.out(isJsonFormat(format) ? `${JSON.stringify(versioned({ line, id }))}\n` : `${id}\n`);
   }
 
   #reject(line: number, code: string, message: string): void {
     this.#rejected += 1;
     const { world, format } = this.#options;
-    if (isJson(format)) {
+    if (isJsonFormat(format)) {
       this.#progress.clear();
       world.err(`${JSON.stringify({ line, error: { code, message } })}\n`);
     } else this.#rejections.add(line, message);
@@ -172,5 +173,3 @@ class Submitting {
     return `${formatCount(this.#submitted / Math.max(seconds, 0.1))}/s`;
   }
 }
-
-const isJson = (format: string | null): boolean => format === "json" || format === "jsonl";
