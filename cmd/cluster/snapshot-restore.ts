@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import type { NodeId } from "../../engine/model/ids.ts";
-import { createCluster } from "../../engine/node/create-cluster.ts";
+import { createCluster, type NewCluster } from "../../engine/node/create-cluster.ts";
 import type { RestoreSource } from "../../engine/node/restore-cluster.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { certificateUser } from "../access/user-name.ts";
@@ -98,11 +98,7 @@ async function runRestore(invocation: Invocation, world: World): Promise<void> {
   world.err(text);
 }
 
-type RestoredNode = {
-  readonly id: NodeId;
-  readonly rpcAddress: string;
-  readonly httpAddress: string;
-};
+type RestoredNode = NewCluster["nodes"][number];
 
 /** Returns null for a cluster on this machine. */
 function readNodeFlags(invocation: Invocation): readonly RestoredNode[] | null {

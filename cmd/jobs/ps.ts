@@ -20,7 +20,7 @@ import { type JobPage, jobPages } from "./select/job-pages.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
 import { resolveSelection } from "./select/resolve-selection.ts";
-import { hasFilter, jobsOfRun, selectRun } from "./select/run-selection.ts";
+import { hasFilter, jobsOfRun, type RunFinder, selectRun } from "./select/run-selection.ts";
 import { SELECT_ARGS, SELECT_REPEAT, SOME_JOBS, selectionOf } from "./select/selection.ts";
 import { readSortOrder } from "./select/sort-jobs.ts";
 import { RunningUsage } from "./usage/running-usage.ts";
@@ -63,18 +63,7 @@ export const ps = command({
   ),
 });
 
-type Lister = Pick<
-  Client,
-  | "listJobs"
-  | "listNodes"
-  | "getFlow"
-  | "getJob"
-  | "getLiveUsage"
-  | "getRun"
-  | "getSchedule"
-  | "listSchedules"
-  | "whoAmI"
->;
+type Lister = RunFinder & Pick<Client, "getLiveUsage" | "listSchedules" | "whoAmI">;
 
 const WATCH_MILLIS = 2_000;
 /** Rows taken by the header, the footer and the cursor line. */

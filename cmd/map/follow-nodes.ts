@@ -1,14 +1,13 @@
 import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import type { Invocation } from "../cli/invocation.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { followArray } from "./follow-array.ts";
 
 /** Follows an `all_nodes` array, and names the nodes that it left out without being asked to. */
 export async function followNodes(
   client: Client,
   jobId: string,
-  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+  { invocation, world }: CommandContext,
 ): Promise<number> {
   const printing = { inOrder: false, isTagged: true };
   const code = await followArray({ client, invocation, world, jobId, ...printing, cancels: true });

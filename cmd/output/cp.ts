@@ -2,10 +2,9 @@ import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
@@ -69,10 +68,8 @@ export const cp = command({
   }),
 });
 
-type Copying = {
+type Copying = CommandContext & {
   readonly client: Client;
-  readonly invocation: Invocation;
-  readonly world: World;
   readonly path: string;
   readonly latestRuns: boolean;
   /** Undefined to list the files. */

@@ -1,4 +1,4 @@
-import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
+import type { Job, JobSelection } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { CommandContext } from "../../cli/world.ts";
@@ -6,21 +6,16 @@ import { noteLastRun } from "../../schedules/named-run.ts";
 import { jobPages } from "../select/job-pages.ts";
 import { resolveSelection } from "../select/resolve-selection.ts";
 import { checkStepName } from "../select/resolve-step.ts";
-import { selectRun } from "../select/run-selection.ts";
+import { type RunFinder, selectRun } from "../select/run-selection.ts";
 import { isSelection, selectionOf } from "../select/selection.ts";
 import { resolveLatestRun } from "../submit/resolve-job-id.ts";
-
-type Finder = Pick<
-  Client,
-  "listJobs" | "listNodes" | "getFlow" | "getJob" | "getRun" | "getSchedule"
->;
 
 /** A selection is decided among this many of its newest jobs. */
 const CANDIDATES_MAX = 1_000;
 const NAMES_MAX = 5;
 
 /** The job that the command line specifies. A failed element stands for its array. */
-export async function debugTarget(client: Finder, context: CommandContext): Promise<Job> {
+export async function debugTarget(client: RunFinder, context: CommandContext): Promise<Job> {
   const job = await wholeJob(client, await targetId(client, context));
   if (job.elements === undefined) return job;
   const failed = await newestJobs(client, { array: job.id, states: ["failed"] });
@@ -28,7 +23,7 @@ export async function debugTarget(client: Finder, context: CommandContext): Prom
   return element === undefined ? job : wholeJob(client, element.id);
 }
 
-async function targetId(client: Finder, context: CommandContext): Promise<string> {
+async function targetId(client: RunFinder, context: CommandContext): Promise<string> {
   const run = await selectRun(client, context);
   const { invocation, jobs } = run ?? { ...context, jobs: undefined };
   if (run === null) await noteLastRun(client, invocation.text("flow"), context.world);
@@ -37,7 +32,7 @@ async function targetId(client: Finder, context: CommandContext): Promise<string
   return (await resolveLatestRun(client, invocation.first())).id;
 }
 
-async function selectedJob(client: Finder, { invocation, world }: CommandContext): Promise<Job> {
+async function selectedJob(client: RunFinder, { invocation, world }: CommandContext): Promise<Job> {
   const selection = await resolveSelection(client, selectionOf(invocation, world, []), world);
   const jobs = await newestJobs(client, selection);
   if (jobs.length === 0) await checkStepName(client, invocation);
@@ -62,12 +57,12 @@ const distinctNames = (jobs: readonly Job[]): readonly string[] => [
   ...new Set(jobs.map(({ id, array, spec }) => spec?.name || array || id)),
 ];
 
-async function newestJobs(client: Finder, selection: JobSelection): Promise<readonly Job[]> {
+async function newestJobs(client: RunFinder, selection: JobSelection): Promise<readonly Job[]> {
   const pages = jobPages(client, { ...selection, latestRuns: true }, CANDIDATES_MAX);
   return (await Array.fromAsync(pages)).flatMap(({ jobs }) => jobs);
 }
 
-async function wholeJob(client: Finder, id: string): Promise<Job> {
+async function wholeJob(client: RunFinder, id: string): Promise<Job> {
   const { job } = orFail(await client.getJob(id));
   if (job === undefined) throw nlFailure("not_found", `no job has the id ${id}`, "nl ps --all");
   return job;

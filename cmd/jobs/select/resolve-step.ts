@@ -15,7 +15,7 @@ import {
 } from "../../schedules/named-run.ts";
 import { type ResolvedJob, resolveLatestRun } from "../submit/resolve-job-id.ts";
 import { jobPages } from "./job-pages.ts";
-import { runOfWord } from "./run-selection.ts";
+import { type RunFinder, runOfWord } from "./run-selection.ts";
 
 type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 
@@ -38,7 +38,7 @@ type Wanted = {
  * it can be a schedule's name.
  */
 export async function resolveStep(
-  client: Finder & Pick<Client, "listNodes" | "getRun" | "getSchedule">,
+  client: RunFinder,
   wanted: Wanted,
   context: CommandContext,
 ): Promise<ResolvedJob> {

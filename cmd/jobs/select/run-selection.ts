@@ -21,7 +21,7 @@ import { jobPages } from "./job-pages.ts";
 import { resolveSelection } from "./resolve-selection.ts";
 import { SELECT_ARGS, type Selected, selectionOf } from "./selection.ts";
 
-type Finder = Pick<
+export type RunFinder = Pick<
   Client,
   "listJobs" | "listNodes" | "getFlow" | "getJob" | "getRun" | "getSchedule"
 >;
@@ -35,7 +35,7 @@ export type RunSelection = {
 
 /** For a command that selects jobs and takes `--date`. Null if it names no schedule's run. */
 export async function selectRun(
-  client: Finder,
+  client: RunFinder,
   context: CommandContext,
 ): Promise<RunSelection | null> {
   const { invocation } = context;
@@ -55,7 +55,7 @@ export async function selectRun(
 
 /** The latest job of each selected step. `states` is the default of `--state`. */
 export async function jobsOfRun(
-  client: Finder,
+  client: RunFinder,
   { invocation, jobs }: RunSelection,
   {
     world,
@@ -85,7 +85,7 @@ export const hasFilter = (invocation: Invocation): boolean =>
  * run, `onOneJob` receives the run.
  */
 export async function runOfWord(
-  client: Finder,
+  client: RunFinder,
   word: string | undefined,
   context: CommandContext & { readonly onOneJob?: (last: FlowInfo) => void },
 ): Promise<NamedRun | null> {
@@ -112,7 +112,7 @@ export async function runOfWord(
 
 /** The only job of the last run stands for that run once its reruns share its name. */
 async function oneJobNamed(
-  client: Finder,
+  client: RunFinder,
   word: string,
   lastId: string | undefined,
 ): Promise<string | null> {

@@ -204,12 +204,10 @@ export async function idFor(invocation: Invocation, client: Client): Promise<Job
   return idFromKey(`user/${orFail(await client.whoAmI()).user}`, key);
 }
 
-type Following = {
+type Following = CommandContext & {
   readonly client: Client;
   readonly jobId: JobId;
-  readonly world: World;
   readonly output: RunOutput;
-  readonly invocation: Invocation;
 };
 
 /** A job that has already finished is compared first, so that no wrong output is printed. */
