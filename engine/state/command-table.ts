@@ -158,14 +158,16 @@ export const COMMANDS = {
   forgetNode: FORGET_NODE,
   noteMembers: NOTE_MEMBERS,
   setNodeHost: SET_NODE_HOST,
-} as const satisfies { readonly [Case in WireCase]: { readonly wireCase: Case } };
+} as const satisfies { readonly [Case in WireCase]: { readonly wireCase?: Case } };
 
 export type AnyLogCommand = Omit<LogCommand<CommandBody, WireCase>, "encode" | "decode"> & {
   readonly encode?: (body: CommandBody) => unknown;
   readonly decode?: (message: unknown) => CommandBody;
 };
 
-const BY_KIND = new Map<string, unknown>(Object.values(COMMANDS).map((row) => [row.kind, row]));
+const BY_KIND = new Map<string, unknown>(
+  Object.entries(COMMANDS).map(([wireCase, row]) => [row.kind, { ...row, wireCase }]),
+);
 
 /** The compiler cannot see that the row of a body's `kind` accepts that body, hence the cast. */
 export const declarationOf = ({ kind }: CommandBody): AnyLogCommand =>

@@ -14,7 +14,8 @@ export type WireMessage<Case extends WireCase> = Extract<WireKind, { $case: Case
 /** The declaration of one log command. `command-table.ts` lists them all. */
 export type LogCommand<Body extends { readonly kind: string }, Case extends WireCase> = {
   readonly kind: Body["kind"];
-  readonly wireCase: Case;
+  /** Set by the command table from the key of the row, which must be `Case`. */
+  readonly wireCase?: Case;
   /**
    * The feature level that introduced the command. Proposers must check it (`needsLevel` in the
    * API), because a node that does not know a committed command stops applying.
@@ -30,7 +31,7 @@ export type LogCommand<Body extends { readonly kind: string }, Case extends Wire
 /** `encode` may be omitted if the body has the message's fields: protobuf ignores the extra `kind`. */
 type Encoding<Body, Message> = OptionalIf<
   [Plain<Body>] extends [Message] ? true : false,
-  { readonly encode: (body: Body) => Message }
+  { readonly encode: (body: Body) => Frozen<Message> }
 >;
 
 /**
@@ -53,6 +54,9 @@ type Plain<T> =
       : T extends Uint8Array
         ? T
         : { -readonly [Key in keyof T]: Plain<T[Key]> };
+
+/** Protobuf only reads a message, so `encode` need not copy its lists. */
+type Frozen<T> = T extends Uint8Array ? T : { readonly [Key in keyof T]: Frozen<T[Key]> };
 
 const LISTED_MAX = 3;
 

@@ -23,7 +23,6 @@ type AddCredential = {
 
 export const ADD_CREDENTIAL: LogCommand<AddCredential, "addCredential"> = {
   kind: "add-credential",
-  wireCase: "addCredential",
   level: 2,
   decode: (message) => ({
     kind: "add-credential",

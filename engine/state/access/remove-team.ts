@@ -12,7 +12,6 @@ type RemoveTeam = { readonly kind: "remove-team"; readonly name: string };
 
 export const REMOVE_TEAM: LogCommand<RemoveTeam, "removeTeam"> = {
   kind: "remove-team",
-  wireCase: "removeTeam",
   level: TEAM.level,
   describe: ({ name }) => `remove team ${name}`,
   apply: applyRemoveTeam,

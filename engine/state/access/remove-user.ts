@@ -15,7 +15,6 @@ type RemoveUser = { readonly kind: "remove-user"; readonly name: string };
 
 export const REMOVE_USER: LogCommand<RemoveUser, "removeUser"> = {
   kind: "remove-user",
-  wireCase: "removeUser",
   level: 2,
   describe: ({ name }) => `remove user ${name}`,
   apply: applyRemoveUser,

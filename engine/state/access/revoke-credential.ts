@@ -15,7 +15,6 @@ type RevokeCredential = {
 
 export const REVOKE_CREDENTIAL: LogCommand<RevokeCredential, "revokeCredential"> = {
   kind: "revoke-credential",
-  wireCase: "revokeCredential",
   level: 2,
   describe: ({ credentialId }) => `revoke ${credentialId}`,
   apply: applyRevokeCredential,

@@ -18,7 +18,6 @@ type SetTeam = {
 
 export const SET_TEAM: LogCommand<SetTeam, "setTeam"> = {
   kind: "set-team",
-  wireCase: "setTeam",
   level: TEAM.level,
   describe: ({ name, members, adds }) =>
     `${adds ? "add to" : "set"} team ${name}: ${members.join(", ") || "no members"}`,

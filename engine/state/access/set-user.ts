@@ -19,7 +19,6 @@ type SetUser = {
 
 export const SET_USER: LogCommand<SetUser, "setUser"> = {
   kind: "set-user",
-  wireCase: "setUser",
   level: 2,
   encode: ({ name, role, disabled }) => ({ name, role, disabled: disabled ?? undefined }),
   decode: ({ name, role, disabled }) => ({

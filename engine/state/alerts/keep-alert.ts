@@ -17,9 +17,6 @@ export type KeepNote = {
 /** Deletions within this time of a reported one send no message. Each nightly run still sends one. */
 const LOSS_MESSAGE_MILLIS = 20 * 3_600_000;
 
-export const keepNotesToWire = (notes: readonly KeepNote[]): (KeepNote & { lostIds: string[] })[] =>
-  notes.map((note) => ({ ...note, lostIds: [...note.lostIds] }));
-
 /** A note on a deletion counts only if the entry has carried it out. */
 export function applyKeepNotes(
   applying: Applying,

@@ -24,7 +24,7 @@ export type AlertReview = {
   readonly revision: number;
   readonly reviewedIndex: number;
   readonly changes: readonly AlertChange[];
-  readonly deadline?: ExaminedDeadline | undefined;
+  readonly deadline: ExaminedDeadline | undefined;
 };
 
 export type AlertChange = {
@@ -39,12 +39,7 @@ const STATES = ["firing", "resolved", "reminded"] as const;
 
 export const SET_ALERTS: LogCommand<SetAlerts, "setAlerts"> = {
   kind: "set-alerts",
-  wireCase: "setAlerts",
   level: OUTCOMES_LEVEL,
-  encode: ({ reviews, seenIndex }) => ({
-    seenIndex,
-    reviews: reviews.map((one) => ({ ...one, deadline: one.deadline, changes: [...one.changes] })),
-  }),
   decode: ({ reviews, seenIndex }) => ({
     kind: "set-alerts",
     seenIndex,

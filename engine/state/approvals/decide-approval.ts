@@ -21,7 +21,6 @@ type DecideApproval = {
 
 export const DECIDE_APPROVAL: LogCommand<DecideApproval, "decideApproval"> = {
   kind: "decide-approval",
-  wireCase: "decideApproval",
   level: V1_LEVEL,
   describe: ({ jobId, isApproved }) => `${isApproved ? "approve" : "reject"} ${jobId}`,
   apply: applyDecideApproval,

@@ -20,7 +20,6 @@ type FanOut = {
 
 export const FAN_OUT: LogCommand<FanOut, "fanOut"> = {
   kind: "fan-out",
-  wireCase: "fanOut",
   level: PIPELINES_LEVEL,
   describe: ({ jobId, items, error }) =>
     error === "" ? `fan out ${jobId} to ${items.length} elements` : `fail the fan-out of ${jobId}`,

@@ -22,7 +22,6 @@ export type FeedItems = {
 
 export const FEED_ITEMS: LogCommand<FeedItems, "feedItems"> = {
   kind: "feed-items",
-  wireCase: "feedItems",
   level: STORE_LEVEL,
   describe: ({ jobId, items, error }) =>
     error === "" ? `feed ${items.length} items to ${jobId}` : `fail to feed items to ${jobId}`,

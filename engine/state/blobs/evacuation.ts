@@ -33,7 +33,6 @@ type FinishEvacuation = Omit<Evacuation, "id"> & {
 
 export const FINISH_EVACUATION: LogCommand<FinishEvacuation, "finishEvacuation"> = {
   kind: "finish-evacuation",
-  wireCase: "finishEvacuation",
   level: STORE_LEVEL,
   describe: ({ nodeId }) => `finish copying the data of ${nodeId}`,
   apply: applyFinishEvacuation,

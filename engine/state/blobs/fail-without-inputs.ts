@@ -17,7 +17,6 @@ type FailWithoutInputs = {
 
 export const FAIL_WITHOUT_INPUTS: LogCommand<FailWithoutInputs, "failWithoutInputs"> = {
   kind: "fail-without-inputs",
-  wireCase: "failWithoutInputs",
   level: STORE_LEVEL,
   describe: ({ jobs }) => `fail without inputs: ${summarize(jobs, ({ jobId }) => jobId)}`,
   apply: applyFailWithoutInputs,

@@ -12,7 +12,6 @@ type ForgetUploads = { readonly kind: "forget-uploads"; readonly ids: readonly B
 
 export const FORGET_UPLOADS: LogCommand<ForgetUploads, "forgetUploads"> = {
   kind: "forget-uploads",
-  wireCase: "forgetUploads",
   level: STORE_LEVEL,
   decode: ({ ids }) => ({ kind: "forget-uploads", ids: ids.map(parseBlobId) }),
   describe: ({ ids }) => `delete unused uploads: ${ids.length}`,

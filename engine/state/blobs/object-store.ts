@@ -99,11 +99,8 @@ type SetObjectStore = {
 
 export const SET_OBJECT_STORE: LogCommand<SetObjectStore, "setObjectStore"> = {
   kind: "set-object-store",
-  wireCase: "setObjectStore",
   level: STORE_LEVEL,
-  encode: ({ state }) => ({
-    state: state === null ? undefined : { ...state, formerLocations: [...state.formerLocations] },
-  }),
+  encode: ({ state }) => ({ state: state ?? undefined }),
   decode: ({ state }) => ({
     kind: "set-object-store",
     state: state === undefined ? null : { ...state, backupAt: state.backupAt as UnixMillis },

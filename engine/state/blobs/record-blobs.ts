@@ -32,7 +32,6 @@ type RecordBlobs = BlobChanges & { readonly kind: "record-blobs" };
 
 export const RECORD_BLOBS: LogCommand<RecordBlobs, "recordBlobs"> = {
   kind: "record-blobs",
-  wireCase: "recordBlobs",
   level: STORE_LEVEL,
   encode: changesToWire,
   decode: (message) => ({ kind: "record-blobs", ...changesFromWire(message) }),

@@ -1,7 +1,7 @@
 import { type BlobId, type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import { KEEP_ALERT_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import { type NodeId, parseAttemptId } from "../../model/ids.ts";
-import { applyKeepNotes, type KeepNote, keepNotesToWire } from "../alerts/keep-alert.ts";
+import { applyKeepNotes, type KeepNote } from "../alerts/keep-alert.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
@@ -30,16 +30,8 @@ type TrimBlobs = {
 
 export const TRIM_BLOBS: LogCommand<TrimBlobs, "trimBlobs"> = {
   kind: "trim-blobs",
-  wireCase: "trimBlobs",
   level: V1_LEVEL,
-  encode: ({ redundant, copied, trimmed, heldBack, keepNotes = [], ...rest }) => ({
-    ...rest,
-    redundant: [...redundant],
-    copied: [...copied],
-    trimmed: [...trimmed],
-    heldBack: [...heldBack],
-    keepNotes: keepNotesToWire(keepNotes),
-  }),
+  encode: (body) => ({ ...body, keepNotes: body.keepNotes ?? [] }),
   decode: ({ nodeId, redundant, copied, trimmed, keepNotes, ...rest }) => ({
     ...rest,
     kind: "trim-blobs",

@@ -23,7 +23,6 @@ type CreateJoinToken = {
 
 export const CREATE_JOIN_TOKEN: LogCommand<CreateJoinToken, "createJoinToken"> = {
   kind: "create-join-token",
-  wireCase: "createJoinToken",
   level: 1,
   decode: (message) => ({
     kind: "create-join-token",

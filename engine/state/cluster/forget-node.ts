@@ -11,7 +11,6 @@ type ForgetNode = { readonly kind: "forget-node"; readonly nodeId: NodeId };
 
 export const FORGET_NODE: LogCommand<ForgetNode, "forgetNode"> = {
   kind: "forget-node",
-  wireCase: "forgetNode",
   level: 1,
   describe: ({ nodeId }) => `forget ${nodeId}`,
   apply: applyForgetNode,

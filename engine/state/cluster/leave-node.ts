@@ -14,7 +14,6 @@ type LeaveNode = {
 
 export const LEAVE_NODE: LogCommand<LeaveNode, "leaveNode"> = {
   kind: "leave-node",
-  wireCase: "leaveNode",
   level: 1,
   describe: ({ nodeId }) => `decommission ${nodeId}`,
   apply: applyLeaveNode,

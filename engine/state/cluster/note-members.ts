@@ -11,7 +11,6 @@ type NoteMembers = {
 
 export const NOTE_MEMBERS: LogCommand<NoteMembers, "noteMembers"> = {
   kind: "note-members",
-  wireCase: "noteMembers",
   level: 1,
   describe: ({ voters, learners }) =>
     `members are now: ${numbered("voter", voters)}${numbered(", learner", learners)}`,

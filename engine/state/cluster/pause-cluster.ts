@@ -11,7 +11,6 @@ type ResumeCluster = { readonly kind: "resume-cluster" };
 
 export const PAUSE_CLUSTER: LogCommand<PauseCluster, "pauseCluster"> = {
   kind: "pause-cluster",
-  wireCase: "pauseCluster",
   level: MAINTENANCE_LEVEL,
   describe: ({ message }) => `pause the cluster${message && `: ${message}`}`,
   apply: applyPauseCluster,
@@ -19,7 +18,6 @@ export const PAUSE_CLUSTER: LogCommand<PauseCluster, "pauseCluster"> = {
 
 export const RESUME_CLUSTER: LogCommand<ResumeCluster, "resumeCluster"> = {
   kind: "resume-cluster",
-  wireCase: "resumeCluster",
   level: MAINTENANCE_LEVEL,
   describe: () => "resume the cluster",
   apply: applyResumeCluster,

@@ -10,7 +10,6 @@ type RaiseFeatureLevel = { readonly kind: "raise-feature-level"; readonly featur
 
 export const RAISE_FEATURE_LEVEL: LogCommand<RaiseFeatureLevel, "raiseFeatureLevel"> = {
   kind: "raise-feature-level",
-  wireCase: "raiseFeatureLevel",
   level: 1,
   describe: ({ featureLevel }) => `raise the feature level to ${featureLevel}`,
   apply: applyRaiseFeatureLevel,

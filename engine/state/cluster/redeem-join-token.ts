@@ -18,7 +18,6 @@ type RedeemJoinToken = {
 
 export const REDEEM_JOIN_TOKEN: LogCommand<RedeemJoinToken, "redeemJoinToken"> = {
   kind: "redeem-join-token",
-  wireCase: "redeemJoinToken",
   level: 1,
   encode: ({ tokenId, secretHash, node: { seat, ...node } }) => ({
     tokenId,

@@ -6,7 +6,6 @@ type RevokeJoinToken = { readonly kind: "revoke-join-token"; readonly tokenId: s
 
 export const REVOKE_JOIN_TOKEN: LogCommand<RevokeJoinToken, "revokeJoinToken"> = {
   kind: "revoke-join-token",
-  wireCase: "revokeJoinToken",
   level: 1,
   describe: ({ tokenId }) => `revoke join token ${tokenId}`,
   apply: applyRevokeJoinToken,

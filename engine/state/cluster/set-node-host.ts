@@ -13,7 +13,6 @@ type SetNodeHost = {
 
 export const SET_NODE_HOST: LogCommand<SetNodeHost, "setNodeHost"> = {
   kind: "set-node-host",
-  wireCase: "setNodeHost",
   level: NODE_HOST.level,
   describe: ({ nodeId, destination }) => `set the host of ${nodeId} to ${destination}`,
   apply: applySetNodeHost,

@@ -14,7 +14,6 @@ type SetRaftRole = {
 
 export const SET_RAFT_ROLE: LogCommand<SetRaftRole, "setSeat"> = {
   kind: "set-seat",
-  wireCase: "setSeat",
   level: 1,
   decode: ({ nodeId, seat, isPromoted }) => ({
     kind: "set-seat",

@@ -65,7 +65,6 @@ type SetJobDefaults = DefaultChanges & { readonly kind: "set-job-defaults" };
 
 export const SET_JOB_DEFAULTS: LogCommand<SetJobDefaults, "setJobDefaults"> = {
   kind: "set-job-defaults",
-  wireCase: "setJobDefaults",
   level: STORE_LEVEL,
   describe: () => "set the job defaults",
   apply: (applying, changes) => {

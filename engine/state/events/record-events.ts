@@ -32,7 +32,6 @@ const RESOLUTIONS: Readonly<Record<string, string>> = {
 
 export const RECORD_EVENTS: LogCommand<RecordEvents, "recordEvents"> = {
   kind: "record-events",
-  wireCase: "recordEvents",
   level: EVENTS_LEVEL,
   describe: ({ term, nodes }) => {
     const statuses = nodes.map(({ nodeId, status }) => `${nodeId} ${status}`);

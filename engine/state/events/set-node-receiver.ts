@@ -18,7 +18,6 @@ type SetNodeReceiver = {
 
 export const SET_NODE_RECEIVER: LogCommand<SetNodeReceiver, "setNodeReceiver"> = {
   kind: "set-node-receiver",
-  wireCase: "setNodeReceiver",
   level: EVENTS_LEVEL,
   // The URL may contain a token.
   describe: ({ to }) => `${to === "" ? "remove" : "set"} the receiver of node alerts`,

@@ -35,7 +35,6 @@ type SubmitFlow = {
 
 export const SUBMIT_FLOW: LogCommand<SubmitFlow, "submitFlow"> = {
   kind: "submit-flow",
-  wireCase: "submitFlow",
   level: 3,
   encode: ({ flow, mayUseAll }) => ({ ...flowToWire(flow), mayUseAll }),
   decode: (message) => ({

@@ -12,7 +12,6 @@ type TimeOutFlow = { readonly kind: "time-out-flow"; readonly flowId: string };
 
 export const TIME_OUT_FLOW: LogCommand<TimeOutFlow, "timeOutFlow"> = {
   kind: "time-out-flow",
-  wireCase: "timeOutFlow",
   level: PIPELINES_LEVEL,
   describe: ({ flowId }) => `time out flow ${flowId}`,
   apply: applyTimeOutFlow,

@@ -14,7 +14,6 @@ type CancelJob = { readonly kind: "cancel-job"; readonly jobId: JobId };
 
 export const CANCEL_JOB: LogCommand<CancelJob, "cancelJob"> = {
   kind: "cancel-job",
-  wireCase: "cancelJob",
   level: 1,
   describe: ({ jobId }) => `cancel ${jobId}`,
   apply: cancelForUser,

@@ -1,6 +1,6 @@
 import { LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
-import { applyKeepNotes, type KeepNote, keepNotesToWire } from "../alerts/keep-alert.ts";
+import { applyKeepNotes, type KeepNote } from "../alerts/keep-alert.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { evictTombstones } from "../lineage/evict-tombstones.ts";
@@ -24,14 +24,8 @@ const RULES = ["age", "room", "request"] as const satisfies readonly ExpiryRule[
 
 export const COLLECT_JOBS: LogCommand<CollectJobs, "collectJobs"> = {
   kind: "collect-jobs",
-  wireCase: "collectJobs",
   level: 2,
-  encode: ({ jobIds, rule, flowIds = [], keepNotes = [] }) => ({
-    jobIds: [...jobIds],
-    rule,
-    flowIds: [...flowIds],
-    keepNotes: keepNotesToWire(keepNotes),
-  }),
+  encode: (body) => ({ ...body, flowIds: body.flowIds ?? [], keepNotes: body.keepNotes ?? [] }),
   decode: ({ jobIds, rule, flowIds, keepNotes }) => ({
     kind: "collect-jobs",
     jobIds: jobIds as JobId[],

@@ -14,7 +14,6 @@ type DropDeadLetters = { readonly kind: "drop-dead-letters"; readonly jobIds: re
 
 export const DROP_DEAD_LETTERS: LogCommand<DropDeadLetters, "dropDeadLetters"> = {
   kind: "drop-dead-letters",
-  wireCase: "dropDeadLetters",
   level: 3,
   describe: ({ jobIds }) => `drop dead letters ${summarize(jobIds, String)}`,
   apply: applyDropDeadLetters,

@@ -9,7 +9,6 @@ type HoldJob = { readonly kind: "hold-job"; readonly jobId: JobId };
 
 export const HOLD_JOB: LogCommand<HoldJob, "holdJob"> = {
   kind: "hold-job",
-  wireCase: "holdJob",
   level: 3,
   describe: ({ jobId }) => `hold ${jobId}`,
   apply: applyHoldJob,
@@ -19,7 +18,6 @@ type ReleaseJob = { readonly kind: "release-job"; readonly jobId: JobId };
 
 export const RELEASE_JOB: LogCommand<ReleaseJob, "releaseJob"> = {
   kind: "release-job",
-  wireCase: "releaseJob",
   level: 3,
   describe: ({ jobId }) => `release ${jobId}`,
   apply: applyReleaseJob,

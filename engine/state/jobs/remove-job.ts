@@ -10,7 +10,6 @@ type RemoveJob = { readonly kind: "remove-job"; readonly jobId: JobId };
 
 export const REMOVE_JOB: LogCommand<RemoveJob, "removeJob"> = {
   kind: "remove-job",
-  wireCase: "removeJob",
   level: 2,
   describe: ({ jobId }) => `remove ${jobId}`,
   apply: applyRemoveJob,

@@ -39,7 +39,6 @@ type SubmitJobs = {
 
 export const SUBMIT_JOBS: LogCommand<SubmitJobs, "submitJobs"> = {
   kind: "submit-jobs",
-  wireCase: "submitJobs",
   level: 1,
   encode: ({ jobs, mayUseAll }) => ({
     jobs: jobs.map(submittedToWire),

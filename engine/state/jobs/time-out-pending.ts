@@ -13,7 +13,6 @@ type TimeOutPending = {
 
 export const TIME_OUT_PENDING: LogCommand<TimeOutPending, "timeOutPending"> = {
   kind: "time-out-pending",
-  wireCase: "timeOutPending",
   level: PIPELINES_LEVEL,
   describe: ({ jobs }) => `time out pending ${summarize(jobs, ({ jobId }) => jobId)}`,
   apply: applyTimeOutPending,

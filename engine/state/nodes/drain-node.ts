@@ -20,7 +20,6 @@ export const NO_DEADLINE = 8.64e15 as UnixMillis;
 
 export const DRAIN_NODE: LogCommand<DrainNode, "drainNode"> = {
   kind: "drain-node",
-  wireCase: "drainNode",
   level: 1,
   describe: describeDrain,
   apply: applyDrainNode,

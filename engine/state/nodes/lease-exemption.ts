@@ -50,7 +50,6 @@ type EndExemption = {
 
 export const END_EXEMPTION: LogCommand<EndExemption, "endExemption"> = {
   kind: "end-exemption",
-  wireCase: "endExemption",
   level: V1_LEVEL,
   describe: ({ nodeId }) => `end the lease exemption of ${nodeId}`,
   apply: (applying, { nodeId, index }) => {

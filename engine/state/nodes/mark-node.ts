@@ -21,7 +21,6 @@ type MarkNode = {
 
 export const MARK_NODE: LogCommand<MarkNode, "markNode"> = {
   kind: "mark-node",
-  wireCase: "markNode",
   level: 1,
   decode: ({ nodeId, liveness }) => ({
     kind: "mark-node",
@@ -40,7 +39,6 @@ type LoseAttempts = {
 
 export const LOSE_ATTEMPTS: LogCommand<LoseAttempts, "loseAttempts"> = {
   kind: "lose-attempts",
-  wireCase: "loseAttempts",
   level: V1_LEVEL,
   describe: ({ nodeId, attemptIds }) => `lose ${summarize(attemptIds, String)} on ${nodeId}`,
   apply: applyLoseAttempts,

@@ -15,7 +15,6 @@ type RegisterNodeBody = { readonly kind: "register-node"; readonly node: Registe
 
 export const REGISTER_NODE: LogCommand<RegisterNodeBody, "registerNode"> = {
   kind: "register-node",
-  wireCase: "registerNode",
   level: 1,
   encode: ({ node }) => registerToWire(node),
   decode: (message) => ({ kind: "register-node", node: registerFromWire(message) }),

@@ -12,7 +12,6 @@ type UndrainNode = {
 
 export const UNDRAIN_NODE: LogCommand<UndrainNode, "undrainNode"> = {
   kind: "undrain-node",
-  wireCase: "undrainNode",
   level: 1,
   describe: ({ nodeId }) => `undrain ${nodeId}`,
   apply: applyUndrainNode,

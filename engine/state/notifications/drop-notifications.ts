@@ -13,9 +13,8 @@ type DropNotifications = {
 
 export const DROP_NOTIFICATIONS: LogCommand<DropNotifications, "dropNotices"> = {
   kind: "drop-notices",
-  wireCase: "dropNotices",
   level: 3,
-  encode: ({ ids, mail }) => ({ ids: [...ids], mail }),
+  encode: ({ ids, mail }) => ({ ids, mail }),
   describe: ({ ids }) => `drop notifications ${summarize(ids, String)}`,
   apply: applyDropNotifications,
 };

@@ -23,7 +23,6 @@ type RecordDelivery = {
 
 export const RECORD_DELIVERY: LogCommand<RecordDelivery, "recordDelivery"> = {
   kind: "record-delivery",
-  wireCase: "recordDelivery",
   level: PIPELINES_LEVEL,
   describe: ({ host, problem }) =>
     `record a ${problem === "" ? "successful" : "failed"} notification to ${host}`,

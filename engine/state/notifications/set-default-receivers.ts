@@ -16,7 +16,6 @@ type SetDefaultReceivers = {
 
 export const SET_DEFAULT_RECEIVERS: LogCommand<SetDefaultReceivers, "setDefaultReceivers"> = {
   kind: "set-default-receivers",
-  wireCase: "setDefaultReceivers",
   level: DEFAULT_RECEIVERS.level,
   // A URL may contain a token.
   describe: ({ receivers }) => `${receivers.length === 0 ? "remove" : "set"} the default receivers`,

@@ -15,7 +15,6 @@ type SetQuota = {
 
 export const SET_QUOTA: LogCommand<SetQuota, "setQuota"> = {
   kind: "set-quota",
-  wireCase: "setQuota",
   level: 3,
   describe: ({ user }) => `set the quota of ${user}`,
   apply: applySetQuota,

@@ -18,7 +18,6 @@ type SetResource = SharedChange & {
 
 export const SET_RESOURCE: LogCommand<SetResource, "setResource"> = {
   kind: "set-resource",
-  wireCase: "setResource",
   level: STORE_LEVEL,
   describe: ({ name }) => `set the resource ${name}`,
   apply: applySetResource,

@@ -11,7 +11,6 @@ type MaintainRuns = { readonly kind: "maintain-runs" };
 
 export const MAINTAIN_RUNS: LogCommand<MaintainRuns, "maintainRuns"> = {
   kind: "maintain-runs",
-  wireCase: "maintainRuns",
   level: RUN_RECORDS_LEVEL,
   describe: () => "maintain the records of scheduled runs",
   apply: applyMaintainRuns,

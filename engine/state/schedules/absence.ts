@@ -19,7 +19,6 @@ export type NoteAbsence = {
 
 export const NOTE_ABSENCE: LogCommand<NoteAbsence, "noteAbsence"> = {
   kind: "note-absence",
-  wireCase: "noteAbsence",
   level: DEFERRAL_LEVEL,
   describe: ({ name, awaited }) => `schedule ${name} waits for ${awaited || "no node"}`,
   apply: applyNoteAbsence,

@@ -34,7 +34,6 @@ export type AdvanceBackfill = {
 
 export const ADVANCE_BACKFILL: LogCommand<AdvanceBackfill, "advanceBackfill"> = {
   kind: "advance-backfill",
-  wireCase: "advanceBackfill",
   level: PIPELINES_LEVEL,
   encode: (body) => ({
     ...body,

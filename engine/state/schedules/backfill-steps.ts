@@ -35,7 +35,6 @@ export type PlanBackfillRun = (
 
 export const BACKFILL_STEPS: LogCommand<BackfillSteps, "backfillSteps"> = {
   kind: "backfill-steps",
-  wireCase: "backfillSteps",
   level: V1_LEVEL,
   encode: ({ rerun, ...body }) => ({
     ...body,

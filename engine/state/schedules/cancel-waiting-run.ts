@@ -20,7 +20,6 @@ type CancelWaitingRun = {
 
 export const CANCEL_WAITING_RUN: LogCommand<CancelWaitingRun, "cancelWaitingRun"> = {
   kind: "cancel-waiting-run",
-  wireCase: "cancelWaitingRun",
   level: NEEDS_LEVEL,
   describe: ({ name }) => `cancel a waiting run of schedule ${name}`,
   apply: applyCancelWaitingRun,

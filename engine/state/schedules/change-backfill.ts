@@ -22,17 +22,13 @@ type StartBackfill = {
 
 export const START_BACKFILL: LogCommand<StartBackfill, "startBackfill"> = {
   kind: "start-backfill",
-  wireCase: "startBackfill",
   level: PIPELINES_LEVEL,
   encode: ({ name, revision, plan: { when, exceptions, ...plan } }) => ({
     name,
     revision,
     ...plan,
     ...whenToWire(when),
-    exceptions: exceptions && {
-      skipped: [...exceptions.skipped],
-      repeated: [...exceptions.repeated],
-    },
+    exceptions,
   }),
   decode: ({ name, revision, cron, everyMillis, at, ...plan }) => ({
     kind: "start-backfill",
@@ -59,7 +55,6 @@ type CancelBackfill = {
 
 export const CANCEL_BACKFILL: LogCommand<CancelBackfill, "cancelBackfill"> = {
   kind: "cancel-backfill",
-  wireCase: "cancelBackfill",
   level: PIPELINES_LEVEL,
   describe: ({ name }) => `cancel the backfill of schedule ${name}`,
   apply: applyCancelBackfill,

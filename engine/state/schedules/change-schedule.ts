@@ -17,7 +17,6 @@ type RemoveSchedule = {
 
 export const REMOVE_SCHEDULE: LogCommand<RemoveSchedule, "removeSchedule"> = {
   kind: "remove-schedule",
-  wireCase: "removeSchedule",
   level: 3,
   describe: ({ name }) => `remove schedule ${name}`,
   apply: applyRemoveSchedule,
@@ -32,7 +31,6 @@ type PauseSchedule = {
 
 export const PAUSE_SCHEDULE: LogCommand<PauseSchedule, "pauseSchedule"> = {
   kind: "pause-schedule",
-  wireCase: "pauseSchedule",
   level: 3,
   describe: ({ name, paused }) => `${paused ? "pause" : "resume"} schedule ${name}`,
   apply: applyPauseSchedule,

@@ -77,13 +77,11 @@ const CAUSES = ["due", "waiting", "asked", "needs"] as const;
 
 export const FIRE_SCHEDULE: LogCommand<FireSchedule, "fireSchedule"> = {
   kind: "fire-schedule",
-  wireCase: "fireSchedule",
   level: 3,
   encode: (body) => ({
     ...body,
     nextAt: body.nextAt ?? undefined,
     missedAt: body.missedAt ?? undefined,
-    jobIds: [...body.jobIds],
     jobs: (body.jobs ?? []).map(scheduledToWire),
     needs: (body.needs ?? []).map((one) => ({ ...one, at: one.at ?? undefined })),
   }),

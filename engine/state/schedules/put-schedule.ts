@@ -64,7 +64,6 @@ export type PutSchedule = InProject & {
 
 export const PUT_SCHEDULE: LogCommand<PutSchedule, "putSchedule"> = {
   kind: "put-schedule",
-  wireCase: "putSchedule",
   level: 3,
   encode: putToWire,
   decode: putFromWire,

@@ -19,7 +19,6 @@ type RejectDelivery = {
 
 export const REJECT_DELIVERY: LogCommand<RejectDelivery, "rejectDelivery"> = {
   kind: "reject-delivery",
-  wireCase: "rejectDelivery",
   level: MAINTENANCE_LEVEL,
   describe: ({ name, detail }) => `reject a delivery to schedule ${name}: ${detail}`,
   apply: applyRejectDelivery,

@@ -29,7 +29,6 @@ type StartDelivery = {
 
 export const START_DELIVERY: LogCommand<StartDelivery, "startDelivery"> = {
   kind: "start-delivery",
-  wireCase: "startDelivery",
   level: V1_LEVEL,
   encode: (command) => ({ ...command, body: asBuffer(command.body) }),
   decode: (message) => ({ kind: "start-delivery", ...message }) as StartDelivery,

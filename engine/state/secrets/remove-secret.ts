@@ -12,7 +12,6 @@ type RemoveSecret = {
 
 export const REMOVE_SECRET: LogCommand<RemoveSecret, "removeSecret"> = {
   kind: "remove-secret",
-  wireCase: "removeSecret",
   level: 2,
   describe: ({ name }) => `remove secret ${name}`,
   apply: applyRemoveSecret,

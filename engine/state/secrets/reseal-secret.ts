@@ -14,7 +14,6 @@ type ResealSecret = {
 
 export const RESEAL_SECRET: LogCommand<ResealSecret, "resealSecret"> = {
   kind: "reseal-secret",
-  wireCase: "resealSecret",
   level: 3,
   describe: ({ name }) => `re-encrypt secret ${name}`,
   apply: applyResealSecret,

@@ -19,7 +19,6 @@ type SetSecret = {
 
 export const SET_SECRET: LogCommand<SetSecret, "setSecret"> = {
   kind: "set-secret",
-  wireCase: "setSecret",
   level: 2,
   describe: ({ name }) => `set secret ${name}`,
   apply: applySetSecret,

@@ -11,10 +11,7 @@ type ReserveSlurmIds = { readonly kind: "reserve-slurm-ids"; readonly count: num
 
 export const RESERVE_SLURM_IDS: LogCommand<ReserveSlurmIds, "reserveSlurmIds"> = {
   kind: "reserve-slurm-ids",
-  wireCase: "reserveSlurmIds",
   level: V1_LEVEL,
-  encode: (body) => body,
-  decode: ({ count }) => ({ kind: "reserve-slurm-ids", count }),
   describe: ({ count }) => `reserve Slurm ids: ${count}`,
   apply: applyReserveSlurmIds,
 };

@@ -15,7 +15,6 @@ type PutTemplate = SharedChange & {
 
 export const PUT_TEMPLATE: LogCommand<PutTemplate, "putTemplate"> = {
   kind: "put-template",
-  wireCase: "putTemplate",
   level: 3,
   describe: ({ name }) => `put template ${name}`,
   apply: applyPutTemplate,

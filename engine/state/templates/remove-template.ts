@@ -8,7 +8,6 @@ type RemoveTemplate = { readonly kind: "remove-template"; readonly name: string 
 
 export const REMOVE_TEMPLATE: LogCommand<RemoveTemplate, "removeTemplate"> = {
   kind: "remove-template",
-  wireCase: "removeTemplate",
   level: 3,
   describe: ({ name }) => `remove template ${name}`,
   apply: applyRemoveTemplate,

@@ -16,7 +16,6 @@ type RecordUploadList = {
 
 export const RECORD_UPLOAD_LIST: LogCommand<RecordUploadList, "recordUploadList"> = {
   kind: "record-upload-list",
-  wireCase: "recordUploadList",
   level: DIVIDED_UPLOADS_LEVEL,
   decode: ({ id, archives }) => ({
     kind: "record-upload-list",

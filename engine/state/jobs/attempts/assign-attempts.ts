@@ -25,7 +25,6 @@ type AssignAttempts = {
 
 export const ASSIGN_ATTEMPTS: LogCommand<AssignAttempts, "assignAttempts"> = {
   kind: "assign-attempts",
-  wireCase: "assignAttempts",
   level: 1,
   encode: ({ assignments }) => ({
     assignments: assignments.map((one) => ({ ...one, ahead: one.isAhead === true })),

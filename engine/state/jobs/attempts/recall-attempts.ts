@@ -11,7 +11,6 @@ type RecallAttempts = {
 
 export const RECALL_ATTEMPTS: LogCommand<RecallAttempts, "recallAttempts"> = {
   kind: "recall-attempts",
-  wireCase: "recallAttempts",
   level: STORE_LEVEL,
   describe: ({ attemptIds }) => `recall ${summarize(attemptIds, (id) => id)}`,
   apply: applyRecallAttempts,

@@ -33,7 +33,6 @@ type ReportAttempts = {
 
 export const REPORT_ATTEMPTS: LogCommand<ReportAttempts, "reportAttempts"> = {
   kind: "report-attempts",
-  wireCase: "reportAttempts",
   level: 1,
   encode: ({ reports }) => ({ reports: reports.map(reportToWire) }),
   decode: ({ reports }) => ({ kind: "report-attempts", reports: reports.map(reportFromWire) }),

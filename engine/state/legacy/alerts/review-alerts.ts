@@ -18,7 +18,6 @@ type ReviewAlerts = {
 
 export const REVIEW_ALERTS: LogCommand<ReviewAlerts, "reviewAlerts"> = {
   kind: "review-alerts",
-  wireCase: "reviewAlerts",
   level: PIPELINES_LEVEL,
   encode: ({ names, deadlines = [] }) => ({ names: [...names], deadlines: [...deadlines] }),
   decode: ({ names, deadlines }) => ({
