@@ -27,8 +27,8 @@ export const ABSENCE_MUTANTS: readonly Mutant[] = [
   mutant("AB2", "a deferred time is never stuck", {
     tests: EXAMPLES,
     file: "engine/state/alerts/job-waits.ts",
-    find: "(isOwed || ",
-    replace: "(",
+    find: "return isOwed || ",
+    replace: "return ",
   }),
   mutant("AB3", "a deferred time starts although a newer one is due", {
     tests: EXAMPLES,

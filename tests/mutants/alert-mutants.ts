@@ -14,8 +14,8 @@ const mutant = (id: string, what: string, edit: Edit): Mutant => ({
 export const ALERT_MUTANTS: readonly Mutant[] = [
   mutant("AL1", "no alert ever begins", {
     file: DUE_ALERTS,
-    find: "if (detail !== undefined) changes.push(",
-    replace: "if (false) changes.push(",
+    find: "changes.push(...beginnings(watched, late));",
+    replace: "",
   }),
   mutant("AL2", "every schedule is stuck", {
     file: DUE_ALERTS,

@@ -169,8 +169,8 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   }),
   node("N50", "an active alert begins again at every review", {
     file: "engine/leader/schedules/due-alerts.ts",
-    find: "health.alerts.some((one) => one.kind === kind) ? undefined : find()",
-    replace: "find()",
+    find: "health.alerts.some((one) => one.kind === kind) ? undefined : find(watched)",
+    replace: "find(watched)",
   }),
   node("N51", "the alerts of a removed schedule never end", {
     file: "engine/state/alerts/watch-schedule.ts",

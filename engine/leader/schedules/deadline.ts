@@ -41,13 +41,11 @@ export function examineDeadline(watched: Watched, clockAt: UnixMillis): Examinat
   const { doneBy = "", doneFrom, timezone } = schedule;
   const first = nextDeadline(watched);
   if (first > clockAt) return undefined;
-  const at = lastOf(daily(schedule, doneBy), clockAt);
-  const dueAt = lastDueTime(watched, {
-    from: lastOf(daily(schedule, doneBy), first - 1),
-    until: at,
-  });
+  const deadlines = daily(schedule, doneBy);
+  const at = lastOf(deadlines, clockAt);
+  const dueAt = lastDueTime(watched, lastOf(deadlines, first - 1), at);
   if (dueAt === undefined) return { deadline: { from: 0, lateAt: 0, ...health.deadline, at } };
-  const owedAt = nextInstant(daily(schedule, doneBy), dueAt) ?? at;
+  const owedAt = nextInstant(deadlines, dueAt) ?? at;
   const opening = lastOf(daily(schedule, doneFrom ?? "00:00"), dueAt);
   const from =
     doneFrom === undefined ? Math.min(opening, Math.max(0, owedAt - WINDOW_MILLIS)) : opening;
@@ -99,10 +97,8 @@ const lastOf = (timing: Timing, until: number): number =>
 const isDue = ({ cause }: ScheduledRun): boolean => cause !== "manual" && cause !== "webhook";
 
 /** The calendar has only the times since the last edit, and records have the earlier ones. */
-function lastDueTime(
-  { view, schedule, health }: Watched,
-  { from, until }: { readonly from: number; readonly until: number },
-): UnixMillis | undefined {
+function lastDueTime(watched: Watched, from: number, until: number): UnixMillis | undefined {
+  const { view, schedule, health } = watched;
   const since = Math.max(from, health.watchedSince);
   const last = lastOf(schedule, until - 1) as UnixMillis;
   const at = last >= Math.max(since, schedule.startsAt) && recordedTime(view, schedule, last);

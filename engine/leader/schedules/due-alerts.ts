@@ -69,22 +69,12 @@ export function reviewSchedule(watched: Watched, clockAt: UnixMillis): AlertRevi
   const { deadline, late } = examineDeadline(watched, clockAt) ?? {};
   const examined = { ...watched, health: { ...health, deadline: deadline ?? health.deadline } };
   const changes: AlertChange[] = [];
-  const begin = (kind: AlertKind, find: () => string | undefined, jobId = ""): void => {
-    const detail = health.alerts.some((one) => one.kind === kind) ? undefined : find();
-    if (detail !== undefined) changes.push({ kind, state: "firing", detail, jobId });
-  };
   const alerts = health.alerts.filter((alert) => {
     const detail = resolution(examined, alert);
     if (detail) changes.push({ kind: alert.kind, state: "resolved", detail, jobId: "" });
     return !detail;
   });
-  for (const { kind, detail, jobId } of unreportedIncidents(health)) {
-    if (kind === "leftovers") changes.push({ kind, state: "firing", detail, jobId: "" });
-    else begin(kind, () => detail, jobId);
-  }
-  for (const [kind, check] of Object.entries(CONDITIONS))
-    begin(kind as AlertKind, () => check(watched));
-  begin("done_by", () => late);
+  changes.push(...beginnings(watched, late));
   for (const { kind, detail } of dueReminders({ ...watched, health: { ...health, alerts } }))
     changes.push({ kind, state: "reminded", detail, jobId: "" });
   const { id: name, revision } = schedule;
@@ -105,6 +95,16 @@ export function nextReviewAt(watched: Watched): number {
     noSuccessForMillis > 0 && !paused ? successOwedSince(watched) + noSuccessForMillis : Infinity,
     nextDeadline(watched),
   );
+}
+
+function* beginnings(watched: Watched, late: string | undefined): Generator<AlertChange> {
+  const { health } = watched;
+  for (const { kind, detail, jobId } of unreportedIncidents(health))
+    yield { kind, state: "firing", detail, jobId: kind === "leftovers" ? "" : jobId };
+  for (const [kind, find] of Object.entries({ ...CONDITIONS, done_by: () => late })) {
+    const detail = health.alerts.some((one) => one.kind === kind) ? undefined : find(watched);
+    if (detail) yield { kind: kind as AlertKind, state: "firing", detail, jobId: "" };
+  }
 }
 
 function resolution(watched: Watched, alert: Alert): string | false {

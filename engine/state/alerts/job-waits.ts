@@ -1,8 +1,12 @@
+import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { tasksOf } from "../runs/run-attempts.ts";
+import type { FireSchedule } from "../schedules/fire-schedule.ts";
 import type { Schedule } from "../schedules/schedule.ts";
 import { lastStartOf, scheduleJobs } from "./schedule-jobs.ts";
 
@@ -28,22 +32,24 @@ export function jobWaits(view: ClusterView, schedule: Schedule, now: number): re
   );
 }
 
-/** Whether nothing runs, and a job or a deferred time from before `since` waits for a node. */
-export function hasLackedNode(
-  view: ClusterView,
-  schedule: Schedule,
-  { since, now }: { readonly since: number; readonly now: number },
-): boolean {
-  const waits = jobWaits(view, schedule, now);
-  const isOwed = (schedule.absence?.owedSince ?? since) < since;
+/**
+ * Whether a time is due while nothing runs, and an earlier job or deferred time waits for a node.
+ * Call before the overlap policy applies.
+ */
+export function isStarved(applying: Applying, schedule: Schedule, command: FireSchedule): boolean {
+  const { state, at } = applying;
+  const { cause, instant, jobIds } = command;
+  if (state.featureLevel < OUTCOMES_LEVEL || cause !== "due" || jobIds.length === 0) return false;
+  // The previous run has not had a whole period in which to start.
+  if (pausedMillis(state, schedule.lastAt, at) > 0) return false;
+  const waits = jobWaits(state, schedule, at);
+  if (waits.some(({ kind }) => kind === "running")) return false;
+  const isOwed = (schedule.absence?.owedSince ?? instant) < instant;
   // The elements of a working array wait for a moment after each other.
   const lacksNode = (job: Job): boolean =>
-    job.submittedAt < since &&
-    (!job.links?.elements || lastStartOf(view, job) === null || hasStoppedNode(view, job));
-  return (
-    !waits.some(({ kind }) => kind === "running") &&
-    (isOwed || waits.some(({ kind, job }) => kind === "node" && lacksNode(job)))
-  );
+    job.submittedAt < instant &&
+    (!job.links?.elements || lastStartOf(state, job) === null || hasStoppedNode(state, job));
+  return isOwed || waits.some(({ kind, job }) => kind === "node" && lacksNode(job));
 }
 
 /** The node of the job's last attempt, if that node is lost. */

@@ -1,8 +1,8 @@
 import { KEEP_ALERT_LEVEL, NEWEST_FILES_LEVEL } from "../../model/feature-level.ts";
 import type { Applying } from "../applying.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
-import { changeAlert } from "./change-alert.ts";
-import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
+import { healthOf, updateHealth } from "./schedule-health.ts";
+import { applyAlertChange } from "./set-alerts.ts";
 
 /** What an entry means for the kept runs of one schedule. The leader knows which runs are kept. */
 export type KeepNote = {
@@ -42,14 +42,12 @@ function applyKeepNote(applying: Applying, schedule: Schedule, note: KeepNote): 
   const hadLoss = active !== undefined && keepLostAt >= active.since;
   const isUrgent = note.isUrgent === true && state.featureLevel >= NEWEST_FILES_LEVEL;
   const reportsLoss = isLoss && (!hadLoss || isUrgent || at - keepLostAt >= LOSS_MESSAGE_MILLIS);
-  const alert = { kind: "keep", since: active?.since ?? at, detail } as const;
   const isCurrent = isLoss || !hadLoss;
-  applying.put(SCHEDULE_HEALTH, {
-    ...health,
-    alerts: health.alerts.map((one) => (one === active && isCurrent ? alert : one)),
+  updateHealth(applying, schedule, {
+    alerts: health.alerts.map((one) => (one === active && isCurrent ? { ...one, detail } : one)),
     keepAtRiskAt: at,
     ...(reportsLoss && { keepLostAt: at }),
   });
   if (active === undefined || reportsLoss)
-    changeAlert(applying, schedule, { ...alert, schedule: schedule.id, state: "firing" });
+    applyAlertChange(applying, schedule, { kind: "keep", state: "firing", detail, jobId: "" });
 }

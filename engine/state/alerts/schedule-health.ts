@@ -11,6 +11,7 @@ import {
 } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertKind, MissKind } from "../../model/schedule.ts";
+import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { HELD_WORK, type HeldWork } from "../legacy/alerts/held-work-field.ts";
 import type { Schedule } from "../schedules/schedule.ts";
@@ -88,7 +89,7 @@ export type ExaminedDeadline = {
   readonly lateAt: number;
 };
 
-export const ALERT_KIND_FIELD = choice<AlertKind>({
+const ALERT_KIND_FIELD = choice<AlertKind>({
   missed: 0,
   refused: 1,
   stuck: 2,
@@ -148,13 +149,17 @@ export const healthOf = (view: ClusterView, name: string, now: UnixMillis): Sche
     alerts: [],
   };
 
+export const updateHealth = (
+  applying: Applying,
+  { id }: Schedule,
+  change: Partial<ScheduleHealth>,
+) => applying.put(SCHEDULE_HEALTH, { ...healthOf(applying.state, id, applying.at), ...change });
+
 /** The incidents that no message and no active alert covers. Each run has leftovers of its own. */
-export const unreportedIncidents = ({
-  incidents = [],
-  reviewedIndex = 0,
-  alerts,
-}: ScheduleHealth): readonly Incident[] =>
-  incidents.filter(
+export function unreportedIncidents(health: ScheduleHealth): readonly Incident[] {
+  const { incidents = [], reviewedIndex = 0, alerts } = health;
+  return incidents.filter(
     ({ kind, index }) =>
       index > reviewedIndex && (kind === "leftovers" || !alerts.some((one) => one.kind === kind)),
   );
+}

@@ -7,8 +7,7 @@ import { type LogCommand, summarize } from "../log-command.ts";
 import { addAlertNotifications } from "../notifications/add-notifications.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
-import { changeAlert } from "./change-alert.ts";
-import { type ExaminedDeadline, healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
+import { type ExaminedDeadline, healthOf, updateHealth } from "./schedule-health.ts";
 
 /** Stores what the leader has decided about alerts, and queues the messages. */
 type SetAlerts = {
@@ -63,8 +62,7 @@ function applySetAlerts(applying: Applying, { reviews, seenIndex }: SetAlerts): 
     const schedule = state.records(SCHEDULE).get(name);
     const health = healthOf(state, name, at);
     if (schedule?.revision !== revision || (health.reviewedIndex ?? 0) !== reviewedIndex) continue;
-    applying.put(SCHEDULE_HEALTH, {
-      ...health,
+    updateHealth(applying, schedule, {
       reviewedIndex: seenIndex,
       deadline: deadline ?? health.deadline,
       remindedAt: changes.some((one) => one.state === "reminded") ? at : health.remindedAt,
@@ -74,17 +72,24 @@ function applySetAlerts(applying: Applying, { reviews, seenIndex }: SetAlerts): 
   return applying.done();
 }
 
+/** The change and its notifications are in one entry, so a new leader sees both or neither. */
 export function applyAlertChange(
   applying: Applying,
   schedule: Schedule,
   { kind, state, detail, jobId }: AlertChange,
 ): void {
-  const active = healthOf(applying.state, schedule.id, applying.at).alerts.find(
-    (one) => one.kind === kind,
-  );
-  const event = { kind, since: active?.since ?? applying.at, detail, schedule: schedule.id };
+  const { alerts } = healthOf(applying.state, schedule.id, applying.at);
+  const since = alerts.find((one) => one.kind === kind)?.since ?? applying.at;
+  const alert = { kind, since, detail };
+  const others = alerts.filter((one) => one.kind !== kind);
+  if (state === "firing") updateHealth(applying, schedule, { alerts: [...others, alert] });
+  if (state === "resolved") updateHealth(applying, schedule, { alerts: others });
+  const sent = state === "reminded" ? "firing" : state;
   const cause = applying.state.jobs.get(jobId as JobId);
-  if (state === "reminded")
-    addAlertNotifications(applying, schedule, { ...event, state: "firing" });
-  else changeAlert(applying, schedule, { ...event, state, ...(cause && { cause }) });
+  addAlertNotifications(applying, schedule, {
+    ...alert,
+    schedule: schedule.id,
+    state: sent,
+    cause,
+  });
 }

@@ -23,23 +23,20 @@ import { hasDoneWork, hasRemark, hasStarted } from "../runs/run-state.ts";
 import type { ScheduledRun } from "../runs/scheduled-run.ts";
 import type { FireSchedule } from "../schedules/fire-schedule.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
-import { hasLackedNode } from "./job-waits.ts";
 import {
   healthOf,
   type Incident,
   SCHEDULE_HEALTH,
-  type ScheduleHealth,
   unreportedIncidents,
+  updateHealth,
 } from "./schedule-health.ts";
 import { lastStartOf } from "./schedule-jobs.ts";
 import { applyAlertChange } from "./set-alerts.ts";
 
 /** Stores the facts that only one entry shows. The leader derives the alerts from them. */
 
-type Miss = Pick<Incident, "at" | "detail"> & {
-  readonly kind: Exclude<MissKind, "stuck">;
-  readonly count: number;
-};
+type Misses = { readonly kind: Exclude<MissKind, "stuck">; readonly count: number };
+type Miss = Misses & Pick<Incident, "at" | "detail">;
 
 /** Call after a schedule was created, changed, paused, resumed or removed. */
 export function noteScheduleChange(applying: Applying, name: string, before?: Schedule): void {
@@ -55,11 +52,8 @@ export function noteScheduleChange(applying: Applying, name: string, before?: Sc
       applyAlertChange(applying, before, { ...incident, state: "firing" });
   }
   if (schedule !== undefined) {
-    updateHealth(
-      applying,
-      schedule,
-      before?.paused && !schedule.paused ? { watchedSince: at } : {},
-    );
+    const isResumed = before?.paused && !schedule.paused;
+    updateHealth(applying, schedule, isResumed ? { watchedSince: at } : {});
   } else if (before !== undefined) {
     const end = { state: "resolved", detail: "the schedule was removed", jobId: "" } as const;
     for (const { kind } of healthOf(state, name, at).alerts)
@@ -130,20 +124,6 @@ function noteFailure(applying: Applying, schedule: Schedule, job: Job): boolean 
   const first = unreportedIncidents(health).find(({ kind }) => kind === "failing");
   noteIncident(applying, schedule, first ?? { kind: "failing", at, detail, jobId: job.id });
   return true;
-}
-
-/** Whether a time is due while the previous run waits for a node. Call before the overlap policy applies. */
-export function isStarved(
-  { state, at }: Applying,
-  schedule: Schedule,
-  { cause, instant, jobIds }: FireSchedule,
-): boolean {
-  if (state.featureLevel < OUTCOMES_LEVEL || cause !== "due" || jobIds.length === 0) return false;
-  // The previous run has not had a whole period in which to start.
-  return (
-    pausedMillis(state, schedule.lastAt, at) === 0 &&
-    hasLackedNode(state, schedule, { since: instant, now: at })
-  );
 }
 
 /** Call after a firing was decided. `before` is the schedule as it was before this entry. */
@@ -217,16 +197,15 @@ export function noteMiss(applying: Applying, schedule: Schedule, miss: Miss): vo
     noteMissBefore12(applying, schedule, miss);
     return;
   }
-  const { kind, count, at, detail } = miss;
-  const { misses } = healthOf(applying.state, schedule.id, applying.at);
-  updateHealth(applying, schedule, { misses: { ...misses, [kind]: misses[kind] + count } });
+  const { kind, at, detail } = miss;
+  countMisses(applying, schedule, miss);
   noteIncident(applying, schedule, { kind, at, detail, jobId: "" });
 }
 
-/** Counts a missed time that begins no alert. */
-export function countMissed(applying: Applying, schedule: Schedule): void {
+/** Unlike `noteMiss`, it begins no alert. */
+export function countMisses(applying: Applying, schedule: Schedule, { kind, count }: Misses): void {
   const { misses } = healthOf(applying.state, schedule.id, applying.at);
-  updateHealth(applying, schedule, { misses: { ...misses, missed: misses.missed + 1 } });
+  updateHealth(applying, schedule, { misses: { ...misses, [kind]: misses[kind] + count } });
 }
 
 /** The leader's next review begins its alert, unless that is active. */
@@ -240,8 +219,4 @@ function noteIncident(
   updateHealth(applying, schedule, {
     incidents: [...others, { ...incident, index: applying.index }],
   });
-}
-
-function updateHealth(applying: Applying, { id }: Schedule, change: Partial<ScheduleHealth>): void {
-  applying.put(SCHEDULE_HEALTH, { ...healthOf(applying.state, id, applying.at), ...change });
 }

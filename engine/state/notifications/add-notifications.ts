@@ -89,7 +89,7 @@ export const contentOfJob = (view: ClusterView, job: Job, target: Notify): Notif
 export function addAlertNotifications(
   applying: Applying,
   schedule: Schedule,
-  { cause, ...alert }: ScheduleAlert & { readonly cause?: Job },
+  { cause, ...alert }: ScheduleAlert & { readonly cause?: Job | undefined },
 ): void {
   const { state } = applying;
   const { principal } = schedule;

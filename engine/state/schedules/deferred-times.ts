@@ -1,7 +1,7 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
 import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../model/schedule.ts";
-import { countMissed } from "../alerts/watch-schedule.ts";
+import { countMisses } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { runsBefore } from "../runs/read-runs.ts";
@@ -51,7 +51,7 @@ export function dropDeferred(applying: Applying, schedule: Schedule, at: UnixMil
     schedule.absence === undefined
       ? "it could not be started in time"
       : "its nodes were offline or drained";
-  countMissed(applying, schedule);
+  countMisses(applying, schedule, { kind: "missed", count: 1 });
   const waiting = schedule.waiting.filter((one) => one !== at);
   return recorded(applying, { ...schedule, waiting }, { instant: at, outcome: "missed", detail });
 }

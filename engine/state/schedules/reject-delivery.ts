@@ -1,5 +1,5 @@
 import { MAINTENANCE_LEVEL } from "../../model/feature-level.ts";
-import { healthOf, SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
+import { SCHEDULE_HEALTH, updateHealth } from "../alerts/schedule-health.ts";
 import { noteMiss } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
@@ -49,7 +49,7 @@ function applyRejectDelivery(applying: Applying, command: RejectDelivery): Outco
   });
   applying.put(SCHEDULE, schedule);
   keepUnstartedRuns(applying, before, schedule);
-  applying.put(SCHEDULE_HEALTH, { ...healthOf(state, name, at), deliveryRejectedAt: at });
+  updateHealth(applying, schedule, { deliveryRejectedAt: at });
   noteMiss(applying, schedule, { kind: "refused", count: 1, at: instant, detail });
   return applying.done();
 }

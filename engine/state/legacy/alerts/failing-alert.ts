@@ -1,5 +1,4 @@
 import type { Alert } from "../../../model/schedule.ts";
-import { changeAlert } from "../../alerts/change-alert.ts";
 import { healthOf, SCHEDULE_HEALTH } from "../../alerts/schedule-health.ts";
 import type { Applying } from "../../applying.ts";
 import type { Job } from "../../cluster-state.ts";
@@ -7,6 +6,7 @@ import { isSkipped } from "../../flows/skip-step.ts";
 import { specOf } from "../../jobs/spec-of.ts";
 import { isOfEmptyRun } from "../../runs/read-runs.ts";
 import type { Schedule } from "../../schedules/schedule.ts";
+import { changeAlert } from "./change-alert.ts";
 
 /**
  * Begins the alert `failing` if the job fails its run, and enough runs have failed before it.

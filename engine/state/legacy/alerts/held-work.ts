@@ -1,7 +1,6 @@
 import { utcTime } from "../../../lib/local-time.ts";
 import { OUTCOMES_LEVEL } from "../../../model/feature-level.ts";
 import { type Remark, type RemarkKind, remarkText } from "../../../model/notes/run-remarks.ts";
-import { changeAlert } from "../../alerts/change-alert.ts";
 import { healthOf, SCHEDULE_HEALTH } from "../../alerts/schedule-health.ts";
 import type { Applying } from "../../applying.ts";
 import type { ClusterView } from "../../cluster-state.ts";
@@ -11,6 +10,7 @@ import { historyKey, presentSchedule } from "../../runs/run-history.ts";
 import { hasRemark, isSuccess } from "../../runs/run-state.ts";
 import type { ScheduledRun } from "../../runs/scheduled-run.ts";
 import type { Schedule } from "../../schedules/schedule.ts";
+import { changeAlert } from "./change-alert.ts";
 import { heldAlert } from "./held-alert.ts";
 
 /**

@@ -1,11 +1,11 @@
 import { utcTime } from "../../../lib/local-time.ts";
 import { type RemarkKind, remarkText } from "../../../model/notes/run-remarks.ts";
-import { changeAlert } from "../../alerts/change-alert.ts";
 import { healthOf } from "../../alerts/schedule-health.ts";
 import type { Applying } from "../../applying.ts";
 import { historyKey, presentSchedule } from "../../runs/run-history.ts";
 import { isSuccess } from "../../runs/run-state.ts";
 import type { ScheduledRun } from "../../runs/scheduled-run.ts";
+import { changeAlert } from "./change-alert.ts";
 
 const KINDS: readonly RemarkKind[] = ["resumed-files", "moved-files", "passed-files"];
 const RESOLUTION = "another run succeeded without such files; the earlier ones were not checked";

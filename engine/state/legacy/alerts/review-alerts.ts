@@ -1,5 +1,4 @@
 import { OUTCOMES_LEVEL, PIPELINES_LEVEL } from "../../../model/feature-level.ts";
-import { changeAlert } from "../../alerts/change-alert.ts";
 import { dueReminders } from "../../alerts/due-reminders.ts";
 import { healthOf, SCHEDULE_HEALTH } from "../../alerts/schedule-health.ts";
 import type { Applying } from "../../applying.ts";
@@ -8,6 +7,7 @@ import { type LogCommand, summarize } from "../../log-command.ts";
 import { addAlertNotifications } from "../../notifications/add-notifications.ts";
 import { SCHEDULE, type Schedule } from "../../schedules/schedule.ts";
 import { alertChanges } from "./alert-changes.ts";
+import { changeAlert } from "./change-alert.ts";
 import { examineDeadline, type PassedDeadline } from "./deadline-alert.ts";
 
 type ReviewAlerts = {

@@ -6,7 +6,6 @@ import {
 } from "../../../model/feature-level.ts";
 import type { NodeId } from "../../../model/ids.ts";
 import type { MissKind } from "../../../model/schedule.ts";
-import { changeAlert } from "../../alerts/change-alert.ts";
 import { healthOf, SCHEDULE_HEALTH } from "../../alerts/schedule-health.ts";
 import { lastStartOf, scheduleJobs } from "../../alerts/schedule-jobs.ts";
 import type { Applying } from "../../applying.ts";
@@ -23,6 +22,7 @@ import type { ScheduledRun } from "../../runs/scheduled-run.ts";
 import type { FireSchedule } from "../../schedules/fire-schedule.ts";
 import { type Firing, SCHEDULE, type Schedule } from "../../schedules/schedule.ts";
 import { noteJobEndBefore9 } from "../alert-at-job-end.ts";
+import { changeAlert } from "./change-alert.ts";
 import { noteFailure, noteRecovery } from "./failing-alert.ts";
 import { hungRun } from "./hung-run.ts";
 import { reviewAlerts } from "./review-alerts.ts";

@@ -1,9 +1,9 @@
-import type { AlertEvent } from "../../model/schedule.ts";
-import type { Applying } from "../applying.ts";
-import type { Job } from "../cluster-state.ts";
-import { addAlertNotifications } from "../notifications/add-notifications.ts";
-import type { Schedule } from "../schedules/schedule.ts";
-import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
+import type { AlertEvent } from "../../../model/schedule.ts";
+import { healthOf, SCHEDULE_HEALTH } from "../../alerts/schedule-health.ts";
+import type { Applying } from "../../applying.ts";
+import type { Job } from "../../cluster-state.ts";
+import { addAlertNotifications } from "../../notifications/add-notifications.ts";
+import type { Schedule } from "../../schedules/schedule.ts";
 
 /** `cause` is the job whose end began or ended the alert `failing`. */
 type AlertChange = AlertEvent & { readonly cause?: Job };
