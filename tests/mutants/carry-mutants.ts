@@ -46,7 +46,7 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
     },
     {
       file: CONCLUDE,
-      find: "firstOutOfDate(steps, ignored) ?? firstWithOlderInput(steps)",
+      find: "firstOutOfDate(steps) ?? firstWithOlderInput(steps)",
       replace: "undefined",
     },
   ),

@@ -4,10 +4,10 @@ import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
 import { concludeWorkBefore12 } from "../legacy/remarks/conclude-work.ts";
-import { flowOutcome, type StepOutcome } from "../lineage/flow-outcome.ts";
+import { flowOutcome } from "../lineage/flow-outcome.ts";
 import { finishCarrying } from "./carry.ts";
-import { storedRemarks } from "./cursor-remarks.ts";
 import { pollsOf } from "./empty-flow.ts";
+import type { Steps } from "./flow-work.ts";
 import {
   emptyAfterWork,
   firstOutOfDate,
@@ -15,7 +15,6 @@ import {
   firstWithOlderInput,
   leftOutSteps,
   partialInput,
-  unusedHandlers,
 } from "./flow-work.ts";
 import { wouldMoveCursor } from "./held-cursor.ts";
 import { leftoverRemarks } from "./leftover-remarks.ts";
@@ -27,6 +26,7 @@ import {
   restored,
   retriedReruns,
   startRemarks,
+  storedRemarks,
   withKilled,
   withRemarks,
 } from "./run-notes.ts";
@@ -94,7 +94,7 @@ function concludeWork(applying: Applying, ended: ScheduledRun, result: RunResult
 function undoneWork(
   view: ClusterView,
   run: ScheduledRun,
-  steps: readonly StepOutcome[],
+  steps: Steps,
 ): Readonly<Record<"obstacles" | "notes", readonly Remark[]>> {
   const leftOut = leftOutSteps(steps);
   const obstacles = [...(run.carry ? leftOut : []), ...rerunObstacles(view, run, steps)];
@@ -102,18 +102,12 @@ function undoneWork(
   return { obstacles, notes: isClear ? listOf(emptyAfterWork(steps, false)) : leftOut };
 }
 
-function rerunObstacles(
-  view: ClusterView,
-  run: ScheduledRun,
-  steps: readonly StepOutcome[],
-): readonly Remark[] {
+function rerunObstacles(view: ClusterView, run: ScheduledRun, steps: Steps): readonly Remark[] {
   const changed = changedStep(view, run);
   // Without a cursor, no later run does the work of a step that stays skipped.
   const unblocked = run.carry ? undefined : firstUnblocked(steps);
   const stays = run.carry ? "" : "NL_PREVIOUS_AT";
-  // These follow the run's outcome, and not its rows.
-  const ignored = [...unusedHandlers(steps), ...steps.filter(({ isFinally }) => isFinally)];
-  const behind = unblocked ?? firstOutOfDate(steps, ignored) ?? firstWithOlderInput(steps);
+  const behind = unblocked ?? firstOutOfDate(steps) ?? firstWithOlderInput(steps);
   return [
     ...(changed === undefined ? [] : [remark("changed-step", changed, stays)]),
     ...listOf(behind && remark(unblocked ? "still-skipped" : "out-of-date", behind.name, stays)),

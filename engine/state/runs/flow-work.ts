@@ -18,7 +18,7 @@ import { isRecomputation } from "../lineage/run.ts";
  */
 
 /** In topological order. */
-type Steps = readonly StepOutcome[];
+export type Steps = readonly StepOutcome[];
 
 /** A skip that has spread: from `cause`, which was empty or a false condition, to `first` and on. */
 type Skip = { readonly cause: StepOutcome; readonly first: StepOutcome };
@@ -88,12 +88,10 @@ export function emptyAfterWork(steps: Steps, isRunEmpty: boolean): Remark | unde
 }
 
 /** A skipped step counts too: with the newer work before it, it might have run. */
-export function firstOutOfDate(steps: Steps, ignored: Steps = []): StepOutcome | undefined {
-  const regular = new Set(regularSteps(steps));
-  return [...new Set(steps).difference(new Set(ignored))].find(
-    (step) => step.outOfDate.length > 0 && (isCompleted(step) || regular.has(step)),
+export const firstOutOfDate = (steps: Steps): StepOutcome | undefined =>
+  mainSteps(steps).find(
+    (one) => one.outOfDate.length > 0 && (isCompleted(one) || !one.allowFailure),
   );
-}
 
 /** A step that was skipped for a cause that a rerun has removed, so that no other remark names it. */
 export const firstUnblocked = (steps: Steps): StepOutcome | undefined =>
@@ -133,14 +131,6 @@ export function firstWithOlderInput(steps: Steps): StepOutcome | undefined {
   );
 }
 
-/** The failed steps that are not the condition of another. */
-export function ignoredFailures(steps: Steps): Steps {
-  const conditions = new Set(steps.flatMap(({ after }) => [...after.success, ...after.failure]));
-  return steps.filter(
-    (step, i) => step.status === "failed" && !step.isFinally && !conditions.has(i),
-  );
-}
-
 export const isEmptyPoll = ({ settled }: StepOutcome): boolean => settled.full.isEmpty;
 
 function lastSteps(steps: Steps): Steps {
@@ -150,13 +140,14 @@ function lastSteps(steps: Steps): Steps {
   return regular.filter((step) => !needed.has(step));
 }
 
-function regularSteps(steps: Steps): Steps {
-  const handlers = new Set(unusedHandlers(steps));
-  return steps.filter((step) => !step.isFinally && !step.allowFailure && !handlers.has(step));
-}
+export const regularSteps = (steps: Steps): Steps =>
+  mainSteps(steps).filter((step) => !step.allowFailure);
 
-/** The failure handlers of steps that have not failed, or were repaired, and what follows them. */
-export function unusedHandlers(steps: Steps): Steps {
+/**
+ * Leaves out the steps that follow the run's outcome, and not its rows: those in `finally`, and the
+ * failure handlers of steps that have not failed, or were repaired, with what follows them.
+ */
+function mainSteps(steps: Steps): Steps {
   const handlers = new Set<number>();
   const isHandler = (position: number): boolean => handlers.has(position);
   for (const [position, step] of steps.entries()) {
@@ -165,7 +156,7 @@ export function unusedHandlers(steps: Steps): Steps {
     const isUnused = at(steps, failure).some(({ status }) => status !== "failed");
     if (isUnused || followsHandlers) handlers.add(position);
   }
-  return steps.filter((_, position) => isHandler(position));
+  return steps.filter((step, position) => !step.isFinally && !isHandler(position));
 }
 
 /** The dependencies because of which a step was skipped. */

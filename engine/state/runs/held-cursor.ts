@@ -1,15 +1,13 @@
 import type { Remark } from "../../model/notes/run-remarks.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import type { StepOutcome } from "../lineage/flow-outcome.ts";
 import { valueId, valueText } from "./carried-value.ts";
 import { canStoreResult } from "./carry.ts";
+import type { Steps } from "./flow-work.ts";
 import { followsFoundWork, isEmptyPoll } from "./flow-work.ts";
 import { runAt } from "./read-runs.ts";
 import { historyKey, historyOf } from "./run-history.ts";
 import { type HistoryKey, SCHEDULED_RUN, type ScheduledRun } from "./scheduled-run.ts";
-
-type Steps = readonly StepOutcome[];
 
 type Work = {
   readonly carrier: Job | undefined;

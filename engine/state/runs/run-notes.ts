@@ -1,16 +1,14 @@
 import type { JobId } from "../../model/ids.ts";
 import { newestWithin } from "../../model/limits.ts";
 import { isAboutKilled, type Remark, remark } from "../../model/notes/run-remarks.ts";
-import type { ClusterView } from "../cluster-state.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import type { StepOutcome } from "../lineage/flow-outcome.ts";
 import { isVisibleFrom } from "../lineage/latest-runs.ts";
-import { receivedRemarks } from "./cursor-remarks.ts";
+import { valueId, valueText } from "./carried-value.ts";
+import type { Steps } from "./flow-work.ts";
 import { isEmptyPoll } from "./flow-work.ts";
 import { historyKey } from "./run-history.ts";
 import type { ScheduledRun } from "./scheduled-run.ts";
-
-type Steps = readonly StepOutcome[];
 
 /** These limit the size of a record. The first remarks are the most important ones. */
 const [REMARKS_MAX, NAMES_MAX] = [8, 16];
@@ -37,6 +35,40 @@ export const startRemarks = (view: ClusterView, run: ScheduledRun): readonly Rem
   ...receivedRemarks(view, run),
   ...(run.remarks ?? []).filter(({ kind }) => PERSISTENT_KINDS.includes(kind)),
 ];
+
+/** About the cursor that a run has received, whatever its outcome. */
+export function receivedRemarks(view: ClusterView, run: ScheduledRun): readonly Remark[] {
+  if (run.carry === undefined || run.carry.mayStore) return [];
+  if (run.hasOwnValues) return [remark("shared-cursor")];
+  return valueText(view, run.receivedId) === undefined ? [remark("no-cursor")] : [];
+}
+
+/** About the cursor that a run has stored. Each of these can also be intended, so none holds it. */
+export function storedRemarks(
+  view: ClusterView,
+  run: ScheduledRun,
+  { carrier, steps }: { readonly carrier: Job | undefined; readonly steps: Steps },
+): readonly Remark[] {
+  if (carrier === undefined || run.storedId !== valueId(carrier)) return [];
+  const step = steps.find(({ settled }) => settled.full.id === carrier.id)?.name ?? run.schedule;
+  const [before = "", now = ""] = [run.receivedId, run.storedId].map((id) =>
+    valueText(view, id)?.trim(),
+  );
+  const isText = specOf(carrier.spec).resultFormat === "text";
+  const hasGainedLines = isText && now.includes("\n") && !before.includes("\n");
+  // A failed step that is the condition of another has served its purpose.
+  const conditions = new Set(steps.flatMap(({ after }) => [...after.success, ...after.failure]));
+  const ignored = steps.filter(
+    (one, i) => one.status === "failed" && !one.isFinally && !conditions.has(i),
+  );
+  return [
+    ...(hasGainedLines ? [remark("multi-line-cursor", step)] : []),
+    ...(isBlank(now) && !isBlank(before) ? [remark("blank-cursor", step)] : []),
+    ...ignored.map(({ name }) => remark("allowed-failure", name)),
+  ];
+}
+
+const isBlank = (value: string): boolean => ["", "null", '""'].includes(value);
 
 export function restored(
   success: ScheduledRun,

@@ -37,16 +37,10 @@ export function reasonOf(run: ScheduledRun): OutcomeReason | undefined {
 }
 
 /** What has kept a run from delivering its work. Below `OUTCOMES_LEVEL`, only its first remark shows that. */
-export function obstacleOf({
-  heldBy,
-  isCursorHeld,
-  isExcepted,
-  remarks,
-}: ScheduledRun): Remark | undefined {
-  const first = remarks?.[0];
-  return (
-    heldBy ?? (isCursorHeld || (first?.kind === "absent-need" && !isExcepted) ? first : undefined)
-  );
+export function obstacleOf(run: ScheduledRun): Remark | undefined {
+  const first = run.remarks?.[0];
+  const lacksNeed = first?.kind === "absent-need" && !run.isExcepted;
+  return run.heldBy ?? (run.isCursorHeld || lacksNeed ? first : undefined);
 }
 
 /** Its obstacle with the remedy, for any reader; empty if it has none. */

@@ -4,15 +4,14 @@ import type { ClusterView } from "../../cluster-state.ts";
 import { flowById } from "../../flows/flow.ts";
 import { flowOutcome, type StepOutcome } from "../../lineage/flow-outcome.ts";
 import { finishCarrying } from "../../runs/carry.ts";
-import { storedRemarks } from "../../runs/cursor-remarks.ts";
 import { pollsOf } from "../../runs/empty-flow.ts";
 import {
   emptyAfterWork,
-  firstOutOfDate,
   firstUnblocked,
   firstWithOlderInput,
   leftOutSteps,
   partialInput,
+  regularSteps,
 } from "../../runs/flow-work.ts";
 import { wouldMoveCursor } from "../../runs/held-cursor.ts";
 import { changedStep } from "../../runs/own-definition.ts";
@@ -22,6 +21,7 @@ import {
   restored,
   retriedReruns,
   startRemarks,
+  storedRemarks,
   withRemarks,
 } from "../../runs/run-notes.ts";
 import { isCarrier, type RunResult } from "../../runs/run-result.ts";
@@ -91,4 +91,12 @@ function obstaclesOf(view: ClusterView, run: ScheduledRun, steps: Steps): readon
     ...(changed === undefined ? [] : [remark("changed-step", changed)]),
     ...(behind === undefined ? [] : [remark("out-of-date", behind.name)]),
   ];
+}
+
+/** A skipped step counts too: with the newer work before it, it might have run. */
+function firstOutOfDate(steps: Steps): StepOutcome | undefined {
+  const regular = new Set(regularSteps(steps));
+  return steps.find(
+    (step) => step.outOfDate.length > 0 && (step.status === "completed" || regular.has(step)),
+  );
 }
