@@ -1,5 +1,6 @@
 import { TEAMS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import {
   choice,
   flag,
@@ -11,7 +12,6 @@ import {
   word,
 } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
-import type { UserRole } from "./user.ts";
 
 /** What ties a team's credential to one member. */
 export type TeamMember = {
@@ -21,20 +21,22 @@ export type TeamMember = {
 };
 
 /** Metadata of an issued or revoked token or certificate. Never contains the credential itself. */
-export type CredentialRecord = {
+export type CredentialRecord = RecordOf<typeof FIELDS>;
+
+const FIELDS = {
   /** `token/ID`, `certificate/SERIAL`, or `session/ID` after a logout. */
-  readonly id: string;
+  id: text(),
   /** Empty, like `role`, if the credential was revoked without ever being recorded. */
-  readonly user: string;
-  readonly role: UserRole | "";
-  readonly note: string;
-  readonly createdAt: UnixMillis;
+  user: word(),
+  role: choice({ "": 0, admin: 1, operator: 2, submitter: 3, viewer: 4 }),
+  note: text(),
+  createdAt: number<UnixMillis>(),
   /** The record can be deleted after this time. */
-  readonly expiresAt: UnixMillis;
-  readonly revoked: boolean;
+  expiresAt: number<UnixMillis>(),
+  revoked: flag(),
   /** The principal that issued or revoked it. */
-  readonly principal: string;
-  readonly member?: TeamMember | undefined;
+  principal: word(),
+  member: omittable(TEAMS_LEVEL, group<TeamMember>({ person: word(), parents: list(text()) })),
 };
 
 export const CREDENTIAL = recordKind<CredentialRecord>({
@@ -43,17 +45,7 @@ export const CREDENTIAL = recordKind<CredentialRecord>({
   level: 2,
   deletion: "by-command",
   isRestored: false,
-  fields: {
-    id: text(),
-    user: word(),
-    role: choice({ "": 0, admin: 1, operator: 2, submitter: 3, viewer: 4 }),
-    note: text(),
-    createdAt: number(),
-    expiresAt: number(),
-    revoked: flag(),
-    principal: word(),
-    member: omittable(TEAMS_LEVEL, group<TeamMember>({ person: word(), parents: list(text()) })),
-  },
+  fields: FIELDS,
 });
 
 /** The person who has the credential, and against whose limit it counts. */

@@ -1,4 +1,5 @@
 import type { UnixMillis } from "../../model/ids.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { choice, flag, number, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
@@ -6,14 +7,16 @@ export const USER_ROLES = ["admin", "operator", "submitter", "viewer"] as const;
 export type UserRole = (typeof USER_ROLES)[number];
 
 /** The cluster's record of a user. It overrides the role in the user's credentials. */
-export type UserRecord = {
+export type UserRecord = RecordOf<typeof FIELDS>;
+
+const FIELDS = {
   /** The name. */
-  readonly id: string;
+  id: word(),
   /** Empty: the role in the presented credential applies. */
-  readonly role: UserRole | "";
-  readonly disabled: boolean;
-  readonly updatedAt: UnixMillis;
-  readonly principal: string;
+  role: choice({ "": 0, admin: 1, operator: 2, submitter: 3, viewer: 4 }),
+  disabled: flag(),
+  updatedAt: number<UnixMillis>(),
+  principal: word(),
 };
 
 /** Not restored: a restored snapshot starts a new cluster with its own CA and users. */
@@ -23,11 +26,5 @@ export const USER = recordKind<UserRecord>({
   level: 2,
   deletion: "by-command",
   isRestored: false,
-  fields: {
-    id: word(),
-    role: choice({ "": 0, admin: 1, operator: 2, submitter: 3, viewer: 4 }),
-    disabled: flag(),
-    updatedAt: number(),
-    principal: word(),
-  },
+  fields: FIELDS,
 });

@@ -10,11 +10,12 @@ import {
   V1_LEVEL,
 } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
-import type { Alert, AlertKind, MissKind } from "../../model/schedule.ts";
+import type { Alert, AlertKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { HELD_WORK, type HeldWork } from "../legacy/alerts/held-work-field.ts";
+import { HELD_WORK } from "../legacy/alerts/held-work-field.ts";
 import type { Schedule } from "../schedules/schedule.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import {
   choice,
   group,
@@ -28,38 +29,7 @@ import {
 import { recordKind } from "../store/record-kind.ts";
 
 /** How a schedule is doing. Notifications, the API and the metrics all read this record. */
-export type ScheduleHealth = {
-  /** The name of the schedule. */
-  readonly id: string;
-  /** When the schedule was created or last resumed. Nothing before this time raises an alert. */
-  readonly watchedSince: UnixMillis;
-  readonly lastSuccessAt: UnixMillis | null;
-  /** Only below `RUN_RECORDS_LEVEL`: the time that the latest successful run stood for. */
-  readonly succeededFor?: UnixMillis | undefined;
-  /** When the rejection of a webhook delivery was last recorded. */
-  readonly deliveryRejectedAt?: UnixMillis | undefined;
-  /** With `failing`: the times of the last runs that failed since a run ended well. */
-  readonly failedRuns?: readonly UnixMillis[] | undefined;
-  readonly deadline?: ExaminedDeadline | undefined;
-  /** Only below `OUTCOMES_LEVEL`, like the next: the start of the last examined deadline's day, or 0. */
-  readonly deadlineDayFrom?: number | undefined;
-  readonly heldWork?: HeldWork | undefined;
-  /** The newest of each kind. */
-  readonly incidents?: readonly Incident[] | undefined;
-  /** The log index up to which the leader has reported the incidents. */
-  readonly reviewedIndex?: number | undefined;
-  /** The last due time at which the previous run lacked a node, and its entry. It lasts until a job has run. */
-  readonly starved?: { readonly at: number; readonly index: number } | undefined;
-  /** When its kept runs were last found at risk or deleted, and when a deletion was last reported. */
-  readonly keepAtRiskAt?: UnixMillis | undefined;
-  readonly keepLostAt?: UnixMillis | undefined;
-  /** When its active alerts were last sent again. */
-  readonly remindedAt?: UnixMillis | undefined;
-  /** How many scheduled times did not run, by cause. */
-  readonly misses: Readonly<Record<MissKind, number>>;
-  /** The active alerts, at most one of each kind, oldest first. */
-  readonly alerts: readonly Alert[];
-};
+export type ScheduleHealth = RecordOf<typeof FIELDS>;
 
 export type Watched = {
   readonly view: ClusterView;
@@ -69,15 +39,7 @@ export type Watched = {
 };
 
 /** Something that went wrong with the run of `at`. It begins an alert even if it is made good at once. */
-export type Incident = {
-  readonly kind: "missed" | "refused" | "failing" | "leftovers";
-  readonly at: number;
-  readonly detail: string;
-  /** The job that has failed or has the leftovers, or empty. */
-  readonly jobId: JobId | "";
-  /** The log index of its entry. */
-  readonly index: number;
-};
+export type Incident = RecordOf<typeof INCIDENT>;
 
 /**
  * `at` is the last `done_by` that was examined. The last that was missed needs a success from `from`
@@ -101,13 +63,51 @@ const ALERT_KIND_FIELD = choice<AlertKind>({
   leftovers: 8,
 });
 
-const INCIDENT = group<Incident>({
-  kind: word(),
+const INCIDENT = {
+  kind: word<"missed" | "refused" | "failing" | "leftovers">(),
   at: number(),
   detail: text(),
-  jobId: text(),
+  /** The job that has failed or has the leftovers, or empty. */
+  jobId: text<JobId | "">(),
+  /** The log index of its entry. */
   index: number(),
-});
+};
+
+const FIELDS = {
+  /** The name of the schedule. */
+  id: text(),
+  /** When the schedule was created or last resumed. Nothing before this time raises an alert. */
+  watchedSince: number<UnixMillis>(),
+  lastSuccessAt: optional<UnixMillis>(),
+  /** How many scheduled times did not run, by cause. */
+  misses: group({ missed: number(), refused: number(), stuck: number() }),
+  /** The active alerts, at most one of each kind, oldest first. */
+  alerts: list(group<Alert>({ kind: ALERT_KIND_FIELD, since: number(), detail: text() })),
+  /** Only below `RUN_RECORDS_LEVEL`: the time that the latest successful run stood for. */
+  succeededFor: omittable(V1_LEVEL, number<UnixMillis>()),
+  /** When the rejection of a webhook delivery was last recorded. */
+  deliveryRejectedAt: omittable(MAINTENANCE_LEVEL, number<UnixMillis>()),
+  /** With `failing`: the times of the last runs that failed since a run ended well. */
+  failedRuns: omittable(MAIL_LEVEL, list(number<UnixMillis>())),
+  deadline: omittable(
+    CARRY_LEVEL,
+    group<ExaminedDeadline>({ at: number(), from: number(), lateAt: number() }),
+  ),
+  /** When its kept runs were last found at risk or deleted, and when a deletion was last reported. */
+  keepAtRiskAt: omittable(KEEP_ALERT_LEVEL, number<UnixMillis>()),
+  keepLostAt: omittable(KEEP_ALERT_LEVEL, number<UnixMillis>()),
+  /** Only below `OUTCOMES_LEVEL`, like the next: the start of the last examined deadline's day, or 0. */
+  deadlineDayFrom: omittable(SUCCESS_LEVEL, number()),
+  heldWork: omittable(SUCCESS_LEVEL, HELD_WORK),
+  /** When its active alerts were last sent again. */
+  remindedAt: omittable(REMINDERS_LEVEL, number<UnixMillis>()),
+  /** The newest of each kind. */
+  incidents: omittable(OUTCOMES_LEVEL, list(group<Incident>(INCIDENT))),
+  /** The log index up to which the leader has reported the incidents. */
+  reviewedIndex: omittable(OUTCOMES_LEVEL, number()),
+  /** The last due time at which the previous run lacked a node, and its entry. It lasts until a job has run. */
+  starved: omittable(OUTCOMES_LEVEL, group({ at: number(), index: number() })),
+};
 
 export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
   name: "schedule-health",
@@ -115,28 +115,7 @@ export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
   level: PIPELINES_LEVEL,
   deletion: "by-command",
   isRestored: true,
-  fields: {
-    id: text(),
-    watchedSince: number(),
-    lastSuccessAt: optional(),
-    misses: group({ missed: number(), refused: number(), stuck: number() }),
-    alerts: list(group<Alert>({ kind: ALERT_KIND_FIELD, since: number(), detail: text() })),
-    succeededFor: omittable(V1_LEVEL, number<UnixMillis>()),
-    deliveryRejectedAt: omittable(MAINTENANCE_LEVEL, number<UnixMillis>()),
-    failedRuns: omittable(MAIL_LEVEL, list(number<UnixMillis>())),
-    deadline: omittable(
-      CARRY_LEVEL,
-      group<ExaminedDeadline>({ at: number(), from: number(), lateAt: number() }),
-    ),
-    keepAtRiskAt: omittable(KEEP_ALERT_LEVEL, number<UnixMillis>()),
-    keepLostAt: omittable(KEEP_ALERT_LEVEL, number<UnixMillis>()),
-    deadlineDayFrom: omittable(SUCCESS_LEVEL, number()),
-    heldWork: omittable(SUCCESS_LEVEL, HELD_WORK),
-    remindedAt: omittable(REMINDERS_LEVEL, number<UnixMillis>()),
-    incidents: omittable(OUTCOMES_LEVEL, list(INCIDENT)),
-    reviewedIndex: omittable(OUTCOMES_LEVEL, number()),
-    starved: omittable(OUTCOMES_LEVEL, group({ at: number(), index: number() })),
-  },
+  fields: FIELDS,
 });
 
 /** A schedule from below `PIPELINES_LEVEL` has no record yet, and is watched from `now` on. */

@@ -1,5 +1,6 @@
 import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { list, number, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
@@ -7,15 +8,17 @@ import { recordKind } from "../store/record-kind.ts";
  * The next items of a running array with `items_hash`. Apply cannot read a blob, so the leader
  * copies it through the log in chunks (`feed-items`), and each new element takes its item from here.
  */
-export type ItemBuffer = {
+export type ItemBuffer = RecordOf<typeof FIELDS>;
+
+const FIELDS = {
   /** The array. */
-  readonly id: JobId;
+  id: text<JobId>(),
   /** How many elements precede the one that gets `items[0]`. */
-  readonly first: number;
-  readonly items: readonly string[];
+  first: number(),
+  items: list(text()),
   /** Where reading continues: a byte of the blob, and the index of the item that starts there. */
-  readonly nextOffset: number;
-  readonly nextIndex: number;
+  nextOffset: number(),
+  nextIndex: number(),
 };
 
 export const ITEM_BUFFER = recordKind<ItemBuffer>({
@@ -24,11 +27,5 @@ export const ITEM_BUFFER = recordKind<ItemBuffer>({
   level: STORE_LEVEL,
   deletion: "by-command",
   isRestored: true,
-  fields: {
-    id: text(),
-    first: number(),
-    items: list(text()),
-    nextOffset: number(),
-    nextIndex: number(),
-  },
+  fields: FIELDS,
 });

@@ -4,29 +4,16 @@ import {
   type Holder,
   isUpload,
   packBlob,
-  type SealedContent,
   uploadBlob,
 } from "../../model/blobs/blob-id.ts";
 import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, NodeId, UnixMillis } from "../../model/ids.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { choice, type Field, flag, list, number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** An upload, or the output or files of one attempt. */
-export type BlobRecord = {
-  readonly id: BlobId;
-  readonly content: "upload" | SealedContent;
-  /** Empty for an upload. A pack contains its attempt's id, so no two attempts share one. */
-  readonly attemptId: AttemptId | "";
-  /** 0 = the attempt left no files, and nothing is stored. */
-  readonly sizeBytes: number;
-  /** May name nodes that have left the cluster. */
-  readonly holders: readonly Holder[];
-  /** A holder gave up its copy for lack of space, so no new copy is made. */
-  readonly isTrimmed: boolean;
-  /** When an upload was last sent; otherwise 0. */
-  readonly sentAt: UnixMillis;
-};
+export type BlobRecord = RecordOf<typeof FIELDS>;
 
 /** 33 bytes in a snapshot. */
 export const blobIdField: Field<BlobId> = {
@@ -39,6 +26,21 @@ export const blobIdField: Field<BlobId> = {
     (reader.flag() ? uploadBlob : packBlob)(Buffer.from(reader.bytes()).toString("hex")),
 };
 
+const FIELDS = {
+  id: blobIdField,
+  content: choice({ upload: 0, output: 1, excerpt: 2, files: 3 }),
+  /** Empty for an upload. A pack contains its attempt's id, so no two attempts share one. */
+  attemptId: text<AttemptId | "">(),
+  /** 0 = the attempt left no files, and nothing is stored. */
+  sizeBytes: number(),
+  /** May name nodes that have left the cluster. */
+  holders: list(word<Holder>()),
+  /** A holder gave up its copy for lack of space, so no new copy is made. */
+  isTrimmed: flag(),
+  /** When an upload was last sent; otherwise 0. */
+  sentAt: number<UnixMillis>(),
+};
+
 export const BLOB = recordKind<BlobRecord>({
   name: "blob",
   number: 70,
@@ -46,15 +48,7 @@ export const BLOB = recordKind<BlobRecord>({
   deletion: "by-command",
   // The nodes of a restored cluster have none of them; `restoreObjects` keeps the others.
   isRestored: false,
-  fields: {
-    id: blobIdField,
-    content: choice({ upload: 0, output: 1, excerpt: 2, files: 3 }),
-    attemptId: text(),
-    sizeBytes: number(),
-    holders: list(word<Holder>()),
-    isTrimmed: flag(),
-    sentAt: number(),
-  },
+  fields: FIELDS,
 });
 
 /** A finished attempt whose output or files are still only with the task host of its node. */

@@ -5,35 +5,14 @@ import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { flag, later, list, number, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import { BLOB } from "./blob.ts";
 import { publishedSettings } from "./store-settings.ts";
 
 /** The cluster's object storage, as the leader last saw it. */
-export type ObjectStoreState = {
-  /**
-   * `s3://bucket/prefix/NAME`, the only directory in which this cluster writes and deletes. Empty
-   * after a restore, until the leader has chosen a new name.
-   */
-  readonly location: string;
-  /** Read-only directories from before a restore or a change of the setting, until they are copied. */
-  readonly formerLocations: readonly string[];
-  /** Why it takes no copies; empty if it does. */
-  readonly error: string;
-  readonly isReadable: boolean;
-  /** When the newest backup in `location` was started; 0 = there is none. */
-  readonly backupAt: UnixMillis;
-  readonly backupError: string;
-  /** Why the location of a changed `store` setting is not in use; empty if it is. */
-  readonly settingError: string;
-  /** Why a former location cannot be read; empty if all can. */
-  readonly formerError: string;
-  /** Recorded objects that were found in no location. */
-  readonly missingCount: number;
-  /** Some of them, separated by commas. */
-  readonly missingIds: string;
-};
+export type ObjectStoreState = RecordOf<typeof FIELDS>;
 
 /** The fields that were added at `V1_LEVEL`. */
 const NO_FINDINGS = { settingError: "", formerError: "", missingCount: 0, missingIds: "" };
@@ -48,6 +27,30 @@ export const UNUSED_OBJECT_STORE: ObjectStoreState = {
   ...NO_FINDINGS,
 };
 
+const FIELDS = {
+  /**
+   * `s3://bucket/prefix/NAME`, the only directory in which this cluster writes and deletes. Empty
+   * after a restore, until the leader has chosen a new name.
+   */
+  location: text(),
+  /** Read-only directories from before a restore or a change of the setting, until they are copied. */
+  formerLocations: list(text()),
+  /** Why it takes no copies; empty if it does. */
+  error: text(),
+  isReadable: flag(),
+  /** When the newest backup in `location` was started; 0 = there is none. */
+  backupAt: number<UnixMillis>(),
+  backupError: text(),
+  /** Why the location of a changed `store` setting is not in use; empty if it is. */
+  settingError: later<string>(V1_LEVEL, "", text()),
+  /** Why a former location cannot be read; empty if all can. */
+  formerError: later<string>(V1_LEVEL, "", text()),
+  /** Recorded objects that were found in no location. */
+  missingCount: later<number>(V1_LEVEL, 0, number()),
+  /** Some of them, separated by commas. */
+  missingIds: later<string>(V1_LEVEL, "", text()),
+};
+
 /** There is at most one. */
 export const OBJECT_STORE_STATE = recordKind<ObjectStoreState & { readonly id: string }>({
   name: "object-store",
@@ -56,19 +59,7 @@ export const OBJECT_STORE_STATE = recordKind<ObjectStoreState & { readonly id: s
   deletion: "by-command",
   // A restored cluster must not write to the directory of the old one: see `restoreObjects`.
   isRestored: false,
-  fields: {
-    id: text(),
-    location: text(),
-    formerLocations: list(text()),
-    error: text(),
-    isReadable: flag(),
-    backupAt: number(),
-    backupError: text(),
-    settingError: later<string>(V1_LEVEL, "", text()),
-    formerError: later<string>(V1_LEVEL, "", text()),
-    missingCount: later<number>(V1_LEVEL, 0, number()),
-    missingIds: later<string>(V1_LEVEL, "", text()),
-  },
+  fields: { id: text(), ...FIELDS },
 });
 
 export const objectStoreOf = (view: ClusterView): ObjectStoreState | undefined =>

@@ -1,19 +1,22 @@
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { list, number, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** What the lack of space on one node has cost. */
-export type StoreShortage = {
-  readonly id: NodeId;
+export type StoreShortage = RecordOf<typeof FIELDS>;
+
+const FIELDS = {
+  id: word<NodeId>(),
   /** The users whose needed data keeps the store over its limit. */
-  readonly heldBack: readonly string[];
+  heldBack: list(word()),
   /** The last copies that the node has given up since it joined. */
-  readonly deletedCount: number;
-  readonly deletedBytes: number;
+  deletedCount: number(),
+  deletedBytes: number(),
   /** When it last gave one up; 0 = never. */
-  readonly deletedAt: UnixMillis;
+  deletedAt: number<UnixMillis>(),
 };
 
 export const STORE_SHORTAGE = recordKind<StoreShortage>({
@@ -22,13 +25,7 @@ export const STORE_SHORTAGE = recordKind<StoreShortage>({
   level: V1_LEVEL,
   deletion: "by-command",
   isRestored: false,
-  fields: {
-    id: word(),
-    heldBack: list(word()),
-    deletedCount: number(),
-    deletedBytes: number(),
-    deletedAt: number(),
-  },
+  fields: FIELDS,
 });
 
 export const storeShortage = (view: ClusterView, id: NodeId): StoreShortage =>

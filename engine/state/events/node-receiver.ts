@@ -2,18 +2,21 @@ import { EVENTS_LEVEL } from "../../model/feature-level.ts";
 import type { Index } from "../../model/ids.ts";
 import { CLUSTER } from "../cluster/pause.ts";
 import type { ClusterView } from "../cluster-state.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-type NodeReceiver = {
-  readonly id: string;
+type NodeReceiver = RecordOf<typeof FIELDS>;
+
+const FIELDS = {
+  id: word(),
   /** As in `Notify`, but an absent format is empty. */
-  readonly to: string;
-  readonly format: string;
-  readonly secret: string;
+  to: text(),
+  format: word(),
+  secret: text(),
   /** The administrator that set it. Notifications are sent with this user's current rights. */
-  readonly principal: string;
-  readonly setIndex: Index;
+  principal: word(),
+  setIndex: number<Index>(),
 };
 
 /** The receiver of the alerts of nodes. There is at most one. */
@@ -23,14 +26,7 @@ export const NODE_RECEIVER = recordKind<NodeReceiver>({
   level: EVENTS_LEVEL,
   deletion: "by-command",
   isRestored: true,
-  fields: {
-    id: word(),
-    to: text(),
-    format: word(),
-    secret: text(),
-    principal: word(),
-    setIndex: number(),
-  },
+  fields: FIELDS,
 });
 
 export const nodeReceiver = (view: ClusterView): NodeReceiver | undefined =>

@@ -2,51 +2,42 @@ import { FLOW_LIFETIME_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feat
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { FlowIndex, type FlowPosition } from "../lineage/flow-index.ts";
-import type { FieldsOf } from "../store/later-fields.ts";
-import { type Field, flag, later, list, number, text, word } from "../store/record-fields.ts";
+import type { RecordOf } from "../store/record-fields.ts";
+import {
+  type Field,
+  flag,
+  group,
+  later,
+  list,
+  number,
+  text,
+  word,
+} from "../store/record-fields.ts";
 import { indexedKind, recordKind } from "../store/record-kind.ts";
-import { type FlowProgress, PROGRESS_FIELD } from "./flow-progress.ts";
+import { PROGRESS_FIELD } from "./flow-progress.ts";
 
 /** Jobs that were submitted together, with dependencies among them. */
-export type Flow = {
-  readonly id: string;
-  readonly name: string;
-  readonly submittedAt: UnixMillis;
-  readonly principal: string;
-  /** The schedule that submitted it; empty if a user did. */
-  readonly schedule: string;
-  readonly jobs: readonly FlowMember[];
-  /** Null for a flow that was submitted below `PIPELINES_LEVEL`, which keeps the earlier rules. */
-  readonly progress: FlowProgress | null;
-  readonly description: string;
-  /** It tries one step, apart from the run that gave it its inputs. */
-  readonly isStepTrial: boolean;
-};
+export type Flow = RecordOf<typeof fields>;
 
 export type FlowMember = { readonly name: string; readonly jobId: JobId };
 
-const name = text();
-const jobId = text<JobId>();
-
 const member: Field<FlowMember> = {
-  write(writer, value) {
-    name.write(writer, value.name);
-    jobId.write(writer, value.jobId);
-  },
-  read: (reader) => ({ name: name.read(reader), jobId: jobId.read(reader) }),
+  ...group<FlowMember>({ name: text(), jobId: text() }),
   feed: (hasher, value) => hasher.texts([value.name, value.jobId]),
-  since: null,
 };
 
-const fields: FieldsOf<Flow> = {
+const fields = {
   id: text(),
   name: text(),
-  submittedAt: number(),
+  submittedAt: number<UnixMillis>(),
   principal: word(),
+  /** The schedule that submitted it; empty if a user did. */
   schedule: text(),
   jobs: list(member),
+  /** Null for a flow that was submitted below `PIPELINES_LEVEL`, which keeps the earlier rules. */
   progress: PROGRESS_FIELD,
   description: later<string>(V1_LEVEL, "", text()),
+  /** It tries one step, apart from the run that gave it its inputs. */
   isStepTrial: later<boolean>(V1_LEVEL, false, flag()),
 };
 

@@ -16,12 +16,12 @@ import {
 import type { FileGroup, FileReport, PatternFiles } from "../../model/file-report.ts";
 import type { Index, JobId } from "../../model/ids.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
-import { APPROVAL_FIELD } from "../approvals/approval-field.ts";
 import type { Attempt } from "../cluster-state.ts";
 import type { RerunCause } from "../lineage/run-record.ts";
-import { SCHEDULE_LINK, type ScheduleLink } from "../schedules/schedule-link.ts";
+import { SCHEDULE_LINK } from "../schedules/schedule-link.ts";
 import { LaterFields } from "../store/later-fields.ts";
 import type { Anchor } from "../store/pending-queue.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import {
   choice,
   type Field,
@@ -94,38 +94,14 @@ const countsOf = (elements: Elements | null): readonly number[] =>
     ? []
     : [elements.created, elements.completed, elements.failed, elements.cancelled];
 
-/**
- * Fields added to jobs and attempts after feature level 1; a new field is one line here. For speed,
- * the original fields are written, read and hashed by hand (`snapshot-records.ts`,
- * `record-hash.ts`).
- */
-type JobFields = {
-  readonly links: JobLinks | null;
-  readonly scheduled: ScheduleLink | null;
-  readonly item?: string | undefined;
-  readonly approval?: Approval | undefined;
-  readonly runCause?: RunCause | undefined;
-  readonly hasOwnValues?: boolean | undefined;
-  readonly cancelledBy?: string | undefined;
-  readonly followedIndex?: Index | undefined;
-  readonly rerunCause?: RerunCause | undefined;
-  readonly anchor?: Anchor | undefined;
-  readonly failedMachines?: readonly string[] | undefined;
-};
+export type AttemptFields = RecordOf<typeof OF_ATTEMPT>;
 
-export type AttemptFields = {
-  readonly cpuTimeMillis: number | null;
-  readonly throttledMillis: number | null;
-  readonly memoryBytes: number | null;
-  readonly ahead: Attempt["ahead"];
-  readonly isRecalled: boolean;
-  readonly imageDigest?: string | undefined;
-  readonly receivedInput?: string | undefined;
-  readonly fileReport?: FileReport | undefined;
-  readonly killedProcesses?: string | undefined;
-  readonly limits?: string | undefined;
-  readonly isBound?: boolean | undefined;
-};
+const approval = group<Approval>({
+  requestedAt: number(),
+  decision: choice({ "": 0, approved: 1, rejected: 2 }),
+  decidedBy: word(),
+  decidedAt: number(),
+});
 
 const fileReport = group<FileReport>({
   patterns: list(
@@ -150,11 +126,16 @@ const fileReport = group<FileReport>({
   movedIn: list(number()),
 });
 
-export const JOB_FIELDS = new LaterFields<JobFields>({
+/**
+ * Fields added to jobs and attempts after feature level 1; a new field is one line here. For speed,
+ * the original fields are written, read and hashed by hand (`snapshot-records.ts`,
+ * `record-hash.ts`).
+ */
+const OF_JOB = {
   links,
   scheduled: SCHEDULE_LINK,
   item: omittable(STORE_LEVEL, text()),
-  approval: APPROVAL_FIELD,
+  approval: omittable(V1_LEVEL, approval),
   runCause: omittable(V1_LEVEL, word<RunCause>()),
   hasOwnValues: omittable(NEEDS_LEVEL, flag()),
   cancelledBy: omittable(MAINTENANCE_LEVEL, word()),
@@ -162,18 +143,21 @@ export const JOB_FIELDS = new LaterFields<JobFields>({
   rerunCause: omittable(LINEAGE_LEVEL, word<RerunCause>()),
   anchor: omittable(ANCHOR_LEVEL, group<Anchor>({ submittedAt: number(), queueKey: number() })),
   failedMachines: omittable(NEXT_MACHINE_LEVEL, list(word())),
-});
+};
 
-export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({
-  cpuTimeMillis: later(STORE_LEVEL, null, optional()),
-  throttledMillis: later(STORE_LEVEL, null, optional()),
-  memoryBytes: later(STORE_LEVEL, null, optional()),
-  ahead: later(STORE_LEVEL, "", choice({ "": 0, queued: 1, promoted: 2 })),
-  isRecalled: later(STORE_LEVEL, false, flag()),
+const OF_ATTEMPT = {
+  cpuTimeMillis: later<number | null>(STORE_LEVEL, null, optional()),
+  throttledMillis: later<number | null>(STORE_LEVEL, null, optional()),
+  memoryBytes: later<number | null>(STORE_LEVEL, null, optional()),
+  ahead: later<Attempt["ahead"]>(STORE_LEVEL, "", choice({ "": 0, queued: 1, promoted: 2 })),
+  isRecalled: later<boolean>(STORE_LEVEL, false, flag()),
   imageDigest: omittable(V1_LEVEL, word()),
   receivedInput: omittable(RECEIVED_INPUT_LEVEL, text()),
   fileReport: omittable(FILE_REPORT_LEVEL, fileReport),
   limits: omittable(ENFORCEMENT_LEVEL, word()),
   isBound: omittable(BOUND_LEVEL, flag()),
   killedProcesses: omittable(OUTCOMES_LEVEL, text()),
-});
+};
+
+export const JOB_FIELDS = new LaterFields<RecordOf<typeof OF_JOB>>(OF_JOB);
+export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>(OF_ATTEMPT);

@@ -4,6 +4,7 @@ import type { ClusterView, Job } from "../cluster-state.ts";
 import type { Elements } from "../jobs/job-fields.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import type { ExpiredJob } from "../store/expired-jobs.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { flag, group, list, number, optional, word } from "../store/record-fields.ts";
 
 /**
@@ -14,24 +15,15 @@ export type RerunCause = (typeof RERUN_CAUSES)[number];
 export const RERUN_CAUSES = ["request", "forced", "lost-files"] as const;
 
 /** What a tombstone keeps of a run, so that its deletion changes no outcome. */
-export type RunRecord = {
-  readonly flow: string;
-  readonly isScheduled: boolean;
-  readonly cause: RerunCause | "";
-  readonly followedIndex: Index | null;
-  readonly endedIndex: Index;
-  /** 0 for a single job. */
-  readonly count: number;
-  readonly only: readonly number[];
-  readonly elements: Elements;
-};
+export type RunRecord = RecordOf<typeof FIELDS>;
 
-export const RUN_RECORD = group<RunRecord>({
+const FIELDS = {
   flow: word(),
   isScheduled: flag(),
-  cause: word(),
-  followedIndex: optional(),
-  endedIndex: number(),
+  cause: word<RerunCause | "">(),
+  followedIndex: optional<Index>(),
+  endedIndex: number<Index>(),
+  /** 0 for a single job. */
   count: number(),
   only: list(number()),
   elements: group<Elements>({
@@ -40,7 +32,9 @@ export const RUN_RECORD = group<RunRecord>({
     failed: number(),
     cancelled: number(),
   }),
-});
+};
+
+export const RUN_RECORD = group<RunRecord>(FIELDS);
 
 export const NO_ELEMENTS: Elements = { created: 0, completed: 0, failed: 0, cancelled: 0 };
 

@@ -4,6 +4,7 @@ import {
   choice,
   type Field,
   flag,
+  group,
   later,
   list,
   number,
@@ -15,28 +16,20 @@ import { indexedKind, recordKind } from "../store/record-kind.ts";
 import { MachineIndex } from "./machine-index.ts";
 import { NODE_ROLE } from "./node-role.ts";
 
-const startedAt = number<DrainIntent["startedAt"]>();
-const deadlineAt = number<DrainIntent["deadlineAt"]>();
+const intentField = group<DrainIntent>({
+  startedAt: number(),
+  deadlineAt: number(),
+  message: text(),
+  principal: word(),
+});
 const words = list(word());
 
 const drain: Field<DrainIntent | null> = {
   write(writer, intent) {
     writer.flag(intent !== null);
-    if (intent === null) return;
-    startedAt.write(writer, intent.startedAt);
-    deadlineAt.write(writer, intent.deadlineAt);
-    writer.text(intent.message);
-    writer.word(intent.principal);
+    if (intent !== null) intentField.write(writer, intent);
   },
-  read(reader) {
-    if (!reader.flag()) return null;
-    return {
-      startedAt: startedAt.read(reader),
-      deadlineAt: deadlineAt.read(reader),
-      message: reader.text(),
-      principal: reader.word(),
-    };
-  },
+  read: (reader) => (reader.flag() ? intentField.read(reader) : null),
   feed(hasher, intent) {
     hasher.number(intent === null ? null : intent.startedAt);
     if (intent === null) return;

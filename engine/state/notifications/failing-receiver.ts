@@ -4,25 +4,28 @@ import type { Notify } from "../../model/job-spec.ts";
 import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { hashBytes } from "../snapshot/record-hash.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { number, omittable, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** A receiver whose last delivery failed. The next successful delivery removes the record. */
-export type FailingReceiver = {
+type FailingReceiver = RecordOf<typeof FIELDS>;
+
+const FIELDS = {
   /** See `receiverId`. */
-  readonly id: string;
+  id: text(),
   /** The user whose notifications fail. */
-  readonly owner: string;
+  owner: text(),
   /** See `publicReceiverName`. */
-  readonly host: string;
-  readonly problem: string;
-  /** The mail server's reply. It can name the recipient, so only administrators may read it. */
-  readonly reply?: string | undefined;
-  readonly failedAt: UnixMillis;
+  host: text(),
+  problem: text(),
+  failedAt: number<UnixMillis>(),
   /** The end of the receiver's `Retry-After`, which the next leader must obey too. */
-  readonly notBefore: UnixMillis;
+  notBefore: number<UnixMillis>(),
   /** How many notifications were discarded since the last successful delivery. */
-  readonly dropped: number;
+  dropped: number(),
+  /** The mail server's reply. It can name the recipient, so only administrators may read it. */
+  reply: omittable(MAIL_LEVEL, text()),
 };
 
 export const FAILING_RECEIVER = recordKind<FailingReceiver>({
@@ -31,16 +34,7 @@ export const FAILING_RECEIVER = recordKind<FailingReceiver>({
   level: PIPELINES_LEVEL,
   deletion: "by-command",
   isRestored: false,
-  fields: {
-    id: text(),
-    owner: text(),
-    host: text(),
-    problem: text(),
-    failedAt: number(),
-    notBefore: number(),
-    dropped: number(),
-    reply: omittable(MAIL_LEVEL, text()),
-  },
+  fields: FIELDS,
 });
 
 /** Identifies a user's target without its URL, which may contain a token. */

@@ -2,19 +2,12 @@ import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { Notify } from "../../model/job-spec.ts";
 import type { Subject } from "../../model/notifications/notification-subject.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { later, number, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** A notification that has not been delivered yet. */
-export type Notification = {
-  /** `JOB/N`, `JOB/approval/N`, `SCHEDULE/INDEX/ALERT/N` or `NODE/INDEX/ALERT`; N counts receivers. */
-  readonly id: string;
-  /** Empty for an alert. */
-  readonly jobId: JobId;
-  readonly endedAt: UnixMillis;
-  /** `NotificationContent` as JSON. Empty below `PIPELINES_LEVEL`: it is then read from the job. */
-  readonly content: string;
-};
+export type Notification = RecordOf<typeof FIELDS>;
 
 /** Everything that a delivery needs, so that the job or schedule can be removed meanwhile. */
 export type NotificationContent = {
@@ -26,18 +19,23 @@ export type NotificationContent = {
   readonly subject: Subject;
 };
 
+const FIELDS = {
+  /** `JOB/N`, `JOB/approval/N`, `SCHEDULE/INDEX/ALERT/N` or `NODE/INDEX/ALERT`; N counts receivers. */
+  id: text(),
+  /** Empty for an alert. */
+  jobId: text<JobId>(),
+  endedAt: number<UnixMillis>(),
+  /** `NotificationContent` as JSON. Empty below `PIPELINES_LEVEL`: it is then read from the job. */
+  content: later<string>(PIPELINES_LEVEL, "", text()),
+};
+
 export const NOTIFICATION = recordKind<Notification>({
   name: "notice",
   number: 34,
   level: 3,
   deletion: "by-command",
   isRestored: false,
-  fields: {
-    id: text(),
-    jobId: text(),
-    endedAt: number(),
-    content: later<string>(PIPELINES_LEVEL, "", text()),
-  },
+  fields: FIELDS,
 });
 
 const parsed = new WeakMap<Notification, NotificationContent>();

@@ -1,19 +1,22 @@
 import type { UnixMillis } from "../../model/ids.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { number, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** The limits on one user's or project's jobs. 0 means no limit. */
-export type Quota = {
+export type Quota = RecordOf<typeof FIELDS>;
+
+const FIELDS = {
   /** A user name, `*` as the default for users without a quota, or `project=NAME`. */
-  readonly id: string;
+  id: word(),
   /** Limit on assigned or running jobs. */
-  readonly running: number;
+  running: number(),
   /** Limit on unfinished jobs. */
-  readonly jobs: number;
+  jobs: number(),
   /** The relative fair-share weight in a full cluster. 0 means 1. */
-  readonly share: number;
-  readonly updatedAt: UnixMillis;
-  readonly principal: string;
+  share: number(),
+  updatedAt: number<UnixMillis>(),
+  principal: word(),
 };
 
 export const QUOTA = recordKind<Quota>({
@@ -22,14 +25,7 @@ export const QUOTA = recordKind<Quota>({
   level: 3,
   deletion: "by-command",
   isRestored: true,
-  fields: {
-    id: word(),
-    running: number(),
-    jobs: number(),
-    share: number(),
-    updatedAt: number(),
-    principal: word(),
-  },
+  fields: FIELDS,
 });
 
 export const EVERYBODY = "*";

@@ -1,25 +1,28 @@
 import { STORE_LEVEL } from "../../model/feature-level.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { later, number, text } from "../store/record-fields.ts";
 import { type RecordKind, recordKind } from "../store/record-kind.ts";
 
 /** One day's usage by user or by label. */
-export type Usage = {
+export type Usage = RecordOf<typeof FIELDS>;
+
+const FIELDS = {
   /** `DAY user/alice`, `DAY team=finance`: days since 1970, UTC. */
-  readonly id: string;
-  readonly attempts: number;
+  id: text(),
+  attempts: number(),
   /** The attempts that did not exit with 0. */
-  readonly failures: number;
-  readonly millis: number;
+  failures: number(),
+  millis: number(),
   /** Milliseconds times reserved cores. */
-  readonly coreMillis: number;
+  coreMillis: number(),
   /** Seconds times reserved mebibytes. */
-  readonly mebibyteSeconds: number;
+  mebibyteSeconds: number(),
   /** The CPU time of the attempts for which it was measured, and their number. */
-  readonly usedCoreMillis: number;
-  readonly cpuMeasuredAttempts: number;
+  usedCoreMillis: later<number>(STORE_LEVEL, 0, number()),
+  cpuMeasuredAttempts: later<number>(STORE_LEVEL, 0, number()),
   /** Seconds times peak mebibytes of the attempts for which it was measured, and their number. */
-  readonly peakMebibyteSeconds: number;
-  readonly memoryMeasuredAttempts: number;
+  peakMebibyteSeconds: later<number>(STORE_LEVEL, 0, number()),
+  memoryMeasuredAttempts: later<number>(STORE_LEVEL, 0, number()),
 };
 
 const usageKind = (name: string, kindNumber: number): RecordKind<Usage> =>
@@ -29,18 +32,7 @@ const usageKind = (name: string, kindNumber: number): RecordKind<Usage> =>
     level: 3,
     deletion: { newestKept: "usageDays" },
     isRestored: true,
-    fields: {
-      id: text(),
-      attempts: number(),
-      failures: number(),
-      millis: number(),
-      coreMillis: number(),
-      mebibyteSeconds: number(),
-      usedCoreMillis: later(STORE_LEVEL, 0, number()),
-      cpuMeasuredAttempts: later(STORE_LEVEL, 0, number()),
-      peakMebibyteSeconds: later(STORE_LEVEL, 0, number()),
-      memoryMeasuredAttempts: later(STORE_LEVEL, 0, number()),
-    },
+    fields: FIELDS,
   });
 
 /** Separate kinds, so that high-cardinality labels cannot evict per-user usage. */

@@ -1,5 +1,6 @@
 import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, NodeId } from "../../model/ids.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { group, list, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
@@ -7,10 +8,12 @@ import { recordKind } from "../store/record-kind.ts";
 export type Units = { readonly name: string; readonly ids: readonly string[] };
 
 /** The units that a live attempt holds. It exists from the assignment until the attempt ends. */
-export type Reservation = {
-  readonly id: AttemptId;
-  readonly nodeId: NodeId;
-  readonly units: readonly Units[];
+export type Reservation = RecordOf<typeof FIELDS>;
+
+const FIELDS = {
+  id: word<AttemptId>(),
+  nodeId: word<NodeId>(),
+  units: list(group<Units>({ name: word(), ids: list(word()) })),
 };
 
 export const RESERVATION = recordKind<Reservation>({
@@ -19,9 +22,5 @@ export const RESERVATION = recordKind<Reservation>({
   level: STORE_LEVEL,
   deletion: "by-command",
   isRestored: false,
-  fields: {
-    id: word(),
-    nodeId: word(),
-    units: list(group<Units>({ name: word(), ids: list(word()) })),
-  },
+  fields: FIELDS,
 });

@@ -2,30 +2,13 @@ import { CARRY_LEVEL, RUN_RECORDS_LEVEL, UNDO_LEVEL } from "../../model/feature-
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { group, list, number, omittable, optional, text, word } from "../store/record-fields.ts";
 import { indexedKind, recordKind } from "../store/record-kind.ts";
 import type { HistoryKey } from "./scheduled-run.ts";
 
 /** Describes the run records of one schedule as a whole, and outlives its removal with them. */
-export type RunHistory = {
-  readonly id: string;
-  readonly schedule: string;
-  readonly createdIndex: Index;
-  /** The last owner of the schedule. */
-  readonly principal: string;
-  readonly removedAt: UnixMillis | null;
-  /** Up to this time, a time without a record may have had a run. */
-  readonly unknownUntil: number;
-  /** The time zones of the deleted records, which decide the dates that they may have had. */
-  readonly expiredTimezones: readonly string[];
-  /** The upgrade has yet to build the records before this time. 0 when it has finished. */
-  readonly importBefore: number;
-  /** The records beyond the limit that are kept although they have no jobs. */
-  readonly held: readonly UnixMillis[];
-  readonly carried?: Carried | undefined;
-  /** The number of its last `ScheduleChange`, which may have been evicted. */
-  readonly changeCount?: number | undefined;
-};
+export type RunHistory = RecordOf<typeof FIELDS>;
 
 /** The value that the next run receives, with the time and the start of the run that stored it. */
 type Carried = { readonly valueId: string; readonly at: UnixMillis; readonly startedIndex: Index };
@@ -50,6 +33,29 @@ class RemovedHistories {
   }
 }
 
+const FIELDS = {
+  id: text(),
+  schedule: word(),
+  createdIndex: number<Index>(),
+  /** The last owner of the schedule. */
+  principal: word(),
+  removedAt: optional<UnixMillis>(),
+  /** Up to this time, a time without a record may have had a run. */
+  unknownUntil: number(),
+  /** The time zones of the deleted records, which decide the dates that they may have had. */
+  expiredTimezones: list(word()),
+  /** The upgrade has yet to build the records before this time. 0 when it has finished. */
+  importBefore: number(),
+  /** The records beyond the limit that are kept although they have no jobs. */
+  held: list(number<UnixMillis>()),
+  carried: omittable(
+    CARRY_LEVEL,
+    group<Carried>({ valueId: text(), at: number(), startedIndex: number() }),
+  ),
+  /** The number of its last `ScheduleChange`, which may have been evicted. */
+  changeCount: omittable(UNDO_LEVEL, number()),
+};
+
 export const RUN_HISTORY = indexedKind(
   recordKind<RunHistory>({
     name: "run-history",
@@ -57,22 +63,7 @@ export const RUN_HISTORY = indexedKind(
     level: RUN_RECORDS_LEVEL,
     deletion: "by-command",
     isRestored: true,
-    fields: {
-      id: text(),
-      schedule: word(),
-      createdIndex: number(),
-      principal: word(),
-      removedAt: optional(),
-      unknownUntil: number(),
-      expiredTimezones: list(word()),
-      importBefore: number(),
-      held: list(number<UnixMillis>()),
-      carried: omittable(
-        CARRY_LEVEL,
-        group<Carried>({ valueId: text(), at: number(), startedIndex: number() }),
-      ),
-      changeCount: omittable(UNDO_LEVEL, number()),
-    },
+    fields: FIELDS,
   }),
   () => new RemovedHistories(),
 );

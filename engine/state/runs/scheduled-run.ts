@@ -13,7 +13,7 @@ import type { Timing } from "../../model/schedule.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import type { FlowState } from "../flows/flow-state.ts";
 import { type FiringOutcome, type Schedule, WHEN_FIELD } from "../schedules/schedule.ts";
-import type { FieldsOf } from "../store/later-fields.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import {
   choice,
   flag,
@@ -36,76 +36,7 @@ type StartedState = FlowState | "unknown";
 export type RunState = StartedState | Exclude<FiringOutcome, "started">;
 
 /** What became of one scheduled time. A rerun amends it, and a backfill replaces it (ADR-0081). */
-export type ScheduledRun = {
-  readonly id: string;
-  readonly schedule: string;
-  readonly createdIndex: Index;
-  readonly at: UnixMillis;
-  /** With `at`, it gives the date that the jobs saw. This and the next two are empty if unknown. */
-  readonly timezone: string;
-  readonly cause: RunCause | "";
-  /** The `definitionVersion` that it started with. */
-  readonly version: string;
-  readonly state: RunState;
-  /** With `jobCount`, it gives the ids of the jobs that it started with. */
-  readonly runId: string;
-  readonly jobCount: number;
-  /** Its newest flow; empty for the run of a single job. */
-  readonly flowId: string;
-  readonly submittedAt: number | null;
-  /** The first start and the last end of the jobs that count, as of its latest result. */
-  readonly startedAt: number | null;
-  readonly finishedAt: number | null;
-} & Partial<RareFields>;
-
-type RareFields = {
-  /** Why it did not start. Of a backfill's run: why the regular run was rejected after it. */
-  readonly detail: string | undefined;
-  /** The part of its duration in which it had finished and had not yet been rerun. */
-  readonly idleMillis: number | undefined;
-  /** The attempts after the first, of the jobs and elements that count. */
-  readonly retries: number | undefined;
-  readonly failedStep: string | undefined;
-  /** The first steps whose dependencies have newer work. The steps after them are not listed. */
-  readonly outOfDate: readonly string[] | undefined;
-  /** The latest rerun that counts: a job or a flow. */
-  readonly rerunId: string | undefined;
-  /** The earlier runs of this time, oldest first. */
-  readonly replaced: readonly ReplacedRun[] | undefined;
-  readonly missed: MissedTimes | undefined;
-  /** Its parameter values differ from the defaults. */
-  readonly hasOwnValues: boolean | undefined;
-  /** The names of those parameters. */
-  readonly chosenParameters: readonly string[] | undefined;
-  /** The jobs that it started with, if the upgrade found them without `runId`. */
-  readonly jobIds: readonly JobId[] | undefined;
-  /** It completed with nothing to do, or was skipped because the runs that it needs did. */
-  readonly isEmpty: boolean | undefined;
-  /** It was skipped because a run that it needs, directly or not, is on an excepted date. */
-  readonly isExcepted: boolean | undefined;
-  /** The value of `NL_PREVIOUS_AT`. */
-  readonly previousAt: UnixMillis | undefined;
-  /** Set if it started with a step that has `carry`. */
-  readonly carry: Carry | undefined;
-  /** The `CarriedValue` that its jobs receive, and the last that it stored. */
-  readonly receivedId: string | undefined;
-  readonly storedId: string | undefined;
-  /** A node has deleted the last copy of some of its artifacts, for lack of space. */
-  readonly hasLostFiles: boolean | undefined;
-  /** What the clocks of its zone showed at `at`, by the rules of the leader that decided it. */
-  readonly wallTime: number | undefined;
-  readonly remarks: readonly Remark[] | undefined;
-  /** It completed, and would have moved the cursor but for its first remark. */
-  readonly isCursorHeld: boolean | undefined;
-  /** The `CarriedValue` at which its time ended, if a backfill or a replaced run returned it. */
-  readonly resultId: string | undefined;
-  /** Why it completed without delivering its range. It is also the first remark. */
-  readonly heldBy: Remark | undefined;
-  /** While a rerun or backfill is under way: the outcome that its time had before. */
-  readonly standing: RunOutcome | undefined;
-  /** It is held or running after a rerun, but had advanced `NL_PREVIOUS_AT` before. */
-  readonly hadAdvanced: boolean | undefined;
-};
+export type ScheduledRun = RecordOf<typeof FIELDS>;
 
 type Carry = { readonly startedIndex: Index; readonly mayStore: boolean };
 
@@ -152,48 +83,74 @@ const STATE = choice<RunState>({
 
 const REMARK = group<Remark>({ kind: word(), step: word(), cause: text(), others: list(text()) });
 
-const RARE_FIELDS: FieldsOf<RareFields> = {
+const RARE_FIELDS = {
+  /** Why it did not start. Of a backfill's run: why the regular run was rejected after it. */
   detail: omittable(RUN_RECORDS_LEVEL, text()),
+  /** The part of its duration in which it had finished and had not yet been rerun. */
   idleMillis: omittable(RUN_RECORDS_LEVEL, number()),
   failedStep: omittable(RUN_RECORDS_LEVEL, word()),
+  /** The first steps whose dependencies have newer work. The steps after them are not listed. */
   outOfDate: omittable(RUN_RECORDS_LEVEL, list(word())),
+  /** The latest rerun that counts: a job or a flow. */
   rerunId: omittable(RUN_RECORDS_LEVEL, text()),
+  /** The earlier runs of this time, oldest first. */
   replaced: omittable(RUN_RECORDS_LEVEL, list(group<ReplacedRun>({ runId: text(), state: STATE }))),
   missed: omittable(RUN_RECORDS_LEVEL, MISSED_TIMES),
+  /** Its parameter values differ from the defaults. */
   hasOwnValues: omittable(RUN_RECORDS_LEVEL, flag()),
+  /** The jobs that it started with, if the upgrade found them without `runId`. */
   jobIds: omittable(RUN_RECORDS_LEVEL, list(text<JobId>())),
+  /** It completed with nothing to do, or was skipped because the runs that it needs did. */
   isEmpty: omittable(CARRY_LEVEL, flag()),
+  /** It was skipped because a run that it needs, directly or not, is on an excepted date. */
   isExcepted: omittable(CARRY_LEVEL, flag()),
+  /** The value of `NL_PREVIOUS_AT`. */
   previousAt: omittable(CARRY_LEVEL, number<UnixMillis>()),
+  /** Set if it started with a step that has `carry`. */
   carry: omittable(CARRY_LEVEL, group<Carry>({ startedIndex: number(), mayStore: flag() })),
+  /** The `CarriedValue` that its jobs receive, and the last that it stored. */
   receivedId: omittable(CARRY_LEVEL, text()),
   storedId: omittable(CARRY_LEVEL, text()),
+  /** A node has deleted the last copy of some of its artifacts, for lack of space. */
   hasLostFiles: omittable(KEEP_ALERT_LEVEL, flag()),
+  /** What the clocks of its zone showed at `at`, by the rules of the leader that decided it. */
   wallTime: omittable(ZONE_RULES_LEVEL, number()),
   remarks: omittable(SUCCESS_LEVEL, list(REMARK)),
+  /** It completed, and would have moved the cursor but for its first remark. */
   isCursorHeld: omittable(SUCCESS_LEVEL, flag()),
+  /** The `CarriedValue` at which its time ended, if a backfill or a replaced run returned it. */
   resultId: omittable(SUCCESS_LEVEL, text()),
+  /** With `hasOwnValues`: the names of the parameters that differ. */
   chosenParameters: omittable(SUCCESS_LEVEL, list(word())),
+  /** The attempts after the first, of the jobs and elements that count. */
   retries: omittable(SUCCESS_LEVEL, number()),
+  /** Why it completed without delivering its range. It is also the first remark. */
   heldBy: omittable(OUTCOMES_LEVEL, REMARK),
+  /** While a rerun or backfill is under way: the outcome that its time had before. */
   standing: omittable(OUTCOMES_LEVEL, word<RunOutcome>()),
+  /** It is held or running after a rerun, but had advanced `NL_PREVIOUS_AT` before. */
   hadAdvanced: omittable(OUTCOMES_LEVEL, flag()),
 };
-const RARE_NAMES = Object.keys(RARE_FIELDS) as readonly (keyof RareFields)[];
+const RARE_NAMES = Object.keys(RARE_FIELDS) as readonly (keyof typeof RARE_FIELDS)[];
 
-const FIELDS: FieldsOf<ScheduledRun> = {
+const FIELDS = {
   id: text(),
   schedule: word(),
-  createdIndex: number(),
-  at: number(),
+  createdIndex: number<Index>(),
+  at: number<UnixMillis>(),
+  /** With `at`, it gives the date that the jobs saw. This and the next two are empty if unknown. */
   timezone: word(),
-  cause: word(),
+  cause: word<RunCause | "">(),
+  /** The `definitionVersion` that it started with. */
   version: word(),
   state: STATE,
+  /** With `jobCount`, it gives the ids of the jobs that it started with. */
   runId: text(),
   jobCount: number(),
+  /** Its newest flow; empty for the run of a single job. */
   flowId: text(),
   submittedAt: optional(),
+  /** The first start and the last end of the jobs that count, as of its latest result. */
   startedAt: optional(),
   finishedAt: optional(),
   ...RARE_FIELDS,

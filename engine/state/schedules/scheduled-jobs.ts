@@ -29,22 +29,15 @@ export type JobsOfSchedule = {
 /** Without `createdIndex`, the newest schedule of that name that has jobs, even if it was removed. */
 export type ScheduleKey = Pick<Schedule, "id"> & Partial<Pick<Schedule, "createdIndex">>;
 
-type Entry = {
-  readonly byTime: Map<UnixMillis, Set<JobId>>;
-  readonly times: SortedChunks<UnixMillis, number>;
-  readonly withFiles: SortedChunks<UnixMillis, number>;
-  readonly series: SeriesIndex;
-  readonly unfinished: Set<JobId>;
-  readonly timezones: Set<string>;
-};
+type Entry = ReturnType<typeof createEntry>;
 
-const createEntry = (): Entry => ({
-  byTime: new Map(),
-  times: new SortedChunks((a, b) => a - b),
-  withFiles: new SortedChunks((a, b) => a - b),
+const createEntry = () => ({
+  byTime: new Map<UnixMillis, Set<JobId>>(),
+  times: new SortedChunks<UnixMillis, number>((a, b) => a - b),
+  withFiles: new SortedChunks<UnixMillis, number>((a, b) => a - b),
   series: new SeriesIndex(),
-  unfinished: new Set(),
-  timezones: new Set(),
+  unfinished: new Set<JobId>(),
+  timezones: new Set<string>(),
 });
 
 const NONE: JobsOfSchedule = createEntry();

@@ -1,27 +1,30 @@
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { flag, list, number, omittable, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** An encrypted value for jobs. Nothing in `engine/state` can decrypt it. */
-export type Secret = {
+export type Secret = RecordOf<typeof FIELDS>;
+
+const FIELDS = {
   /** Its name. */
-  readonly id: string;
+  id: text(),
   /** Base64. */
-  readonly sealed: string;
+  sealed: text(),
   /** The fingerprint of the CA key that it was encrypted with. */
-  readonly sealedBy: string;
+  sealedBy: word(),
   /** The users whose jobs may use it. */
-  readonly users: readonly string[];
+  users: list(word()),
   /** The index of the entry that set `users`. */
-  readonly usersSince: Index;
-  readonly updatedAt: UnixMillis;
+  usersSince: number<Index>(),
+  updatedAt: number<UnixMillis>(),
   /** The owner: the principal that set it last. */
-  readonly principal: string;
+  principal: word(),
   /** The last few values of `updatedAt` before the current one, oldest first. */
-  readonly earlierUpdates?: readonly UnixMillis[] | undefined;
+  earlierUpdates: omittable(V1_LEVEL, list(number<UnixMillis>())),
   /** Whether the owner set it with the admin role. Unknown if that was below `V1_LEVEL`. */
-  readonly isSetByAdmin?: boolean | undefined;
+  isSetByAdmin: omittable(V1_LEVEL, flag()),
 };
 
 export const SECRET = recordKind<Secret>({
@@ -30,17 +33,7 @@ export const SECRET = recordKind<Secret>({
   level: 2,
   deletion: "by-command",
   isRestored: true,
-  fields: {
-    id: text(),
-    sealed: text(),
-    sealedBy: word(),
-    users: list(word()),
-    usersSince: number(),
-    updatedAt: number(),
-    principal: word(),
-    earlierUpdates: omittable(V1_LEVEL, list(number<UnixMillis>())),
-    isSetByAdmin: omittable(V1_LEVEL, flag()),
-  },
+  fields: FIELDS,
 });
 
 export const isUserOf = ({ users }: Secret, principal: string): boolean =>

@@ -14,6 +14,16 @@ export type Field<V> = {
   readonly since: { readonly level: number; readonly absent: V } | null;
 };
 
+/** The record that a table of fields declares. Its `omittable` fields are optional. */
+export type RecordOf<Fields> = {
+  readonly [Name in keyof Fields as Exclude<Name, Omittable<Fields>>]: ValueOf<Fields[Name]>;
+} & { readonly [Name in Omittable<Fields>]?: ValueOf<Fields[Name]> };
+
+type ValueOf<F> = F extends Field<infer V> ? V : never;
+type Omittable<F> = {
+  [Name in keyof F]: undefined extends ValueOf<F[Name]> ? Name : never;
+}[keyof F];
+
 /**
  * A field added after its kind was released. Such fields are only appended, never moved or removed.
  */

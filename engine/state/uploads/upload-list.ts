@@ -3,6 +3,7 @@ import { DIVIDED_UPLOADS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { blobIdField } from "../blobs/blob.ts";
 import type { ClusterView } from "../cluster-state.ts";
+import type { RecordOf } from "../store/record-fields.ts";
 import { list, number, word } from "../store/record-fields.ts";
 import { indexedKind, recordKind } from "../store/record-kind.ts";
 
@@ -16,14 +17,7 @@ import { indexedKind, recordKind } from "../store/record-kind.ts";
  * For example, job 1 has the list [A, B], and after an edit job 2 has [A, C]. When job 1 has finished,
  * a full store may give up B, but not A. When job 1 is deleted, its list expires, and then B.
  */
-export type UploadList = {
-  readonly id: BlobId;
-  /** In the order in which they are unpacked. */
-  readonly archives: readonly BlobId[];
-  /** The principals that have sent every archive, and so may name the list. */
-  readonly senders: readonly string[];
-  readonly sentAt: UnixMillis;
-};
+export type UploadList = RecordOf<typeof FIELDS>;
 
 class ListIndex {
   readonly #byArchive = new Map<BlobId, Set<UploadList>>();
@@ -58,6 +52,15 @@ class ListIndex {
   }
 }
 
+const FIELDS = {
+  id: blobIdField,
+  /** In the order in which they are unpacked. */
+  archives: list(blobIdField),
+  /** The principals that have sent every archive, and so may name the list. */
+  senders: list(word()),
+  sentAt: number<UnixMillis>(),
+};
+
 export const UPLOAD_LIST = indexedKind(
   recordKind<UploadList>({
     name: "upload list",
@@ -65,12 +68,7 @@ export const UPLOAD_LIST = indexedKind(
     level: DIVIDED_UPLOADS_LEVEL,
     deletion: "by-command",
     isRestored: true,
-    fields: {
-      id: blobIdField,
-      archives: list(blobIdField),
-      senders: list(word()),
-      sentAt: number(),
-    },
+    fields: FIELDS,
   }),
   () => new ListIndex(),
 );

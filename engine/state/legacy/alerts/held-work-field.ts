@@ -2,7 +2,7 @@ import type { UnixMillis } from "../../../model/ids.ts";
 import { flag, group, number, text } from "../../store/record-fields.ts";
 
 /** `since` and `at` are the end and the time of the first run that held it. The others are of the last. */
-export type HeldWork = {
+type HeldWork = {
   readonly since: UnixMillis;
   readonly at: UnixMillis;
   readonly detail: string;

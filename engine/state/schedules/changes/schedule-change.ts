@@ -2,6 +2,7 @@ import { UNDO_LEVEL, UNDO_PAUSE_LEVEL } from "../../../model/feature-level.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { LIMITS } from "../../../model/limits.ts";
 import type { ClusterView } from "../../cluster-state.ts";
+import type { RecordOf } from "../../store/record-fields.ts";
 import {
   choice,
   type Field,
@@ -15,22 +16,7 @@ import { indexedKind, recordKind } from "../../store/record-kind.ts";
 import { SCHEDULE, type Schedule } from "../schedule.ts";
 
 /** One change of a schedule's definition. It is never modified, and is deleted with its history. */
-export type ScheduleChange = {
-  readonly id: string;
-  /** The id of the `RunHistory`, which a schedule keeps across removals and take-overs. */
-  readonly historyId: string;
-  readonly number: number;
-  /** `added` is the return after a removal. The first creation has no record. */
-  readonly kind: "changed" | "removed" | "added";
-  readonly at: UnixMillis;
-  readonly by: string;
-  /** The owner before the change. */
-  readonly principal: string;
-  /** With the timing that its owner wrote, and without runs. Absent for `added`. */
-  readonly before?: Schedule | undefined;
-  /** The edit paused or resumed the schedule. `nl schedule pause` is no edit. */
-  readonly changesPause?: boolean | undefined;
-};
+export type ScheduleChange = RecordOf<typeof FIELDS>;
 
 type OwnerUsage = { bytes: number; readonly changes: Set<ScheduleChange> };
 
@@ -93,6 +79,23 @@ const EARLIER_SCHEDULE: Field<Schedule> = {
   since: null,
 };
 
+const FIELDS = {
+  id: text(),
+  /** The id of the `RunHistory`, which a schedule keeps across removals and take-overs. */
+  historyId: word(),
+  number: number(),
+  /** `added` is the return after a removal. The first creation has no record. */
+  kind: choice({ changed: 0, removed: 1, added: 2 }),
+  at: number<UnixMillis>(),
+  by: word(),
+  /** The owner before the change. */
+  principal: word(),
+  /** With the timing that its owner wrote, and without runs. Absent for `added`. */
+  before: omittable(UNDO_LEVEL, EARLIER_SCHEDULE),
+  /** The edit paused or resumed the schedule. `nl schedule pause` is no edit. */
+  changesPause: omittable(UNDO_PAUSE_LEVEL, flag()),
+};
+
 export const SCHEDULE_CHANGE = indexedKind(
   recordKind<ScheduleChange>({
     name: "schedule-change",
@@ -100,17 +103,7 @@ export const SCHEDULE_CHANGE = indexedKind(
     level: UNDO_LEVEL,
     deletion: "by-command",
     isRestored: true,
-    fields: {
-      id: text(),
-      historyId: word(),
-      number: number(),
-      kind: choice({ changed: 0, removed: 1, added: 2 }),
-      at: number(),
-      by: word(),
-      principal: word(),
-      before: omittable(UNDO_LEVEL, EARLIER_SCHEDULE),
-      changesPause: omittable(UNDO_PAUSE_LEVEL, flag()),
-    },
+    fields: FIELDS,
   }),
   () => new ChangeIndex(),
 );
