@@ -10,7 +10,7 @@ import { JOIN_TOKEN } from "./cluster/join-token.ts";
 import { NODE_HOST } from "./cluster/node-host.ts";
 import { isCountedName } from "./cluster/worker-names.ts";
 import type { Attempt, JoinToken, NodeRecord } from "./cluster-state.ts";
-import type { Outcome } from "./command.ts";
+import type { Outcome, Rejection } from "./command.ts";
 import type { ClusterState } from "./create-state.ts";
 import type { Fact } from "./fact.ts";
 import { assertAttemptChange } from "./jobs/attempts/attempt-invariants.ts";
@@ -199,6 +199,10 @@ export class Applying {
 
   done(existed = false): Outcome {
     return { kind: "ok", index: this.index, existed };
+  }
+
+  reject(rejection: Rejection): Outcome {
+    return { kind: "refused", rejection };
   }
 
   #emitJob(job: StoredJob): void {

@@ -50,13 +50,13 @@ function applyAddCredential(applying: Applying, command: AddCredential): Outcome
   // The team may have changed since the request was authorized.
   if (member ? !isActiveMember(state, member.person, user) : teamOf(state, user)) {
     const name = principal.replace("user/", "");
-    return { kind: "refused", rejection: { kind: "not-a-member", name, user } };
+    return applying.reject({ kind: "not-a-member", name, user });
   }
   forgetExpired(applying);
   if (state.featureLevel < ACCESS_LEVEL) forgetOldest(applying, user);
   const limit = credentialsMax(state.featureLevel);
   if (records.size >= limit) {
-    return { kind: "refused", rejection: { kind: "too-many-credentials", limit } };
+    return applying.reject({ kind: "too-many-credentials", limit });
   }
   const made = { id, user, role, note, createdAt, expiresAt, revoked: false, principal };
   applying.put(CREDENTIAL, { ...made, ...(member && { member }) });

@@ -20,12 +20,11 @@ export const REMOVE_TEAM: LogCommand<RemoveTeam, "removeTeam"> = {
 /** A team with schedules stays, because they would go on running without an owner to repair them. */
 function applyRemoveTeam(applying: Applying, { name }: RemoveTeam): Outcome {
   const { state } = applying;
-  if (!state.records(TEAM).has(name))
-    return { kind: "refused", rejection: { kind: "unknown-team", name } };
+  if (!state.records(TEAM).has(name)) return applying.reject({ kind: "unknown-team", name });
   const owner = { principal: `user/${teamUser(name)}` };
   const owned = [...state.records(SCHEDULE).values()].find((one) => mayAccess(owner, one));
   if (owned !== undefined) {
-    return { kind: "refused", rejection: { kind: "team-has-schedules", name, id: owned.id } };
+    return applying.reject({ kind: "team-has-schedules", name, id: owned.id });
   }
   applying.remove(TEAM, name);
   applying.remove(DEFAULT_RECEIVERS, owner.principal);

@@ -26,12 +26,12 @@ function applyRemoveUser(applying: Applying, { name }: RemoveUser): Outcome {
   if (before === undefined) {
     const hadWorkers = removeWorkers(applying, name);
     if (leaveTeams(applying, name) || hadWorkers) return applying.done();
-    return { kind: "refused", rejection: { kind: "unknown-user", name } };
+    return applying.reject({ kind: "unknown-user", name });
   }
   // The state does not know the role in the user's certificate.
   const after = before.role === "" ? { ...before, disabled: false } : null;
   const rejection = requireAdmin(applying, name, after);
-  if (rejection !== null) return { kind: "refused", rejection };
+  if (rejection !== null) return applying.reject(rejection);
   applying.remove(USER, name);
   leaveTeams(applying, name);
   removeWorkers(applying, name);

@@ -34,7 +34,7 @@ function applyRevokeCredential(applying: Applying, command: RevokeCredential): O
   forgetExpired(applying);
   const limit = credentialsMax(state.featureLevel) + REVOKED_EXTRA;
   if (known === undefined && state.records(CREDENTIAL).size >= limit) {
-    return { kind: "refused", rejection: { kind: "too-many-credentials", limit } };
+    return applying.reject({ kind: "too-many-credentials", limit });
   }
   const unlisted = { id, user: "", role: "", note: "", createdAt, expiresAt } as const;
   applying.put(CREDENTIAL, { ...(known ?? unlisted), revoked: true, principal });

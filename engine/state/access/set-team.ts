@@ -29,7 +29,7 @@ function applySetTeam(applying: Applying, command: SetTeam): Outcome {
   const { state, at: updatedAt, principal } = applying;
   const existed = state.records(TEAM).has(name);
   const rejection = existed ? null : rejectNewTeam(applying, name);
-  if (rejection !== null) return { kind: "refused", rejection };
+  if (rejection !== null) return applying.reject(rejection);
   const kept =
     adds && state.featureLevel >= SHARING_LEVEL && state.records(TEAM).get(name)?.members;
   const members = kept ? [...new Set([...kept, ...command.members])].sort() : command.members;

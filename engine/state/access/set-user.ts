@@ -36,7 +36,7 @@ function applySetUser(applying: Applying, { name, role, disabled }: SetUser): Ou
   const { at: updatedAt, principal, state } = applying;
   const before = state.records(USER).get(name);
   if (before === undefined && isFull("users", state.records(USER).size)) {
-    return { kind: "refused", rejection: { kind: "too-many-users", limit: LIMITS.users } };
+    return applying.reject({ kind: "too-many-users", limit: LIMITS.users });
   }
   const after: UserRecord = {
     id: name,
@@ -46,7 +46,7 @@ function applySetUser(applying: Applying, { name, role, disabled }: SetUser): Ou
     principal,
   };
   const rejection = requireAdmin(applying, name, after);
-  if (rejection !== null) return { kind: "refused", rejection };
+  if (rejection !== null) return applying.reject(rejection);
   applying.put(USER, after);
   if (after.disabled) revokeFormerMembers(applying);
   if (after.disabled || after.role === "viewer") removeWorkers(applying, name);

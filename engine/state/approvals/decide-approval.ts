@@ -30,12 +30,12 @@ export const DECIDE_APPROVAL: LogCommand<DecideApproval, "decideApproval"> = {
 function applyDecideApproval(applying: Applying, { jobId, isApproved }: DecideApproval): Outcome {
   const { state, by, at, index } = applying;
   const job = state.jobs.get(jobId);
-  if (job === undefined) return { kind: "refused", rejection: { kind: "unknown-job", jobId } };
+  if (job === undefined) return applying.reject({ kind: "unknown-job", jobId });
   const decision = isApproved ? "approved" : "rejected";
   const open = job.approval;
   if (open?.decision === decision && open.decidedBy === by) return applying.done(true);
   if (open === undefined || !awaitsApproval(job)) {
-    return { kind: "refused", rejection: whyUndecidable(job) };
+    return applying.reject(whyUndecidable(job));
   }
   const approval = { ...open, decision, decidedBy: by, decidedAt: at } as const;
   const decided = { ...withFollowed(state, job), approval, updatedIndex: index };

@@ -44,7 +44,7 @@ function applyCreateJoinToken(applying: Applying, command: CreateJoinToken): Out
   // Counted separately, so that users cannot keep an administrator from adding a node.
   const alike = [...state.joinTokens.values()].filter((one) => one.isPersonal === isPersonal);
   if (isFull("joinTokens", alike.length)) {
-    return { kind: "refused", rejection: { kind: "too-many-tokens", limit: LIMITS.joinTokens } };
+    return applying.reject({ kind: "too-many-tokens", limit: LIMITS.joinTokens });
   }
   applying.putJoinToken({
     id: tokenId,

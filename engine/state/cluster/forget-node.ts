@@ -24,12 +24,12 @@ function applyForgetNode(applying: Applying, command: ForgetNode): Outcome {
   const { state } = applying;
   const { nodeId } = command;
   const node = state.nodes.get(nodeId);
-  if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };
+  if (node === undefined) return applying.reject({ kind: "unknown-node", nodeId });
   if (node.seat !== "leaving") {
-    return { kind: "refused", rejection: { kind: "not-leaving", nodeId } };
+    return applying.reject({ kind: "not-leaving", nodeId });
   }
   if (node.liveness === "alive" && state.liveAttempts(nodeId).length > 0) {
-    return { kind: "refused", rejection: { kind: "still-working", nodeId } };
+    return applying.reject({ kind: "still-working", nodeId });
   }
   endAttempts(applying, node);
   applying.removeNode(node);

@@ -30,7 +30,7 @@ export const isLeavingAutomatically = ({ isTemporary, drain }: NodeRecord): bool
 function applyLeaveNode(applying: Applying, command: LeaveNode): Outcome {
   const { nodeId } = command;
   const node = applying.state.nodes.get(nodeId);
-  if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };
+  if (node === undefined) return applying.reject({ kind: "unknown-node", nodeId });
   // The holders that an earlier drain relied on may have failed since.
   if (node.seat !== "leaving" && applying.state.featureLevel >= V1_LEVEL) {
     applying.remove(EVACUATION, nodeId);

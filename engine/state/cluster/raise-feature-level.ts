@@ -23,7 +23,7 @@ function applyRaiseFeatureLevel(applying: Applying, command: RaiseFeatureLevel):
   for (const node of state.commonNodes.values()) {
     if (node.featureLevel < featureLevel) {
       const rejection = { kind: "feature-level", featureLevel: state.featureLevel } as const;
-      return { kind: "refused", rejection };
+      return applying.reject(rejection);
     }
   }
   const wasCounting = countsResources(state);

@@ -47,22 +47,22 @@ function applyRedeemJoinToken(applying: Applying, command: RedeemJoinToken): Out
   const token = state.joinTokens.get(tokenId);
   const rejected = rejectionFor(token, secretHash, applying);
   if (token === undefined || rejected !== null) {
-    return { kind: "refused", rejection: rejected ?? { kind: "bad-token", why: "unknown" } };
+    return applying.reject(rejected ?? { kind: "bad-token", why: "unknown" });
   }
   const known = nodeOfStore(state, node.storeId);
   const owner = ownerOf(token);
   if (known !== undefined) {
     // The caller gets that node's certificate, so a user's token must not match another's node.
-    if (known.owner !== owner) return { kind: "refused", rejection: USED_UP };
+    if (known.owner !== owner) return applying.reject(USED_UP);
     const { rpcAddress, httpAddress } = node;
     if (!known.registered && owner === undefined)
       applying.putNode({ ...known, rpcAddress, httpAddress });
     return applying.done(true);
   }
-  if (token.usesLeft === 0) return { kind: "refused", rejection: USED_UP };
+  if (token.usesLeft === 0) return applying.reject(USED_UP);
   const rejection =
     owner === undefined ? rejectionForNode(state, node) : rejectionForOwner(state, owner);
-  if (rejection !== null) return { kind: "refused", rejection };
+  if (rejection !== null) return applying.reject(rejection);
 
   applying.putJoinToken({ ...token, usesLeft: token.usesLeft - 1 });
   addNode(applying, token, node);

@@ -15,7 +15,7 @@ export const REVOKE_JOIN_TOKEN: LogCommand<RevokeJoinToken, "revokeJoinToken"> =
 function applyRevokeJoinToken(applying: Applying, command: RevokeJoinToken): Outcome {
   const token = applying.state.joinTokens.get(command.tokenId);
   if (token === undefined) {
-    return { kind: "refused", rejection: { kind: "bad-token", why: "unknown" } };
+    return applying.reject({ kind: "bad-token", why: "unknown" });
   }
   if (token.revoked) return applying.done(true);
   applying.putJoinToken({ ...token, revoked: true });

@@ -21,7 +21,7 @@ export const SET_NODE_HOST: LogCommand<SetNodeHost, "setNodeHost"> = {
 function applySetNodeHost(applying: Applying, command: SetNodeHost): Outcome {
   const { nodeId, destination, directory } = command;
   if (!applying.state.nodes.has(nodeId)) {
-    return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };
+    return applying.reject({ kind: "unknown-node", nodeId });
   }
   applying.put(NODE_HOST, { id: nodeId, destination, directory });
   return applying.done();

@@ -29,11 +29,11 @@ export const SET_RAFT_ROLE: LogCommand<SetRaftRole, "setSeat"> = {
 function applySetRaftRole(applying: Applying, command: SetRaftRole): Outcome {
   const { nodeId, seat } = command;
   const node = applying.state.nodes.get(nodeId);
-  if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };
+  if (node === undefined) return applying.reject({ kind: "unknown-node", nodeId });
   if (node.peerId === NOBODY) {
-    return { kind: "refused", rejection: { kind: "not-a-server", nodeId } };
+    return applying.reject({ kind: "not-a-server", nodeId });
   }
-  if (node.seat === "leaving") return { kind: "refused", rejection: { kind: "leaving", nodeId } };
+  if (node.seat === "leaving") return applying.reject({ kind: "leaving", nodeId });
   const isNewlyPromoted =
     command.isPromoted && !node.isPromoted && applying.state.featureLevel >= MACHINES_LEVEL;
   if (node.seat === seat && !isNewlyPromoted) return applying.done(true);

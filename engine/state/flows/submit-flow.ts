@@ -64,7 +64,7 @@ export function submitFlow(
   const applying = inRun(entry, flow);
   const taken =
     state.featureLevel >= ACCESS_LEVEL ? rejectFlowIds(state, principal, idsOf(flow)) : null;
-  if (taken !== null) return { kind: "refused", rejection: taken };
+  if (taken !== null) return applying.reject(taken);
   if (flowById(applying.state, flowId) !== undefined) return applying.done(true);
   const repeated = repeatDeleted(applying, flow);
   if (repeated !== null) return repeated;
@@ -74,7 +74,7 @@ export function submitFlow(
     rejectSteps(applying, flow, original) ??
     (state.featureLevel < LINEAGE_LEVEL ? null : rejectSecondRerun(state, flow)) ??
     rejectJobs(applying, flow, submitting);
-  if (rejection !== null) return { kind: "refused", rejection };
+  if (rejection !== null) return applying.reject(rejection);
   const progress = firstProgress(applying, flow, original);
   const record: Flow = {
     id: flowId,
@@ -88,7 +88,7 @@ export function submitFlow(
     isStepTrial: state.featureLevel >= V1_LEVEL && flow.isStepTrial === true,
   };
   const missing = rejectMissingDependency(state, record, flow);
-  if (missing !== null) return { kind: "refused", rejection: missing };
+  if (missing !== null) return applying.reject(missing);
   startFlow(applying, record, jobs);
   if (jobs[0] !== undefined) recordRerun(applying, jobs[0].jobId);
   return applying.done();
@@ -102,7 +102,7 @@ function repeatDeleted(applying: Applying, { jobs }: SubmittedFlow): Outcome | n
   if (deleted === undefined) return null;
   return jobs.every((job) => isKnown(applying, job))
     ? applying.done(true)
-    : { kind: "refused", rejection: { kind: "job-conflict", jobId: deleted.jobId } };
+    : applying.reject({ kind: "job-conflict", jobId: deleted.jobId });
 }
 
 function startFlow(applying: Applying, record: Flow, jobs: SubmittedFlow["jobs"]): void {

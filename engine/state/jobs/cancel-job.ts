@@ -26,7 +26,7 @@ export const CANCEL_JOB: LogCommand<CancelJob, "cancelJob"> = {
 function cancelForUser(applying: Applying, { jobId }: CancelJob): Outcome {
   if (finallyStep(applying, jobId)?.status !== "waiting")
     return cancel(applying, jobId, applying.by);
-  return { kind: "refused", rejection: { kind: "finally-step", jobId } };
+  return applying.reject({ kind: "finally-step", jobId });
 }
 
 /** Cancels a job that is replaced or has timed out. A `finally` step runs nevertheless. */
@@ -47,7 +47,7 @@ function finallyStep({ state }: Applying, jobId: JobId): Step | null {
  */
 function cancel(applying: Applying, jobId: JobId, by: string): Outcome {
   const found = applying.state.jobs.get(jobId);
-  if (found === undefined) return { kind: "refused", rejection: { kind: "unknown-job", jobId } };
+  if (found === undefined) return applying.reject({ kind: "unknown-job", jobId });
   const isNamed = by !== "" && applying.state.featureLevel >= MAINTENANCE_LEVEL;
   const job = isNamed ? { ...found, cancelledBy: by } : found;
   switch (job.state) {
@@ -60,10 +60,7 @@ function cancel(applying: Applying, jobId: JobId, by: string): Outcome {
     case "failed":
     case "cancelled": {
       const exitCode = job.run?.exitCode ?? null;
-      return {
-        kind: "refused",
-        rejection: { kind: "already-over", jobId, state: job.state, exitCode },
-      };
+      return applying.reject({ kind: "already-over", jobId, state: job.state, exitCode });
     }
     default:
       return unreachable(job.state);

@@ -26,9 +26,9 @@ export const RELEASE_JOB: LogCommand<ReleaseJob, "releaseJob"> = {
 /** Keeps a pending job from starting until it is released. */
 function applyHoldJob(applying: Applying, { jobId }: HoldJob): Outcome {
   const job = applying.state.jobs.get(jobId);
-  if (job === undefined) return { kind: "refused", rejection: { kind: "unknown-job", jobId } };
+  if (job === undefined) return applying.reject({ kind: "unknown-job", jobId });
   if (job.state !== "pending") {
-    return { kind: "refused", rejection: { kind: "not-waiting", jobId, state: job.state } };
+    return applying.reject({ kind: "not-waiting", jobId, state: job.state });
   }
   if (job.reason === "held") return applying.done(true);
   applying.putJob({ ...job, reason: "held", updatedIndex: applying.index });
@@ -38,9 +38,9 @@ function applyHoldJob(applying: Applying, { jobId }: HoldJob): Outcome {
 /** Returns the job to its original queue position, or to waiting for its dependencies. */
 function applyReleaseJob(applying: Applying, { jobId }: ReleaseJob): Outcome {
   const job = applying.state.jobs.get(jobId);
-  if (job === undefined) return { kind: "refused", rejection: { kind: "unknown-job", jobId } };
+  if (job === undefined) return applying.reject({ kind: "unknown-job", jobId });
   if (job.state !== "pending") {
-    return { kind: "refused", rejection: { kind: "not-waiting", jobId, state: job.state } };
+    return applying.reject({ kind: "not-waiting", jobId, state: job.state });
   }
   if (job.reason !== "held") return applying.done(true);
   const relates = job.spec.relates && !isElement(job);

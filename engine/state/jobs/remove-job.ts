@@ -22,13 +22,13 @@ function applyRemoveJob(applying: Applying, { jobId }: RemoveJob): Outcome {
   if (job === undefined) {
     // A retry of a removal that succeeded.
     if (state.expired(jobId)?.rule === "request") return applying.done(true);
-    return { kind: "refused", rejection: { kind: "unknown-job", jobId } };
+    return applying.reject({ kind: "unknown-job", jobId });
   }
   if (!isJobFinished(job)) {
-    return { kind: "refused", rejection: { kind: "not-over", jobId, state: job.state } };
+    return applying.reject({ kind: "not-over", jobId, state: job.state });
   }
   const by = state.neededBy(job);
-  if (by !== null) return { kind: "refused", rejection: { kind: "still-needed", jobId, by } };
+  if (by !== null) return applying.reject({ kind: "still-needed", jobId, by });
   const flowIds = flowsKeptBy(state, [job]);
   applying.removeJob(job, "request");
   deleteEmptyFlows(applying, flowIds);

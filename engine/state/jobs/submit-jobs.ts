@@ -81,19 +81,19 @@ export function submitJob(
   const { state } = applying;
   if (state.featureLevel >= ACCESS_LEVEL) {
     const taken = rejectJobIds(state, applying.principal, [submitted.jobId]);
-    if (taken !== null) return { kind: "refused", rejection: taken };
+    if (taken !== null) return applying.reject(taken);
   }
   const known = state.jobs.get(submitted.jobId);
   if (known !== undefined) {
     return isSameBytes(submittedSpec(known.spec), submitted.spec)
       ? { kind: "ok", index: known.submittedIndex, existed: true }
-      : { kind: "refused", rejection: { kind: "job-conflict", jobId: known.id } };
+      : applying.reject({ kind: "job-conflict", jobId: known.id });
   }
   const expired = state.expired(submitted.jobId);
   if (expired !== undefined) return submitExpired(applying, expired, submitted.spec);
   const rejection =
     rejectUnlinked(state, submitted) ?? rejectionOf(applying, submitted, submitting);
-  if (rejection !== null) return { kind: "refused", rejection };
+  if (rejection !== null) return applying.reject(rejection);
   admitJob(applying, submitted, submitting);
   return applying.done();
 }
@@ -222,7 +222,7 @@ const flowOf = ({ links }: StoredJob): string => links?.flow ?? "";
 /** The job already ran and was deleted. It must not run a second time. */
 function submitExpired(applying: Applying, expired: ExpiredJob, spec: Uint8Array): Outcome {
   if (hashBytes(spec).low === expired.specHash) return applying.done(true);
-  return { kind: "refused", rejection: { kind: "job-conflict", jobId: expired.id } };
+  return applying.reject({ kind: "job-conflict", jobId: expired.id });
 }
 
 /** Checked at apply, so that every job was authorized against the secret's users at its index. */

@@ -32,8 +32,8 @@ export const DRAIN_NODE: LogCommand<DrainNode, "drainNode"> = {
 function applyDrainNode(applying: Applying, command: DrainNode): Outcome {
   const { nodeId } = command;
   const node = applying.state.nodes.get(nodeId);
-  if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };
-  if (node.seat === "leaving") return { kind: "refused", rejection: { kind: "leaving", nodeId } };
+  if (node === undefined) return applying.reject({ kind: "unknown-node", nodeId });
+  if (node.seat === "leaving") return applying.reject({ kind: "leaving", nodeId });
   const { at } = applying;
   const { drain } = node;
   const deadlineAt = command.noDeadline

@@ -68,7 +68,7 @@ function applyMarkNode(applying: Applying, command: MarkNode): Outcome {
   const { state } = applying;
   const { nodeId, liveness } = command;
   const node = state.nodes.get(nodeId);
-  if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };
+  if (node === undefined) return applying.reject({ kind: "unknown-node", nodeId });
   if (node.liveness === liveness) return applying.done(true);
   applying.putNode({ ...node, liveness });
   if (liveness === "lost") lose(applying, nodeId, (attempt) => !outlivesLease(state, attempt));

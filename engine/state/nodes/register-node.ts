@@ -29,7 +29,7 @@ export const REGISTER_NODE: LogCommand<RegisterNodeBody, "registerNode"> = {
 function applyRegisterNode(applying: Applying, command: RegisterNodeBody): Outcome {
   const { node } = command;
   const rejection = rejectionFor(applying.state, node);
-  if (rejection !== null) return { kind: "refused", rejection };
+  if (rejection !== null) return applying.reject(rejection);
 
   const known = applying.state.nodes.get(node.nodeId);
   const isTemporary = known?.isTemporary ?? false;

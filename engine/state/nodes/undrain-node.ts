@@ -21,10 +21,10 @@ export const UNDRAIN_NODE: LogCommand<UndrainNode, "undrainNode"> = {
 function applyUndrainNode(applying: Applying, command: UndrainNode): Outcome {
   const { nodeId } = command;
   const node = applying.state.nodes.get(nodeId);
-  if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };
-  if (node.seat === "leaving") return { kind: "refused", rejection: { kind: "leaving", nodeId } };
+  if (node === undefined) return applying.reject({ kind: "unknown-node", nodeId });
+  if (node.seat === "leaving") return applying.reject({ kind: "leaving", nodeId });
   if (node.drain === null && command.hasFailures) return applying.done();
-  if (node.drain === null) return { kind: "refused", rejection: { kind: "not-draining", nodeId } };
+  if (node.drain === null) return applying.reject({ kind: "not-draining", nodeId });
   applying.putNode({ ...node, drain: null });
   return applying.done();
 }

@@ -27,7 +27,7 @@ function applySetDefaultReceivers(applying: Applying, command: SetDefaultReceive
   const { state, principal: id, index: setIndex } = applying;
   const secrets = receivers.flatMap(secretsOfTarget);
   const rejection = rejectSecrets(applying, { secrets }, mayUseAll);
-  if (rejection !== null) return { kind: "refused", rejection };
+  if (rejection !== null) return applying.reject(rejection);
   applying.remove(DEFAULT_RECEIVERS, id);
   if (receivers.length === 0) return applying.done();
   if (isFull("defaultReceivers", state.records(DEFAULT_RECEIVERS).size)) evictUnused(applying);

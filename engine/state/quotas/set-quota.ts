@@ -30,7 +30,7 @@ function applySetQuota(applying: Applying, command: SetQuota): Outcome {
     return applying.done(existed);
   }
   if (!existed && isFull("quotas", quotas.size)) {
-    return { kind: "refused", rejection: { kind: "too-many-quotas", limit: LIMITS.quotas } };
+    return applying.reject({ kind: "too-many-quotas", limit: LIMITS.quotas });
   }
   const { at: updatedAt, principal } = applying;
   applying.put(QUOTA, { id, running, jobs, share, updatedAt, principal });

@@ -31,10 +31,7 @@ function applySetResource(applying: Applying, command: SetResource): Outcome {
   const amounts = changed(before, command);
   const total = [...resources.values()].reduce((sum, one) => sum + one.amounts.length, 0);
   if (isFull("resourceAmounts", total - before.length + amounts.length - 1)) {
-    return {
-      kind: "refused",
-      rejection: { kind: "too-many-resources", limit: LIMITS.resourceAmounts },
-    };
+    return applying.reject({ kind: "too-many-resources", limit: LIMITS.resourceAmounts });
   }
   const owner = ownerAfter(applying, command, resources.get(id));
   const after = projectAfter(applying.state.featureLevel, command, resources.get(id));

@@ -37,8 +37,7 @@ export function withOwedWork({ at }: Applying, schedule: Schedule): Schedule {
 function applyNoteAbsence(applying: Applying, command: NoteAbsence): Outcome {
   const { name, awaited, holdsFirstSteps } = command;
   const known = applying.state.records(SCHEDULE).get(name);
-  if (known === undefined)
-    return { kind: "refused", rejection: { kind: "unknown-schedule", name } };
+  if (known === undefined) return applying.reject({ kind: "unknown-schedule", name });
   const owedSince = holdsFirstSteps ? (known.absence?.owedSince ?? null) : null;
   const absence = awaited === "" ? undefined : { awaited, holdsFirstSteps, owedSince };
   applying.put(SCHEDULE, withOwedWork(applying, { ...known, absence, delayedAfter: known.lastAt }));

@@ -29,7 +29,7 @@ function applyCancelWaitingRun(applying: Applying, command: CancelWaitingRun): O
   const instant = command.instant as UnixMillis;
   return changeSchedule(applying, command, (known) => {
     if (blockedRun(known, instant) === undefined && !known.waiting.includes(instant)) {
-      return { kind: "refused", rejection: { kind: "run-not-waiting", name: known.id } };
+      return applying.reject({ kind: "run-not-waiting", name: known.id });
     }
     const waiting = known.waiting.filter((at) => at !== instant);
     const manual = known.manualWaiting?.filter((at) => at !== instant);

@@ -1,15 +1,16 @@
 import { PIPELINES_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import { whenFromWire, whenToWire } from "../../model/wire/schedule-message.ts";
-import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
-import type { Outcome, Rejection } from "../command.ts";
+import type { Outcome } from "../command.ts";
 import { applyCancelJob } from "../jobs/cancel-job.ts";
 import { storedRunsAt } from "../legacy/stored-runs.ts";
 import type { LogCommand } from "../log-command.ts";
 import { allJobsOf } from "../runs/run-jobs.ts";
 import { countFinishedRuns } from "./advance-backfill.ts";
 import { BACKFILL, type BackfillPlan } from "./backfill.ts";
+import { changeSchedule } from "./change-schedule.ts";
+import type { Schedule } from "./schedule.ts";
 import { SCHEDULE } from "./schedule.ts";
 
 type StartBackfill = {
@@ -60,16 +61,14 @@ export const CANCEL_BACKFILL: LogCommand<CancelBackfill, "cancelBackfill"> = {
   apply: applyCancelBackfill,
 };
 
-const rejected = (rejection: Rejection): Outcome => ({ kind: "refused", rejection });
-
 function applyStartBackfill(applying: Applying, command: StartBackfill): Outcome {
   const { name, revision, plan } = command;
   const schedule = applying.state.records(SCHEDULE).get(name);
-  if (schedule === undefined) return rejected({ kind: "unknown-schedule", name });
+  if (schedule === undefined) return applying.reject({ kind: "unknown-schedule", name });
   const known = applying.state.records(BACKFILL).get(name);
   if (known?.backfillId === plan.backfillId) return applying.done(true);
-  if (known?.state === "running") return rejected({ kind: "backfill-running", name });
-  if (revision !== schedule.revision) return rejected({ kind: "firing-outdated", name });
+  if (known?.state === "running") return applying.reject({ kind: "backfill-running", name });
+  if (revision !== schedule.revision) return applying.reject({ kind: "firing-outdated", name });
   applying.put(BACKFILL, {
     ...plan,
     id: name,
@@ -87,13 +86,14 @@ function applyStartBackfill(applying: Applying, command: StartBackfill): Outcome
 
 /** Starts no more runs, and cancels the unfinished ones. */
 function applyCancelBackfill(applying: Applying, command: CancelBackfill): Outcome {
-  const { state, principal } = applying;
-  const { name, backfillId, mayChangeAny } = command;
-  const schedule = state.records(SCHEDULE).get(name);
-  if (schedule === undefined) return rejected({ kind: "unknown-schedule", name });
-  if (!mayAccess({ principal, anyOwner: mayChangeAny }, schedule)) {
-    return rejected({ kind: "not-your-schedule", name });
-  }
+  return changeSchedule(applying, command, (schedule) =>
+    cancel(applying, schedule, command.backfillId),
+  );
+}
+
+function cancel(applying: Applying, schedule: Schedule, backfillId: string): Outcome {
+  const { state } = applying;
+  const name = schedule.id;
   const known = state.records(BACKFILL).get(name);
   if (known?.backfillId !== backfillId || known.state !== "running") return applying.done(true);
   const backfill = countFinishedRuns(state, schedule, known);

@@ -41,7 +41,7 @@ function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outco
   return changeSchedule(applying, command, (schedule) => {
     const by = ownDependents(applying.state, schedule)[0]?.id;
     if (by !== undefined) {
-      return { kind: "refused", rejection: { kind: "schedule-needed", name: command.name, by } };
+      return applying.reject({ kind: "schedule-needed", name: command.name, by });
     }
     recordRemoval(applying, schedule);
     closeHistory(applying, schedule);
@@ -65,15 +65,15 @@ function applyPauseSchedule(applying: Applying, command: PauseSchedule): Outcome
 
 /** Calls `work` if the schedule exists and the caller may change it. */
 export function changeSchedule(
-  { state, principal }: Applying,
+  applying: Applying,
   command: Pick<RemoveSchedule, "name" | "mayChangeAny">,
   work: (schedule: Schedule) => Outcome,
 ): Outcome {
+  const { state, principal } = applying;
   const { name } = command;
   const known = state.records(SCHEDULE).get(name);
-  if (known === undefined)
-    return { kind: "refused", rejection: { kind: "unknown-schedule", name } };
+  if (known === undefined) return applying.reject({ kind: "unknown-schedule", name });
   return mayAccess({ principal, anyOwner: command.mayChangeAny }, known)
     ? work(known)
-    : { kind: "refused", rejection: { kind: "not-your-schedule", name } };
+    : applying.reject({ kind: "not-your-schedule", name });
 }

@@ -111,18 +111,18 @@ export const FIRE_SCHEDULE: LogCommand<FireSchedule, "fireSchedule"> = {
 function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
   const { name, jobIds } = command;
   const known = applying.state.records(SCHEDULE).get(name);
-  if (known === undefined) return rejected({ kind: "unknown-schedule", name });
+  if (known === undefined) return applying.reject({ kind: "unknown-schedule", name });
   if (command.cause === "asked") {
     const { state } = applying;
     const taken =
       state.featureLevel >= ACCESS_LEVEL ? rejectFlowIds(state, known.principal, command) : null;
-    if (taken !== null) return rejected(taken);
+    if (taken !== null) return applying.reject(taken);
     if (isSubmitted(applying, jobIds)) return applying.done(true);
   }
   const { regular, backfill } = activeJobs(applying.state, known);
   const request = { command, running: [...regular, ...backfill] };
   const rejection = reject(applying, known, request);
-  if (rejection !== null) return rejected(rejection);
+  if (rejection !== null) return applying.reject(rejection);
   const wasStarved = isStarved(applying, known, command);
   const schedule = { ...advance(applying, known, command), running: regular };
   const decided = jobIds.length === 0 ? schedule : applyNeeds(applying, schedule, request);
@@ -133,8 +133,6 @@ function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
   noteFiring(applying, known, { ...command, wasStarved });
   return applying.done();
 }
-
-const rejected = (rejection: Rejection): Outcome => ({ kind: "refused", rejection });
 
 /** Detects a retry of a manual run. */
 const isSubmitted = ({ state }: Applying, [first]: readonly JobId[]): boolean =>

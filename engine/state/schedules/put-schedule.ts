@@ -91,7 +91,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     rejectName(applying, command) ??
     rejectSecrets(applying, { secrets }, mayUseAll) ??
     rejectNeeds(state, { ...order, ...triggers, id: name, principal, mayUseAll });
-  if (rejection !== null) return { kind: "refused", rejection };
+  if (rejection !== null) return applying.reject(rejection);
   const clockAt = clockTime(applying, command);
   const before = known ?? {
     ...NEVER_FIRED,

@@ -6,7 +6,7 @@ import { rejectFlowIds } from "../access/id-owners.ts";
 import type { Applying } from "../applying.ts";
 import { elementId } from "../arrays/element-id.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import type { Outcome, Rejection } from "../command.ts";
+import type { Outcome } from "../command.ts";
 import { flowById } from "../flows/flow.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { keepUnstartedRuns } from "../legacy/unstarted-run.ts";
@@ -48,11 +48,11 @@ function applyStartDelivery(applying: Applying, command: StartDelivery): Outcome
   const { state } = applying;
   const { name, revision, runId, body, cause } = command;
   const schedule = state.records(SCHEDULE).get(name);
-  if (schedule?.revision !== revision) return rejected({ kind: "firing-outdated", name });
+  if (schedule?.revision !== revision) return applying.reject({ kind: "firing-outdated", name });
   if (isDelivered(state, schedule, runId)) return applying.done(true);
   const jobIds = firingIds(runId, schedule.jobs.length);
   const taken = rejectFlowIds(state, schedule.principal, { flowId: runId, jobIds });
-  if (taken !== null) return rejected(taken);
+  if (taken !== null) return applying.reject(taken);
   const at = unusedInstant(applying, schedule);
   const rejection = startRun(applying, {
     definition: schedule,
@@ -60,15 +60,13 @@ function applyStartDelivery(applying: Applying, command: StartDelivery): Outcome
     key: { at, runId, jobIds },
     parameters: { jobs: withInput(schedule.jobs, asBuffer(body).toString("base64")) },
   });
-  if (rejection !== null) return rejected({ kind: "run-rejected", name, ...rejection });
+  if (rejection !== null) return applying.reject({ kind: "run-rejected", name, ...rejection });
   const running = schedule.running.filter((jobId) => isLive(state, jobId));
   const started = withStartedRun(state, { ...schedule, running }, { at, jobIds });
   applying.put(SCHEDULE, started);
   keepUnstartedRuns(applying, schedule, started);
   return applying.done();
 }
-
-const rejected = (rejection: Rejection): Outcome => ({ kind: "refused", rejection });
 
 /** The history has one run for each time, and whole seconds are left to cron expressions. */
 export function unusedInstant({ state, at }: Applying, schedule: Schedule): UnixMillis {

@@ -21,9 +21,9 @@ export const REMOVE_SECRET: LogCommand<RemoveSecret, "removeSecret"> = {
 function applyRemoveSecret(applying: Applying, command: RemoveSecret): Outcome {
   const { name } = command;
   const known = applying.state.records(SECRET).get(name);
-  if (known === undefined) return { kind: "refused", rejection: { kind: "unknown-secret", name } };
+  if (known === undefined) return applying.reject({ kind: "unknown-secret", name });
   if (!mayAccess({ principal: applying.principal, anyOwner: command.mayChangeAny }, known)) {
-    return { kind: "refused", rejection: { kind: "not-your-secret", name } };
+    return applying.reject({ kind: "not-your-secret", name });
   }
   applying.remove(SECRET, name);
   return applying.done();

@@ -31,10 +31,10 @@ function applySetSecret(applying: Applying, command: SetSecret): Outcome {
   const secrets = state.records(SECRET);
   const known = secrets.get(name);
   if (known === undefined && isFull("secrets", secrets.size)) {
-    return { kind: "refused", rejection: { kind: "too-many-secrets", limit: LIMITS.secrets } };
+    return applying.reject({ kind: "too-many-secrets", limit: LIMITS.secrets });
   }
   if (known !== undefined && !mayAccess({ principal, anyOwner: command.mayChangeAny }, known)) {
-    return { kind: "refused", rejection: { kind: "not-your-secret", name } };
+    return applying.reject({ kind: "not-your-secret", name });
   }
   const before = known?.users ?? [principal.replace(/^user\//, "")];
   const users = command.users.length > 0 ? command.users : before;

@@ -42,7 +42,7 @@ function applyPutTemplate(applying: Applying, command: PutTemplate): Outcome {
   let characters = definition.length;
   for (const one of templates.values()) characters += one.definition.length;
   if (isFull("templateVersions", templates.size) || characters > CHARACTERS_MAX) {
-    return { kind: "refused", rejection: { kind: "too-many-templates" } };
+    return applying.reject({ kind: "too-many-templates" });
   }
   const version = (known?.version ?? 0) + 1;
   if (known !== undefined) {

@@ -17,8 +17,7 @@ export const REMOVE_TEMPLATE: LogCommand<RemoveTemplate, "removeTemplate"> = {
 function applyRemoveTemplate(applying: Applying, { name }: RemoveTemplate): Outcome {
   const templates = applying.state.records(TEMPLATE);
   const known = templates.get(name);
-  if (known === undefined)
-    return { kind: "refused", rejection: { kind: "unknown-template", name } };
+  if (known === undefined) return applying.reject({ kind: "unknown-template", name });
   applying.remove(TEMPLATE, name);
   for (let back = 1; back <= LIMITS.formerTemplateVersions; back++) {
     const former = versionId(name, known.version - back);

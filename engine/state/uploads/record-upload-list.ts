@@ -32,7 +32,7 @@ function applyRecordUploadList(applying: Applying, { id, archives }: RecordUploa
   const count = state.index(UPLOAD_LIST).listedCount(principal) + archives.length;
   if (!known?.senders.includes(principal) && isFull("listedArchives", count - 1)) {
     const limit = LIMITS.listedArchives;
-    return { kind: "refused", rejection: { kind: "too-many-archives", limit } };
+    return applying.reject({ kind: "too-many-archives", limit });
   }
   const senders = [...new Set(known?.senders).add(principal)];
   applying.put(UPLOAD_LIST, { id, archives, senders, sentAt });
