@@ -28,7 +28,7 @@ export const MEMORY_MUTANTS: readonly Mutant[] = [
   }),
   mutant("MM4", "growth uses up a retry", {
     file: "engine/state/jobs/attempts/attempt-outcome.ts",
-    find: 'cause: "out-of-memory", failures,',
-    replace: 'cause: "out-of-memory", failures: failures + 1,',
+    find: 'uncharged(charges, "out-of-memory")',
+    replace: 'uncharged({ ...charges, failures: charges.failures + 1 }, "out-of-memory")',
   }),
 ];

@@ -4,7 +4,7 @@ import { lacksItems } from "../../model/job-fields/items-from.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { skipStep } from "../flows/skip-step.ts";
-import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
+import { endJob } from "../jobs/end-job.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import type { LogCommand } from "../log-command.ts";
@@ -31,14 +31,13 @@ export const FAN_OUT: LogCommand<FanOut, "fanOut"> = {
  * entry counts, so a repeated proposal, or one from a former leader, changes nothing.
  */
 function applyFanOut(applying: Applying, { jobId, items, error }: FanOut): Outcome {
-  const { state, index, at } = applying;
+  const { state } = applying;
   const job = state.jobs.get(jobId);
   if (job?.state !== "running") return applying.done(true);
   const spec = specOf(job.spec);
   if (spec.array === null || !lacksItems(spec.array)) return applying.done(true);
   if (error !== "") {
-    const run = { ...(job.run ?? NEVER_RUN), finishedAt: at, detail: error };
-    applying.putJob({ ...job, state: "failed", reason: "not-started", updatedIndex: index, run });
+    endJob(applying, job, { state: "failed", reason: "not-started", detail: error });
   } else if (items.length === 0) {
     skipStep(applying, job, "items_from: the list is empty");
   } else {

@@ -6,6 +6,7 @@ import { continueArray, hasElementsLeft } from "../arrays/arrays.ts";
 import type { Outcome } from "../command.ts";
 import { isArray } from "../flows/job-relations.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
+import { endJob } from "../jobs/end-job.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import type { StoredJob } from "../store/state-store.ts";
@@ -24,14 +25,13 @@ export const FAIL_WITHOUT_INPUTS: LogCommand<FailWithoutInputs, "failWithoutInpu
 
 /** A job that has been assigned or held since the proposal is left alone. */
 function applyFailWithoutInputs(applying: Applying, { jobs }: FailWithoutInputs): Outcome {
-  const { state, index: updatedIndex, at: finishedAt } = applying;
+  const { state } = applying;
   for (const { jobId, detail } of jobs) {
     const job = state.jobs.get(jobId);
     if (job?.state === "running" && state.featureLevel >= V1_LEVEL)
       stopArray(applying, job, detail);
     if (job?.state !== "pending" || job.reason === "held" || job.reason === "blocked") continue;
-    const run = { ...(job.run ?? NEVER_RUN), finishedAt, notBefore: null, detail };
-    applying.putJob({ ...job, state: "failed", reason: "not-started", updatedIndex, run });
+    endJob(applying, job, { state: "failed", reason: "not-started", notBefore: null, detail });
   }
   return applying.done();
 }

@@ -2,7 +2,7 @@ import type { NodeId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { NodeRecord } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
-import { settleJob } from "../jobs/attempts/settle-job.ts";
+import { loseAttempt } from "../jobs/attempts/settle-job.ts";
 import type { LogCommand } from "../log-command.ts";
 import { adoptRetention } from "../nodes/adopt-retention.ts";
 import { reviewExemption } from "../nodes/lease-exemption.ts";
@@ -39,14 +39,7 @@ function applyForgetNode(applying: Applying, command: ForgetNode): Outcome {
 }
 
 function endAttempts(applying: Applying, node: NodeRecord): void {
-  for (const attempt of applying.state.liveAttempts(node.id)) {
-    const lost = {
-      ...attempt,
-      state: "lost" as const,
-      finishedAt: applying.at,
-      detail: `node ${node.id} was removed from the cluster`,
-    };
-    applying.putAttempt(lost);
-    settleJob(applying, lost, { kind: "node-removed" });
-  }
+  const detail = `node ${node.id} was removed from the cluster`;
+  for (const attempt of applying.state.liveAttempts(node.id))
+    loseAttempt(applying, attempt, { kind: "node-removed", detail });
 }

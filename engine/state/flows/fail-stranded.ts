@@ -1,6 +1,6 @@
 import type { Applying } from "../applying.ts";
 import type { NodeRecord } from "../cluster-state.ts";
-import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
+import { endJob } from "../jobs/end-job.ts";
 import type { StoredJob } from "../store/state-store.ts";
 
 /**
@@ -8,7 +8,7 @@ import type { StoredJob } from "../store/state-store.ts";
  * can run nowhere else, and would otherwise block a rolling run or a schedule without a word.
  */
 export function failStranded(applying: Applying): void {
-  const { state, index, at } = applying;
+  const { state } = applying;
   const stranded: (readonly [StoredJob, string])[] = [];
   for (const [nodeId, jobIds] of state.waits.forNodes) {
     const problem = describeNodeProblem(state.nodes.get(nodeId));
@@ -19,8 +19,7 @@ export function failStranded(applying: Applying): void {
   }
   // The order of the index depends on whether it was loaded from a snapshot.
   for (const [job, detail] of stranded.sort(([a], [b]) => a.queueKey - b.queueKey)) {
-    const run = { ...(job.run ?? NEVER_RUN), finishedAt: at, notBefore: null, detail };
-    applying.putJob({ ...job, state: "failed", reason: "node-lost", updatedIndex: index, run });
+    endJob(applying, job, { state: "failed", reason: "node-lost", notBefore: null, detail });
   }
 }
 

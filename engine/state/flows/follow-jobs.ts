@@ -7,8 +7,8 @@ import { beginArray, noteElementBegin, noteElementEnd } from "../arrays/arrays.t
 import type { JobState } from "../cluster-state.ts";
 import type { ClusterState } from "../create-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
-import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import { addDeadLetter } from "../jobs/dead-letters.ts";
+import { endJob } from "../jobs/end-job.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { addNotifications } from "../notifications/add-notifications.ts";
 import { recordJobEnd } from "../runs/follow-run.ts";
@@ -84,7 +84,7 @@ function followDependents(applying: Applying, { id }: StoredJob): void {
 /** Unblocks a job when nothing blocks it, and ends it when a dependency can never be satisfied. */
 export function reconsider(applying: Applying, job: StoredJob): void {
   const spec = specOf(job.spec);
-  const { state, index, at } = applying;
+  const { state } = applying;
   const running = runningStep(state, job);
   if (running?.step.status === "waiting") return;
   // A released step may still wait for jobs outside its flow.
@@ -99,12 +99,10 @@ export function reconsider(applying: Applying, job: StoredJob): void {
       skipStep(applying, job, whyNever(state, after));
       return;
     }
-    applying.putJob({
-      ...job,
+    endJob(applying, job, {
       state: "failed",
       reason: "dependency",
-      updatedIndex: index,
-      run: { ...(job.run ?? NEVER_RUN), finishedAt: at, detail: whyNever(state, after) },
+      detail: whyNever(state, after),
     });
     return;
   }

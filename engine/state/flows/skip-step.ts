@@ -1,7 +1,7 @@
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
+import { endJob } from "../jobs/end-job.ts";
 import type { StoredJob } from "../store/state-store.ts";
 
 /**
@@ -9,13 +9,7 @@ import type { StoredJob } from "../store/state-store.ts";
  * because released clients wait for one of the final states that they know.
  */
 export function skipStep(applying: Applying, job: StoredJob, detail: string): void {
-  applying.putJob({
-    ...job,
-    state: "cancelled",
-    reason: "skipped",
-    updatedIndex: applying.index,
-    run: { ...(job.run ?? NEVER_RUN), finishedAt: applying.at, detail },
-  });
+  endJob(applying, job, { state: "cancelled", reason: "skipped", detail });
 }
 
 export const isSkipped = ({ reason }: Pick<Job, "reason">): boolean => reason === "skipped";

@@ -8,7 +8,7 @@ import { runningStep } from "../flows/advance-flow.ts";
 import type { Step } from "../flows/flow-progress.ts";
 import type { LogCommand } from "../log-command.ts";
 import type { StoredJob } from "../store/state-store.ts";
-import { NEVER_RUN } from "./attempts/never-run.ts";
+import { endJob } from "./end-job.ts";
 
 type CancelJob = { readonly kind: "cancel-job"; readonly jobId: JobId };
 
@@ -68,14 +68,8 @@ function cancel(applying: Applying, jobId: JobId, by: string): Outcome {
 }
 
 export function cancelPending(applying: Applying, job: StoredJob): Outcome {
-  const { at, index } = applying;
-  applying.putJob({
-    ...job,
-    state: "cancelled",
-    reason: "",
-    updatedIndex: index,
-    run: { ...(job.run ?? NEVER_RUN), finishedAt: at, cancelRequestedAt: at, notBefore: null },
-  });
+  const cancelRequestedAt = applying.at;
+  endJob(applying, job, { state: "cancelled", reason: "", cancelRequestedAt, notBefore: null });
   return applying.done();
 }
 

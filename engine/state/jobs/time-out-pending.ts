@@ -3,7 +3,7 @@ import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
-import { NEVER_RUN } from "./attempts/never-run.ts";
+import { endJob } from "./end-job.ts";
 import { pendingDeadline } from "./pending-deadline.ts";
 
 type TimeOutPending = {
@@ -20,18 +20,12 @@ export const TIME_OUT_PENDING: LogCommand<TimeOutPending, "timeOutPending"> = {
 
 /** Checks each deadline again: the job may have been assigned or held since the proposal. */
 function applyTimeOutPending(applying: Applying, { jobs }: TimeOutPending): Outcome {
-  const { state, index, at } = applying;
+  const { state, at } = applying;
   for (const { jobId, detail } of jobs) {
     const job = state.jobs.get(jobId);
     const deadline = job === undefined ? null : pendingDeadline(job);
     if (job === undefined || deadline === null || deadline > at) continue;
-    applying.putJob({
-      ...job,
-      state: "failed",
-      reason: "pending-timeout",
-      updatedIndex: index,
-      run: { ...(job.run ?? NEVER_RUN), finishedAt: at, notBefore: null, detail },
-    });
+    endJob(applying, job, { state: "failed", reason: "pending-timeout", notBefore: null, detail });
   }
   return applying.done();
 }

@@ -7,7 +7,7 @@ import type { Attempt, ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import { isQueued } from "../jobs/attempts/assigned-ahead.ts";
 import { passSlotOn } from "../jobs/attempts/report-attempts.ts";
-import { settleJob } from "../jobs/attempts/settle-job.ts";
+import { loseAttempt } from "../jobs/attempts/settle-job.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
@@ -85,16 +85,8 @@ function applyLoseAttempts(applying: Applying, { nodeId, attemptIds }: LoseAttem
 
 function lose(applying: Applying, nodeId: NodeId, hasStopped: (attempt: Attempt) => boolean): void {
   const stopped = applying.state.liveAttempts(nodeId).filter(hasStopped);
-  for (const attempt of stopped) {
-    const lost: Attempt = {
-      ...attempt,
-      state: "lost",
-      finishedAt: applying.at,
-      detail: `node ${nodeId} was lost`,
-    };
-    applying.putAttempt(lost);
-    settleJob(applying, lost, { kind: "node-lost" });
-  }
+  const detail = `node ${nodeId} was lost`;
+  for (const attempt of stopped) loseAttempt(applying, attempt, { kind: "node-lost", detail });
   // A bound attempt stays in its queue, where it may wait for the slot of one that was not bound.
   if (applying.state.featureLevel >= BOUND_LEVEL) {
     for (const attempt of stopped) if (!isQueued(attempt)) passSlotOn(applying, attempt);

@@ -5,13 +5,12 @@ import { CREDENTIAL } from "../access/credential.ts";
 import { Applying } from "../applying.ts";
 import { OBJECT_STORE_STATE } from "../blobs/object-store.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
-import type { Attempt } from "../cluster-state.ts";
 import type { Bootstrap } from "../command.ts";
 import { addInitialVoters, type ClusterState } from "../create-state.ts";
 import { RUNNING_FLOW } from "../flows/flow.ts";
 import { followFlow, followJobs, reconsider } from "../flows/follow-jobs.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
-import { settleJob } from "../jobs/attempts/settle-job.ts";
+import { loseAttempt } from "../jobs/attempts/settle-job.ts";
 import { adoptAlerts } from "../legacy/alerts/adopt-alerts.ts";
 import { beginImport, canImport, importRuns } from "../legacy/import-runs.ts";
 import { restoreRetention } from "../nodes/adopt-retention.ts";
@@ -149,12 +148,9 @@ function endAttempts(saved: ClusterState, bootstrap: Bootstrap): void {
   for (const node of saved.nodes.values()) {
     for (const attempt of saved.liveAttempts(node.id)) {
       const detail = `node ${node.id} is not in the restored cluster`;
-      const lost: Attempt = { ...attempt, state: "lost", finishedAt: at, detail };
-      applying.putAttempt(lost);
       // A task that goes on without a leader on its old node must not run elsewhere.
-      settleJob(applying, lost, {
-        kind: extendsLease(saved, attempt) ? "node-removed" : "node-lost",
-      });
+      const kind = extendsLease(saved, attempt) ? "node-removed" : "node-lost";
+      loseAttempt(applying, attempt, { kind, detail });
     }
   }
   followJobs(applying);

@@ -27,6 +27,8 @@ export type Ending =
   /** The node was removed. The task may still run there, so the job never runs elsewhere (S5). */
   | { readonly kind: "node-removed" };
 
+type Exit = Extract<Ending, { kind: "exited" }>;
+
 /** What was charged to the job so far, and whether cancellation was requested. */
 export type Charges = {
   readonly attemptId: AttemptId;
@@ -83,13 +85,7 @@ export function attemptOutcome(spec: JobSpec, charges: Charges, ending: Ending):
   if (charges.isCancelling) return { kind: "cancelled" };
   switch (ending.kind) {
     case "declined":
-      return {
-        kind: "again",
-        cause: "declined",
-        failures: charges.failures,
-        losses: charges.losses,
-        delayMillis: declineDelayMillis(ending.declinesInARow),
-      };
+      return uncharged(charges, "declined", declineDelayMillis(ending.declinesInARow));
     case "node-lost":
       return lossOutcome(spec, charges, "node-lost");
     case "node-removed":
@@ -101,31 +97,25 @@ export function attemptOutcome(spec: JobSpec, charges: Charges, ending: Ending):
   }
 }
 
+function uncharged({ failures, losses }: Charges, cause: AttemptCause, delayMillis = 0): Verdict {
+  return { kind: "again", cause, failures, losses, delayMillis };
+}
+
 function removalOutcome(charges: Charges): Verdict {
   const { failures } = charges;
   return { kind: "failed", reason: "node-lost", failures, losses: charges.losses + 1 };
 }
 
-function exitOutcome(
-  spec: JobSpec,
-  charges: Charges,
-  ending: Extract<Ending, { kind: "exited" }>,
-): Verdict {
+function exitOutcome(spec: JobSpec, charges: Charges, ending: Exit): Verdict {
   const loss = lossBehind(ending.end);
   if (loss !== null) return lossOutcome(spec, charges, loss);
   if (ending.end === "exited" && ending.exitCode === 0) return { kind: "completed" };
   if (ending.end === "exited" && ending.exitCode === spec.emptyOnExit && !ending.isOverruled)
     return { kind: "empty" };
 
-  if (charges.getsMoreMemory) {
-    const { failures, losses } = charges;
-    return { kind: "again", cause: "out-of-memory", failures, losses, delayMillis: 0 };
-  }
+  if (charges.getsMoreMemory) return uncharged(charges, "out-of-memory");
 
-  if (charges.hasNextMachine) {
-    const { failures, losses } = charges;
-    return { kind: "again", cause: "retry", failures, losses, delayMillis: 0 };
-  }
+  if (charges.hasNextMachine) return uncharged(charges, "retry");
 
   const failures = charges.failures + 1;
   const { losses, hasExactRetries } = charges;
@@ -172,11 +162,7 @@ function lossOutcome(spec: JobSpec, charges: Charges, cause: LossCause): Verdict
   return { kind: "again", cause, failures, losses, delayMillis: 0 };
 }
 
-function reasonFor(ending: {
-  readonly end: AttemptEnd;
-  readonly exitCode: number | null;
-  readonly signal: string;
-}): JobReason {
+function reasonFor(ending: Exit): JobReason {
   switch (ending.end) {
     case "exited":
       return ending.exitCode === EXIT_KILLED ? "killed" : "exit-code";

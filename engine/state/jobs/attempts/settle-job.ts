@@ -1,4 +1,4 @@
-import { assert, unreachable } from "../../../lib/assert.ts";
+import { assert } from "../../../lib/assert.ts";
 import { OVER_LIMIT_DETAIL } from "../../../model/blobs/omitted-artifacts.ts";
 import {
   ACCESS_LEVEL,
@@ -9,7 +9,7 @@ import {
 import type { UnixMillis } from "../../../model/ids.ts";
 import { SHUTDOWN_DETAIL } from "../../../model/node/shutdown.ts";
 import type { Applying } from "../../applying.ts";
-import type { Attempt, JobRun, JobState } from "../../cluster-state.ts";
+import type { Attempt, JobRun } from "../../cluster-state.ts";
 import { addUsage } from "../../quotas/add-usage.ts";
 import { isParked } from "../../store/pending-queue.ts";
 import type { StoredJob } from "../../store/state-store.ts";
@@ -57,6 +57,15 @@ export function settleJob(applying: Applying, attempt: Attempt, ending: Ending):
   );
 }
 
+type Loss = { readonly kind: "node-lost" | "node-removed"; readonly detail: string };
+
+/** Ends a live attempt whose node will not report it, and settles its job. */
+export function loseAttempt(applying: Applying, attempt: Attempt, { kind, detail }: Loss): void {
+  const lost: Attempt = { ...attempt, state: "lost", finishedAt: applying.at, detail };
+  applying.putAttempt(lost);
+  settleJob(applying, lost, { kind });
+}
+
 const wasShutDown = ({ startedAt, detail }: Attempt): boolean =>
   startedAt !== null && detail.startsWith(SHUTDOWN_DETAIL);
 
@@ -97,7 +106,7 @@ function finished(settled: Settled, verdict: Exclude<Verdict, { kind: "again" }>
   const isEmpty = verdict.kind === "empty";
   return {
     ...job,
-    state: stateAfter(verdict),
+    state: isEmpty ? "cancelled" : verdict.kind,
     reason: failed?.reason ?? (isEmpty ? "skipped" : ""),
     updatedIndex: applying.index,
     run: {
@@ -112,17 +121,4 @@ function finished(settled: Settled, verdict: Exclude<Verdict, { kind: "again" }>
       detail: isEmpty ? `nothing to do (exit code ${attempt.exitCode})` : attempt.detail,
     },
   };
-}
-
-function stateAfter(verdict: Exclude<Verdict, { kind: "again" }>): JobState {
-  switch (verdict.kind) {
-    case "completed":
-    case "cancelled":
-    case "failed":
-      return verdict.kind;
-    case "empty":
-      return "cancelled";
-    default:
-      return unreachable(verdict);
-  }
 }
