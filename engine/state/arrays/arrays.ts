@@ -15,7 +15,7 @@ import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import type { Elements, JobLinks } from "../jobs/job-fields.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { withFollowed } from "../lineage/run-record.ts";
+import { NO_ELEMENTS, withFollowed } from "../lineage/run-record.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { elementId } from "./element-id.ts";
 import { ITEM_BUFFER } from "./item-buffer.ts";
@@ -42,7 +42,6 @@ const PART = 1 / 32;
 /** Elements beyond `max_parallel` in an array from `sbatch`: `scancel` needs them to exist. */
 const SLURM_SPARES = 64;
 export const NO_LINKS: JobLinks = { flow: "", rerunOf: "", array: "", index: 0, elements: null };
-const NOTHING_MADE: Elements = { created: 0, completed: 0, failed: 0, cancelled: 0 };
 
 export function beginArray(applying: Applying, job: StoredJob, array: ArraySpec): void {
   const { at, index } = applying;
@@ -62,7 +61,7 @@ export function beginArray(applying: Applying, job: StoredJob, array: ArraySpec)
 }
 
 export function createElements(applying: Applying, job: StoredJob, array: ArraySpec): void {
-  advanceArray(applying, withElements(job, NOTHING_MADE), array);
+  advanceArray(applying, withElements(job, NO_ELEMENTS), array);
 }
 
 /** Called when the array has received more items, or has learned that it will get none. */
@@ -123,11 +122,7 @@ export function cancelArray(applying: Applying, job: StoredJob): readonly Stored
 }
 
 function liveElementsOf({ state }: Applying, job: StoredJob): readonly StoredJob[] {
-  const live: StoredJob[] = [];
-  for (const id of state.relations.liveElements(job.id)) {
-    const element = state.jobs.get(id);
-    if (element !== undefined) live.push(element);
-  }
+  const live = [...state.relations.liveElements(job.id)].flatMap((id) => state.jobs.get(id) ?? []);
   return live.sort((a, b) => a.queueKey - b.queueKey);
 }
 
@@ -227,7 +222,7 @@ function waitingMax({ elementCounts }: Applying["state"], { itemsFrom }: ArraySp
   return Math.min(own, Math.max(1, Math.floor(left * PART)));
 }
 
-const elementCounts = ({ links }: Job): Elements => links?.elements ?? NOTHING_MADE;
+const elementCounts = ({ links }: Job): Elements => links?.elements ?? NO_ELEMENTS;
 
 const withElements = (job: StoredJob, elements: Elements): StoredJob => ({
   ...job,

@@ -26,7 +26,7 @@ import type { LogCommand, WireMessage } from "../log-command.ts";
 import { isPersonalWorker } from "../nodes/personal-workers.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { BLOB, type BlobRecord, UNSEALED } from "./blob.ts";
-import { giveUpCopies } from "./trim-blobs.ts";
+import { giveUpCopies, without } from "./trim-blobs.ts";
 
 type RecordBlobs = BlobChanges & { readonly kind: "record-blobs" };
 
@@ -55,7 +55,9 @@ function applyRecordBlobs(applying: Applying, changes: RecordBlobs): Outcome {
   const { holder } = changes;
   if (holder !== OBJECT_STORE && !state.nodes.has(holder)) return applying.done(true);
   const known = (ids: readonly BlobId[]) => ids.flatMap((id) => state.records(BLOB).get(id) ?? []);
-  for (const blob of known(changes.dropped)) putIfChanged(applying, without(blob, holder));
+  for (const blob of known(changes.dropped)) {
+    if (blob.holders.includes(holder)) applying.put(BLOB, without(blob, holder));
+  }
   for (const sealed of permittedSealed(applying, changes)) recordSealed(applying, holder, sealed);
   const isPersonal = isPersonalWorker(state, holder);
   const mayHold = (blob: BlobRecord): boolean => !isPersonal || originOf(state, blob) === holder;
@@ -140,15 +142,6 @@ function addHolder(applying: Applying, blob: BlobRecord, holder: Holder): void {
 function withHolder({ state }: Applying, holders: readonly Holder[], added: Holder) {
   const isMember = (one: Holder): boolean => one === OBJECT_STORE || state.nodes.has(one);
   return [...holders.filter((one) => one !== added && isMember(one)), added];
-}
-
-const without = (blob: BlobRecord, holder: Holder): BlobRecord =>
-  blob.holders.includes(holder)
-    ? { ...blob, holders: blob.holders.filter((one) => one !== holder) }
-    : blob;
-
-function putIfChanged(applying: Applying, blob: BlobRecord): void {
-  if (applying.state.records(BLOB).get(blob.id) !== blob) applying.put(BLOB, blob);
 }
 
 export function changesToWire(changes: BlobChanges): WireMessage<"recordBlobs"> {

@@ -128,7 +128,7 @@ const heldBy = ({ state }: Applying, holder: Holder, ids: readonly BlobId[]): Bl
     .flatMap((id) => state.records(BLOB).get(id) ?? [])
     .filter(({ holders }) => holders.includes(holder));
 
-const without = (blob: BlobRecord, holder: Holder): BlobRecord => ({
+export const without = (blob: BlobRecord, holder: Holder): BlobRecord => ({
   ...blob,
   holders: blob.holders.filter((one) => one !== holder),
 });

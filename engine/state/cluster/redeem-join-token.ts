@@ -2,7 +2,7 @@ import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import { ownerRights } from "../access/owner-rights.ts";
 import type { Applying } from "../applying.ts";
-import type { JoinToken, NodeRecord } from "../cluster-state.ts";
+import type { JoinToken } from "../cluster-state.ts";
 import type { JoiningNode, Outcome, Rejection } from "../command.ts";
 import type { ClusterState } from "../create-state.ts";
 import type { LogCommand } from "../log-command.ts";
@@ -49,7 +49,7 @@ function applyRedeemJoinToken(applying: Applying, command: RedeemJoinToken): Out
   if (token === undefined || rejected !== null) {
     return applying.reject(rejected ?? { kind: "bad-token", why: "unknown" });
   }
-  const known = nodeOfStore(state, node.storeId);
+  const known = state.nodes.values().find(({ storeId }) => storeId === node.storeId);
   const owner = ownerOf(token);
   if (known !== undefined) {
     // The caller gets that node's certificate, so a user's token must not match another's node.
@@ -102,11 +102,6 @@ function rejectionForOwner(state: ClusterState, owner: string): Rejection | null
   return isFull("personalWorkers", state.nodes.size - state.commonNodes.size)
     ? { kind: "too-many-personal-workers", limit: LIMITS.personalWorkers }
     : null;
-}
-
-function nodeOfStore(state: ClusterState, storeId: string): NodeRecord | undefined {
-  for (const node of state.nodes.values()) if (node.storeId === storeId) return node;
-  return undefined;
 }
 
 function addNode(applying: Applying, token: JoinToken, node: RedeemJoinToken["node"]): void {

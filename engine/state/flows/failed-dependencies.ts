@@ -7,12 +7,11 @@ export type Outcomes = { readonly steps: readonly Step[]; readonly notNeeded: re
 const known = new WeakMap<readonly Step[], Outcomes>();
 
 export function stepOutcomes(steps: readonly Step[]): Outcomes {
-  const cached = known.get(steps);
-  if (cached !== undefined) return cached;
-  const outcomes = { steps, notNeeded: [] as boolean[] };
-  for (const step of steps) outcomes.notNeeded.push(isNotNeeded(step, outcomes));
-  known.set(steps, outcomes);
-  return outcomes;
+  return known.getOrInsertComputed(steps, () => {
+    const outcomes = { steps, notNeeded: [] as boolean[] };
+    for (const step of steps) outcomes.notNeeded.push(isNotNeeded(step, outcomes));
+    return outcomes;
+  });
 }
 
 /** Also true if only allowed failures held the step back: it is the branch of a false condition. */

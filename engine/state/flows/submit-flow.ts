@@ -43,12 +43,8 @@ export const SUBMIT_FLOW: LogCommand<SubmitFlow, "submitFlow"> = {
     mayUseAll: message.mayUseAll,
   }),
   describe: ({ flow }) => `submit flow ${flow.name}: ${summarize(flow.jobs, ({ name }) => name)}`,
-  apply: applySubmitFlow,
+  apply: (applying, { flow, mayUseAll }) => submitFlow(applying, flow, { mayUseAll }),
 };
-
-function applySubmitFlow(applying: Applying, command: SubmitFlow): Outcome {
-  return submitFlow(applying, command.flow, { mayUseAll: command.mayUseAll });
-}
 
 /**
  * Submits all jobs or none. The flow id is the idempotency key. `schedule` is set if a schedule

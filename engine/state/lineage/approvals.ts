@@ -53,9 +53,9 @@ export function oldApprovalBefore(
   if (members === undefined) return uncheckedApproval(view, job, isRerun);
   // The scheduler calls this for every step, and most flows have no approval.
   const needsApproval = (one: Job | undefined): boolean => !one || specOf(one.spec).approve !== "";
-  const isGated =
-    hasApprovals.get(members) ?? members.some(({ jobId }) => needsApproval(view.jobs.get(jobId)));
-  hasApprovals.set(members, isGated);
+  const isGated = hasApprovals.getOrInsertComputed(members, () =>
+    members.some(({ jobId }) => needsApproval(view.jobs.get(jobId))),
+  );
   const found = isGated ? stepOf(view, job) : undefined;
   if (found === undefined) return null;
   const run = memberOf(view, job.id);

@@ -48,7 +48,7 @@ function isOfStoredRun(view: ClusterView, { id, link }: ExpiredJob): boolean {
     view.jobs.has(one) || view.index(FLOW).hasStep(one) || view.index(RUNNING_FLOW).hasStep(one);
   if (link === undefined && view.rerunIds(id).length === 0) return isStored(id);
   const family = familyOf(view, id);
-  const isKept = storedFamilies(view).get(family) ?? family.members.keys().some(isStored);
-  storedFamilies(view).set(family, isKept);
-  return isKept;
+  return storedFamilies(view).getOrInsertComputed(family, () =>
+    family.members.keys().some(isStored),
+  );
 }

@@ -63,10 +63,9 @@ function retainedSince(view: ClusterView, job: Job): number {
   const { lineage } = memberOf(view, job.id);
   if (lineage.runs.length === 1) return finishTime(job);
   if (lineage.unfinished.length > 0) return Number.POSITIVE_INFINITY;
-  const known = lastEnds(view);
-  const end =
-    known.get(lineage) ?? lineage.jobs.reduce((at, one) => Math.max(at, finishTime(one)), 0);
-  known.set(lineage, end);
+  const end = lastEnds(view).getOrInsertComputed(lineage, ({ jobs }) =>
+    jobs.reduce((at, one) => Math.max(at, finishTime(one)), 0),
+  );
   return Math.max(end, finishTime(job));
 }
 

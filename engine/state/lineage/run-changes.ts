@@ -135,11 +135,9 @@ function definitionFor(view: ClusterView, job: Job): Definition | undefined {
     [definitionVersion(schedule), ""].includes(runForJob(view, job)?.version ?? "")
   )
     return undefined;
-  const { jobs } = schedule;
-  const definition =
-    definitions.get(jobs) ?? new Map(scheduledSpecs(jobs).map(({ name, spec }) => [name, spec]));
-  definitions.set(jobs, definition);
-  return definition;
+  const read = (jobs: Schedule["jobs"]) =>
+    new Map(scheduledSpecs(jobs).map(({ name, spec }) => [name, spec]));
+  return definitions.getOrInsertComputed(schedule.jobs, read);
 }
 
 /** The steps that are new, removed or different. Of a deleted job, only the edges are known. */

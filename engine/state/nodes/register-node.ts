@@ -33,24 +33,14 @@ function applyRegisterNode(applying: Applying, command: RegisterNodeBody): Outco
 
   const known = applying.state.nodes.get(node.nodeId);
   const isTemporary = known?.isTemporary ?? false;
-  const { timeLeftMillis } = node;
+  const { nodeId: id, timeLeftMillis, ...reported } = node;
   applying.putNode({
-    id: node.nodeId,
+    id,
+    ...reported,
     peerId: known?.peerId ?? node.peerId,
     seat: known?.seat ?? "none",
-    storeId: node.storeId,
-    roles: node.roles,
-    rpcAddress: node.rpcAddress,
-    httpAddress: node.httpAddress,
     liveness: "alive",
     drain: known?.drain ?? null,
-    cpuMillis: node.cpuMillis,
-    memoryBytes: node.memoryBytes,
-    slots: node.slots,
-    drivers: node.drivers,
-    labels: node.labels,
-    featureLevel: node.featureLevel,
-    version: node.version,
     registered: true,
     isTemporary,
     endsAt: isTemporary && timeLeftMillis !== undefined ? applying.at + timeLeftMillis : 0,

@@ -44,8 +44,8 @@ const parsed = new WeakMap<Notification, NotificationContent>();
 export function storedContent(notification: Notification): NotificationContent | null {
   if (notification.content === "") return null;
   // The cast is safe: only apply writes this field.
-  const content =
-    parsed.get(notification) ?? (JSON.parse(notification.content) as NotificationContent);
-  parsed.set(notification, content);
-  return content;
+  return parsed.getOrInsertComputed(
+    notification,
+    ({ content }) => JSON.parse(content) as NotificationContent,
+  );
 }

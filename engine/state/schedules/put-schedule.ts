@@ -121,7 +121,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   recordPut(applying, known, schedule);
   openHistory(applying, { id: name, createdIndex: before.createdIndex });
   if (known === undefined) forgetNeededTimes(applying, name);
-  recordDroppedTimes(applying, dropped);
+  for (const times of dropped) recordMissed(applying, times);
   noteScheduleChange(applying, name, known);
   return applying.done(known !== undefined);
 }
@@ -164,13 +164,6 @@ function droppedWithCalendars(
 }
 
 /** `needs` follows the record, so no dependent run takes an earlier success for this time. */
-function recordDroppedTimes(
-  applying: Applying,
-  dropped: readonly (DroppedTimes & MissedTimes)[],
-): void {
-  for (const times of dropped) recordMissed(applying, times);
-}
-
 function recordMissed(applying: Applying, times: DroppedTimes & MissedTimes): void {
   const { state } = applying;
   const { at: instant, until, count, timezone, calendar } = times;

@@ -186,11 +186,5 @@ export function encodeState(state: ClusterState): Uint8Array {
   const walk = new StateWalk(state);
   const chunks: Uint8Array[] = [];
   for (let chunk = walk.next(1_024); chunk !== null; chunk = walk.next(1_024)) chunks.push(chunk);
-  const bytes = new Uint8Array(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    bytes.set(chunk, at);
-    at += chunk.length;
-  }
-  return bytes;
+  return new Uint8Array(Buffer.concat(chunks));
 }

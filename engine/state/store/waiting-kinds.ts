@@ -112,9 +112,7 @@ export class WaitingKinds<J extends Position & Owned, Position> {
 
   *rows(): IterableIterator<KindRow<J>> {
     for (const kinds of this.#inOrder.chunks()) {
-      const least = this.#least.get(kinds) ?? leastOf(kinds);
-      this.#least.set(kinds, least);
-      yield { kinds, least };
+      yield { kinds, least: this.#least.getOrInsertComputed(kinds, leastOf) };
     }
   }
 

@@ -23,11 +23,8 @@ export function blobsOf(spec: Uint8Array): readonly string[] {
 const known = new WeakMap<SpecRecord, readonly string[]>();
 
 /** Like `blobsOf`, for scans over all jobs: equal specs share one record. */
-export function blobsOfRecord(spec: SpecRecord): readonly string[] {
-  const hashes = known.get(spec) ?? blobsOf(spec.bytes);
-  known.set(spec, hashes);
-  return hashes;
-}
+export const blobsOfRecord = (spec: SpecRecord): readonly string[] =>
+  known.getOrInsertComputed(spec, () => blobsOf(spec.bytes));
 
 export const uploadsOfTemplate = (definition: string): readonly string[] =>
   [...definition.matchAll(IN_DEFINITION)].map(([, hash = ""]) => hash);

@@ -17,6 +17,7 @@ import { isParked } from "../../store/pending-queue.ts";
 import type { StoredJob } from "../../store/state-store.ts";
 import { QUEUED_PER_NODE_MAX, QUEUED_PER_SLOT_MAX, slotKeyOf } from "./assigned-ahead.ts";
 import { grownMemoryOf, memoryOf } from "./grow-memory.ts";
+import { NEVER_RUN } from "./never-run.ts";
 
 type AssignAttempts = {
   readonly kind: "assign-attempts";
@@ -120,18 +121,12 @@ function assign(applying: Applying, { job, node, assignment }: Chosen): void {
 }
 
 const runOf = (job: StoredJob, attempt: Attempt): JobRun => ({
+  ...NEVER_RUN,
   attempt: attempt.number,
   nodeId: attempt.nodeId,
-  startedAt: null,
-  finishedAt: null,
-  exitCode: null,
-  signal: "",
   failures: job.run?.failures ?? 0,
   losses: job.run?.losses ?? 0,
-  notBefore: null,
   cause: attempt.cause,
-  cancelRequestedAt: null,
-  detail: "",
 });
 
 const describeAssignment = ({ jobId, number, nodeId }: Assignment): string =>
