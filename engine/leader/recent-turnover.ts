@@ -1,3 +1,4 @@
+import { addCount } from "../lib/add-count.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { Turnover } from "../scheduler/ahead/plan-ahead.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
@@ -40,9 +41,7 @@ export class RecentTurnover {
 
   #count({ nodeId, key }: Ended, by: 1 | -1): void {
     const counts = this.#counts.get(nodeId) ?? new Map<string, number>();
-    const count = (counts.get(key) ?? 0) + by;
-    if (count > 0) counts.set(key, count);
-    else counts.delete(key);
+    addCount(counts, key, by);
     if (counts.size > 0) this.#counts.set(nodeId, counts);
     else this.#counts.delete(nodeId);
   }

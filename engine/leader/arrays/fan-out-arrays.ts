@@ -1,3 +1,4 @@
+import { addCount } from "../../lib/add-count.ts";
 import { err, type Result } from "../../lib/result.ts";
 import type { JobId } from "../../model/ids.ts";
 import { ITEMS_FROM_BYTES_MAX } from "../../model/job-fields/items-from.ts";
@@ -42,7 +43,8 @@ export class FanOutArrays {
     const { view } = this.#leadership.options.replica;
     for (const id of view.waits.forItems) {
       const job = this.#busy.has(id) ? undefined : view.jobs.get(id);
-      if (job === undefined || this.#countReads(job, 0) >= READS_PER_USER_MAX) continue;
+      if (job === undefined || (this.#readsByUser.get(job.principal) ?? 0) >= READS_PER_USER_MAX)
+        continue;
       this.#busy.add(id);
       if (specOf(job.spec).array?.allNodes) this.#propose(job, matchingNodes(view, job));
       else this.#readSource(job);
@@ -57,10 +59,10 @@ export class FanOutArrays {
 
   #read(job: Job, { name, attemptId, path }: ItemsSource): void {
     const { replica, results } = this.#leadership.options;
-    this.#countReads(job, 1);
+    addCount(this.#readsByUser, job.principal, 1);
     results.read({ attemptId, path, bytesMax: ITEMS_FROM_BYTES_MAX }, (file) => {
       if (this.#leadership.hasEnded) return;
-      this.#countReads(job, -1);
+      addCount(this.#readsByUser, job.principal, -1);
       this.checkSoon();
       if (file.ok) {
         const items = parseItems(file.value);
@@ -89,12 +91,5 @@ export class FanOutArrays {
       this.#busy.delete(id);
       this.checkSoon();
     });
-  }
-
-  #countReads({ principal }: Job, by: number): number {
-    const reads = (this.#readsByUser.get(principal) ?? 0) + by;
-    if (reads === 0) this.#readsByUser.delete(principal);
-    else this.#readsByUser.set(principal, reads);
-    return reads;
   }
 }

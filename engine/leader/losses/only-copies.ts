@@ -1,3 +1,4 @@
+import { addToSet } from "../../lib/set-map.ts";
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
@@ -12,10 +13,6 @@ import type { Machine, Machines } from "./machines.ts";
 
 /** The names of the schedules or templates that depend on each machine. */
 export type NamesByMachine = Map<Machine, Set<string>>;
-
-export function addName(names: NamesByMachine, machine: Machine, name: string): void {
-  names.getOrInsertComputed(machine, () => new Set()).add(name);
-}
 
 /** The holders of an upload without a record are unknown, so nothing is reported about it. */
 export const uploadRecords = (view: ClusterView, hashes: readonly string[]): BlobRecord[] =>
@@ -38,7 +35,7 @@ export function templatesWithOneCopy(view: ClusterView, machines: Machines): Nam
   for (const { id, definition } of view.records(TEMPLATE).values()) {
     for (const blob of uploadRecords(view, uploadsOfTemplate(definition))) {
       const machine = onlyHolder(machines, blob);
-      if (machine !== undefined) addName(names, machine, id);
+      if (machine !== undefined) addToSet(names, machine, id);
     }
   }
   return names;
@@ -56,7 +53,7 @@ export function keptFilesWithOneCopy(input: RetentionInput, machines: Machines):
     const source = job && sourceOf(job);
     if (!machine || !job || !source || names.get(machine)?.has(source.id)) continue;
     const isKept = tests.getOrInsertComputed(sourceName(source), () => keptTest(input, source));
-    if (isKept(job)) addName(names, machine, source.id);
+    if (isKept(job)) addToSet(names, machine, source.id);
   }
   return names;
 }

@@ -1,3 +1,4 @@
+import { addToSet } from "../../lib/set-map.ts";
 import { offersAccount } from "../../model/here.ts";
 import type { StoppedSchedule } from "../../model/node/losses.ts";
 import { missingWorker } from "../../scheduler/missing-worker.ts";
@@ -14,13 +15,7 @@ import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { type Demand, readDemand } from "../../state/store/demand.ts";
 import { blobsOf } from "../../state/uploads/pinned-uploads.ts";
 import type { Machine, Machines } from "./machines.ts";
-import {
-  addName,
-  isAvailable,
-  type NamesByMachine,
-  onlyHolder,
-  uploadRecords,
-} from "./only-copies.ts";
+import { isAvailable, type NamesByMachine, onlyHolder, uploadRecords } from "./only-copies.ts";
 
 type ScheduleLosses = {
   readonly stopped: StoppedSchedule[];
@@ -59,7 +54,7 @@ export function scheduleLosses(view: ClusterView, machines: Machines): ScheduleL
     ].find((text) => text !== "");
     if (reason !== undefined) reasons.set(id, reason);
     for (const machine of dependencies.flatMap((one) => one.machines))
-      addName(byMachine, machine, id);
+      addToSet(byMachine, machine, id);
   }
   return withDependents(active, reasons, byMachine);
 }

@@ -1,4 +1,5 @@
 import { PRESENT_TIMES } from "../../calendar/moved-times.ts";
+import { addToSet, removeFromSet } from "../../lib/set-map.ts";
 import { isFull } from "../../model/limits.ts";
 import { TEAM } from "../../state/access/team.ts";
 import { USER } from "../../state/access/user.ts";
@@ -77,10 +78,7 @@ export class WaitingRuns {
   }
 
   forget(name: string): void {
-    for (const needed of this.#needs.get(name) ?? []) {
-      const dependents = this.#dependents.get(needed);
-      if (dependents?.delete(name) && dependents.size === 0) this.#dependents.delete(needed);
-    }
+    for (const needed of this.#needs.get(name) ?? []) removeFromSet(this.#dependents, needed, name);
     this.#needs.delete(name);
     this.#queued.delete(name);
     this.#settled.delete(name);
@@ -91,9 +89,7 @@ export class WaitingRuns {
     if (waiting.length > 0) this.#queued.add(id);
     if (blocked === undefined) return;
     this.#needs.set(id, needs);
-    for (const needed of needs) {
-      this.#dependents.set(needed, (this.#dependents.get(needed) ?? new Set<string>()).add(id));
-    }
+    for (const needed of needs) addToSet(this.#dependents, needed, id);
   }
 }
 

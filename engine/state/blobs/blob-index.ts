@@ -1,3 +1,4 @@
+import { addCount } from "../../lib/add-count.ts";
 import {
   type BlobId,
   type Holder,
@@ -82,27 +83,21 @@ export class BlobIndex {
 
   #countCopies(blob: BlobRecord, by: 1 | -1): void {
     for (const holder of blob.holders) {
-      count(this.#heldCounts, holder, by);
-      if (isReplicated(blob)) count(this.#replicatedCounts, holder, by);
+      addCount(this.#heldCounts, holder, by);
+      if (isReplicated(blob)) addCount(this.#replicatedCounts, holder, by);
     }
   }
 
   #countJob(job: StoredJob, by: 1 | -1): void {
     for (const id of uploadsOfRecord(job.spec)) {
-      count(this.#keptJobs, id, by);
+      addCount(this.#keptJobs, id, by);
       if (by === 1) this.#uploadOwners.set(id, job.principal);
       else if (!this.#keptJobs.has(id)) this.#uploadOwners.delete(id);
-      if (!isJobFinished(job)) count(this.#unfinishedJobs, id, by);
+      if (!isJobFinished(job)) addCount(this.#unfinishedJobs, id, by);
     }
   }
 
   #tableOf({ content }: BlobRecord): Map<string, BlobRecord> {
     return content === "upload" ? this.#uploads : this.#sealed[content];
   }
-}
-
-function count<Key>(counts: Map<Key, number>, key: Key, by: number): void {
-  const total = (counts.get(key) ?? 0) + by;
-  if (total === 0) counts.delete(key);
-  else counts.set(key, total);
 }

@@ -1,3 +1,5 @@
+import { addCount } from "../../lib/add-count.ts";
+import { addToSet, removeFromSet } from "../../lib/set-map.ts";
 import type { JobId } from "../../model/ids.ts";
 import { DisplacedElements } from "../arrays/displaced-elements.ts";
 import type { Job } from "../cluster-state.ts";
@@ -50,12 +52,9 @@ export class JobRelations {
 
   /** The jobs that wait for this one, in submission order. */
   dependentsOf(id: JobId, jobs: ReadonlyMap<JobId, StoredJob>): readonly StoredJob[] {
-    if (!this.#dependents.has(id)) return [];
-    const dependents: StoredJob[] = [];
-    for (const dependent of this.#dependents.get(id) ?? NONE) {
-      const job = jobs.get(dependent);
-      if (job !== undefined) dependents.push(job);
-    }
+    const ids = this.#dependents.get(id);
+    if (ids === undefined) return [];
+    const dependents = [...ids].flatMap((dependent) => jobs.get(dependent) ?? []);
     return dependents.sort((a, b) => ordinalOf(a.queueKey) - ordinalOf(b.queueKey));
   }
 
@@ -121,10 +120,7 @@ export class JobRelations {
   }
 
   #countInFlow({ links }: StoredJob, by: 1 | -1): void {
-    if (!links?.flow) return;
-    const size = (this.#flowSizes.get(links.flow) ?? 0) + by;
-    if (size === 0) this.#flowSizes.delete(links.flow);
-    else this.#flowSizes.set(links.flow, size);
+    if (links?.flow) addCount(this.#flowSizes, links.flow, by);
   }
 
   #noteElement(before: StoredJob | null, job: StoredJob): void {
@@ -141,12 +137,11 @@ export class JobRelations {
 
   #noteDependent(job: StoredJob): void {
     const waits = job.state === "pending" && job.reason === "blocked";
+    const noteDependent = waits ? addToSet : removeFromSet;
+    const noteFollower = isJobFinished(job) ? removeFromSet : addToSet;
     for (const { job: id } of specOf(job.spec).after) {
-      noteIn(this.#dependents, id as JobId, { id: job.id, isThere: waits });
-      noteIn(this.#followers, `${id} ${job.principal}`, {
-        id: job.id,
-        isThere: !isJobFinished(job),
-      });
+      noteDependent(this.#dependents, id as JobId, job.id);
+      noteFollower(this.#followers, `${id} ${job.principal}`, job.id);
     }
   }
 
@@ -167,16 +162,6 @@ export class JobRelations {
     }
     if (holders.holder === null && holders.blocked.size === 0) this.#keys.delete(key);
   }
-}
-
-function noteIn<K>(
-  sets: Map<K, Set<JobId>>,
-  key: K,
-  { id, isThere }: { readonly id: JobId; readonly isThere: boolean },
-): void {
-  const ids = sets.get(key) ?? new Set<JobId>();
-  if (isThere) sets.set(key, ids.add(id));
-  else if (ids.delete(id) && ids.size === 0) sets.delete(key);
 }
 
 export const isElement = ({ links }: Pick<Job, "links">): boolean =>

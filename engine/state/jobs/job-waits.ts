@@ -1,3 +1,4 @@
+import { addToSet, removeFromSet } from "../../lib/set-map.ts";
 import { awaitsApproval } from "../../model/approval.ts";
 import type { JobId, NodeId, UnixMillis } from "../../model/ids.ts";
 import { lacksItems } from "../../model/job-fields/items-from.ts";
@@ -60,9 +61,8 @@ export class JobWaits {
   }
 
   #noteOnNode(nodeId: NodeId, { id, state }: StoredJob): void {
-    const ids = this.#forNodes.get(nodeId) ?? new Set<JobId>();
-    if (state === "pending") this.#forNodes.set(nodeId, ids.add(id));
-    else if (ids.delete(id) && ids.size === 0) this.#forNodes.delete(nodeId);
+    if (state === "pending") addToSet(this.#forNodes, nodeId, id);
+    else removeFromSet(this.#forNodes, nodeId, id);
   }
 }
 

@@ -1,3 +1,5 @@
+import { addCount } from "../../lib/add-count.ts";
+import { addToSet, removeFromSet } from "../../lib/set-map.ts";
 import type { Flow } from "../flows/flow.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 
@@ -51,25 +53,17 @@ export class FlowIndex {
     this.#byTime.insert(entry);
     this.#countSteps(flow, 1);
     const earlier = flow.progress?.rerunOf;
-    if (!earlier) return;
-    const reruns = this.#partialReruns.get(earlier) ?? new Set();
-    this.#partialReruns.set(earlier, reruns.add(entry));
+    if (earlier) addToSet(this.#partialReruns, earlier, entry);
   }
 
   #countSteps({ jobs }: Flow, by: 1 | -1): void {
-    for (const { jobId } of jobs) {
-      const count = (this.#steps.get(jobId) ?? 0) + by;
-      if (count === 0) this.#steps.delete(jobId);
-      else this.#steps.set(jobId, count);
-    }
+    for (const { jobId } of jobs) addCount(this.#steps, jobId, by);
   }
 
   #remove(entry: Entry): void {
     this.#entries.delete(entry.flow.id);
     this.#byTime.remove(entry);
     this.#countSteps(entry.flow, -1);
-    const earlier = entry.flow.progress?.rerunOf ?? "";
-    const reruns = this.#partialReruns.get(earlier);
-    if (reruns?.delete(entry) && reruns.size === 0) this.#partialReruns.delete(earlier);
+    removeFromSet(this.#partialReruns, entry.flow.progress?.rerunOf ?? "", entry);
   }
 }

@@ -1,3 +1,4 @@
+import { addToSet, removeFromSet } from "../../lib/set-map.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import type { ExpiredJobs } from "../store/expired-jobs.ts";
@@ -18,7 +19,7 @@ export class RerunIndex {
 
   add({ id, links }: Job, jobs: ClusterView["jobs"]): void {
     if (!links?.rerunOf) return;
-    addTo(this.#reruns, links.rerunOf, id);
+    addToSet(this.#reruns, links.rerunOf, id);
     this.#added.push(id);
     this.#noteRepeated(links.rerunOf, jobs);
   }
@@ -30,13 +31,13 @@ export class RerunIndex {
 
   #noteRepeated(id: JobId | undefined, jobs: ClusterView["jobs"]): void {
     const job = id && jobs.get(id);
-    if (job?.links?.array) addTo(this.#elements, job.links.array, job.id);
+    if (job?.links?.array) addToSet(this.#elements, job.links.array, job.id);
   }
 
   remove({ id, links }: Job): void {
     this.#added = [];
-    if (links?.rerunOf) removeFrom(this.#reruns, links.rerunOf, id);
-    if (links?.array) removeFrom(this.#elements, links.array, id);
+    if (links?.rerunOf) removeFromSet(this.#reruns, links.rerunOf, id);
+    if (links?.array) removeFromSet(this.#elements, links.array, id);
   }
 
   /** See `ClusterView.rerunIds`. */
@@ -49,13 +50,4 @@ export class RerunIndex {
     );
     return [...(stored ?? NONE), ...repeated, ...expired.rerunsOf(id)];
   }
-}
-
-function addTo(sets: Map<JobId, Set<JobId>>, key: JobId, id: JobId): void {
-  sets.set(key, (sets.get(key) ?? new Set<JobId>()).add(id));
-}
-
-function removeFrom(sets: Map<JobId, Set<JobId>>, key: JobId, id: JobId): void {
-  const ids = sets.get(key);
-  if (ids?.delete(id) && ids.size === 0) sets.delete(key);
 }

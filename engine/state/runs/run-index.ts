@@ -1,3 +1,4 @@
+import { addCount } from "../../lib/add-count.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import { historyId, historyKey } from "./run-history.ts";
@@ -86,11 +87,7 @@ export class RunIndex {
   }
 
   #countReferences(run: ScheduledRun | null, change: 1 | -1): void {
-    for (const id of valueIdsOf(run)) {
-      if (id === undefined) continue;
-      const count = (this.#valueReferences.get(id) ?? 0) + change;
-      if (count === 0) this.#valueReferences.delete(id);
-      else this.#valueReferences.set(id, count);
-    }
+    for (const id of valueIdsOf(run))
+      if (id !== undefined) addCount(this.#valueReferences, id, change);
   }
 }

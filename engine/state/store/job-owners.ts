@@ -1,3 +1,4 @@
+import { addCount } from "../../lib/add-count.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Attempt, Job, QueuedJob } from "../cluster-state.ts";
 import { isElement } from "../flows/job-relations.ts";
@@ -59,11 +60,7 @@ export class JobOwners {
   #countJob(job: Job, live: number, running: number): void {
     if (live === 0 && running === 0) return;
     for (const subject of quotaSubjectsOf(job)) this.#count(subject, live, running);
-    const array = job.links?.array ?? "";
-    if (array === "") return;
-    const elements = this.runningElements(array) + running;
-    if (elements === 0) this.#elements.delete(array);
-    else this.#elements.set(array, elements);
+    if (job.links?.array) addCount(this.#elements, job.links.array, running);
   }
 
   #count(subject: string, live: number, running: number): void {

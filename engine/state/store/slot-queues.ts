@@ -1,3 +1,4 @@
+import { addCount } from "../../lib/add-count.ts";
 import type { AttemptId, Index, NodeId, UnixMillis } from "../../model/ids.ts";
 import type { Attempt, QueuedJob } from "../cluster-state.ts";
 import { isQueued, slotKeyOf } from "../jobs/attempts/assigned-ahead.ts";
@@ -62,9 +63,7 @@ export class SlotQueues {
     else queues.delete(key);
     if (queues.size > 0) this.#nodes.set(nodeId, queues);
     else this.#nodes.delete(nodeId);
-    const count = this.queuedOn(nodeId) + Number(to === "queued") - Number(from === "queued");
-    if (count > 0) this.#queuedOn.set(nodeId, count);
-    else this.#queuedOn.delete(nodeId);
+    addCount(this.#queuedOn, nodeId, Number(to === "queued") - Number(from === "queued"));
   }
 
   #noteRecall(attempt: Attempt): void {

@@ -1,3 +1,5 @@
+import { addCount } from "../../lib/add-count.ts";
+import { addToSet, removeFromSet } from "../../lib/set-map.ts";
 import { type BlobId, blobHash, uploadBlob } from "../../model/blobs/blob-id.ts";
 import { DIVIDED_UPLOADS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
@@ -38,17 +40,10 @@ class ListIndex {
   }
 
   #count(record: UploadList, by: 1 | -1): void {
-    for (const archive of record.archives) {
-      const lists = this.#byArchive.getOrInsertComputed(archive, () => new Set());
-      if (by === 1) lists.add(record);
-      else lists.delete(record);
-      if (lists.size === 0) this.#byArchive.delete(archive);
-    }
-    for (const sender of record.senders) {
-      const count = this.listedCount(sender) + by * record.archives.length;
-      if (count === 0) this.#listedCounts.delete(sender);
-      else this.#listedCounts.set(sender, count);
-    }
+    const note = by === 1 ? addToSet : removeFromSet;
+    for (const archive of record.archives) note(this.#byArchive, archive, record);
+    for (const sender of record.senders)
+      addCount(this.#listedCounts, sender, by * record.archives.length);
   }
 }
 
