@@ -7,8 +7,6 @@ import { ownerRights } from "../state/access/owner-rights.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
 import { RUNNING_FLOW } from "../state/flows/flow.ts";
-import { specOf } from "../state/jobs/spec-of.ts";
-import { contentOfJob } from "../state/notifications/add-notifications.ts";
 import { FAILING_RECEIVER, receiverId } from "../state/notifications/failing-receiver.ts";
 import {
   NOTIFICATION,
@@ -18,6 +16,7 @@ import {
 import { RECORD_DELIVERY, successfulDelivery } from "../state/notifications/record-delivery.ts";
 import type { MailNote } from "../state/notifications/sent-mail.ts";
 import type { Leadership } from "./leadership.ts";
+import { contentFromJob } from "./legacy/content-from-job.ts";
 import { type Delivery, MailPacing } from "./mail-pacing.ts";
 import { type Batch, type Pending, requestBatch } from "./notification-batch.ts";
 import { buildMessage } from "./notification-message.ts";
@@ -237,10 +236,3 @@ const isMail = ([{ content }]: Batch): boolean => content.target.to.startsWith(M
 
 const nextBackoff = (lastMillis: number): number =>
   Math.min(Math.max(2 * lastMillis, RETRY_MILLIS_MIN), RETRY_MILLIS_MAX);
-
-/** For a notification from below `PIPELINES_LEVEL`, which is lost if its job is removed. */
-function contentFromJob(view: ClusterView, { id, jobId }: Notification) {
-  const job = view.jobs.get(jobId);
-  const target = job && specOf(job.spec).notify[Number(id.slice(id.indexOf("/") + 1))];
-  return job === undefined || target === undefined ? null : contentOfJob(view, job, target);
-}

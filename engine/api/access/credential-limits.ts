@@ -2,8 +2,9 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { USER_LIMITS } from "../../model/users/user-limits.ts";
-import { credentialsMax, EVICTED_FROM } from "../../state/access/add-credential.ts";
+import { credentialsMax } from "../../state/access/add-credential.ts";
 import { type CredentialRecord, holderOf } from "../../state/access/credential.ts";
+import { EVICTED_FROM } from "../../state/legacy/forget-oldest-credential.ts";
 
 /** `user` is empty in the record that revokes an unlisted credential, such as a session. */
 export type NewRecord = Pick<

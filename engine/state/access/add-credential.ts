@@ -3,9 +3,10 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
+import { forgetOldest } from "../legacy/forget-oldest-credential.ts";
 import type { LogCommand } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
-import { CREDENTIAL, type CredentialRecord, type TeamMember } from "./credential.ts";
+import { CREDENTIAL, type TeamMember } from "./credential.ts";
 import { forgetExpired } from "./forget-expired.ts";
 import { isActiveMember } from "./membership.ts";
 import { teamOf } from "./team.ts";
@@ -34,9 +35,6 @@ export const ADD_CREDENTIAL: LogCommand<AddCredential, "addCredential"> = {
   apply: applyAddCredential,
 };
 
-/** Below `ACCESS_LEVEL`, a user with this many records loses the oldest valid one to a new one. */
-export const EVICTED_FROM = 500;
-
 /** The whole list must fit into one response. The API keeps each user well below this. */
 export const credentialsMax = (featureLevel: number): number =>
   featureLevel < ACCESS_LEVEL ? 4_000 : LIMITS.credentials;
@@ -61,13 +59,4 @@ function applyAddCredential(applying: Applying, command: AddCredential): Outcome
   const made = { id, user, role, note, createdAt, expiresAt, revoked: false, principal };
   applying.put(CREDENTIAL, { ...made, ...(member && { member }) });
   return applying.done();
-}
-
-/** The evicted credential stays valid and can still be revoked; it is only no longer listed. */
-function forgetOldest(applying: Applying, user: string): void {
-  const isOfUser = (one: CredentialRecord): boolean => one.user === user;
-  const listed = [...applying.state.records(CREDENTIAL).values()].filter(isOfUser);
-  if (listed.length < EVICTED_FROM) return;
-  const oldest = listed.find(({ revoked }) => !revoked);
-  if (oldest !== undefined) applying.remove(CREDENTIAL, oldest.id);
 }

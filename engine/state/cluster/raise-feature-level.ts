@@ -2,9 +2,10 @@ import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { adoptAlerts } from "../legacy/alerts/adopt-alerts.ts";
 import { beginImport } from "../legacy/import-runs.ts";
+import { reserveUncountedGpus } from "../legacy/uncounted-gpus.ts";
 import type { LogCommand } from "../log-command.ts";
 import { reviewExemption } from "../nodes/lease-exemption.ts";
-import { countsResources, reserveUncountedGpus } from "../resources/reserve-units.ts";
+import { countsResources } from "../resources/reserve-units.ts";
 
 type RaiseFeatureLevel = { readonly kind: "raise-feature-level"; readonly featureLevel: number };
 

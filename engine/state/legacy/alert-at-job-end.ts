@@ -3,8 +3,9 @@ import { healthOf, SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
+import { familyOf } from "../lineage/find-lineage.ts";
 import { flowState } from "../lineage/flow-outcome.ts";
-import { countsForRun, currentFlow, hasSeveralLineages } from "../lineage/latest-runs.ts";
+import { countsForRun, currentFlow } from "../lineage/latest-runs.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import type { ScheduleLink } from "../schedules/schedule-link.ts";
 import { noteFailure, noteRecovery } from "./alerts/failing-alert.ts";
@@ -70,3 +71,7 @@ function noteLatestResult(applying: Applying, run: ScheduleLink, hasSucceeded: b
     applying.put(SCHEDULE_HEALTH, { ...health, succeededFor: hasSucceeded ? run.at : undefined });
   }
 }
+
+/** Whether a job's flow, or a flow that it repeats, has been rerun in full. */
+const hasSeveralLineages = (view: ClusterView, { id }: Job): boolean =>
+  familyOf(view, id).lineages.length > 1;

@@ -1,9 +1,10 @@
 import { PIPELINES_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { Index } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import { FIRING_FIELD, type Firing, type Schedule } from "../schedules/schedule.ts";
+import type { Firing, Schedule } from "../schedules/schedule.ts";
 import { number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
+import { FIRING_FIELD } from "./firing-field.ts";
 
 /** A skipped, missed or rejected run that is no longer among the recent firings of its schedule. */
 type UnstartedRun = {

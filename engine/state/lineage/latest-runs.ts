@@ -92,10 +92,6 @@ export function countsForRun(view: ClusterView, { id }: Job): boolean {
   return !isRecomputation(run) && (latest.runs.includes(run) || latest.state === "completed");
 }
 
-/** Whether a job's flow, or a flow that it repeats, has been rerun in full. */
-export const hasSeveralLineages = (view: ClusterView, { id }: Job): boolean =>
-  familyOf(view, id).lineages.length > 1;
-
 /** The run that a job or an element has replaced, and the newest one, which counts its elements. */
 export function otherRuns(view: ClusterView, job: Job): readonly Job[] {
   const own = memberOf(view, job.id);

@@ -17,8 +17,7 @@ import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome, Rejection } from "../command.ts";
 import { applyCancelJob } from "../jobs/cancel-job.ts";
-import { withFiring } from "../legacy/recent-firings.ts";
-import { storedRunsAt } from "../legacy/stored-runs.ts";
+import { afterBackfillBefore9 } from "../legacy/after-backfill.ts";
 import { keepUnstartedRuns } from "../legacy/unstarted-run.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
@@ -286,15 +285,9 @@ function afterBackfill(
   { cause, instant }: FireSchedule,
 ): Schedule | null {
   if (cause === "asked") return null;
-  if (state.featureLevel >= RUN_RECORDS_LEVEL) {
-    const known = runAt(state, schedule, instant);
-    return known?.state === "running" || hasDoneWork(known) ? schedule : null;
-  }
-  const run = storedRunsAt(state, schedule, instant).at(-1);
-  const jobIds = run?.jobs.map(({ id }) => id) ?? [];
-  return run?.state === "running" || run?.state === "completed"
-    ? withFiring(schedule, { instant, outcome: "started", jobIds, detail: "" })
-    : null;
+  if (state.featureLevel < RUN_RECORDS_LEVEL) return afterBackfillBefore9(state, schedule, instant);
+  const known = runAt(state, schedule, instant);
+  return known?.state === "running" || hasDoneWork(known) ? schedule : null;
 }
 
 /** Cancels the previous run, but not the runs of a backfill. */

@@ -15,6 +15,7 @@ import {
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { AlertRules, RunOptions, Timing, When } from "../../model/schedule.ts";
 import type { Triggers, Webhook } from "../../model/triggers/triggers.ts";
+import { FIRING_FIELD } from "../legacy/firing-field.ts";
 import {
   bytes,
   choice,
@@ -161,21 +162,6 @@ export const WHEN_FIELD: Field<When> = {
   },
   since: null,
 };
-
-const outcome = choice<FiringOutcome>({
-  started: 0,
-  waiting: 1,
-  skipped: 2,
-  missed: 3,
-  refused: 4,
-});
-
-export const FIRING_FIELD = group<Firing>({
-  instant: at,
-  outcome,
-  jobIds: list(text<JobId>()),
-  detail: text(),
-});
 
 const BLOCKED_RUN = group<BlockedRun>({
   at,

@@ -4,13 +4,8 @@ import type { AttemptId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import type { AttemptEnd } from "../../../model/run-facts.ts";
 import type { AttemptCause, JobReason } from "../../cluster-state.ts";
-import {
-  declineDelayMillis,
-  fullJitterDelayMillis,
-  LOSSES_MAX,
-  mayRetry,
-  retryDelayMillis,
-} from "./retry-policy.ts";
+import { fullJitterDelayMillis } from "../../legacy/full-jitter-delay.ts";
+import { declineDelayMillis, LOSSES_MAX, mayRetry, retryDelayMillis } from "./retry-policy.ts";
 
 /** How an attempt ended, as reported by its node or decided by the leader. */
 export type Ending =

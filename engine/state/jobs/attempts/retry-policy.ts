@@ -1,4 +1,3 @@
-import { backoffMillis } from "../../../lib/backoff.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import type { RetryPolicy } from "../../../model/job-spec.ts";
 import { fractionOf } from "../../snapshot/record-hash.ts";
@@ -31,19 +30,6 @@ export function retryDelayMillis(
     Math.min(policy.maxBackoffMillis, backoff * (1 + JITTER * fractionOf(attempt))),
   );
 }
-
-/** Below feature level 4: a time from zero to the backoff. */
-export const fullJitterDelayMillis = (
-  policy: RetryPolicy,
-  failures: number,
-  attempt: AttemptId,
-): number =>
-  backoffMillis({
-    attempt: failures - 1,
-    baseMillis: policy.backoffMillis,
-    maxMillis: policy.maxBackoffMillis,
-    fraction: fractionOf(attempt),
-  });
 
 /**
  * The first decline has no delay. Declines are not charged to the job, so only this delay keeps a
