@@ -67,10 +67,7 @@ export class CollectJobs {
         why: body.rule === "age" ? "its retention time has passed" : "too many jobs are stored",
       });
     }
-    this.#leadership.propose(body, (proposed) => {
-      if (this.#leadership.hasEnded) return;
-      this.#scheduleIn(proposed.ok ? restMillis : collectMillis);
-    });
+    this.#leadership.propose(body, ({ ok }) => this.#scheduleIn(ok ? restMillis : collectMillis));
   }
 
   /** An upgrade builds the records of scheduled runs from the stored jobs. */

@@ -6,7 +6,7 @@ import type { Impairments, Losses } from "../model/node/losses.ts";
 import type { Done } from "../platform/completion.ts";
 import type { Heartbeat, HeartbeatAnswer } from "../platform/control-link.ts";
 import type { HostBeat } from "../platform/host-link.ts";
-import type { LeaderCalls, NodeContact, Orders } from "../platform/leader-calls.ts";
+import type { LeaderCalls, Orders } from "../platform/leader-calls.ts";
 import type { Applied } from "../replica/replica.ts";
 import { NodeFailures } from "../scheduler/failures/node-failures.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
@@ -17,6 +17,7 @@ import { AssignJobs } from "./assign-jobs.ts";
 import { AwaitInputs } from "./blobs/await-inputs.ts";
 import { ManageBlobs } from "./blobs/manage-blobs.ts";
 import { CollectJobs } from "./collect-jobs.ts";
+import type { HeardNode } from "./events/observe-nodes.ts";
 import { ObserveNodes } from "./events/observe-nodes.ts";
 import { HandOver } from "./hand-over.ts";
 import { Heartbeats, noLeader } from "./heartbeats.ts";
@@ -41,12 +42,6 @@ import { TimeOutPendingJobs } from "./waits/time-out-pending-jobs.ts";
 import { WatchNodes } from "./watch-nodes.ts";
 import { WatchSchedules } from "./watch-schedules.ts";
 import { WorkerSessions } from "./worker-sessions.ts";
-
-/** What the leader has received from a node during its term. */
-type HeardNode = NodeContact & {
-  /** Null until the node has sent a heartbeat to this leader. */
-  readonly beat: Heartbeat | null;
-};
 
 /**
  * The duties of the leader. While this node is not the leader, or has not applied its own no-op,

@@ -71,6 +71,7 @@ export class Leadership {
   }
 
   after(millis: number, callback: () => void): () => void {
+    if (this.#hasEnded) return () => {};
     const cancelTimer = this.options.timers.after(millis, () => {
       this.#cancellations.delete(cancel);
       if (!this.#hasEnded) callback();

@@ -41,7 +41,6 @@ export class RaiseLevel {
   }
 
   #pollLater(): void {
-    if (this.#leadership.hasEnded) return;
     const { membersRetryMillis } = this.#leadership.options.settings;
     this.#leadership.after(membersRetryMillis, () => {
       this.#isUnderWay = false;

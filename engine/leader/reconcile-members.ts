@@ -9,6 +9,14 @@ import { type MembersNow, planMembers } from "./plan-members.ts";
 /** An entry that was committed after the leader had planned the changes described by `what`. */
 type Probe = { readonly what: string; readonly index: Index; readonly atMillis: number };
 
+/** The last attempt on a leaving node is awaited by polling. */
+const MEMBER_FACTS: readonly Fact["kind"][] = [
+  "node-changed",
+  "node-removed",
+  "members-changed",
+  "feature-level-raised",
+];
+
 /**
  * Moves the Raft configuration towards the node table, one step at a time. A new node is first a
  * learner, then a voter or a standby. A leaving node is removed once it runs nothing.
@@ -29,7 +37,7 @@ export class ReconcileMembers {
   }
 
   onFacts(facts: readonly Fact[]): void {
-    if (facts.some(concernsMembers)) this.consider();
+    if (facts.some(({ kind }) => MEMBER_FACTS.includes(kind))) this.consider();
   }
 
   /** Call it when the node table or the configuration changes. */
@@ -172,16 +180,3 @@ export class ReconcileMembers {
 
 const describe = (changes: readonly ConfOp[]): string =>
   changes.map(({ op, id }) => `${op} ${id}`).join(", ");
-
-/** The last attempt on a leaving node is awaited by polling. */
-function concernsMembers(fact: Fact): boolean {
-  switch (fact.kind) {
-    case "node-changed":
-    case "node-removed":
-    case "members-changed":
-    case "feature-level-raised":
-      return true;
-    default:
-      return false;
-  }
-}

@@ -1,11 +1,11 @@
 import { reportCalls } from "../executor/report.ts";
+import { isAwaited } from "../executor/wanted-attempts.ts";
 import type { Index, NodeId } from "../model/ids.ts";
 import type { Heartbeat } from "../platform/control-link.ts";
-import type { NodeRecord } from "../state/cluster-state.ts";
+import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
 import type { Leadership } from "./leadership.ts";
 import { ignoredCancellations } from "./leases/ignored-cancellations.ts";
 import type { RemoveTemporaryWorkers } from "./leases/remove-temporary-workers.ts";
-import { ReturningNodes } from "./leases/returning-nodes.ts";
 import { StoppedAttempts } from "./leases/stopped-attempts.ts";
 
 type Heard = {
@@ -28,7 +28,11 @@ export class WatchNodes {
   /** The index up to which a proposed `lost` may still be applied; null if not known yet. */
   readonly #lostProposed = new Map<NodeId, Index | null>();
   readonly #stopped: StoppedAttempts;
-  readonly #returning = new ReturningNodes();
+  /**
+   * The nodes that were lost, and may still have the result of a lost attempt. They get no attempt,
+   * because a job's next attempt would discard that result and repeat the work (ADR-0141).
+   */
+  readonly #returning = new Set<NodeId>();
   readonly #temporary: RemoveTemporaryWorkers;
   readonly #startedAtMillis: number;
   #suspects: ReadonlySet<NodeId> = new Set();
@@ -43,14 +47,14 @@ export class WatchNodes {
     this.#startedAtMillis = this.#now();
     this.#checkedAtMillis = this.#startedAtMillis;
     for (const { id, liveness } of leadership.options.replica.view.nodes.values()) {
-      if (liveness === "lost") this.#returning.onLost(id);
+      if (liveness === "lost") this.#returning.add(id);
     }
     this.#check();
   }
 
   /** The nodes that get no attempts: the suspects, and those whose return is not complete. */
   get closed(): ReadonlySet<NodeId> {
-    return this.#suspects.union(this.#returning.ids);
+    return this.#suspects.union(this.#returning);
   }
 
   get suspects(): ReadonlySet<NodeId> {
@@ -60,7 +64,10 @@ export class WatchNodes {
   hear(beat: Heartbeat): void {
     this.#heard.set(beat.nodeId, { atMillis: this.#now(), beat, isAgentDown: false });
     if (this.#suspects.has(beat.nodeId)) this.#refreshSuspects();
-    if (this.#returning.hear(beat, this.#leadership.options.replica.view)) this.#onChange();
+    const { view } = this.#leadership.options.replica;
+    if (!this.#returning.has(beat.nodeId) || mayHaveResult(view, beat)) return;
+    this.#returning.delete(beat.nodeId);
+    this.#onChange();
   }
 
   /** A node whose task host makes contact is not lost, but gets no new jobs. */
@@ -110,13 +117,13 @@ export class WatchNodes {
   onNodeChanged(nodeId: NodeId): void {
     const node = this.#leadership.options.replica.view.nodes.get(nodeId);
     if (node?.liveness !== "alive") this.#lostProposed.delete(nodeId);
-    if (node?.liveness === "lost") this.#returning.onLost(nodeId);
+    if (node?.liveness === "lost") this.#returning.add(nodeId);
     this.#refreshSuspects();
   }
 
   onNodeRemoved(nodeId: NodeId): void {
     this.#heard.delete(nodeId);
-    this.#returning.onRemoved(nodeId);
+    this.#returning.delete(nodeId);
     this.#lostProposed.delete(nodeId);
   }
 
@@ -198,8 +205,7 @@ export class WatchNodes {
       const isSilent = this.#silentMillis(node.id) >= settings.suspectMillis;
       if (isSilent || this.isAgentDown(node.id)) suspects.add(node.id);
     }
-    const isSame =
-      suspects.size === this.#suspects.size && [...suspects].every((id) => this.#suspects.has(id));
+    const isSame = suspects.symmetricDifference(this.#suspects).size === 0;
     this.#suspects = suspects;
     if (!isSame) this.#onChange();
   }
@@ -208,3 +214,11 @@ export class WatchNodes {
     return this.#leadership.options.clock.monotonicMillis();
   }
 }
+
+/** A node lists a task until the log has its end. */
+const mayHaveResult = (view: ClusterView, { attemptIds }: Heartbeat): boolean =>
+  attemptIds.some((id) => {
+    const attempt = view.attempt(id);
+    const job = attempt && view.jobs.get(attempt.jobId);
+    return attempt !== undefined && job !== undefined && isAwaited(attempt, job);
+  });

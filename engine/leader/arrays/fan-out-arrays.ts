@@ -80,9 +80,9 @@ export class FanOutArrays {
     const outcome = items.ok
       ? { items: items.value, error: "" }
       : { items: [], error: `${field}: ${items.error}` };
-    this.#leadership.propose({ kind: "fan-out", jobId: job.id, ...outcome }, () => {
-      if (!this.#leadership.hasEnded) this.#retryLater(job);
-    });
+    this.#leadership.propose({ kind: "fan-out", jobId: job.id, ...outcome }, () =>
+      this.#retryLater(job),
+    );
   }
 
   /** Does nothing more if the array has its items by then. */

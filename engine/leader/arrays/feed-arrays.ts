@@ -73,7 +73,6 @@ export class FeedArrays {
       ? { ...next.value, error: "" }
       : { items: [], nextOffset: 0, nextIndex: 0, error: `the list of items ${next.error}` };
     this.#leadership.propose({ kind: "feed-items", jobId, fromOffset, ...outcome }, (proposed) => {
-      if (this.#leadership.hasEnded) return;
       const delayMillis = proposed.ok ? 0 : this.#leadership.options.settings.planRetryMillis;
       this.#leadership.after(delayMillis, () => this.#release(buffer));
     });

@@ -24,8 +24,7 @@ const STRANDED =
 export class EvacuateNodes {
   readonly #leadership: Leadership;
   readonly #repairs: RepairQueue;
-  readonly #lowOnDisk: () => ReadonlySet<NodeId>;
-  readonly #suspects: () => ReadonlySet<NodeId>;
+  readonly #health: NodeHealth;
   /** The index at which the remaining data of each drained node was last checked. */
   readonly #correctedAt = new Map<NodeId, number>();
   readonly #responses: DrainResponses;
@@ -33,12 +32,11 @@ export class EvacuateNodes {
   /** The temporary workers whose wait for a holder has been logged. */
   #stranded: ReadonlySet<NodeId> = new Set();
 
-  constructor(leadership: Leadership, repairs: RepairQueue, { suspects, lowOnDisk }: NodeHealth) {
+  constructor(leadership: Leadership, repairs: RepairQueue, health: NodeHealth) {
     this.#leadership = leadership;
     this.#repairs = repairs;
-    this.#lowOnDisk = lowOnDisk;
-    this.#suspects = suspects;
-    this.#responses = new DrainResponses(leadership, suspects);
+    this.#health = health;
+    this.#responses = new DrainResponses(leadership, health.suspects);
   }
 
   noteResponse(holder: Holder): void {
@@ -87,7 +85,7 @@ export class EvacuateNodes {
 
   #isCopying(id: NodeId): boolean {
     const { view } = this.#leadership.options.replica;
-    const hasSpace = (node: NodeRecord): boolean => !this.#lowOnDisk().has(node.id);
+    const hasSpace = (node: NodeRecord): boolean => !this.#health.lowOnDisk().has(node.id);
     const servers = [...view.nodes.values()].filter(takesCopies).filter(hasSpace);
     const targets: Holder[] = servers.map((server) => server.id);
     if (isObjectStoreWritable(view)) targets.push(OBJECT_STORE);
@@ -113,7 +111,7 @@ export class EvacuateNodes {
   /** What only this node has. A copy on another drained node counts, unless that one is leaving. */
   #remaining(nodeId: NodeId): string {
     const { view } = this.#leadership.options.replica;
-    const silent = this.#responses.unresponsive().union(this.#suspects());
+    const silent = this.#responses.unresponsive().union(this.#health.suspects());
     const isOther = (holder: Holder): boolean =>
       holder !== nodeId &&
       !silent.has(holder) &&

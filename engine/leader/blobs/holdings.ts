@@ -100,13 +100,12 @@ export class Holdings {
     const { id } = blob;
     const principal = ownerPrincipal(view, blob);
     if (this.owner(id) !== principal) this.#remove(id);
-    const user = this.#users.get(principal) ?? {
+    const user = this.#users.getOrInsertComputed(principal, () => ({
       principal,
       bytes: 0,
       blobs: new BlobsByAge(),
-      sources: new Map<string, SourceHoldings>(),
-    };
-    this.#users.set(principal, user);
+      sources: new Map(),
+    }));
     this.#owners.set(id, user);
     const job = jobOfBlob(view, blob);
     const part = this.#sources.get(id) ?? partFor(user, job);
@@ -157,17 +156,14 @@ function ownerPrincipal(view: ClusterView, blob: BlobRecord): string {
 
 function partFor({ sources }: UserHoldings, job: Job | undefined): SourceHoldings {
   const source = job === undefined ? null : sourceOf(job);
-  const name = sourceName(source);
-  const part = sources.get(name) ?? {
+  return sources.getOrInsertComputed(sourceName(source), () => ({
     source,
     bytes: 0,
     blobs: new BlobsByAge(),
     largeOutputs: new BlobsByAge(),
     artifacts: new BlobsByAge(),
     runs: new Map<UnixMillis, RunHoldings>(),
-  };
-  sources.set(name, part);
-  return part;
+  }));
 }
 
 function runFor({ source, runs }: SourceHoldings, job: Job | undefined): RunHoldings | undefined {

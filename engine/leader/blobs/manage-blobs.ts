@@ -20,6 +20,7 @@ import type { Done } from "../../platform/completion.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
+import { isServerHolder } from "../../state/blobs/record-blobs.ts";
 import type { AttemptReport } from "../../state/command.ts";
 import type { Fact } from "../../state/fact.ts";
 import { UPLOAD_LIST } from "../../state/uploads/upload-list.ts";
@@ -153,7 +154,7 @@ export class ManageBlobs {
     const { holder } = changes;
     const lifetime = this.#lifetime();
     const records = view.records(BLOB);
-    const isServer = this.#isServer(holder);
+    const isServer = isServerHolder(view, holder);
     const needsCopy = (blob: BlobRecord): boolean => {
       const need = this.#repairs.need(blob);
       if (need === "spread") return hasSpace(report) && addsDomain(view, blob, holder);
@@ -280,11 +281,6 @@ export class ManageBlobs {
   #lifetime(): BlobLifetime {
     const { replica } = this.#leadership.options;
     return new BlobLifetime(replica.view, replica.time());
-  }
-
-  #isServer(holder: Holder): boolean {
-    const { nodes } = this.#leadership.options.replica.view;
-    return holder === OBJECT_STORE || (nodes.get(holder)?.roles.includes("server") ?? false);
   }
 }
 

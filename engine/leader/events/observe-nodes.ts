@@ -13,13 +13,17 @@ import type { Fact } from "../../state/fact.ts";
 import type { Leadership } from "../leadership.ts";
 import { ALERT_KINDS, clockProblems, type NodeProblems, nodeProblems } from "./node-problems.ts";
 
-type Contact = NodeContact & { readonly beat: Heartbeat | null };
+/** What the leader has received from a node during its term. */
+export type HeardNode = NodeContact & {
+  /** Null until the node has sent a heartbeat to this leader. */
+  readonly beat: Heartbeat | null;
+};
 
 /** What is read once for all nodes. */
 type Shared = { readonly clocks: ClockAgreement; readonly diverged: (id: NodeId) => NodeProblems };
 
 type Sources = {
-  readonly contacts: () => ReadonlyMap<NodeId, Contact>;
+  readonly contacts: () => ReadonlyMap<NodeId, HeardNode>;
   /** False until the node has reported free space to this leader. */
   readonly hasFreeSpace: (nodeId: NodeId) => boolean;
 };
@@ -92,7 +96,7 @@ export class ObserveNodes {
   /** Null if the node is as recorded. Temporary workers would displace all other events. */
   #change(
     nodeId: NodeId,
-    contact: Contact | undefined,
+    contact: HeardNode | undefined,
     { clocks, diverged }: Shared,
   ): NodeObservation | null {
     const node = this.#view.nodes.get(nodeId);
@@ -116,7 +120,7 @@ export class ObserveNodes {
   }
 
   /** Whether the status is only what a new leader assumes before it has heard from the node. */
-  #isPremature({ id }: NodeRecord, status: NodeStatus, contact: Contact): boolean {
+  #isPremature({ id }: NodeRecord, status: NodeStatus, contact: HeardNode): boolean {
     if (!isUp(status)) return this.#polls < FIRST_REPLY_POLLS;
     const recorded = this.#view.records(NODE_HEALTH).get(id)?.status;
     if (recorded === "disk full") return !contact.lowOnDisk && !this.#sources.hasFreeSpace(id);
@@ -148,7 +152,7 @@ export class ObserveNodes {
 /** One alert is enough, however many servers are in contact with another copy of the cluster. */
 function divergedProblems(
   view: ClusterView,
-  contacts: ReadonlyMap<NodeId, Contact>,
+  contacts: ReadonlyMap<NodeId, HeardNode>,
 ): Shared["diverged"] {
   if (view.featureLevel < DIVERGED_ALERT_LEVEL) return () => ({});
   const warningOf = (id: NodeId): string => {

@@ -2,13 +2,14 @@ import { addToSet } from "../../lib/set-map.ts";
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
-import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { keptTest, type RetentionInput } from "../../state/retention/retention-rule.ts";
-import { sourceName, sourceOf } from "../../state/schedules/job-source.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { RetentionInput } from "../../state/retention/retention-rule.ts";
+import { sourceOf } from "../../state/schedules/job-source.ts";
 import { TEMPLATE } from "../../state/templates/template.ts";
 import { uploadsOfTemplate } from "../../state/uploads/pinned-uploads.ts";
 import { archivesOf } from "../../state/uploads/upload-list.ts";
 import { jobOfBlob } from "../blobs/holdings.ts";
+import { keptFilesTest } from "../blobs/spread-queue.ts";
 import type { Machine, Machines } from "./machines.ts";
 
 /** The names of the schedules or templates that depend on each machine. */
@@ -45,15 +46,14 @@ export function templatesWithOneCopy(view: ClusterView, machines: Machines): Nam
 export function keptFilesWithOneCopy(input: RetentionInput, machines: Machines): NamesByMachine {
   const { view } = input;
   const names: NamesByMachine = new Map();
-  const tests = new Map<string, (job: Job) => boolean>();
+  const isKept = keptFilesTest(input);
   for (const blob of view.records(BLOB).values()) {
     if (blob.content !== "files" || blob.sizeBytes === 0) continue;
     const machine = onlyHolder(machines, blob);
     const job = machine && jobOfBlob(view, blob);
     const source = job && sourceOf(job);
     if (!machine || !job || !source || names.get(machine)?.has(source.id)) continue;
-    const isKept = tests.getOrInsertComputed(sourceName(source), () => keptTest(input, source));
-    if (isKept(job)) addToSet(names, machine, source.id);
+    if (isKept(blob)) addToSet(names, machine, source.id);
   }
   return names;
 }

@@ -14,7 +14,7 @@ export function maintainRunRecords(leadership: Leadership): void {
       return;
     }
     leadership.propose({ kind: "maintain-runs" }, ({ ok }) => {
-      if (!leadership.hasEnded) leadership.after(ok ? PAUSE_MILLIS : POLL_MILLIS, check);
+      leadership.after(ok ? PAUSE_MILLIS : POLL_MILLIS, check);
     });
   };
   leadership.poll(POLL_MILLIS, check);

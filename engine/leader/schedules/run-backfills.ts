@@ -84,7 +84,6 @@ export class RunBackfills {
     const { replica } = this.#leadership.options;
     this.#busy.add(name);
     this.#leadership.propose(body, (proposed) => {
-      if (this.#leadership.hasEnded) return;
       const now = replica.view.records(BACKFILL).get(name);
       // With runs in progress, the end of one may be what the rejected run is waiting for.
       const rejectedMillis = now?.running.length === 0 ? REJECTED_MILLIS : RETRY_MILLIS;

@@ -55,7 +55,6 @@ export class TimeOutPendingJobs {
       return { jobId, detail: detail.slice(0, DETAIL_LENGTH_MAX).toWellFormed() };
     });
     this.#leadership.propose({ kind: "time-out-pending", jobs }, (proposed) => {
-      if (this.#leadership.hasEnded) return;
       const isMore = proposed.ok && jobs.length === JOBS_PER_ENTRY_MAX;
       if (isMore) this.#leadership.soon(() => this.#check());
       else this.#pollLater();

@@ -82,12 +82,12 @@ function recordProgress(applying: Applying, holder: Holder, { attemptId, detail 
 /** Knowing a hash does not make a worker node a holder of another node's data. */
 function permittedSealed(applying: Applying, { holder, sealed }: RecordBlobs) {
   const { state } = applying;
-  if (state.featureLevel < V1_LEVEL || isServer(applying, holder)) return sealed;
+  if (state.featureLevel < V1_LEVEL || isServerHolder(state, holder)) return sealed;
   return sealed.filter(({ attemptId }) => state.attempt(attemptId)?.nodeId === holder);
 }
 
-const isServer = ({ state }: Applying, holder: Holder): boolean =>
-  holder === OBJECT_STORE || (state.nodes.get(holder)?.roles.includes("server") ?? false);
+export const isServerHolder = (view: ClusterView, holder: Holder): boolean =>
+  holder === OBJECT_STORE || (view.nodes.get(holder)?.roles.includes("server") ?? false);
 
 /** The first report counts. A node that has lost its copy may report the same blob again. */
 function recordSealed(applying: Applying, holder: Holder, { attemptId, blobs }: SealedAttempt) {
@@ -97,7 +97,7 @@ function recordSealed(applying: Applying, holder: Holder, { attemptId, blobs }: 
   const isOrigin = attempt.nodeId === holder;
   const isFree = (id: BlobId): boolean => !isUpload(id) && !state.records(BLOB).has(id);
   const mayRecord = (content: string) =>
-    isOrigin || (content === "excerpt" && isServer(applying, holder));
+    isOrigin || (content === "excerpt" && isServerHolder(state, holder));
   for (const { id, content, sizeBytes } of blobs) {
     const recorded = state.blobs.of(attemptId, content);
     if (recorded?.id === id) addHolder(applying, recorded, holder);
