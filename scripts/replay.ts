@@ -1,9 +1,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { VERSION } from "../cmd/cli/version.ts";
-import { type ReplayEnd, replay } from "../engine/offline/replay.ts";
 import type { TraceEvent } from "../engine/raft/types.ts";
-import { type Kept, readRecording } from "../engine/storage/recording/recording-codec.ts";
 import { parseCount, parseWords } from "./command-line.ts";
+import type { Kept } from "./replay/read-recording.ts";
+import { readRecording } from "./replay/read-recording.ts";
+import type { ReplayEnd } from "./replay/replay.ts";
+import { replay } from "./replay/replay.ts";
 
 /**
  * `bun run replay FILE [--trace] [--events] [--until N]` replays a node's recording and reports

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { replay } from "../../engine/offline/replay.ts";
-import { readRecording } from "../../engine/storage/recording/recording-codec.ts";
+import { readRecording } from "../../scripts/replay/read-recording.ts";
+import { replay } from "../../scripts/replay/replay.ts";
 import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";

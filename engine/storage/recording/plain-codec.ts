@@ -1,4 +1,4 @@
-import { assert, unreachable } from "../../lib/assert.ts";
+import { assert } from "../../lib/assert.ts";
 
 /**
  * Plain data as bytes and back: null, booleans, numbers, strings, byte arrays, arrays, maps, and
@@ -7,7 +7,7 @@ import { assert, unreachable } from "../../lib/assert.ts";
  * reader must read everything that its writer wrote, from the beginning.
  */
 
-const TAGS = [
+export const TAGS = [
   ...(["null", "false", "true", "count", "number", "text", "known", "bytes"] as const),
   ...(["array", "object", "map"] as const),
 ] as const;
@@ -16,7 +16,7 @@ type Tag = (typeof TAGS)[number];
 const KNOWN_MAX = 1_024;
 const KNOWN_LENGTH_MAX = 24;
 const FIRST_BYTES = 4_096;
-const VARINT_BITS = 128;
+export const VARINT_BITS = 128;
 
 export class PlainWriter {
   readonly #known = new Map<string, number>();
@@ -116,98 +116,5 @@ export class PlainWriter {
   }
 }
 
-/** Throws `RangeError` on malformed bytes, so verify them first. */
-export class PlainReader {
-  readonly #known: string[] = [];
-  #bytes: Uint8Array = new Uint8Array();
-  #at = 0;
-
-  read(bytes: Uint8Array): unknown {
-    this.#bytes = bytes;
-    this.#at = 0;
-    return this.#value();
-  }
-
-  #value(): unknown {
-    const tag = TAGS[this.#byte()];
-    switch (tag) {
-      case "null":
-        return null;
-      case "false":
-      case "true":
-        return tag === "true";
-      case "count":
-        return this.#varint();
-      case "number":
-        return new Float64Array(this.#raw(8).buffer)[0];
-      case "text":
-      case "known":
-        return this.#text(tag);
-      case "bytes":
-        return this.#raw(this.#varint());
-      case "array":
-        return this.#items(this.#varint());
-      case "map":
-        return new Map(pairsOf(this.#items(this.#varint())));
-      case "object":
-        return this.#object(this.#varint());
-      case undefined:
-        throw new RangeError("unknown tag");
-      default:
-        return unreachable(tag);
-    }
-  }
-
-  #items(count: number): readonly unknown[] {
-    return Array.from({ length: count }, () => this.#value());
-  }
-
-  #object(count: number): object {
-    const fields = Array.from({ length: count }, () => {
-      const tag = TAGS[this.#byte()];
-      if (tag !== "text" && tag !== "known") throw new RangeError("a field without a name");
-      return [this.#text(tag), this.#value()] as const;
-    });
-    return Object.fromEntries(fields);
-  }
-
-  #text(tag: "text" | "known"): string {
-    if (tag === "known") {
-      const known = this.#known[this.#varint()];
-      if (known === undefined) throw new RangeError("unknown text");
-      return known;
-    }
-    const text = new TextDecoder().decode(this.#raw(this.#varint()));
-    if (isKept(text, this.#known.length)) this.#known.push(text);
-    return text;
-  }
-
-  #varint(): number {
-    let value = 0;
-    for (let scale = 1; ; scale *= VARINT_BITS) {
-      const byte = this.#byte();
-      value += (byte % VARINT_BITS) * scale;
-      if (byte < VARINT_BITS) return value;
-    }
-  }
-
-  #byte(): number {
-    const byte = this.#bytes[this.#at];
-    if (byte === undefined) throw new RangeError("unexpected end of data");
-    this.#at += 1;
-    return byte;
-  }
-
-  #raw(length: number): Uint8Array<ArrayBuffer> {
-    if (this.#at + length > this.#bytes.length) throw new RangeError("unexpected end of data");
-    this.#at += length;
-    return new Uint8Array(this.#bytes.slice(this.#at - length, this.#at));
-  }
-}
-
-const isKept = (text: string, count: number): boolean =>
+export const isKept = (text: string, count: number): boolean =>
   text.length <= KNOWN_LENGTH_MAX && count < KNOWN_MAX;
-
-function pairsOf(items: readonly unknown[]): [unknown, unknown][] {
-  return Array.from({ length: items.length / 2 }, (_, at) => [items[2 * at], items[2 * at + 1]]);
-}

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { readRecording } from "../../../scripts/replay/read-recording.ts";
 import type { Index } from "../../model/ids.ts";
 import { recordedRaft } from "../../raft/recorded-raft.ts";
 import type { Recorded, RecordKeeper } from "../../raft/recording.ts";
@@ -9,7 +10,6 @@ import type { Raft } from "../../raft/types.ts";
 import { FakeCluster } from "../../replica/testing/fake-cluster.ts";
 import { Scratch } from "../testing/scratch-log.ts";
 import { LastInputs } from "./last-inputs.ts";
-import { readRecording } from "./recording-codec.ts";
 import { previousOf, RecordingFile } from "./recording-file.ts";
 
 const MAX_BYTES = 600_000;

@@ -1,9 +1,15 @@
-import { unreachable } from "../lib/assert.ts";
-import { createRaft, type ImagedRaft, restoreRaft } from "../raft/raft.ts";
-import type { Effects, ProposeResult, RaftConfig, Rng, TraceEvent } from "../raft/types.ts";
-import { outlineOf } from "../storage/recording/effects-outline.ts";
-import { PlainWriter } from "../storage/recording/plain-codec.ts";
-import type { Kept } from "../storage/recording/recording-codec.ts";
+import { unreachable } from "../../engine/lib/assert.ts";
+import { createRaft, type ImagedRaft, restoreRaft } from "../../engine/raft/raft.ts";
+import type {
+  Effects,
+  ProposeResult,
+  RaftConfig,
+  Rng,
+  TraceEvent,
+} from "../../engine/raft/types.ts";
+import { outlineOf } from "../../engine/storage/recording/effects-outline.ts";
+import { PlainWriter } from "../../engine/storage/recording/plain-codec.ts";
+import type { Kept } from "./read-recording.ts";
 
 /** Creates the core; tests pass one that misbehaves. */
 export type Makers = {
@@ -30,7 +36,11 @@ export type ReplayEnd = {
     | { readonly kind: "different"; readonly recorded: unknown; readonly replayed: unknown };
 };
 
-/** Feeds recorded inputs to a core and compares its results with the recording. */
+/**
+ * Feeds a recording to a fresh Raft core and compares its results bit for bit. It stops at the
+ * first difference, because later events are meaningless. It needs no clock or disk, and random
+ * numbers are part of the recording. The state machine and the network are not replayed.
+ */
 export function replay(events: readonly Kept[], options: ReplayOptions = {}): ReplayEnd {
   const replaying = new Replaying(events, options);
   const until = Math.min(options.until ?? events.length, events.length);

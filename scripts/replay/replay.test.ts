@@ -1,14 +1,16 @@
 import { describe, expect, test } from "bun:test";
+import type { NodeId } from "../../engine/model/ids.ts";
+import { createRaft, restoreRaft } from "../../engine/raft/raft.ts";
+import { recordedRaft } from "../../engine/raft/recorded-raft.ts";
+import type { Recorded, RecordKeeper } from "../../engine/raft/recording.ts";
+import { Chaos } from "../../engine/raft/testing/chaos.ts";
+import { bootFrom, conf, peer, snapshotAt } from "../../engine/raft/testing/cluster.ts";
+import type { RaftConfig } from "../../engine/raft/types.ts";
+import { FakeCluster } from "../../engine/replica/testing/fake-cluster.ts";
+import { RecordingWriter } from "../../engine/storage/recording/recording-codec.ts";
 import { runsTier } from "../../tests/support/tier.ts";
-import type { NodeId } from "../model/ids.ts";
-import { createRaft, restoreRaft } from "../raft/raft.ts";
-import { recordedRaft } from "../raft/recorded-raft.ts";
-import type { Recorded, RecordKeeper } from "../raft/recording.ts";
-import { Chaos } from "../raft/testing/chaos.ts";
-import { bootFrom, conf, peer, snapshotAt } from "../raft/testing/cluster.ts";
-import type { RaftConfig } from "../raft/types.ts";
-import { FakeCluster } from "../replica/testing/fake-cluster.ts";
-import { type Kept, RecordingWriter, readRecording } from "../storage/recording/recording-codec.ts";
+import type { Kept } from "./read-recording.ts";
+import { readRecording } from "./read-recording.ts";
 import { type Makers, replay } from "./replay.ts";
 
 const STEPS = 6_000;
