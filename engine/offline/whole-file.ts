@@ -30,18 +30,14 @@ export async function writeWholeFile<T>(
 }
 
 async function writeUnfinished<T>(path: string, fill: Fill<T>): Promise<Result<T, NlError>> {
-  const file = await open(path, "wx", FILE_MODE);
-  try {
-    let offset = 0;
-    const filled = await fill(async (bytes) => {
-      await writeAll(file, bytes, offset);
-      offset += bytes.length;
-    });
-    if (filled.ok) await file.sync();
-    return filled;
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, "wx", FILE_MODE);
+  let offset = 0;
+  const filled = await fill(async (bytes) => {
+    await writeAll(file, bytes, offset);
+    offset += bytes.length;
+  });
+  if (filled.ok) await file.sync();
+  return filled;
 }
 
 /** Hard links are unsupported on FAT and on many network shares. */

@@ -162,12 +162,8 @@ export function isUnreached(directory: string): boolean {
 }
 
 function hasSnapshot(log: string): boolean {
-  const tables = openTables(log);
-  try {
-    return tables.get("snapshot") !== null;
-  } finally {
-    tables.close();
-  }
+  using tables = openTables(log);
+  return tables.get("snapshot") !== null;
 }
 
 /** `writeSnapshot` writes the log's base snapshot, if it has one. */
@@ -210,18 +206,14 @@ function writeLog(
 ): void {
   // Create the file here, because SQLite would make it world-readable.
   closeSync(openSync(path, "wx", FILE_MODE));
-  const tables = createTables(path);
-  try {
-    tables.transact(() => {
-      tables.put("identity", first.identity);
-      if (first.snapshot !== null) tables.put("snapshot", first.snapshot);
-      tables.put("base", first.snapshot === null ? ORIGIN : positionOf(first.snapshot));
-      tables.put("hard_state", first.hardState);
-    });
-    tables.checkpoint("TRUNCATE");
-  } finally {
-    tables.close();
-  }
+  using tables = createTables(path);
+  tables.transact(() => {
+    tables.put("identity", first.identity);
+    if (first.snapshot !== null) tables.put("snapshot", first.snapshot);
+    tables.put("base", first.snapshot === null ? ORIGIN : positionOf(first.snapshot));
+    tables.put("hard_state", first.hardState);
+  });
+  tables.checkpoint("TRUNCATE");
 }
 
 function checkIsFree(directory: string): void {
@@ -285,12 +277,8 @@ function readStoredIdentity(directory: string): Identity {
         "node with nl cluster init or nl agent --join",
     );
   }
-  const tables = openTables(path);
-  try {
-    const identity = tables.get("identity");
-    if (identity !== null && identity !== "unreadable") return identity;
-    throw new StorageException("corrupt", `${directory} has lost its node identity`);
-  } finally {
-    tables.close();
-  }
+  using tables = openTables(path);
+  const identity = tables.get("identity");
+  if (identity !== null && identity !== "unreadable") return identity;
+  throw new StorageException("corrupt", `${directory} has lost its node identity`);
 }

@@ -108,13 +108,9 @@ function checkOwnership(db: Database, path: string): void {
 }
 
 function pragma(db: Database, name: string): unknown {
-  const statement = db.prepare<Record<string, unknown>, []>(`PRAGMA ${name}`);
-  try {
-    const row = statement.get();
-    return row === null ? null : Object.values(row)[0];
-  } finally {
-    statement.finalize();
-  }
+  using statement = db.prepare<Record<string, unknown>, []>(`PRAGMA ${name}`);
+  const row = statement.get();
+  return row === null ? null : Object.values(row)[0];
 }
 
 /** The log's prepared statements. This class handles rows; `SqliteLog` handles Raft. */
@@ -263,6 +259,10 @@ export class LogTables {
   close(): void {
     for (const statement of this.#statements) statement.finalize();
     this.#db.close(true);
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
   }
 
   #prepare<Row, Params extends (number | string)[]>(sql: string) {

@@ -3,6 +3,7 @@ import { assert } from "../lib/assert.ts";
 import { crc32c } from "../lib/crc32c.ts";
 import type { NodeId, PeerId, Term } from "../model/ids.ts";
 import type { Position } from "./chain.ts";
+import { closing } from "./small-files/closing.ts";
 
 /** The identity of a data directory. `storeId` is random, set at creation or by a recovery. */
 export type Identity = {
@@ -67,14 +68,10 @@ export class MarkFile {
 
 /** Makes the file at its full size, so that later writes change no metadata. */
 export function createMarkFile(path: string, mark: Omit<Mark, "sequence">): void {
-  const fd = openSync(path, "wx", 0o600);
-  try {
-    writeSync(fd, new Uint8Array(SLOT_COUNT * SLOT_STRIDE).fill(0x20));
-    writeSlot(fd, { ...mark, sequence: 1 });
-    fdatasyncSync(fd);
-  } finally {
-    closeSync(fd);
-  }
+  using file = closing(openSync(path, "wx", 0o600));
+  writeSync(file.fd, new Uint8Array(SLOT_COUNT * SLOT_STRIDE).fill(0x20));
+  writeSlot(file.fd, { ...mark, sequence: 1 });
+  fdatasyncSync(file.fd);
 }
 
 /** Reads without disturbing the owner. Null when no slot is valid; throws when there is no file. */

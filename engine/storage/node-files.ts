@@ -1,5 +1,6 @@
-import { chmodSync, chownSync, closeSync, fsyncSync, openSync, statSync } from "node:fs";
+import { chmodSync, chownSync, fsyncSync, openSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { closing } from "./small-files/closing.ts";
 
 /** The layout of one node's data directory; others add `nl.log`, `tasks/` and `certs/`. */
 export const nodeFiles = (directory: string) => ({
@@ -32,10 +33,6 @@ export function makePrivate(path: string): void {
 
 /** Makes a file's bytes durable, or a directory's names: creations, renames, removals. */
 export function syncPath(path: string): void {
-  const fd = openSync(path, "r");
-  try {
-    fsyncSync(fd);
-  } finally {
-    closeSync(fd);
-  }
+  using file = closing(openSync(path, "r"));
+  fsyncSync(file.fd);
 }

@@ -160,19 +160,15 @@ export class BlobFiles implements BlobBytes {
 
   async read({ id, offset, length }: BlobRange): Promise<BlobSlice | null> {
     if (this.#bundles.sizeOf(id) !== null) return this.#bundles.read({ id, offset, length });
-    const file = await openIfPresent(this.#path(id));
+    await using file = await openIfPresent(this.#path(id));
     if (file === null) {
       if (isUpload(id) || this.#bundles.isIndexComplete) return null;
       throw new Error("it may be in a bundle that cannot be read");
     }
-    try {
-      const { size: sizeBytes } = await file.stat();
-      const buffer = Buffer.allocUnsafe(Math.max(0, Math.min(length, sizeBytes - offset)));
-      const { bytesRead } = await file.read(buffer, 0, buffer.length, offset);
-      return { sizeBytes, data: buffer.subarray(0, bytesRead) };
-    } finally {
-      await file.close();
-    }
+    const { size: sizeBytes } = await file.stat();
+    const buffer = Buffer.allocUnsafe(Math.max(0, Math.min(length, sizeBytes - offset)));
+    const { bytesRead } = await file.read(buffer, 0, buffer.length, offset);
+    return { sizeBytes, data: buffer.subarray(0, bytesRead) };
   }
 
   async write(
@@ -366,29 +362,25 @@ async function* readChunks(path: string, onProgress?: () => void): AsyncGenerato
 
 async function writeDurably(path: string, chunks: Chunks) {
   const hasher = new Bun.CryptoHasher("sha256");
-  const file = await open(path, "wx", 0o600);
-  try {
-    let [sizeBytes, writtenBytes] = [0, 0];
-    const writeBack = new WriteBack(path);
-    const unwritten: Uint8Array[] = [];
-    const flush = async (): Promise<void> => {
-      await file.appendFile(joinBytes(unwritten.splice(0)));
-      writtenBytes = sizeBytes;
-      await writeBack.onWritten(sizeBytes);
-    };
-    for await (const chunk of chunks) {
-      hasher.update(chunk);
-      unwritten.push(chunk);
-      sizeBytes += chunk.length;
-      if (sizeBytes - writtenBytes >= WRITE_BYTES) await flush();
-    }
-    await flush();
-    await writeBack.settled();
-    await file.datasync();
-    return { hash: hasher.digest("hex"), sizeBytes };
-  } finally {
-    await file.close();
+  await using file = await open(path, "wx", 0o600);
+  let [sizeBytes, writtenBytes] = [0, 0];
+  const writeBack = new WriteBack(path);
+  const unwritten: Uint8Array[] = [];
+  const flush = async (): Promise<void> => {
+    await file.appendFile(joinBytes(unwritten.splice(0)));
+    writtenBytes = sizeBytes;
+    await writeBack.onWritten(sizeBytes);
+  };
+  for await (const chunk of chunks) {
+    hasher.update(chunk);
+    unwritten.push(chunk);
+    sizeBytes += chunk.length;
+    if (sizeBytes - writtenBytes >= WRITE_BYTES) await flush();
   }
+  await flush();
+  await writeBack.settled();
+  await file.datasync();
+  return { hash: hasher.digest("hex"), sizeBytes };
 }
 
 const hex = (shard: number): string => shard.toString(16).padStart(2, "0");

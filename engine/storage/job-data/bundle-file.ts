@@ -1,7 +1,8 @@
-import { closeSync, constants, fstatSync, openSync, read, readSync, write } from "node:fs";
+import { constants, fstatSync, openSync, read, readSync, write } from "node:fs";
 import { promisify } from "node:util";
 import { crc32c } from "../../lib/crc32c.ts";
 import { type BlobId, blobHash, packBlob } from "../../model/blobs/blob-id.ts";
+import { closing } from "../small-files/closing.ts";
 
 /**
  * A bundle holds many small packs: a table of fixed length, then their bytes. An entry has the
@@ -25,7 +26,7 @@ const [readAt, writeAt] = [promisify(read), promisify(write)];
 
 /** The entries whose checksum matches and whose bytes are in the file. Throws on a disk error. */
 export function readTable(path: string): { entries: BundleEntry[]; fileBytes: number } {
-  using file = openFile(path, constants.O_RDONLY);
+  using file = closing(openSync(path, constants.O_RDONLY));
   const fileBytes = fstatSync(file.fd).size;
   const [table, again] = [Buffer.alloc(TABLE_BYTES), Buffer.alloc(TABLE_BYTES)];
   const lengths = [table, again].map((into) => readSync(file.fd, into, 0, TABLE_BYTES, 0));
@@ -48,7 +49,7 @@ export async function readBytes(
   path: string,
   { position, length, isCached }: { position: number; length: number; isCached: boolean },
 ): Promise<Buffer> {
-  using file = openFile(path, constants.O_RDONLY);
+  using file = closing(openSync(path, constants.O_RDONLY));
   const buffer = Buffer.allocUnsafe(length);
   const bytesRead = isCached
     ? readSync(file.fd, buffer, 0, length, position)
@@ -67,23 +68,18 @@ export async function appendEntries(
 ): Promise<void> {
   const [first] = entries;
   if (first === undefined) return;
-  using file = openFile(path, constants.O_WRONLY | constants.O_DSYNC);
+  using file = closing(openSync(path, constants.O_WRONLY | constants.O_DSYNC));
   await writeAll(file.fd, data, first.position);
   await writeAll(file.fd, Buffer.concat(entries.map(encodeEntry)), first.slot * ENTRY_BYTES);
 }
 
 /** Overwrites entries and their data with zeros, which needs no free space on most file systems. */
 export async function eraseEntries(path: string, entries: readonly BundleEntry[]): Promise<void> {
-  using file = openFile(path, constants.O_WRONLY);
+  using file = closing(openSync(path, constants.O_WRONLY));
   for (const { slot, position, sizeBytes } of entries) {
     await writeAll(file.fd, Buffer.alloc(ENTRY_BYTES), slot * ENTRY_BYTES);
     await writeAll(file.fd, Buffer.alloc(sizeBytes), position);
   }
-}
-
-function openFile(path: string, flags: number): Disposable & { readonly fd: number } {
-  const fd = openSync(path, flags);
-  return { fd, [Symbol.dispose]: () => closeSync(fd) };
 }
 
 async function writeAll(fd: number, bytes: Buffer, position: number): Promise<void> {

@@ -222,19 +222,15 @@ export class UploadFiles implements UploadStore {
   }
 
   async read(hash: string, offset: number): ReturnType<UploadStore["read"]> {
-    const file = await open(this.#directory.archive(hash), "r").catch(() => null);
+    await using file = await open(this.#directory.archive(hash), "r").catch(() => null);
     if (file === null) return null;
     if (offset === 0) await touch(this.#directory.archive(hash));
-    try {
-      const { size: totalBytes } = await file.stat();
-      const { buffer, bytesRead } = await file.read(
-        Buffer.allocUnsafe(UPLOAD_CHUNK_BYTES),
-        ...[0, UPLOAD_CHUNK_BYTES, offset],
-      );
-      return { data: buffer.subarray(0, bytesRead), totalBytes };
-    } finally {
-      await file.close();
-    }
+    const { size: totalBytes } = await file.stat();
+    const { buffer, bytesRead } = await file.read(
+      Buffer.allocUnsafe(UPLOAD_CHUNK_BYTES),
+      ...[0, UPLOAD_CHUNK_BYTES, offset],
+    );
+    return { data: buffer.subarray(0, bytesRead), totalBytes };
   }
 
   /** False: the uploader has no space left for it. */

@@ -2,10 +2,6 @@ import { open } from "node:fs/promises";
 
 /** Makes the creation or renaming of a file in this directory durable. */
 export async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, "r");
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
+  await using directory = await open(path, "r");
+  await directory.sync();
 }

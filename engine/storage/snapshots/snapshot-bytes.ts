@@ -15,7 +15,9 @@ import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import type { StorageError } from "../../platform/log-store.ts";
 import type { SnapshotMeta } from "../../raft/types.ts";
+import { bytes } from "../../state/store/record-fields.ts";
 import { DIRECTORY_MODE, FILE_MODE, syncPath } from "../node-files.ts";
+import { closing } from "../small-files/closing.ts";
 import { isMissing, StorageException } from "../storage-exception.ts";
 
 /** Bytes hashed, read or written at a time: well under a millisecond on the event loop. */
@@ -44,17 +46,13 @@ export class Digest {
 /** Hashes a file, treating a missing one as empty. Never blocks the event loop for long. */
 export async function digestFile(path: string): Promise<Digest> {
   const digest = new Digest();
-  const file = await openIfThere(path);
+  await using file = await openIfThere(path);
   if (file === null) return digest;
-  try {
-    const chunk = new Uint8Array(CHUNK_BYTES);
-    for (;;) {
-      const { bytesRead } = await file.read(chunk, 0, CHUNK_BYTES, digest.bytes);
-      if (bytesRead === 0) return digest;
-      digest.update(chunk.subarray(0, bytesRead));
-    }
-  } finally {
-    await file.close();
+  const chunk = new Uint8Array(CHUNK_BYTES);
+  for (;;) {
+    const { bytesRead } = await file.read(chunk, 0, CHUNK_BYTES, digest.bytes);
+    if (bytesRead === 0) return digest;
+    digest.update(chunk.subarray(0, bytesRead));
   }
 }
 
@@ -62,16 +60,12 @@ export async function digestFile(path: string): Promise<Digest> {
 export function digestFileNow(path: string): Digest {
   const digest = new Digest();
   if (!existsSync(path)) return digest;
-  const fd = openSync(path, "r");
-  try {
-    const chunk = new Uint8Array(CHUNK_BYTES);
-    for (;;) {
-      const length = readSync(fd, chunk, 0, CHUNK_BYTES, digest.bytes);
-      if (length === 0) return digest;
-      digest.update(chunk.subarray(0, length));
-    }
-  } finally {
-    closeSync(fd);
+  using file = closing(openSync(path, "r"));
+  const chunk = new Uint8Array(CHUNK_BYTES);
+  for (;;) {
+    const length = readSync(file.fd, chunk, 0, CHUNK_BYTES, digest.bytes);
+    if (length === 0) return digest;
+    digest.update(chunk.subarray(0, length));
   }
 }
 
@@ -81,19 +75,15 @@ export async function readChunk(
   offset: number,
   maxBytes: number,
 ): Promise<Uint8Array> {
-  const file = await open(path, "r");
-  try {
-    const chunk = new Uint8Array(maxBytes);
-    let length = 0;
-    while (length < maxBytes) {
-      const { bytesRead } = await file.read(chunk, length, maxBytes - length, offset + length);
-      if (bytesRead === 0) break;
-      length += bytesRead;
-    }
-    return chunk.subarray(0, length);
-  } finally {
-    await file.close();
+  await using file = await open(path, "r");
+  const chunk = new Uint8Array(maxBytes);
+  let length = 0;
+  while (length < maxBytes) {
+    const { bytesRead } = await file.read(chunk, length, maxBytes - length, offset + length);
+    if (bytesRead === 0) break;
+    length += bytesRead;
   }
+  return chunk.subarray(0, length);
 }
 
 export async function writeAll(file: FileHandle, bytes: Uint8Array, offset: number): Promise<void> {

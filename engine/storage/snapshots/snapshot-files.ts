@@ -9,6 +9,7 @@ import { FULL_BYTES } from "../disk/assess-disk.ts";
 import { notingFailure } from "../disk/failed-writes.ts";
 import { measureFreeBytes } from "../disk/free-space.ts";
 import { FILE_MODE } from "../node-files.ts";
+import { syncDirectory } from "../small-files/sync-directory.ts";
 import { attemptAsync, StorageException } from "../storage-exception.ts";
 import {
   Digest,
@@ -317,16 +318,9 @@ async function withFile<T>(
   flags: string,
   work: (file: FileHandle) => Promise<T>,
 ): Promise<T> {
-  const file = await open(path, flags, FILE_MODE);
-  try {
-    return await work(file);
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, flags, FILE_MODE);
+  return await work(file);
 }
-
-const syncDirectory = (directory: string): Promise<void> =>
-  withFile(directory, "r", (directory) => directory.sync());
 
 /** Whether the bytes at `offset` cross a multiple of `step`. */
 const crosses = (step: number, offset: number, length: number): boolean =>

@@ -1,4 +1,4 @@
-import { closeSync, futimesSync } from "node:fs";
+import { futimesSync } from "node:fs";
 import { dirname } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { type PackedFile, packedFiles } from "../../blobs/formats/files-pack.ts";
@@ -9,6 +9,7 @@ import { type BlobId, blobHash } from "../../model/blobs/blob-id.ts";
 import type { StagedInputs, StagedPart } from "../../model/blobs/manifest.ts";
 import { blobPath } from "../../model/node/host-directories.ts";
 import { privateName } from "../../model/notes/private-names.ts";
+import { closing } from "../../storage/small-files/closing.ts";
 import type { Member } from "./cached-input.ts";
 import { type Creation, JobDirectory, JobPathError, pathError } from "./job-directory.ts";
 import {
@@ -133,14 +134,10 @@ async function unpack({ directory, user }: Part, file: Member<PackedFile>) {
     throw new JobPathError("the upload, or another input, has a file with that name");
   }
   if (kind === "link") return directory.createSymlink(path, creation, Buffer.from(target));
-  const fd = directory.createFile(path, creation, mode);
-  try {
-    await file.writeTo(fd);
-    const modifiedSeconds = (file.modifiedAt ?? 0) / 1000;
-    futimesSync(fd, modifiedSeconds, modifiedSeconds);
-  } finally {
-    closeSync(fd);
-  }
+  using opened = closing(directory.createFile(path, creation, mode));
+  await file.writeTo(opened.fd);
+  const modifiedSeconds = (file.modifiedAt ?? 0) / 1000;
+  futimesSync(opened.fd, modifiedSeconds, modifiedSeconds);
 }
 
 function openFile(path: string): PackReader {

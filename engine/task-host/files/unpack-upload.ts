@@ -1,7 +1,6 @@
 import {
   chmodSync,
   chownSync,
-  closeSync,
   createReadStream,
   existsSync,
   futimesSync,
@@ -19,6 +18,7 @@ import { isGzip, isZlibError } from "../../lib/tar-header.ts";
 import type { TreeSize } from "../../model/disk/plan-kept-work.ts";
 import { privateName } from "../../model/notes/private-names.ts";
 import { UNDATED_MILLIS } from "../../model/undated-files.ts";
+import { closing } from "../../storage/small-files/closing.ts";
 import type { KeptWork } from "../kept-work/kept-work.ts";
 import type { WorkReuse } from "../kept-work/work-reuse.ts";
 import { archivePath } from "./archive-path.ts";
@@ -285,11 +285,7 @@ async function extract(member: Member<Header>, directory: JobDirectory, creation
     default:
       return unreachable(kind);
   }
-  const fd = directory.createFile(name, creation, mode);
-  try {
-    await member.writeTo(fd);
-    futimesSync(fd, modifiedSeconds, modifiedSeconds);
-  } finally {
-    closeSync(fd);
-  }
+  using file = closing(directory.createFile(name, creation, mode));
+  await member.writeTo(file.fd);
+  futimesSync(file.fd, modifiedSeconds, modifiedSeconds);
 }

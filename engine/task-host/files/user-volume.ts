@@ -1,9 +1,10 @@
-import { closeSync, constants, fchmodSync, mkdirSync, openSync, realpathSync } from "node:fs";
+import { constants, fchmodSync, mkdirSync, openSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import { writesUserCache } from "../../model/disk/user-cache.ts";
 import { type Permissions, USER_CACHE } from "../../model/permissions.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
+import { closing } from "../../storage/small-files/closing.ts";
 
 const { O_DIRECTORY, O_NOFOLLOW } = constants;
 
@@ -41,10 +42,6 @@ const userVolumePath = (root: string, principal: string): string =>
 
 function createDirectory(path: string, mode: number): void {
   mkdirSync(path, { recursive: true });
-  const descriptor = openSync(path, O_DIRECTORY | O_NOFOLLOW);
-  try {
-    fchmodSync(descriptor, mode);
-  } finally {
-    closeSync(descriptor);
-  }
+  using directory = closing(openSync(path, O_DIRECTORY | O_NOFOLLOW));
+  fchmodSync(directory.fd, mode);
 }

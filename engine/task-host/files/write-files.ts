@@ -1,8 +1,9 @@
-import { closeSync, mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { SpecFile } from "../../model/job-spec.ts";
 import { plainPath } from "../../model/plain-path.ts";
+import { closing } from "../../storage/small-files/closing.ts";
 import { enclosingMount, type Mount } from "../drivers/task-driver.ts";
 import { type Creation, type Ids, JobDirectory, pathError } from "./job-directory.ts";
 
@@ -61,10 +62,6 @@ function writeFile(
   creation: Creation,
 ): void {
   using directory = JobDirectory.open(root);
-  const fd = directory.createFile(path, creation, executable ? 0o755 : 0o644);
-  try {
-    writeFileSync(fd, Buffer.from(content, "base64"));
-  } finally {
-    closeSync(fd);
-  }
+  using file = closing(directory.createFile(path, creation, executable ? 0o755 : 0o644));
+  writeFileSync(file.fd, Buffer.from(content, "base64"));
 }

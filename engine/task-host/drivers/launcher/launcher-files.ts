@@ -2,6 +2,7 @@ import { closeSync, fchmodSync, openSync, unlinkSync, writeFileSync } from "node
 import { homedir, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { orNull } from "../../../lib/result.ts";
+import { closing } from "../../../storage/small-files/closing.ts";
 import { openContent, openSealedProgram } from "../../libc.ts";
 import { encodePlan } from "./encode-plan.ts";
 import { LAUNCHER_BUILDS } from "./launcher-builds.ts";
@@ -108,14 +109,10 @@ const spawnAndWait = (fds: readonly number[]): Bun.SyncSubprocess =>
 
 function openUnlinked(directory: string): number {
   const path = join(directory, `.${LAUNCHER_NAME}-${crypto.randomUUID()}`);
-  const fd = openSync(path, "wx", 0o600);
-  try {
-    unlinkSync(path);
-    writeFileSync(fd, PROGRAM);
-    fchmodSync(fd, 0o700);
-    // The kernel does not execute a file that is open for writing.
-    return openSync(`/proc/self/fd/${fd}`, "r");
-  } finally {
-    closeSync(fd);
-  }
+  using file = closing(openSync(path, "wx", 0o600));
+  unlinkSync(path);
+  writeFileSync(file.fd, PROGRAM);
+  fchmodSync(file.fd, 0o700);
+  // The kernel does not execute a file that is open for writing.
+  return openSync(`/proc/self/fd/${file.fd}`, "r");
 }
