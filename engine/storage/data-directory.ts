@@ -11,16 +11,17 @@ import {
 } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { assert } from "../lib/assert.ts";
+import { unlessMissing } from "../lib/missing-file.ts";
 import type { Result } from "../lib/result.ts";
 import { type Index, NOBODY, type NodeId, type PeerId, type Term } from "../model/ids.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import type { HardState, SnapshotMeta } from "../raft/types.ts";
 import { ORIGIN, positionOf } from "./chain.ts";
 import { createTables, openTables } from "./log-tables.ts";
-import { createMarkFile, type Identity, type Mark, readMark } from "./mark-file.ts";
+import { createMarkFile, type Identity, readMark } from "./mark-file.ts";
 import { DIRECTORY_MODE, FILE_MODE, nodeFiles, syncPath } from "./node-files.ts";
 import { digestOf, findMismatch, writeSnapshotFile } from "./snapshots/snapshot-bytes.ts";
-import { attempt, isMissing, StorageException } from "./storage-exception.ts";
+import { attempt, StorageException } from "./storage-exception.ts";
 
 /** What a node's data directory starts with: its identity and the cluster's first snapshot. */
 export type NewNode = {
@@ -142,7 +143,7 @@ function isAlive(pid: number): boolean {
 /** The identity of the directory's node. While the node runs, it is read from the mark alone. */
 export function readIdentity(directory: string): Result<Identity, StorageError> {
   return attempt(`reading ${directory}`, () => {
-    const marked = readMarkIfThere(nodeFiles(directory).mark);
+    const marked = unlessMissing(() => readMark(nodeFiles(directory).mark));
     // Only the log shows whether an interrupted recovery took effect.
     if (marked === null || marked.formerStoreId !== undefined) return readStoredIdentity(directory);
     return marked.identity;
@@ -154,7 +155,7 @@ export function readIdentity(directory: string): Result<Identity, StorageError> 
  * snapshot, possibly long after it first sees a term. Call it only while the node is stopped.
  */
 export function isUnreached(directory: string): boolean {
-  const mark = readMarkIfThere(nodeFiles(directory).mark);
+  const mark = unlessMissing(() => readMark(nodeFiles(directory).mark));
   if (mark === null || mark.last.index !== NO_INDEX) return false;
   // The mark may lag slightly behind the log. Read errors are reported when the node is opened.
   const found = attempt(`reading ${directory}`, () => hasSnapshot(nodeFiles(directory).log));
@@ -257,15 +258,6 @@ function syncTree(directory: string): void {
     else if (entry.isFile()) syncPath(path);
   }
   syncPath(directory);
-}
-
-function readMarkIfThere(path: string): Mark | null {
-  try {
-    return readMark(path);
-  } catch (thrown) {
-    if (isMissing(thrown)) return null;
-    throw thrown;
-  }
 }
 
 function readStoredIdentity(directory: string): Identity {

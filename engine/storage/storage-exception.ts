@@ -83,9 +83,6 @@ const ADVICE = {
   locked: "stop the other process that uses it first",
 } as const;
 
-export const isMissing = (thrown: unknown): boolean =>
-  isSystemError(thrown) && thrown.code === "ENOENT";
-
 /**
  * SQLite reports a corrupt schema page as SQLITE_ERROR ("no such table") and a duplicate key as
  * SQLITE_CONSTRAINT. Our statements are fixed, so both can only mean that the file changed.

@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
-import { isMissing } from "./storage-exception.ts";
+import { unlessMissing } from "../lib/missing-file.ts";
 
 /**
  * SQLite silently treats the first bad frame of a WAL as its end. But every transaction is synced
@@ -17,7 +17,7 @@ export const FRAME_BYTES = FRAME_HEADER_BYTES + PAGE_BYTES;
  * frames after recovery mean corruption, not a torn tail. Call it before anything is written.
  */
 export function countDurableFrames(walPath: string): number {
-  const fd = openIfThere(walPath);
+  const fd = unlessMissing(() => openSync(walPath, "r"));
   if (fd === null) return 0;
   try {
     const count = Math.floor((fstatSync(fd).size - WAL_HEADER_BYTES) / FRAME_BYTES);
@@ -69,13 +69,4 @@ function readAt(fd: number, offset: number, length: number): DataView {
   const bytes = new Uint8Array(length);
   readSync(fd, bytes, 0, length, offset);
   return new DataView(bytes.buffer);
-}
-
-function openIfThere(path: string): number | null {
-  try {
-    return openSync(path, "r");
-  } catch (thrown) {
-    if (isMissing(thrown)) return null;
-    throw thrown;
-  }
 }

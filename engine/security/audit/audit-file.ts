@@ -1,6 +1,7 @@
 import { closeSync, fstatSync, mkdirSync, openSync, readSync } from "node:fs";
 import { appendFile, rename, truncate } from "node:fs/promises";
 import { dirname } from "node:path";
+import { ignoreMissing } from "../../lib/missing-file.ts";
 import type { Timers } from "../../platform/timers.ts";
 import { type AuditRecord, chainedLine, readLine } from "./audit-chain.ts";
 
@@ -145,8 +146,4 @@ export class AuditFile {
       this.#options.onFailed(`cannot write the audit log: ${String(cause)}`, cause);
     this.#hasFailed = true;
   }
-}
-
-function ignoreMissing(cause: unknown): void {
-  if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw cause;
 }

@@ -1,6 +1,7 @@
 import { readdirSync, statSync } from "node:fs";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { isMissing } from "../../lib/missing-file.ts";
 import { orNull } from "../../lib/result.ts";
 import type { BlobId } from "../../model/blobs/blob-id.ts";
 import type { StoredBlob } from "../../model/blobs/blob-sync.ts";
@@ -10,7 +11,6 @@ import type { BlobRange, BlobSlice } from "../../platform/blob-store.ts";
 import type { Logger } from "../../platform/logger.ts";
 import type { Timers } from "../../platform/timers.ts";
 import { syncDirectory } from "../small-files/sync-directory.ts";
-import { isMissing } from "../storage-exception.ts";
 import {
   appendEntries,
   type BundleEntry,

@@ -2,6 +2,7 @@ import { createReadStream, mkdirSync, renameSync, rmSync, statSync } from "node:
 import { type FileHandle, link, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { joinBytes } from "../../lib/as-buffer.ts";
+import { ignoreMissing } from "../../lib/missing-file.ts";
 import { orNull } from "../../lib/result.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { type BlobId, isBlobId, isUpload, packBlob } from "../../model/blobs/blob-id.ts";
@@ -319,10 +320,7 @@ export class BlobFiles implements BlobBytes {
 async function openIfPresent(path: string): Promise<FileHandle | null> {
   // Every fetch begins by reading a blob that is absent, and a failed `open` costs ten times this.
   if (statSync(path, { throwIfNoEntry: false }) === undefined) return null;
-  return open(path, "r").catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== "ENOENT") throw error;
-    return null;
-  });
+  return open(path, "r").catch(ignoreMissing);
 }
 
 /** Returns all the bytes if they fit in a bundle, and otherwise the same chunks. */

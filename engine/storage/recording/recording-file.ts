@@ -1,4 +1,5 @@
 import { closeSync, openSync, renameSync, writeSync } from "node:fs";
+import { unlessMissing } from "../../lib/missing-file.ts";
 import type { Recorded, RecordKeeper } from "../../raft/recording.ts";
 import { FILE_MODE } from "../node-files.ts";
 import { RecordingWriter } from "./recording-codec.ts";
@@ -57,7 +58,7 @@ export class RecordingFile implements RecordKeeper {
     this.#flush();
     this.#orStop(() => {
       if (this.#fd !== null) closeSync(this.#fd);
-      rename(path, previousOf(path));
+      unlessMissing(() => renameSync(path, previousOf(path)));
       this.#fd = openSync(path, "wx", FILE_MODE);
     });
     this.#writer = new RecordingWriter();
@@ -97,12 +98,4 @@ const isEndOfTurn = (event: Recorded): boolean =>
 
 function writeAll(fd: number | null, bytes: Uint8Array): void {
   for (let at = 0; fd !== null && at < bytes.length; ) at += writeSync(fd, bytes, at);
-}
-
-function rename(from: string, to: string): void {
-  try {
-    renameSync(from, to);
-  } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw cause;
-  }
 }

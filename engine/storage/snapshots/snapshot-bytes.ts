@@ -13,12 +13,13 @@ import {
 } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
+import { ignoreMissing } from "../../lib/missing-file.ts";
 import type { StorageError } from "../../platform/log-store.ts";
 import type { SnapshotMeta } from "../../raft/types.ts";
 import { bytes } from "../../state/store/record-fields.ts";
 import { DIRECTORY_MODE, FILE_MODE, syncPath } from "../node-files.ts";
 import { closing } from "../small-files/closing.ts";
-import { isMissing, StorageException } from "../storage-exception.ts";
+import { StorageException } from "../storage-exception.ts";
 
 /** Bytes hashed, read or written at a time: well under a millisecond on the event loop. */
 const CHUNK_BYTES = 256 * 1024;
@@ -46,7 +47,7 @@ export class Digest {
 /** Hashes a file, treating a missing one as empty. Never blocks the event loop for long. */
 export async function digestFile(path: string): Promise<Digest> {
   const digest = new Digest();
-  await using file = await openIfThere(path);
+  await using file = await open(path, "r").catch(ignoreMissing);
   if (file === null) return digest;
   const chunk = new Uint8Array(CHUNK_BYTES);
   for (;;) {
@@ -178,13 +179,4 @@ export function snapshotPaths(directory: string, id: string): SnapshotPaths {
 export function idOfFile(name: string): string {
   const suffix = [UNFINISHED, PARTIAL].find((ending) => name.endsWith(ending)) ?? "";
   return name.slice(0, name.length - suffix.length);
-}
-
-async function openIfThere(path: string): Promise<FileHandle | null> {
-  try {
-    return await open(path, "r");
-  } catch (thrown) {
-    if (isMissing(thrown)) return null;
-    throw thrown;
-  }
 }

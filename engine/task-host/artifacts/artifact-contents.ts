@@ -1,6 +1,7 @@
 import { constants, type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import { PackReader } from "../../blobs/formats/pack.ts";
+import { ignoreMissing } from "../../lib/missing-file.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { ARTIFACTS_PACK, type IndexedFile } from "./artifact-index.ts";
 
@@ -69,10 +70,7 @@ export async function readAt(handle: FileHandle, offset: number, length: number)
 
 /** The part of the range that is still in the file. */
 async function readLeft(path: string, offset: number, length: number): Promise<Buffer> {
-  await using handle = await open(path, "r").catch((error: NodeJS.ErrnoException) => {
-    if (error.code === "ENOENT") return null;
-    throw error;
-  });
+  await using handle = await open(path, "r").catch(ignoreMissing);
   if (handle === null) return Buffer.alloc(0);
   const bytes = await readAt(handle, offset, length);
   // A read that races with a truncation may return zeros for the part that is cut off.

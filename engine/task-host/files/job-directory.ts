@@ -22,6 +22,7 @@ import {
 } from "node:fs";
 import { copyFile, readdir, rename, rmdir, unlink } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
+import { ignoreMissing } from "../../lib/missing-file.ts";
 import { orNull, succeeds } from "../../lib/result.ts";
 import { privateName } from "../../model/notes/private-names.ts";
 
@@ -424,10 +425,6 @@ async function unlinkUnlessDirectory(entry: Path): Promise<boolean> {
   if (found?.isDirectory()) return false;
   if (found !== undefined) await unlink(entry).catch(ignoreMissing);
   return true;
-}
-
-function ignoreMissing(error: unknown): void {
-  if (errorCode(error) !== "ENOENT") throw error;
 }
 
 export const errorCode = (error: unknown): string =>

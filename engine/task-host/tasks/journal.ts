@@ -3,6 +3,7 @@ import { type FileHandle, open, readFile, rename } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { assert, unreachable } from "../../lib/assert.ts";
+import { ignoreMissing } from "../../lib/missing-file.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
@@ -135,10 +136,7 @@ export class Journal {
    * attempt that started.
    */
   static async open(path: string): Promise<Result<Journal, JournalError>> {
-    const text = await readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
-      if (error.code === "ENOENT") return "";
-      throw error;
-    });
+    const text = (await readFile(path, "utf8").catch(ignoreMissing)) ?? "";
     const tasks = new Map<AttemptId, JournalledTask>();
     const lines = text.split("\n");
     for (const [number, line] of lines.entries()) {
