@@ -1,10 +1,10 @@
-import { readFileSync } from "node:fs";
 import { escapeControls } from "../lib/clean-text.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Logger, LogLevel, LogValue } from "../platform/logger.ts";
 import type { Random } from "../platform/random.ts";
 import type { Timers } from "../platform/timers.ts";
+import { tryReadFile } from "../storage/small-files/try-read-file.ts";
 import { thinRepeats } from "../telemetry/thin-repeats.ts";
 
 /** The real implementations of the platform ports: the only source of time and randomness. */
@@ -57,11 +57,8 @@ export function bunClock({ wallMillis, processMillis, bootMillis }: Readings = R
 
 /** Falls back to the process clock if /proc is unavailable. */
 function bootMillis(): number {
-  try {
-    return Number.parseFloat(readFileSync("/proc/uptime", "utf8")) * 1000;
-  } catch {
-    return performance.now();
-  }
+  const uptime = tryReadFile("/proc/uptime");
+  return uptime === null ? performance.now() : Number.parseFloat(uptime) * 1000;
 }
 
 export function bunTimers(): Timers {

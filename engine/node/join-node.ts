@@ -1,8 +1,8 @@
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { type Joined, joinCluster } from "../client/join-cluster.ts";
 import { backoffMillis } from "../lib/backoff.ts";
-import { err, ok, type Result } from "../lib/result.ts";
+import { err, ok, orNull, type Result } from "../lib/result.ts";
 import { failWith, type NlError, nlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { NodeId, PeerId } from "../model/ids.ts";
@@ -192,13 +192,9 @@ const pendingJoinFile = (directory: string): string =>
 /** Reused even with another token of the same cluster: a new request would add a second node. */
 function readPendingJoin(plan: JoinPlan, token: JoinTokenParts): PendingJoin | null {
   const path = pendingJoinFile(plan.directory);
-  if (!existsSync(path)) return null;
-  try {
-    const known = JSON.parse(readFileSync(path, "utf8")) as PendingJoin;
-    return known.caFingerprint === token.caFingerprint ? known : null;
-  } catch {
-    return null; // The request was not durable yet, so it was never sent.
-  }
+  // A request that cannot be read was not durable yet, so it was never sent.
+  const known = orNull(() => JSON.parse(readFileSync(path, "utf8")) as PendingJoin);
+  return known?.caFingerprint === token.caFingerprint ? known : null;
 }
 
 async function newPendingJoin(plan: JoinPlan, token: JoinTokenParts): Promise<PendingJoin> {

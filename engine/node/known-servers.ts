@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { succeeds } from "../lib/result.ts";
 import type { LinkedNode } from "../platform/leader-link.ts";
 import { syncPath } from "../storage/node-files.ts";
 
@@ -58,11 +59,8 @@ export class KnownServers {
   learn(servers: readonly LinkedNode[]): void {
     if (servers.length === 0 || JSON.stringify(servers) === JSON.stringify(this.#list)) return;
     this.#list = servers;
-    try {
-      writeServers(this.#path, servers);
-    } catch {
-      // The disk is full. The next start uses the previous list, which probably has a live server.
-    }
+    // The disk is full. The next start uses the previous list, which probably has a live server.
+    succeeds(() => writeServers(this.#path, servers));
   }
 }
 

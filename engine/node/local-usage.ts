@@ -1,7 +1,7 @@
-import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import type { ReadLocalUsage, TaskUsageReader } from "../model/usage/local-usage.ts";
 import { measureFreeBytes } from "../storage/disk/free-space.ts";
+import { tryReadFile } from "../storage/small-files/try-read-file.ts";
 import { memoryUsedBytes } from "./machine-memory.ts";
 
 type NodeDisk = { readonly directory: string; readonly storeLimitBytes: () => number | null };
@@ -44,14 +44,11 @@ const ageMillis = ({ atMillis }: CpuTicks): number => performance.now() - atMill
 
 /** The first line of `/proc/stat`; null on a system without it. */
 function cpuTicks(): CpuTicks | null {
-  try {
-    const [line = ""] = readFileSync("/proc/stat", "latin1").split("\n", 1);
-    // The guest times that follow are already part of the user time.
-    const ticks = line.split(/\s+/).slice(1, 9).map(Number);
-    const [, , , idle = 0, ioWait = 0] = ticks;
-    const all = ticks.reduce((sum, one) => sum + one, 0);
-    return { busy: all - idle - ioWait, all, atMillis: performance.now() };
-  } catch {
-    return null;
-  }
+  const [line] = tryReadFile("/proc/stat", "latin1")?.split("\n", 1) ?? [];
+  if (line === undefined) return null;
+  // The guest times that follow are already part of the user time.
+  const ticks = line.split(/\s+/).slice(1, 9).map(Number);
+  const [, , , idle = 0, ioWait = 0] = ticks;
+  const all = ticks.reduce((sum, one) => sum + one, 0);
+  return { busy: all - idle - ioWait, all, atMillis: performance.now() };
 }

@@ -6,7 +6,7 @@ import type {
   ReadUsageResponse,
   TaskUsage,
 } from "../../../proto/gen/nl/v1/usage.ts";
-import { ok, type Result } from "../../lib/result.ts";
+import { ok, orNull, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { formatPrincipal } from "../../security/identity.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
@@ -92,13 +92,8 @@ async function localUsage(deps: Pick<Deps, "readLocalUsage">): Promise<ReadUsage
 }
 
 /** An invalid response from a worker node must not stop a server. */
-function decodeUsage(bytes: Uint8Array): ReadUsageResponse {
-  try {
-    return NodesService.readLocalUsage.responseDeserialize(Buffer.from(bytes));
-  } catch {
-    return UNKNOWN;
-  }
-}
+const decodeUsage = (bytes: Uint8Array): ReadUsageResponse =>
+  orNull(() => NodesService.readLocalUsage.responseDeserialize(Buffer.from(bytes))) ?? UNKNOWN;
 
 function nodeUsage(view: ClusterView, node: NodeRecord, local: ReadUsageResponse): NodeUsage {
   const held = view.heldOn(node.id);

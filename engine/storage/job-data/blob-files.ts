@@ -278,11 +278,7 @@ export class BlobFiles implements BlobBytes {
   }
 
   #fileSize(id: BlobId): number | null {
-    try {
-      return statSync(this.#path(id), { throwIfNoEntry: false })?.size ?? null;
-    } catch {
-      return null;
-    }
+    return orNull(() => statSync(this.#path(id), { throwIfNoEntry: false }))?.size ?? null;
   }
 
   /** Null if that fails, as it can on a full disk. */

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { succeeds } from "../../lib/result.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ScrubLog, ScrubPosition } from "../../platform/blob-store.ts";
 import { replaceFile } from "../small-files/replace-file.ts";
@@ -23,11 +24,8 @@ export class ScrubFile implements ScrubLog {
 
   save(position: ScrubPosition): void {
     this.#position = position;
-    try {
-      replaceFile(this.#path, JSON.stringify(position), "part");
-    } catch {
-      // The next step saves again.
-    }
+    // The next step saves again.
+    succeeds(() => replaceFile(this.#path, JSON.stringify(position), "part"));
   }
 }
 

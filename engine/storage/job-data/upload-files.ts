@@ -1,6 +1,6 @@
 import { mkdir, open, rename, rm, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import { ARCHIVES_MAX, unpacksTooLarge, uploadTooLarge } from "../../model/blobs/divided-upload.ts";
 import {
   LARGE_BYTES,
@@ -214,11 +214,7 @@ export class UploadFiles implements UploadStore {
 
   /** Call it before an upload is removed. False if a user has just sent it, or asked for it. */
   release(hash: string): boolean {
-    try {
-      return this.#directory.release(hash);
-    } catch {
-      return false;
-    }
+    return orNull(() => this.#directory.release(hash)) ?? false;
   }
 
   async read(hash: string, offset: number): ReturnType<UploadStore["read"]> {

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { succeeds } from "../../lib/result.ts";
 import type { Sleep, SleepStore } from "../../platform/clock.ts";
 import { replaceFile } from "./replace-file.ts";
 import { tryReadFile } from "./try-read-file.ts";
@@ -13,11 +14,8 @@ export function sleepFile(directory: string): SleepStore {
         untilMillis: Number(until),
       })),
     write: (sleeps) => {
-      try {
-        replaceFile(path, sleeps.map(formatLine).join(""));
-      } catch {
-        // The disk is full. The next write includes this sleep.
-      }
+      // The disk is full. The next write includes this sleep.
+      succeeds(() => replaceFile(path, sleeps.map(formatLine).join("")));
     },
   };
 }

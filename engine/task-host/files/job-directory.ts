@@ -384,14 +384,7 @@ function grantAccess(entry: Buffer): boolean {
   }
 }
 
-function canAccess(path: string, mode: number): boolean {
-  try {
-    accessSync(path, mode);
-    return true;
-  } catch {
-    return false;
-  }
-}
+const canAccess = (path: string, mode: number): boolean => succeeds(() => accessSync(path, mode));
 
 /** `target` is in a directory of the host, so the job cannot swap the file after the move. */
 async function moveFile(entry: Buffer, target: string, { uid }: Stats): Promise<boolean> {

@@ -1,6 +1,8 @@
-import { readFileSync } from "node:fs";
+import { succeeds } from "../../lib/result.ts";
+import { tryParseJson } from "../../lib/try-parse-json.ts";
 import type { Lease } from "../../platform/task-host.ts";
 import { replaceFile } from "../../storage/small-files/replace-file.ts";
+import { tryReadFile } from "../../storage/small-files/try-read-file.ts";
 import { bootId } from "./boot-clock.ts";
 
 /** Relative to the host's directory. */
@@ -20,21 +22,14 @@ export class LeaseFile {
 
   /** Returns null if there is no lease from the current boot. */
   read(): Lease | null {
-    try {
-      const stored: unknown = JSON.parse(readFileSync(this.#path, "utf8"));
-      return isStored(stored) && stored.bootId === this.#bootId ? stored.lease : null;
-    } catch {
-      return null;
-    }
+    const stored = tryParseJson(tryReadFile(this.#path) ?? "");
+    return isStored(stored) && stored.bootId === this.#bootId ? stored.lease : null;
   }
 
   write(lease: Lease): void {
     const stored: Stored = { bootId: this.#bootId, lease };
-    try {
-      replaceFile(this.#path, JSON.stringify(stored));
-    } catch {
-      // The disk is full. The next host then uses an older lease, which is safe.
-    }
+    // The disk is full. The next host then uses an older lease, which is safe.
+    succeeds(() => replaceFile(this.#path, JSON.stringify(stored)));
   }
 }
 

@@ -66,12 +66,7 @@ export const gpuMachineKey = (): string => digest([gpuMachineText()]).slice(0, 1
 
 /** What a personal worker adds to its labels, to prove that it is on this machine. */
 export function machineProofs(): { readonly memory: string; readonly gpus: string } {
-  const gpus = gpuMachineText();
-  try {
-    return { memory: machineText(bootId()), gpus };
-  } catch {
-    return { memory: "", gpus };
-  }
+  return { memory: orNull(() => machineText(bootId())) ?? "", gpus: gpuMachineText() };
 }
 
 const machineText = (boot: string): string =>

@@ -13,6 +13,7 @@ import { dirname } from "node:path";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { assert } from "../../lib/assert.ts";
 import { crc32c } from "../../lib/crc32c.ts";
+import { orNull, succeeds } from "../../lib/result.ts";
 import { withReserve } from "../../storage/disk/failed-writes.ts";
 import type { OutputStream } from "../drivers/task-driver.ts";
 
@@ -94,11 +95,8 @@ export class FrameFile {
     this.size = 0;
     this.dataBytes = 0;
     this.#markedAt = 0;
-    try {
-      ftruncateSync(this.#open(), 0);
-    } catch {
-      // The old bytes lie beyond `size` and are overwritten.
-    }
+    // The old bytes lie beyond `size` and are overwritten.
+    succeeds(() => ftruncateSync(this.#open(), 0));
   }
 
   /**
@@ -125,11 +123,7 @@ export class FrameFile {
 
   /** Opens a file of a previous process for reading. */
   find(): void {
-    try {
-      this.size = fstatSync(this.#open()).size;
-    } catch {
-      this.size = 0;
-    }
+    this.size = orNull(() => fstatSync(this.#open()).size) ?? 0;
   }
 
   /** Reads a small file with one call instead of two for each frame. It must be complete. */

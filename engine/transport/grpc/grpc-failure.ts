@@ -1,5 +1,6 @@
 import { type ServiceError, status } from "@grpc/grpc-js";
 import { Failure } from "../../../proto/gen/nl/v1/jobs.ts";
+import { orNull } from "../../lib/result.ts";
 import { fromFailure, type NlError, nlError } from "../../model/error-code.ts";
 
 const FAILURE_TRAILER = "nl-failure-bin";
@@ -7,7 +8,8 @@ const FAILURE_TRAILER = "nl-failure-bin";
 /** Interprets a failed call between nodes; `subject` describes the request and its target. */
 export function errorOfCall(error: ServiceError, subject: string): NlError {
   const [trailer] = error.metadata?.get(FAILURE_TRAILER) ?? [];
-  if (Buffer.isBuffer(trailer)) return decode(trailer) ?? broken(subject);
+  if (Buffer.isBuffer(trailer))
+    return orNull(() => fromFailure(Failure.decode(trailer))) ?? broken(subject);
   switch (error.code) {
     case status.RESOURCE_EXHAUSTED:
       return nlError("too_large", `${subject}: the message is too large`, "send a smaller request");
@@ -33,12 +35,3 @@ const broken = (subject: string): NlError =>
     "check by ID, or retry with the same ID, which is safe",
     100,
   );
-
-function decode(trailer: Buffer): NlError | null {
-  try {
-    return fromFailure(Failure.decode(trailer));
-  } catch {
-    // Ignore a trailer that is not a Failure, and use the status alone.
-    return null;
-  }
-}

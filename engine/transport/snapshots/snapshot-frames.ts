@@ -1,5 +1,5 @@
 import * as wire from "../../../proto/gen/nl/v1/raft.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import { toBytes } from "../../lib/to-bytes.ts";
 import type { SnapshotMessage } from "../../platform/snapshot-link.ts";
 import { decodeHello, type Hello } from "../frame-codec.ts";
@@ -47,7 +47,7 @@ export function encodeAck(ack: Partial<SnapshotAck>): Uint8Array {
 /** Total: every byte string gives a frame or an error message. */
 export function decodeSnapshotFrame(bytes: Uint8Array): Result<SnapshotFrame, string> {
   if (bytes.length > FRAME_BYTES_MAX) return err(`a frame of ${bytes.length} bytes`);
-  const kind = decoded(() => wire.SnapshotFrame.decode(bytes))?.kind;
+  const kind = orNull(() => wire.SnapshotFrame.decode(bytes))?.kind;
   if (kind?.$case === "chunk") {
     const { offset, data } = kind.value;
     if (data.length === 0 || data.length > CHUNK_BYTES_MAX)
@@ -66,7 +66,7 @@ export function decodeSnapshotFrame(bytes: Uint8Array): Result<SnapshotFrame, st
 
 /** Null for bytes that are not an ack. */
 export function decodeAck(bytes: Uint8Array): SnapshotAck | null {
-  const ack = decoded(() => wire.SnapshotAck.decode(bytes));
+  const ack = orNull(() => wire.SnapshotAck.decode(bytes));
   if (ack === null) return null;
   const hello = ack.hello && decodeHello(ack.hello);
   if (hello?.ok === false) return null;
@@ -77,13 +77,4 @@ export function decodeAck(bytes: Uint8Array): SnapshotAck | null {
     verified: ack.verified,
     refusal: rejection,
   };
-}
-
-/** The generated decoders throw on truncated bytes and on integers above 2^53-1. */
-function decoded<T>(decode: () => T): T | null {
-  try {
-    return decode();
-  } catch (_malformed) {
-    return null;
-  }
 }

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { err, ok, type Result } from "../../../lib/result.ts";
+import { err, ok, orNull, type Result } from "../../../lib/result.ts";
 import { dockerDirectory, type Environment, readDockerConfig } from "./config.ts";
 
 /** The address of the Docker daemon, as dockerode options. */
@@ -59,14 +59,8 @@ function addressOfContext(env: Environment): Result<DockerAddress, string> {
   return parsed({ text, source, isTls: existsSync(certificates), certificates, remedy });
 }
 
-function hostOfContext(path: string): string | null {
-  try {
-    const meta = JSON.parse(readFileSync(path, "utf8"));
-    return String(meta.Endpoints.docker.Host);
-  } catch {
-    return null;
-  }
-}
+const hostOfContext = (path: string): string | null =>
+  orNull(() => String(JSON.parse(readFileSync(path, "utf8")).Endpoints.docker.Host));
 
 function parsed(named: Named): Result<DockerAddress, string> {
   const { text, source, remedy } = named;

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { readdir, rmdir } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
+import { succeeds } from "../../../lib/result.ts";
 import type { Resources } from "../../../model/job-spec.ts";
 import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
 import { type CgroupPaths, hasAllTotals } from "../../usage/cgroup-usage.ts";
@@ -201,11 +202,8 @@ function openUnified(root: string, hostKey: string, controllers: readonly string
  */
 function raiseWeight(file: string, defaultWeight: number, cores: number): void {
   if (readLines(file)[0] !== `${defaultWeight}`) return;
-  try {
-    writeFileSync(file, `${defaultWeight * Math.min(cores, WEIGHT_FACTOR_MAX)}`);
-  } catch {
-    // The weight only affects speed. Jobs must still get their limits.
-  }
+  // The weight only affects speed. Jobs must still get their limits.
+  succeeds(() => writeFileSync(file, `${defaultWeight * Math.min(cores, WEIGHT_FACTOR_MAX)}`));
 }
 
 function processesIn(directory: string): readonly number[] {
