@@ -1,4 +1,5 @@
 import { backoffMillis } from "../lib/backoff.ts";
+import { firstOf, whenAborted } from "../lib/first-of.ts";
 
 const BASE_MILLIS = 50;
 const MAX_MILLIS = 1_000;
@@ -15,15 +16,8 @@ export const roundPause = (round: number): number =>
   });
 
 /** Resolves after `millis`, or when `signal` aborts. */
-export function pause(millis: number, signal: AbortSignal | null): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal?.aborted === true) return resolve();
-    const finish = (): void => {
-      clearTimeout(timer);
-      signal?.removeEventListener("abort", finish);
-      resolve();
-    };
+export const pause = (millis: number, signal: AbortSignal | null): Promise<void> =>
+  firstOf(whenAborted(signal), (finish) => {
     const timer = setTimeout(finish, millis);
-    signal?.addEventListener("abort", finish);
+    return () => clearTimeout(timer);
   });
-}

@@ -1,6 +1,7 @@
 import type { ServerDuplexStream, ServerWritableStream } from "@grpc/grpc-js";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WatchRequest } from "../../../proto/gen/nl/v1/watch.ts";
+import { firstOf, whenEmitted } from "../../lib/first-of.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { ServedRpc } from "../../model/wire/rpc.ts";
@@ -65,22 +66,11 @@ async function send<Res>(
     if (call.cancelled) return;
     if (!item.ok) return fail(call, item.error);
     const hasCapacity = call.write(serialize(item.value));
-    if (!hasCapacity) await drainedOrClosed(call);
+    if (hasCapacity || call.cancelled) continue;
+    await firstOf(whenEmitted(call, "drain"), whenEmitted(call, "cancelled"));
   }
   call.end();
 }
-
-const drainedOrClosed = (call: Outgoing): Promise<void> =>
-  new Promise((resolve) => {
-    if (call.cancelled) return resolve();
-    const finish = (): void => {
-      call.off("drain", finish);
-      call.off("cancelled", finish);
-      resolve();
-    };
-    call.on("drain", finish);
-    call.on("cancelled", finish);
-  });
 
 export const handleWatch =
   (options: GrpcApiOptions) =>

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { Readable } from "node:stream";
+import { firstOf, whenAborted, whenEmitted } from "../../lib/first-of.ts";
 import { nlError } from "../../model/error-code.ts";
 import { problemResponse } from "./problem.ts";
 import type { Arrival, WebApp } from "./web-app.ts";
@@ -21,7 +22,8 @@ export async function serveIncoming(
   const reader = response.body?.getReader();
   for (let next = await reader?.read(); next?.done === false; next = await reader?.read()) {
     const hasCapacity = outgoing.write(next.value);
-    if (!hasCapacity) await drainedOrClosed(outgoing, disconnected.signal);
+    if (!hasCapacity)
+      await firstOf(whenEmitted(outgoing, "drain"), whenAborted(disconnected.signal));
     if (disconnected.signal.aborted) return reader?.cancel();
   }
   outgoing.end();
@@ -41,15 +43,3 @@ function requestOf(incoming: IncomingMessage, signal: AbortSignal): Request | nu
     ...(hasBody ? { body: Readable.toWeb(incoming) as ReadableStream } : {}),
   });
 }
-
-const drainedOrClosed = (outgoing: ServerResponse, disconnected: AbortSignal): Promise<void> =>
-  new Promise((resolve) => {
-    const finish = (): void => {
-      outgoing.off("drain", finish);
-      disconnected.removeEventListener("abort", finish);
-      resolve();
-    };
-    if (disconnected.aborted) return resolve();
-    outgoing.once("drain", finish);
-    disconnected.addEventListener("abort", finish);
-  });

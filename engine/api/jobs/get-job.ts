@@ -1,9 +1,12 @@
 import { type GetJobResponse, Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
+import type { Trigger } from "../../lib/first-of.ts";
+import { firstOf, whenAborted } from "../../lib/first-of.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import { changeMessage } from "../../model/node/node-change.ts";
 import type { Job } from "../../state/cluster-state.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { newerRun } from "../../state/lineage/latest-runs.ts";
 import type { ExpiredJob } from "../../state/store/expired-jobs.ts";
 import type { Handler } from "../operations/handler.ts";
@@ -100,26 +103,22 @@ async function answerNow(
 }
 
 function waitUntilFinished(context: ApiContext, caller: Caller, jobId: JobId): Promise<void> {
-  const { clock, timers } = context.platform;
-  const left = Math.min(WAIT_MILLIS_MAX, caller.deadlineMillis - clock.monotonicMillis());
-  return new Promise((resolve) => {
+  return longPoll(context, caller, (finish) => {
     const check = (): void => {
       const job = context.replica.view.jobs.get(jobId);
-      if (job === undefined || hasFinished(job)) finish();
+      if (job === undefined || isJobFinished(job)) finish();
     };
-    const finish = (): void => {
-      cancelTimer();
-      stopListening();
-      context.stopping.removeEventListener("abort", finish);
-      caller.signal?.removeEventListener("abort", finish);
-      resolve();
-    };
-    const cancelTimer = timers.after(Math.max(left, 0), finish);
-    const stopListening = context.jobChanges.listen(jobId, check);
-    context.stopping.addEventListener("abort", finish);
-    caller.signal?.addEventListener("abort", finish);
     check();
+    return context.jobChanges.listen(jobId, check);
   });
+}
+
+/** Waits for `event`, unless the time is up, the node stops or the caller leaves. */
+export function longPoll(context: ApiContext, caller: Caller, event: Trigger): Promise<void> {
+  const { clock, timers } = context.platform;
+  const left = Math.min(WAIT_MILLIS_MAX, caller.deadlineMillis - clock.monotonicMillis());
+  const timeout: Trigger = (finish) => timers.after(Math.max(left, 0), finish);
+  return firstOf(timeout, event, whenAborted(context.stopping), whenAborted(caller.signal));
 }
 
 export const hasFinished = (job: Job): boolean =>

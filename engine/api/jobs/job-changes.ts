@@ -1,3 +1,4 @@
+import { firstOf, whenAborted } from "../../lib/first-of.ts";
 import { type JobId, parseAttemptId } from "../../model/ids.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -34,16 +35,7 @@ export class JobChanges {
 
   /** Resolves at the next change of the job, or when `signal` aborts. */
   next(jobId: JobId, signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      if (signal.aborted) return resolve();
-      const finish = (): void => {
-        stop();
-        signal.removeEventListener("abort", finish);
-        resolve();
-      };
-      const stop = this.listen(jobId, finish);
-      signal.addEventListener("abort", finish);
-    });
+    return firstOf(whenAborted(signal), (finish) => this.listen(jobId, finish));
   }
 
   /** The number of waiters. */

@@ -10,7 +10,7 @@ import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
 import { readView } from "../pipeline/read.ts";
-import { endMessage, gaveUp, hasFinished, WAIT_MILLIS_MAX, WAITERS_MAX } from "./get-job.ts";
+import { endMessage, gaveUp, hasFinished, longPoll, WAITERS_MAX } from "./get-job.ts";
 import { briefJob } from "./redact-job.ts";
 
 const JOBS_MAX = 5_000;
@@ -50,27 +50,13 @@ function ended(
 
 /** Resolves shortly after the first job finishes, or when the wait must end. */
 function someEnd(context: ApiContext, caller: Caller, jobIds: ReadonlySet<string>): Promise<void> {
-  const { clock, timers } = context.platform;
-  const left = Math.min(WAIT_MILLIS_MAX, caller.deadlineMillis - clock.monotonicMillis());
-  return new Promise((resolve) => {
-    let cancelGathering = (): void => {};
-    const finish = (): void => {
-      cancelTimer();
-      cancelGathering();
-      stopListening();
-      context.stopping.removeEventListener("abort", finish);
-      caller.signal?.removeEventListener("abort", finish);
-      resolve();
-    };
-    const cancelTimer = timers.after(Math.max(left, 0), finish);
-    const stopListening = context.jobChanges.listenToEnds((jobId) => {
+  return longPoll(context, caller, (finish) => {
+    let stop = context.jobChanges.listenToEnds((jobId) => {
       if (jobId !== null && !jobIds.has(jobId)) return;
-      stopListening();
-      cancelGathering = timers.after(GATHER_MILLIS, finish);
+      stop();
+      stop = context.platform.timers.after(GATHER_MILLIS, finish);
     });
-    context.stopping.addEventListener("abort", finish);
-    caller.signal?.addEventListener("abort", finish);
-    if (context.stopping.aborted || caller.signal?.aborted === true) finish();
+    return () => stop();
   });
 }
 

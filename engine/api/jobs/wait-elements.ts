@@ -4,8 +4,10 @@ import type {
   WaitElementsResponse,
 } from "../../../proto/gen/nl/v1/calls.ts";
 import { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
+import { firstOf } from "../../lib/first-of.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
+import type { JobId } from "../../model/ids.ts";
 import { changeMessage } from "../../model/node/node-change.ts";
 import { expiredElement } from "../../state/arrays/displaced-elements.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
@@ -132,16 +134,10 @@ function deleted(view: ClusterView, array: Job, arrayIndex: number): FinishedEle
 
 /** Resolves when the array or one of its elements finishes, or when the wait must end. */
 function someEnd({ platform, jobChanges, replica }: ApiContext, array: string): Promise<void> {
-  return new Promise((resolve) => {
-    const finish = (): void => {
-      cancelTimer();
-      stopListening();
-      resolve();
-    };
-    const cancelTimer = platform.timers.after(WAIT_MILLIS, finish);
-    const stopListening = jobChanges.listenToEnds((id) => {
-      if (id === null || id === array || replica.view.jobs.get(id)?.links?.array === array)
-        finish();
-    });
-  });
+  const concernsArray = (id: JobId | null): boolean =>
+    id === null || id === array || replica.view.jobs.get(id)?.links?.array === array;
+  return firstOf(
+    (finish) => platform.timers.after(WAIT_MILLIS, finish),
+    (finish) => jobChanges.listenToEnds((id) => concernsArray(id) && finish()),
+  );
 }

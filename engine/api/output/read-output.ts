@@ -3,6 +3,7 @@ import {
   JobsService,
   type ReadOutputRequest,
 } from "../../../proto/gen/nl/v1/jobs.ts";
+import { firstOf, whenAborted } from "../../lib/first-of.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
@@ -217,7 +218,8 @@ async function* onFailure(
   }
   if (attempt === undefined || isFinished(attempt)) cursor.failures += 1;
   if (followsRetries(reading) && cursor.failures <= RETRIES_MAX) {
-    await pause(context, signal);
+    const { timers } = context.platform;
+    await firstOf(whenAborted(signal), (finish) => timers.after(RETRY_MILLIS, finish));
     return "again";
   }
   if (followsRetries(reading) && hasNext(context.replica.view, jobId, cursor.attempt)) {
@@ -231,16 +233,4 @@ async function* onFailure(
 function hasNext(view: ClusterView, jobId: JobId, attempt: number): boolean {
   const job = view.jobs.get(jobId);
   return job !== undefined && (!hasFinished(job) || (job.run?.attempt ?? 0) > attempt);
-}
-
-function pause(context: ApiContext, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const finish = (): void => {
-      cancel();
-      signal.removeEventListener("abort", finish);
-      resolve();
-    };
-    const cancel = context.platform.timers.after(RETRY_MILLIS, finish);
-    signal.addEventListener("abort", finish);
-  });
 }

@@ -1,3 +1,4 @@
+import { firstOf } from "../../lib/first-of.ts";
 import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
 import type { Timers } from "../../platform/timers.ts";
 import type { Replica } from "../../replica/replica.ts";
@@ -77,16 +78,11 @@ export class Leadership {
 
   /** Resolves once `version` is above `since`, at the latest after `withinMillis`. */
   changed(since: number, withinMillis: number): Promise<void> {
-    return new Promise((resolve) => {
-      if (this.#version > since) return resolve();
-      const finish = (): void => {
-        this.#waiting.delete(finish);
-        cancel();
-        resolve();
-      };
-      const cancel = this.#timers.after(withinMillis, finish);
-      this.#waiting.add(finish);
-    });
+    if (this.#version > since) return Promise.resolve();
+    return firstOf(
+      (finish) => this.#timers.after(withinMillis, finish),
+      (finish) => this.listen(finish),
+    );
   }
 
   #learn(leads: boolean, leader: PeerId): void {

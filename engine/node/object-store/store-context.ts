@@ -1,4 +1,5 @@
 import { cleanLine, clip } from "../../lib/clean-text.ts";
+import { firstOf, whenAborted } from "../../lib/first-of.ts";
 import type { ObjectStoreSettings } from "../../model/node/object-store-settings.ts";
 import type { ObjectStorage } from "../../platform/blob-store.ts";
 import type { Clock } from "../../platform/clock.ts";
@@ -47,19 +48,9 @@ export const otherServers = ({ replica, nodeId }: StoreContext): readonly Publis
   publishedSettings(replica.view).filter(({ node }) => node.id !== nodeId);
 
 /** Rejects when the signal is aborted. */
-export function sleep(timers: Timers, millis: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    signal.throwIfAborted();
-    const onAbort = (): void => {
-      cancel();
-      reject(signal.reason);
-    };
-    const cancel = timers.after(millis, () => {
-      signal.removeEventListener("abort", onAbort);
-      resolve();
-    });
-    signal.addEventListener("abort", onAbort, { once: true });
-  });
+export async function sleep(timers: Timers, millis: number, signal: AbortSignal): Promise<void> {
+  await firstOf(whenAborted(signal), (finish) => timers.after(millis, finish));
+  signal.throwIfAborted();
 }
 
 export const errorText = (error: unknown): string =>

@@ -1,5 +1,5 @@
 import type { ExecCall, ExecUpdate } from "../../platform/task-access.ts";
-import { afterAwakeMillis } from "../after-millis.ts";
+import { afterAwakeMillis, afterMillis } from "../after-millis.ts";
 import type {
   ExecLaunch,
   OutputStream,
@@ -88,7 +88,7 @@ export class ExecSession {
     while (this.#chunks.length === 0 && this.#exitCode === null) {
       const left = until - performance.now();
       if (left <= 0) break;
-      await this.#changes.next(left);
+      await this.#changes.next((finish) => afterMillis(left, finish));
     }
     const output = this.#next();
     const isFinished = this.#exitCode !== null && output.length === 0;

@@ -1,4 +1,5 @@
 import { afterAwakeMillis } from "../after-millis.ts";
+import { Changes } from "../tasks/changes.ts";
 
 /** How far the reader can lag before the task is blocked. */
 const UNREAD_BYTES_MAX = 64 * 1024 * 1024;
@@ -31,7 +32,8 @@ export class ReaderHold {
   #position: HeldPosition | null = null;
   #isReleased = false;
   #cancelRelease: (() => void) | null = null;
-  #waiting: (() => void)[] = [];
+  /** Writers for which there is still no space block again on their next write. */
+  readonly #space = new Changes();
   #writtenTo = 0;
 
   constructor(limits = LIMITS) {
@@ -48,7 +50,7 @@ export class ReaderHold {
     if (this.#isReleased) return;
     if (this.#position === null && this.#cancelRelease === null) this.#releaseSoon();
     if (totalBytes - this.#readTo < this.#limits.unreadBytes) return;
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    return this.#space.next();
   }
 
   /** The latest reader wins, because a client that lost its connection resumes on a new one. */
@@ -74,7 +76,7 @@ export class ReaderHold {
   release(): void {
     this.#isReleased = true;
     this.#cancelRelease?.();
-    this.#wake();
+    this.#space.notify();
   }
 
   #releaseSoon(): void {
@@ -84,13 +86,6 @@ export class ReaderHold {
 
   #moveTo(position: number): void {
     this.#readTo = position;
-    if (this.#writtenTo - position <= this.#limits.unreadBytes * RESUME_AT) this.#wake();
-  }
-
-  /** Writers for which there is still no space block again on their next write. */
-  #wake(): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const wake of waiting) wake();
+    if (this.#writtenTo - position <= this.#limits.unreadBytes * RESUME_AT) this.#space.notify();
   }
 }

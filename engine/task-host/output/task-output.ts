@@ -1,6 +1,8 @@
+import { whenAborted } from "../../lib/first-of.ts";
 import type { OutputChunk, SkipCause } from "../../platform/output-reader.ts";
 import type { TaskStatus } from "../../platform/task-host.ts";
 import type { OutputStream } from "../drivers/task-driver.ts";
+import { Changes } from "../tasks/changes.ts";
 import { FrameReader } from "./read-frames.ts";
 import type { HeldPosition, ReaderHold } from "./reader-hold.ts";
 import { listOutput, type OutputDisk, StreamFiles } from "./stream-files.ts";
@@ -37,7 +39,7 @@ export class TaskOutput {
   #totalBytes = 0;
   #isComplete = false;
   #readers = 0;
-  #waiting: (() => void)[] = [];
+  readonly #changes = new Changes();
 
   constructor(directory: string, options: OutputOptions) {
     const { keepBytes, hasFreeSpace = () => true, hold = null, now = Date.now } = options;
@@ -105,7 +107,7 @@ export class TaskOutput {
     if (bytes.length === 0) return;
     this.#streams[stream].write(this.#totalBytes, bytes, this.#now());
     this.#totalBytes += bytes.length;
-    this.#wake();
+    this.#changes.notify();
     return this.#hold?.untilDrained(this.#totalBytes);
   }
 
@@ -113,7 +115,7 @@ export class TaskOutput {
   complete(): void {
     this.#isComplete = true;
     this.#hold?.release();
-    this.#wake();
+    this.#changes.notify();
     this.#closeWhenUnused();
   }
 
@@ -132,7 +134,8 @@ export class TaskOutput {
       while (!request.signal.aborted) {
         const chunk = frames.next();
         if (chunk !== null) yield chunk;
-        else if (request.follow && !this.#isComplete) await this.#change(request.signal);
+        else if (request.follow && !this.#isComplete)
+          await this.#changes.next(whenAborted(request.signal));
         else return yield finalChunk(frames, this.#totalBytes);
         held?.moveTo(frames.position);
       }
@@ -145,23 +148,6 @@ export class TaskOutput {
 
   #firstOfTail(tailBytes: number): number {
     return tailBytes > 0 ? Math.max(0, this.#totalBytes - tailBytes) : 0;
-  }
-
-  #change(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = () => {
-        signal.removeEventListener("abort", wake);
-        resolve();
-      };
-      signal.addEventListener("abort", wake, { once: true });
-      this.#waiting.push(wake);
-    });
-  }
-
-  #wake(): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const wake of waiting) wake();
   }
 
   #closeWhenUnused(): void {

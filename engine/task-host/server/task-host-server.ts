@@ -22,6 +22,7 @@ import {
   type TaskStatus as WireStatus,
 } from "../../../proto/gen/nl/v1/task_host.ts";
 import { bulkEncoder } from "../../lib/bulk-encoder.ts";
+import { firstOf, whenAborted, whenEmitted } from "../../lib/first-of.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type AttemptId, attemptId, type JobId } from "../../model/ids.ts";
 import { parseSignal } from "../../model/task-signals.ts";
@@ -257,7 +258,8 @@ export class TaskHostServer {
       call.once(event, () => disconnected.abort());
     const request = { offset, tailBytes, follow, holds, signal: disconnected.signal };
     for await (const chunk of output.read(request)) {
-      if (!call.write(encodeChunk(chunk, attempt))) await drained(call, disconnected.signal);
+      if (!call.write(encodeChunk(chunk, attempt)))
+        await firstOf(whenEmitted(call, "drain"), whenAborted(disconnected.signal));
     }
     call.end();
   }
@@ -285,10 +287,3 @@ const answer = (result: Result<void, TaskHostError>): Result<object, TaskHostErr
   result.ok ? ok({}) : result;
 
 const rejected = (detail: string): TaskHostError => ({ kind: "refused", detail });
-
-function drained(stream: NodeJS.EventEmitter, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    stream.once("drain", resolve);
-    signal.addEventListener("abort", () => resolve(), { once: true });
-  });
-}

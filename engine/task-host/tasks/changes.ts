@@ -1,19 +1,14 @@
-import { afterMillis } from "../after-millis.ts";
+import { firstOf, type Trigger } from "../../lib/first-of.ts";
 
 /** A condition variable: lets callers wait for the next change. */
 export class Changes {
   readonly #waiting = new Set<() => void>();
 
-  /** Resolves at the next change, or after `millis`. */
-  next(millis = Number.POSITIVE_INFINITY): Promise<void> {
-    return new Promise((resolve) => {
-      const finish = (): void => {
-        cancel();
-        this.#waiting.delete(finish);
-        resolve();
-      };
-      const cancel = millis === Number.POSITIVE_INFINITY ? () => {} : afterMillis(millis, finish);
+  /** Resolves at the next change, or at the first of the other events. */
+  next(...others: readonly Trigger[]): Promise<void> {
+    return firstOf(...others, (finish) => {
       this.#waiting.add(finish);
+      return () => this.#waiting.delete(finish);
     });
   }
 

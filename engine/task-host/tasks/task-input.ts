@@ -1,7 +1,7 @@
 import { crc32c } from "../../lib/crc32c.ts";
 import { extendChecksum, formatReceived, NO_INPUT } from "../../model/wire/input-checksum.ts";
 import type { InputChunk, InputTaken } from "../../platform/task-access.ts";
-import { afterAwakeMillis } from "../after-millis.ts";
+import { afterAwakeMillis, afterMillis } from "../after-millis.ts";
 import { Changes } from "./changes.ts";
 
 /** Input buffered for a slow task, in addition to the latest chunk. */
@@ -44,7 +44,7 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
     while (!this.#isClosed && (chunk.offset > this.#checksum.bytes || this.#isBufferFull(chunk))) {
       const left = until - performance.now();
       if (left <= 0) return this.#taken;
-      await this.#changes.next(left);
+      await this.#changes.next((finish) => afterMillis(left, finish));
     }
     // The same chunk may have been accepted meanwhile, through another node.
     const known = this.#checksum.bytes - chunk.offset;

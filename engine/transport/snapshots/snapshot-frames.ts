@@ -47,6 +47,7 @@ export function encodeAck(ack: Partial<SnapshotAck>): Uint8Array {
 /** Total: every byte string gives a frame or an error message. */
 export function decodeSnapshotFrame(bytes: Uint8Array): Result<SnapshotFrame, string> {
   if (bytes.length > FRAME_BYTES_MAX) return err(`a frame of ${bytes.length} bytes`);
+  // The generated decoders throw on truncated bytes and on integers above 2^53-1.
   const kind = orNull(() => wire.SnapshotFrame.decode(bytes))?.kind;
   if (kind?.$case === "chunk") {
     const { offset, data } = kind.value;

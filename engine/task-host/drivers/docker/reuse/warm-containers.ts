@@ -1,6 +1,7 @@
 import { readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import type Dockerode from "dockerode";
+import { whenAborted } from "../../../../lib/first-of.ts";
 import { ok, orNull, type Result } from "../../../../lib/result.ts";
 import { JobDirectory } from "../../../files/job-directory.ts";
 import { Changes } from "../../../tasks/changes.ts";
@@ -131,18 +132,15 @@ export class WarmContainers {
     signal: AbortSignal,
   ): Promise<WarmContainer | null> {
     const demand = this.#demands.getOrInsert(key, { waiting: 0, opening: 0 });
-    const wake = (): void => this.#changes.notify();
-    signal.addEventListener("abort", wake, { once: true });
     demand.waiting += 1;
     let warm: WarmContainer | null = null;
     while (warm === null && !signal.aborted && !this.#pool.isCold(key)) {
       const isWanted = demand.opening * WAITING_PER_OPENING < demand.waiting;
       if (isWanted) void this.#open(key, launch, demand);
-      await this.#changes.next();
+      await this.#changes.next(whenAborted(signal));
       warm = this.#pool.take(key);
     }
     demand.waiting -= 1;
-    signal.removeEventListener("abort", wake);
     this.#forgetIfMet(key, demand);
     return warm;
   }
