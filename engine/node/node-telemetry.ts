@@ -8,8 +8,9 @@ import type { Logger } from "../platform/logger.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Replica, RoleEvent } from "../replica/replica.ts";
 import type { HeldCertificates } from "../security/certificates/held-certificates.ts";
-import type { ClusterView, JobState } from "../state/cluster-state.ts";
+import type { ClusterView } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
+import { isJobFinished } from "../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import type { Figures, ReadStatuses } from "../telemetry/gauges.ts";
 import { spansOf } from "../telemetry/job-spans.ts";
@@ -103,7 +104,7 @@ export function startTraces(tracing: Tracing): void {
     // The log is replayed after a restart, and older entries have already been exported.
     if (replica.status().role !== "leader" || view.appliedAt < startedAt) return;
     for (const fact of facts) {
-      if (fact.kind !== "job-changed" || !isFinished(fact.state)) continue;
+      if (fact.kind !== "job-changed" || !isJobFinished(fact)) continue;
       const job = view.jobs.get(fact.jobId);
       if (job === undefined) continue;
       const attempts = view.attemptsOf(job.id);
@@ -112,6 +113,3 @@ export function startTraces(tracing: Tracing): void {
   };
   replica.listen({ onFacts });
 }
-
-const isFinished = (state: JobState): boolean =>
-  state === "completed" || state === "failed" || state === "cancelled";

@@ -96,7 +96,7 @@ async function answerNow(
   jobId: JobId,
 ): Promise<Result<GetJobResponse, NlError>> {
   const job = context.replica.view.jobs.get(jobId);
-  if (job !== undefined && hasFinished(job)) {
+  if (job !== undefined && isJobFinished(job)) {
     return ok(answer({ context, caller }, job, { view: context.replica.view, ageMillis: 0 }));
   }
   return readJob(context, caller, { jobId, stale: false });
@@ -120,9 +120,6 @@ export function longPoll(context: ApiContext, caller: Caller, event: Trigger): P
   const timeout: Trigger = (finish) => timers.after(Math.max(left, 0), finish);
   return firstOf(timeout, event, whenAborted(context.stopping), whenAborted(caller.signal));
 }
-
-export const hasFinished = (job: Job): boolean =>
-  job.state === "completed" || job.state === "failed" || job.state === "cancelled";
 
 type CallContext = { readonly context: ApiContext; readonly caller: Caller };
 

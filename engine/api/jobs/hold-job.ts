@@ -1,11 +1,6 @@
-import {
-  type HoldJobRequest,
-  type HoldJobResponse,
-  JobsService,
-} from "../../../proto/gen/nl/v1/jobs.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { err, ok } from "../../lib/result.ts";
 import { awaitsApproval } from "../../model/approval.ts";
-import type { NlError } from "../../model/error-code.ts";
 import { FLOWS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { CommandBody } from "../../state/command.ts";
@@ -13,13 +8,9 @@ import { unknownJob } from "../../state/jobs/rejection.ts";
 import { needsLevel } from "../access/errors.ts";
 import type { Handler } from "../operations/handler.ts";
 import { withView } from "../operations/handler.ts";
-import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import { rejectUnlessOwner } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 import { resolveJob } from "./resolve-job.ts";
-
-type Holding = Promise<Result<HoldJobResponse, NlError>>;
 
 type Change = {
   readonly path: string;
@@ -44,33 +35,24 @@ export const releaseJob = holding("release-job", JobsService.releaseJob);
 
 /** The handler of an operation that proposes one command about a pending job. */
 export function changeWaitingJob(change: Change): Handler<"holdJob"> {
-  return (context, caller, { jobId }) => propose(context, caller, { ...change, jobId });
-}
-
-async function propose(
-  context: ApiContext,
-  caller: Caller,
-  request: HoldJobRequest & Change,
-): Holding {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
-  const found = resolveJob(view, request.jobId);
-  if (!found.ok) return found;
-  const { id } = found.value;
-  const rejection =
-    needsLevel(view, request.what, request) ?? rejectUnlessOwner(caller, request.path, found.value);
-  if (rejection !== null) return err(rejection);
-  const changed = await proposeOne(context, caller, {
-    body: request.body(id),
-    subject: `updating job ${id}`,
+  return withView<"holdJob">(async ({ context, caller, view, request }) => {
+    const found = resolveJob(view, request.jobId);
+    if (!found.ok) return found;
+    const { id } = found.value;
+    const rejection =
+      needsLevel(view, change.what, change) ?? rejectUnlessOwner(caller, change.path, found.value);
+    if (rejection !== null) return err(rejection);
+    const changed = await proposeOne(context, caller, {
+      body: change.body(id),
+      subject: `updating job ${id}`,
+    });
+    if (!changed.ok) return changed;
+    const job = context.replica.view.jobs.get(id);
+    if (job === undefined) return err(unknownJob(id));
+    const { state, reason } = job;
+    const waits = awaitsApproval(job) && { awaitsApproval: true };
+    return ok({ jobId: id, state, reason, index: changed.value.index, ...waits });
   });
-  if (!changed.ok) return changed;
-  const job = context.replica.view.jobs.get(id);
-  if (job === undefined) return err(unknownJob(id));
-  const { state, reason } = job;
-  const waits = awaitsApproval(job) && { awaitsApproval: true };
-  return ok({ jobId: id, state, reason, index: changed.value.index, ...waits });
 }
 
 /**

@@ -1,9 +1,7 @@
 import { err, ok } from "../../lib/result.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import type { Handler } from "../operations/handler.ts";
 import { withView } from "../operations/handler.ts";
-import { readView } from "../pipeline/read.ts";
 import { notACursor } from "./list-jobs.ts";
 import { queuePage } from "./queue-page.ts";
 import { resolveJob } from "./resolve-job.ts";
@@ -13,10 +11,7 @@ const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 1_000;
 
 /** Lists pending jobs in the order in which they will start. */
-export const listQueue: Handler<"listQueue"> = async (context, caller, request) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const listQueue = withView<"listQueue">(({ context, view, request }) => {
   const page = queuePage(view, request.cursor, Math.min(request.limit || LIMIT_DEFAULT, LIMIT_MAX));
   if (page === null) return err(notACursor());
   const why = whyWaiting(context);
@@ -25,7 +20,7 @@ export const listQueue: Handler<"listQueue"> = async (context, caller, request) 
     return waiting ? { ...rowOf(job), position: waiting.position, waitingFor: waiting.words } : [];
   });
   return ok({ ...page, jobs, total: view.counts.pending, index: view.appliedIndex });
-};
+});
 
 function rowOf({ id, spec, principal, submittedAt }: Job) {
   const { name, priority } = specOf(spec);

@@ -8,20 +8,16 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { rejectRevivedApproval } from "../approvals/missing-approval.ts";
-import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import { rejectUnlessOwner } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 import { resolveJob } from "./resolve-job.ts";
 
 /** Elements removed per log entry, so that applying an entry stays fast. */
 const ELEMENTS_PER_ENTRY = 1_000;
 
 /** Runs on the leader. Idempotent: a removed job stays removed. */
-export const removeJob: Handler<"removeJob"> = async (context, caller, request) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const removeJob = withView<"removeJob">(async ({ context, caller, view, request }) => {
   if (view.featureLevel < RETENTION_LEVEL) return err(tooEarly());
   const jobId = request.jobId as JobId;
   if (view.expired(jobId)?.rule === "request") return ok({ jobId, index: view.appliedIndex });
@@ -46,7 +42,7 @@ export const removeJob: Handler<"removeJob"> = async (context, caller, request) 
     subject,
   });
   return removed.ok ? ok({ jobId: id, index: removed.value.index }) : removed;
-};
+});
 
 /** The elements of a finished, removable array, which could not be found once it is removed. */
 function elementIds(view: ClusterView, job: Job): readonly JobId[] {

@@ -16,6 +16,7 @@ import { removedInput } from "../../scheduler/inputs/removed-input.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { NO_DEFAULTS } from "../../state/defaults/job-defaults.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { oldApprovalBefore } from "../../state/lineage/approvals.ts";
@@ -52,7 +53,6 @@ import {
 } from "../reruns/rerun-errors.ts";
 import { rerunParameters } from "../reruns/rerun-parameters.ts";
 import { mixedInputs, rejectUncertainInputs } from "../reruns/uncertain-inputs.ts";
-import { hasFinished } from "./get-job.ts";
 import { resolveJob } from "./resolve-job.ts";
 import { admitJob, submission } from "./submit/submit-job.ts";
 
@@ -280,7 +280,7 @@ function rejectStreamed(job: Job, request: RerunJobRequest): NlError | null {
 
 /** An unfinished job has not failed, and would run twice. */
 const rejectLive = (job: Job, { onlyFailed }: RerunJobRequest): NlError | null =>
-  onlyFailed && !hasFinished(job)
+  onlyFailed && !isJobFinished(job)
     ? nlError(
         "wrong_state",
         `job ${job.id} has not finished`,

@@ -4,13 +4,14 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
 import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
 import { readView } from "../pipeline/read.ts";
-import { endMessage, gaveUp, hasFinished, longPoll, WAITERS_MAX } from "./get-job.ts";
+import { endMessage, gaveUp, longPoll, WAITERS_MAX } from "./get-job.ts";
 import { briefJob } from "./redact-job.ts";
 
 const JOBS_MAX = 5_000;
@@ -43,7 +44,7 @@ function ended(
     const expired = job === undefined ? view.expired(id as JobId) : undefined;
     if (expired !== undefined) jobs.push(endMessage(expired));
     else if (job === undefined) return err(unknownJob(id));
-    else if (hasFinished(job)) jobs.push(briefJob(caller, job, view));
+    else if (isJobFinished(job)) jobs.push(briefJob(caller, job, view));
   }
   return ok({ jobs });
 }

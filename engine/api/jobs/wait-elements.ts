@@ -12,13 +12,14 @@ import { changeMessage } from "../../model/node/node-change.ts";
 import { expiredElement } from "../../state/arrays/displaced-elements.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { withView } from "../operations/handler.ts";
 import { withSmallOutputs } from "../output/small-outputs.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
-import { endMessage, hasFinished, WAITERS_MAX } from "./get-job.ts";
+import { endMessage, WAITERS_MAX } from "./get-job.ts";
 import { briefJob } from "./redact-job.ts";
 import { resolveJob } from "./resolve-job.ts";
 import { whyWaiting } from "./why-waiting.ts";
@@ -79,7 +80,7 @@ function finishedElements(
     elements,
     next,
     open,
-    done: hasFinished(job) && next >= created && open.length === 0,
+    done: isJobFinished(job) && next >= created && open.length === 0,
     waitingFor: why?.inWords(id) ?? "",
     remedy: waiting?.remedy ?? "",
     nodeChange: changeMessage(waiting?.nodeChange),
@@ -98,7 +99,7 @@ function collect({ view, caller }: Reading, array: Job, request: WaitElementsReq
     if (!hasSpace()) return false;
     const index = only[position] ?? position;
     const job = view.element(array.id, index);
-    if (job !== undefined && !hasFinished(job)) {
+    if (job !== undefined && !isJobFinished(job)) {
       waiter ??= job;
       return false;
     }

@@ -3,13 +3,13 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { rejectEntry } from "../access/node-account.ts";
 import type { Handler } from "../operations/handler.ts";
 import { callRunningNode } from "../pipeline/call-node.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
-import { hasFinished } from "./get-job.ts";
 import { resolveJob } from "./resolve-job.ts";
 
 /** How long to wait for a job to start before the client must call again. */
@@ -68,7 +68,7 @@ async function startedAttempt(
   try {
     for (;;) {
       const job = replica.view.jobs.get(jobId);
-      if (job === undefined || hasFinished(job)) return "over";
+      if (job === undefined || isJobFinished(job)) return "over";
       const running = replica.view.attemptsOf(jobId).find(({ state }) => state === "running");
       if (running !== undefined) return running;
       if (timeout.signal.aborted || context.stopping.aborted) return "waits";

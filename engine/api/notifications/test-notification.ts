@@ -16,11 +16,11 @@ import { FAILING_RECEIVER, receiverId } from "../../state/notifications/failing-
 import { successfulDelivery } from "../../state/notifications/record-delivery.ts";
 import { isAdmin } from "../access/node-account.ts";
 import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import { callNode } from "../pipeline/call-node.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { propose } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 import { admitTarget } from "./admit-target.ts";
 
 /** The part of the caller's time that is kept for the response. */
@@ -52,14 +52,9 @@ export const testNotification: Handler<"testNotification"> = async (context, cal
 };
 
 /** The read lets a follower see a secret that was set just before. */
-export const sendTestNotification: Handler<"sendTestNotification"> = async (
-  context,
-  caller,
-  request,
-) => {
-  const reading = await readView(context, caller, false);
-  return reading.ok ? sendHere(context, caller, request) : reading;
-};
+export const sendTestNotification = withView<"sendTestNotification">(
+  ({ context, caller, request }) => sendHere(context, caller, request),
+);
 
 function isUp({ digests }: ApiContext, { id, liveness }: NodeRecord): boolean {
   const contact = digests.contacts().get(id);

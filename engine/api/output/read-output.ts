@@ -8,7 +8,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
-import { hasFinished } from "../jobs/get-job.ts";
+import { isFinished, isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { resolveJob } from "../jobs/resolve-job.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -96,7 +96,7 @@ function nextStep(
   const job = view.jobs.get(jobId);
   const attempt = chooseAttempt(view, jobId, cursor);
   if (attempt !== undefined && hasStarted(attempt)) return { kind: "read", attempt };
-  const mayCome = job !== undefined && !hasFinished(job) && request.follow;
+  const mayCome = job !== undefined && !isJobFinished(job) && request.follow;
   const isPast = attempt !== undefined && isFinished(attempt) && !cursor.orLater;
   if (mayCome && !(isPast && cursor.attempt !== 0)) return { kind: "wait" };
   return { kind: "end", last: nothingThere(job, cursor) };
@@ -113,9 +113,6 @@ function chooseAttempt(view: ClusterView, jobId: JobId, cursor: Cursor): Attempt
 
 const hasStarted = (attempt: Attempt): boolean =>
   attempt.state === "running" || (isFinished(attempt) && attempt.startedAt !== null);
-
-const isFinished = (attempt: Attempt): boolean =>
-  attempt.state === "exited" || attempt.state === "declined" || attempt.state === "lost";
 
 function nothingThere(job: Job | undefined, cursor: Cursor): Result<ChunkMessage, NlError> {
   const ran = job?.run?.attempt ?? 0;
@@ -232,5 +229,5 @@ async function* onFailure(
 /** Whether a later attempt exists or may still be created. */
 function hasNext(view: ClusterView, jobId: JobId, attempt: number): boolean {
   const job = view.jobs.get(jobId);
-  return job !== undefined && (!hasFinished(job) || (job.run?.attempt ?? 0) > attempt);
+  return job !== undefined && (!isJobFinished(job) || (job.run?.attempt ?? 0) > attempt);
 }

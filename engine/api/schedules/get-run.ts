@@ -23,9 +23,9 @@ import { displayState } from "../history/job-times.ts";
 import { jobMessage } from "../jobs/job-message.ts";
 import { maySeeValues, redactJob, valuesSince } from "../jobs/redact-job.ts";
 import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 import { mergedProgress } from "../reruns/latest-row.ts";
 import {
   dateOfRun,
@@ -40,51 +40,57 @@ import { remarksOfRun } from "./remark-messages.ts";
 import { mayChangeAsOwner } from "./schedule-access.ts";
 import { waitingRun } from "./waiting-run.ts";
 
-export const getRun: Handler<"getRun"> = async (context, caller, { name, date }) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
-  const schedule = view.records(SCHEDULE).get(name);
-  const source = schedule ?? removedSchedule(view, name);
-  if (source === undefined) return err(unknownSchedule(name));
-  const wanted = { date, now: context.platform.clock.now() };
-  const found = findRun(view, source, wanted);
-  if (!found.ok) return found;
-  const at = found.value;
-  const about = {
-    waiting: runIfWaiting(view, schedule, at),
-    date: dateOfRun(view, source, at),
-    mayBeAmbiguous: mayBeAmbiguous(view, source, wanted),
-    newerFilesDate: newerFilesDate(view, source, wanted.date),
-    lastAt: lastTime(view, source),
-  };
-  const run = runAt(view, source, at);
-  assert(run !== undefined, "a time that was found has a record");
-  const flow = flowById(view, run.flowId);
-  if (flow !== undefined) {
-    const described = await getFlow(context, caller, { flow: flow.id, stale: false });
-    if (!described.ok) return described;
-    const info = withRecordedState(view, run, described.value);
-    return ok({ ...described.value, ...about, flow: info, hasFlow: true, wholeJobId: "" });
-  }
-  const jobs = jobsOfRun(view, run);
-  const namesFiles = jobs[0]
-    ? maySeeValues(caller, jobs[0])
-    : schedule !== undefined && valuesSince(caller, schedule) === 0;
-  const info = FlowInfo.fromPartial({
-    name,
-    schedule: name,
-    scheduledAt: at,
-    timezone: zoneOfRun(run) || source.timezone,
-    principal: schedule?.principal ?? "",
-    ...runInfo(view, run, jobs),
-    ...remarksOfRun(view, run, namesFiles),
-    runChanges: jobs[0] && changesOfJob(view, jobs[0]),
-  });
-  const steps = jobs.map((job) => stepMessage(view, caller, job));
-  const wholeJobId = wholeJob(view, jobs);
-  return ok({ flow: info, steps, wholeJobId, ...about, hasFlow: false, index: view.appliedIndex });
-};
+export const getRun = withView<"getRun">(
+  async ({ context, caller, view, request: { name, date } }) => {
+    const schedule = view.records(SCHEDULE).get(name);
+    const source = schedule ?? removedSchedule(view, name);
+    if (source === undefined) return err(unknownSchedule(name));
+    const wanted = { date, now: context.platform.clock.now() };
+    const found = findRun(view, source, wanted);
+    if (!found.ok) return found;
+    const at = found.value;
+    const about = {
+      waiting: runIfWaiting(view, schedule, at),
+      date: dateOfRun(view, source, at),
+      mayBeAmbiguous: mayBeAmbiguous(view, source, wanted),
+      newerFilesDate: newerFilesDate(view, source, wanted.date),
+      lastAt: lastTime(view, source),
+    };
+    const run = runAt(view, source, at);
+    assert(run !== undefined, "a time that was found has a record");
+    const flow = flowById(view, run.flowId);
+    if (flow !== undefined) {
+      const described = await getFlow(context, caller, { flow: flow.id, stale: false });
+      if (!described.ok) return described;
+      const info = withRecordedState(view, run, described.value);
+      return ok({ ...described.value, ...about, flow: info, hasFlow: true, wholeJobId: "" });
+    }
+    const jobs = jobsOfRun(view, run);
+    const namesFiles = jobs[0]
+      ? maySeeValues(caller, jobs[0])
+      : schedule !== undefined && valuesSince(caller, schedule) === 0;
+    const info = FlowInfo.fromPartial({
+      name,
+      schedule: name,
+      scheduledAt: at,
+      timezone: zoneOfRun(run) || source.timezone,
+      principal: schedule?.principal ?? "",
+      ...runInfo(view, run, jobs),
+      ...remarksOfRun(view, run, namesFiles),
+      runChanges: jobs[0] && changesOfJob(view, jobs[0]),
+    });
+    const steps = jobs.map((job) => stepMessage(view, caller, job));
+    const wholeJobId = wholeJob(view, jobs);
+    return ok({
+      flow: info,
+      steps,
+      wholeJobId,
+      ...about,
+      hasFlow: false,
+      index: view.appliedIndex,
+    });
+  },
+);
 
 export const cancelWaitingRun: Handler<"cancelWaitingRun"> = async (context, caller, request) => {
   const subject = `cancelling a waiting run of ${request.name}`;

@@ -13,9 +13,8 @@ import { historyOf } from "../../state/runs/run-history.ts";
 import { isAway } from "../../state/schedules/absence.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { maySeeValues, valuesSince } from "../jobs/redact-job.ts";
-import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
-import { readView } from "../pipeline/read.ts";
 import { removalEffects } from "./edits/edit-effects.ts";
 import { missingSchedule, recordedChanges } from "./recorded-changes.ts";
 import { scheduleHistory } from "./schedule-history.ts";
@@ -25,20 +24,14 @@ import { owedRuns, waitingRun } from "./waiting-run.ts";
 const NEXT_MAX = 1_000;
 const HISTORY_DEFAULT = 20;
 
-export const listSchedules: Handler<"listSchedules"> = async (context, caller) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const listSchedules = withView<"listSchedules">(({ view }) => {
   const schedules = [...view.records(SCHEDULE).values()]
     .sort((a, b) => (a.id < b.id ? -1 : 1))
     .map((schedule) => scheduleMessage(schedule, view, "names"));
   return ok({ schedules, index: view.appliedIndex });
-};
+});
 
-export const getSchedule: Handler<"getSchedule"> = async (context, caller, request) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const getSchedule = withView<"getSchedule">(({ context, caller, view, request }) => {
   const schedule = view.records(SCHEDULE).get(request.name);
   const after = request.after || context.platform.clock.now();
   const present = schedule && scheduleResponse(view, caller, { ...request, after, schedule });
@@ -48,7 +41,7 @@ export const getSchedule: Handler<"getSchedule"> = async (context, caller, reque
   if (!changes.ok) return changes;
   const response = present ?? GetScheduleResponse.fromPartial({ index: view.appliedIndex });
   return ok({ ...response, changes: { items: [...changes.value] } });
-};
+});
 
 function scheduleResponse(
   view: ClusterView,

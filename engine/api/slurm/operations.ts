@@ -8,10 +8,10 @@ import { needsLevel } from "../access/errors.ts";
 import { BATCH_BYTES, idempotentWrite, type Operation, read } from "../operations/declare.ts";
 import { SUBMITTERS, USERS } from "../operations/grants.ts";
 import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import { authorOf } from "../pipeline/caller.ts";
 import { noLeader } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 import { slurmJobPage } from "./slurm-job-page.ts";
 
 /** An array and its elements. */
@@ -36,11 +36,9 @@ const reserveSlurmIds: Handler<"reserveSlurmIds"> = async (context, caller, { co
 };
 
 /** Never stale: programs take a job that is not listed as finished. */
-const listSlurmJobs: Handler<"listSlurmJobs"> = async (context, caller, request) => {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  return ok({ ...slurmJobPage(reading.value.view, request), caller: authorOf(caller.principal) });
-};
+const listSlurmJobs = withView<"listSlurmJobs">(({ caller, view, request }) =>
+  ok({ ...slurmJobPage(view, request), caller: authorOf(caller.principal) }),
+);
 
 export const SLURM_OPERATIONS: readonly Operation[] = [
   idempotentWrite(SlurmService.reserveSlurmIds, reserveSlurmIds, { roles: SUBMITTERS }),

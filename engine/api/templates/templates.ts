@@ -1,5 +1,4 @@
 import type {
-  GetTemplateRequest,
   PutTemplateResponse,
   Template as TemplateMessage,
 } from "../../../proto/gen/nl/v1/templates.ts";
@@ -23,9 +22,7 @@ import { dependencyError } from "../flows/dependency-error.ts";
 import type { Handler } from "../operations/handler.ts";
 import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 import { rejectOverLimit } from "../quotas/record-limits.ts";
 import { parameterMessage, templateWithoutValues } from "./template-values.ts";
 
@@ -97,18 +94,12 @@ async function rejectPut(
   return error.error.code === "not_found" ? null : error.error;
 }
 
-export async function getTemplate(
-  context: ApiContext,
-  caller: Caller,
-  { name }: GetTemplateRequest,
-): Promise<Result<TemplateMessage, NlError>> {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const record = find(reading.value.view, name);
+export const getTemplate = withView<"getTemplate">(async ({ caller, view, request: { name } }) => {
+  const record = find(view, name);
   return record === undefined
     ? err(unknownTemplate(name))
     : ok(await templateForCaller(caller, record));
-}
+});
 
 export const listTemplates = withView<"listTemplates">(async ({ caller, view }) => {
   const own = view.records(TEMPLATE);

@@ -1,8 +1,8 @@
 import type { WatchSnapshot } from "../../../proto/gen/nl/v1/watch.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { ClusterView, Job, JobCounts } from "../../state/cluster-state.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { ownRuns } from "../../state/lineage/latest-runs.ts";
-import { hasFinished } from "../jobs/get-job.ts";
 import { FRAME_ROWS_MAX, jobRow, nodeRow, type RowSource, SharedFrame } from "./frames.ts";
 import { isVisible, type WatchFilter } from "./pending-changes.ts";
 import type { Revision } from "./revision.ts";
@@ -122,7 +122,7 @@ function* newestFinished(view: ClusterView): Iterable<Job> {
   for (const job of view.newestFirst()) {
     if (scanned === SCAN_MAX) return;
     scanned += 1;
-    if (hasFinished(job)) yield job;
+    if (isJobFinished(job)) yield job;
   }
 }
 
@@ -132,7 +132,7 @@ function firstElementIds(view: ClusterView, arrays: ReadonlySet<JobId>, limit: n
   if (job === undefined) return [];
   const [first, others]: [JobId[], JobId[]] = [[], []];
   for (const element of ownRuns(view, job).newestElements(arrays)) {
-    const isFirst = element.state === "failed" || !hasFinished(element);
+    const isFirst = element.state === "failed" || !isJobFinished(element);
     (isFirst ? first : others).push(element.id);
   }
   return [...first, ...others].slice(0, limit);
