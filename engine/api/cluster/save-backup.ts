@@ -22,7 +22,8 @@ import { parseSettings } from "../nodes/read-settings.ts";
 import { isWorker } from "../nodes/renew-worker.ts";
 import { noteRejection } from "../pipeline/admit-caller.ts";
 import { asThisNode, callOneNode } from "../pipeline/call-node.ts";
-import { authorOf, type Caller } from "../pipeline/caller.ts";
+import type { Reader } from "../pipeline/caller.ts";
+import { authorOf, type Caller, nodeCaller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { fetchUpload } from "../uploads/uploads.ts";
 import { headOf, holdSnapshot, snapshotBytes } from "./save-snapshot.ts";
@@ -46,7 +47,7 @@ const TEXT_CHUNK_BYTES = 256 * 1024;
  */
 export async function* saveBackup(
   context: ApiContext,
-  caller: Caller & { readonly signal: AbortSignal },
+  caller: Reader,
 ): AsyncGenerator<Result<BackupChunk, NlError>> {
   // The CA key creates any credential, so it goes only to a caller who can already do that.
   if (caller.credential === null || !isRenewable(context, caller.credential)) {
@@ -58,15 +59,14 @@ export async function* saveBackup(
 
 /** The archive for the node's own timer, which encrypts it. No call reaches this. */
 export function saveTimedBackup(context: ApiContext, signal: AbortSignal) {
-  const principal = { kind: "node", nodeId: context.nodeId } as const;
   const deadlineMillis = context.platform.clock.monotonicMillis() + TIMED_BACKUP_MILLIS;
-  const caller = { principal, credential: null, deadlineMillis, signal, forwarded: false };
+  const caller = nodeCaller(context.nodeId, deadlineMillis, signal);
   return archiveOf(context, caller, "save an encrypted backup to object storage");
 }
 
 async function* archiveOf(
   context: ApiContext,
-  caller: Caller & { readonly signal: AbortSignal },
+  caller: Reader,
   what: string,
 ): AsyncGenerator<Result<BackupChunk, NlError>> {
   // Jobs may finish while the snapshot is written, and it may still list them as unfinished.

@@ -3,7 +3,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { StorageError } from "../../platform/log-store.ts";
 import type { HeldSnapshot, HoldFailure } from "../../replica/snapshots/snapshot-holds.ts";
-import type { Caller } from "../pipeline/caller.ts";
+import type { Caller, Reader } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 
@@ -12,7 +12,7 @@ const CHUNK_BYTES = 256 * 1024;
 /** Streams every write acknowledged before the call, at the pace of the reader. */
 export async function* saveSnapshot(
   context: ApiContext,
-  caller: Caller & { readonly signal: AbortSignal },
+  caller: Reader,
 ): AsyncGenerator<Result<SavedPiece, NlError>> {
   const held = await holdSnapshot(context, caller);
   if (!held.ok) return yield held;

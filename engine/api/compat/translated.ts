@@ -1,6 +1,6 @@
 import type { handleUnaryCall, Metadata } from "@grpc/grpc-js";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { failWith, type NlError } from "../../model/error-code.ts";
+import type { NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { TRACE_HEADER } from "../../model/trace-ids.ts";
 import type { ServedRpc } from "../../model/wire/rpc.ts";
@@ -9,6 +9,7 @@ import type { Timers } from "../../platform/timers.ts";
 import type { Access } from "../../security/tokens/access.ts";
 import { denyCall } from "../grpc/grpc-caller.ts";
 import { type GrpcApiOptions, handleUnary } from "../grpc/register-api.ts";
+import { decode } from "../grpc/streams.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { CompatCall } from "./call-api.ts";
 
@@ -38,7 +39,7 @@ export const compatHandler = <Req, Res>(
   handleUnary(options, async (call, caller) => {
     const named = await byToken(options, call.metadata, caller);
     if (!named.ok) return denyCall(call, options, named.error);
-    const request = decode(rpc, call.request);
+    const request = decode({ decode: rpc.requestDeserialize }, call.request, Infinity);
     if (!request.ok) return request;
     const traceParent = call.metadata.get(TRACE_HEADER)[0]?.toString();
     const answer = await operation(
@@ -69,12 +70,4 @@ async function byToken(
   if (!verified.ok) return verified;
   const { user: principal, credential } = verified.value;
   return ok({ ...caller, principal, credential });
-}
-
-function decode<Req>(rpc: Pick<ServedRpc<Req, never>, "requestDeserialize">, bytes: Buffer) {
-  try {
-    return ok(rpc.requestDeserialize(bytes));
-  } catch (error) {
-    return failWith("invalid_argument", `cannot decode the request: ${String(error)}`);
-  }
 }

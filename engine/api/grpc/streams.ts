@@ -8,7 +8,7 @@ import type { ServedRpc } from "../../model/wire/rpc.ts";
 import { readStreamRequest } from "../jobs/submit/submission.ts";
 import type { SubmitPipe } from "../jobs/submit/submit-stream.ts";
 import { DEFAULT_REQUEST_BYTES } from "../operations/declare.ts";
-import type { Caller } from "../pipeline/caller.ts";
+import type { Reader } from "../pipeline/caller.ts";
 import type { WatchSession } from "../watch/watch-hub.ts";
 import { callerOf } from "./grpc-caller.ts";
 import type { GrpcApiOptions } from "./register-api.ts";
@@ -32,10 +32,7 @@ export const handleStream =
 
 type Served<Req, Res> = {
   readonly codec: Codec<Req>;
-  readonly open: (
-    caller: Caller & { readonly signal: AbortSignal },
-    request: Req,
-  ) => AsyncIterable<Result<Res, NlError>>;
+  readonly open: (caller: Reader, request: Req) => AsyncIterable<Result<Res, NlError>>;
   readonly serialize: (item: Res) => Uint8Array;
 };
 
@@ -149,10 +146,7 @@ function open<T>(
   options: GrpcApiOptions,
   call: Outgoing,
   codec: Codec<T>,
-): Result<
-  { readonly caller: Caller & { readonly signal: AbortSignal }; readonly request: T },
-  NlError
-> {
+): Result<{ readonly caller: Reader; readonly request: T }, NlError> {
   call.on("error", ignoreReset);
   const caller = callerOf(call, options);
   if (!caller.ok) return caller;
@@ -165,7 +159,7 @@ function open<T>(
 
 type Codec<T> = { readonly decode: (bytes: Buffer) => T };
 
-function decode<T>(codec: Codec<T>, bytes: Buffer, limitBytes: number): Result<T, NlError> {
+export function decode<T>(codec: Codec<T>, bytes: Buffer, limitBytes: number): Result<T, NlError> {
   if (bytes.length > limitBytes) {
     return failWith("too_large", `the request exceeds the limit of ${limitBytes} bytes`);
   }

@@ -1,5 +1,6 @@
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { nlError } from "../../model/error-code.ts";
+import { nodeCaller } from "../pipeline/caller.ts";
 import { noLeader } from "../pipeline/errors.ts";
 import { problemResponse } from "./problem.ts";
 import { callApi } from "./route.ts";
@@ -7,13 +8,8 @@ import type { WebDeps } from "./web-deps.ts";
 
 /** Reports whether this node can serve. Load balancers and supervisors call it without a token. */
 export async function health(deps: WebDeps): Promise<Response> {
-  const caller = {
-    principal: { kind: "node", nodeId: deps.nodeId } as const,
-    credential: null,
-    deadlineMillis: deps.platform.clock.monotonicMillis() + 1_000,
-    signal: new AbortController().signal,
-    forwarded: false,
-  };
+  const deadlineMillis = deps.platform.clock.monotonicMillis() + 1_000;
+  const caller = nodeCaller(deps.nodeId, deadlineMillis, new AbortController().signal);
   const status = await callApi({ deps, caller }, ClusterService.getStatus, {});
   if (!status.ok) return problemResponse(status.error);
   if (status.value.leaderId === "") return problemResponse(noLeader());

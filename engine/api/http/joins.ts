@@ -12,6 +12,7 @@ import type { LoadAuthorities } from "../../security/certificates/held-certifica
 import { bindingOf } from "../../security/personal-binding.ts";
 import { hashJoinSecret } from "../../security/tokens/join-token.ts";
 import type { Api } from "../pipeline/api.ts";
+import { nodeCaller } from "../pipeline/caller.ts";
 import { Gate } from "../pipeline/gate.ts";
 
 export type JoinsOptions = {
@@ -104,13 +105,7 @@ export class Joins {
     // Checked first, because an admission uses up the token.
     if (!(await readRequest(requestPem)).ok) return err(MALFORMED);
     const call = JoinRequest.encode({ ...node, secretHash: hashJoinSecret(secret) }).finish();
-    const caller = {
-      principal: { kind: "node", nodeId } as const,
-      credential: null,
-      deadlineMillis: clock.monotonicMillis() + ANSWER_MILLIS,
-      signal: null,
-      forwarded: false,
-    };
+    const caller = nodeCaller(nodeId, clock.monotonicMillis() + ANSWER_MILLIS, null);
     const answer = await api.call(ClusterService.join.path, caller, Buffer.from(call));
     if (!answer.ok) {
       logger.log("warn", "join request rejected", {

@@ -6,6 +6,7 @@ import { nlError } from "../../model/error-code.ts";
 import { serveCompat } from "../compat/rest.ts";
 import { internalError } from "../grpc/status.ts";
 import { ROUTES } from "../operations/registry.ts";
+import { nodeCaller } from "../pipeline/caller.ts";
 import { rejectLongUrl } from "./header-limits.ts";
 import { health } from "./health.ts";
 import { DEADLINE_MILLIS, identify, requestTraceId, type WebCaller } from "./identify.ts";
@@ -143,10 +144,5 @@ async function answer(
   return route.handle({ ...call, caller: caller.value });
 }
 
-const thisNode = ({ nodeId, platform }: WebDeps, { signal }: Request): WebCaller => ({
-  principal: { kind: "node", nodeId },
-  credential: null,
-  deadlineMillis: platform.clock.monotonicMillis() + DEADLINE_MILLIS,
-  signal,
-  forwarded: false,
-});
+const thisNode = ({ nodeId, platform }: WebDeps, { signal }: Request): WebCaller =>
+  nodeCaller(nodeId, platform.clock.monotonicMillis() + DEADLINE_MILLIS, signal);

@@ -13,6 +13,7 @@ import { reportToWire } from "../../state/jobs/attempts/report-attempts.ts";
 import { registerToWire } from "../../state/nodes/register-node.ts";
 import { decodeRequest, decodeSecrets } from "../../task-host/wire.ts";
 import type { Api } from "../pipeline/api.ts";
+import { nodeCaller } from "../pipeline/caller.ts";
 
 /** Makes a unary call by full name: on a server through its own API, otherwise to any server. */
 export type CallServer = (path: string, request: Buffer) => Promise<Result<Uint8Array, NlError>>;
@@ -24,17 +25,7 @@ const CALL_MILLIS = 8_000;
 export const callOwnApi =
   ({ api, nodeId, clock }: { readonly api: Api; readonly nodeId: NodeId; readonly clock: Clock }) =>
   (path: string, request: Buffer): Promise<Result<Uint8Array, NlError>> =>
-    api.call(
-      path,
-      {
-        principal: { kind: "node", nodeId },
-        credential: null,
-        deadlineMillis: clock.monotonicMillis() + CALL_MILLIS,
-        signal: null,
-        forwarded: false,
-      },
-      request,
-    );
+    api.call(path, nodeCaller(nodeId, clock.monotonicMillis() + CALL_MILLIS, null), request);
 
 /** How the executor of a node reaches the leader. */
 export function createControlLink(call: CallServer): ControlLink {

@@ -10,7 +10,7 @@ import { attemptId, isJobId } from "../../model/ids.ts";
 import type { OutputChunk } from "../../platform/output-reader.ts";
 import type { Attempt } from "../../state/cluster-state.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
-import type { Caller } from "../pipeline/caller.ts";
+import type { Reader } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining } from "../pipeline/errors.ts";
 import { fromStore, fromTaskHost, isHeld } from "./output-holders.ts";
@@ -124,7 +124,7 @@ export type HeldHere = Pick<ApiContext, "nodeId" | "outputReader" | "tasks" | "s
 /** `Worker.ReadLocalOutput`: serves output stored on this machine to another node. */
 export async function* readLocalOutput(
   context: HeldHere,
-  caller: Caller & { readonly signal: AbortSignal },
+  caller: Reader,
   request: ReadOutputRequest,
 ): AsyncGenerator<Result<ChunkMessage, NlError>> {
   if (!isJobId(request.jobId)) return yield err(notAnId(request.jobId));

@@ -17,13 +17,13 @@ import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { notAnId, resolveJob } from "../jobs/resolve-job.ts";
-import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
+import type { Reader } from "../pipeline/caller.ts";
+import { rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { fromStore, fromTaskHost, isHeld } from "./output-holders.ts";
 import type { HeldHere } from "./output-source.ts";
 
-type Reader = Caller & { readonly signal: AbortSignal };
 type Chunks = AsyncGenerator<Result<ChunkMessage, NlError>>;
 
 /** Relaying this much costs less than another connection. */

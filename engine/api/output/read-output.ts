@@ -10,7 +10,8 @@ import type { JobId } from "../../model/ids.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isFinished, isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { resolveJob } from "../jobs/resolve-job.ts";
-import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
+import type { Reader } from "../pipeline/caller.ts";
+import { rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining } from "../pipeline/errors.ts";
 import { readView } from "../pipeline/read.ts";
@@ -41,7 +42,7 @@ const RETRIES_MAX = 5;
  */
 export async function* readOutput(
   context: ApiContext,
-  caller: Caller & { readonly signal: AbortSignal },
+  caller: Reader,
   request: ReadOutputRequest,
 ): Chunks {
   const reading = await readView(context, caller, false);

@@ -56,7 +56,7 @@ import { watch } from "../watch/watch.ts";
 import { WatchHub, type WatchSession } from "../watch/watch-hub.ts";
 import { admitAfterAll, admitCaller, authorize, noteRejection } from "./admit-caller.ts";
 import { callAtLeader } from "./at-leader.ts";
-import type { Caller } from "./caller.ts";
+import type { Caller, Reader } from "./caller.ts";
 import type { ApiContext, ApiDeps } from "./context.ts";
 import { overloaded } from "./errors.ts";
 import { answerForwarded } from "./forwarded.ts";
@@ -78,7 +78,6 @@ const SAVERS_MAX = 4;
 const PERSONAL_CALLS_MAX = 32;
 const DELIVERIES_PER_SECOND = 50;
 
-type Reader = Caller & { readonly signal: AbortSignal };
 type Chunks = AsyncIterable<Result<OutputChunk, NlError>>;
 type Artifacts = AsyncIterable<Result<ArtifactPiece, NlError>>;
 

@@ -1,6 +1,7 @@
 import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { type ErrorCode, type NlError, nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
 import { isSharedOperation } from "../../model/users/shared-operations.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
 import type { Principal } from "../../security/identity.ts";
@@ -156,3 +157,19 @@ function ignoresRemoval(view: ClusterView, node: NodeRecord, now: number): boole
   const hasTasks = view.liveAttempts(node.id).length > 0;
   return now > node.drain.deadlineAt + (hasTasks ? STOP_MILLIS : EVACUATION_MILLIS);
 }
+
+/** A caller whose stream ends when `signal` aborts. */
+export type Reader = Caller & { readonly signal: AbortSignal };
+
+/** This node as the caller of its own API. */
+export const nodeCaller = <Signal extends AbortSignal | null>(
+  nodeId: NodeId,
+  deadlineMillis: number,
+  signal: Signal,
+): Caller & { readonly signal: Signal } => ({
+  principal: { kind: "node", nodeId },
+  credential: null,
+  deadlineMillis,
+  signal,
+  forwarded: false,
+});

@@ -8,13 +8,12 @@ import { ACCESS_KINDS } from "../../state/store/record-kinds.ts";
 import type { WatchSink } from "../watch/subscriber.ts";
 import type { WatchSession } from "../watch/watch-hub.ts";
 import { admitAfterAll, auditDenial, authorize, reauthorize } from "./admit-caller.ts";
+import type { Reader } from "./caller.ts";
 import { authorOf, type Caller, rejectUnlessOwner } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 import { overloaded } from "./errors.ts";
 import type { Gate } from "./gate.ts";
 import { withPerson } from "./team-member.ts";
-
-type Reader = Caller & { readonly signal: AbortSignal };
 
 type LongLived = {
   readonly caller: Caller;
