@@ -12,9 +12,7 @@ import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
 import type { AttemptId, Index } from "../model/ids.ts";
 import { PERSONAL_ADDRESS } from "../model/node/personal-node.ts";
 import type { BlobControl, KeptBlobs, ScrubLog } from "../platform/blob-store.ts";
-import type { Clock } from "../platform/clock.ts";
-import type { Logger } from "../platform/logger.ts";
-import type { Timers } from "../platform/timers.ts";
+import type { Ports } from "../platform/ports.ts";
 import { BlobFetcher, type Failures } from "./blob-fetcher.ts";
 import { BlobInventory } from "./blob-inventory.ts";
 import { CopyChecker } from "./copy-checker.ts";
@@ -26,7 +24,7 @@ import { UnreportedChanges } from "./unreported-changes.ts";
 const BUSY_CHANGES = 16;
 const BUSY_FACTOR = 4;
 
-export type BlobKeeperOptions = {
+export type BlobKeeperOptions = Omit<Ports, "random"> & {
   readonly holder: Holder;
   readonly store: KeptBlobs;
   readonly control: Pick<BlobControl, "sync">;
@@ -39,9 +37,6 @@ export type BlobKeeperOptions = {
   readonly space?: () => StoreSpace;
   /** Absent for object storage, which is listed instead of read. */
   readonly scrubLog?: ScrubLog;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
   readonly settings: BlobSettings;
 };
 

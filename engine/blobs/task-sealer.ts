@@ -1,9 +1,7 @@
 import type { AttemptId } from "../model/ids.ts";
 import type { BlobStore, SealOutcome } from "../platform/blob-store.ts";
-import type { Clock } from "../platform/clock.ts";
-import type { Logger } from "../platform/logger.ts";
+import type { Ports } from "../platform/ports.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
-import type { Timers } from "../platform/timers.ts";
 import type { BlobKeeper } from "./blob-keeper.ts";
 import type { BlobSettings } from "./settings.ts";
 
@@ -19,12 +17,9 @@ const FAILURES_MAX = 10;
 
 type Failure = { readonly count: number; readonly why: string | null };
 
-export type TaskSealerOptions = {
+export type TaskSealerOptions = Omit<Ports, "random"> & {
   readonly store: BlobStore;
   readonly keeper: BlobKeeper;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
   readonly settings: BlobSettings;
   /** Whether a client is still reading the attempt's output from the task host. */
   readonly isRead: (attemptId: AttemptId) => boolean;

@@ -2,6 +2,7 @@ import { Metadata, type ServiceError } from "@grpc/grpc-js";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import { nlError } from "../model/error-code.ts";
+import type { Rpc } from "../model/wire/rpc.ts";
 import { callError, mayPass, unreachable } from "./call-error.ts";
 import { cancelWith } from "./cancel-with.ts";
 import type { NodePool } from "./node-pool.ts";
@@ -12,11 +13,7 @@ const TIMEOUT_MILLIS = 15_000;
 const RETRY_MILLIS = 300;
 
 export type StreamCall<Req, Res> = {
-  readonly rpc: {
-    readonly path: string;
-    readonly requestSerialize: (request: Req) => Buffer;
-    readonly responseDeserialize: (bytes: Buffer) => Res;
-  };
+  readonly rpc: Rpc<Req, Res>;
   readonly request: Req;
   readonly signal: AbortSignal;
   /** Replaces the pool's choice of a node. */

@@ -1,8 +1,6 @@
 import { backoffMillis } from "../lib/backoff.ts";
 import { pollDelayMillis } from "../lib/poll-delay.ts";
-import type { Clock } from "../platform/clock.ts";
-import type { Random } from "../platform/random.ts";
-import type { Timers } from "../platform/timers.ts";
+import type { Platform } from "../platform/ports.ts";
 
 const FRACTIONS = 2 ** 32;
 
@@ -68,10 +66,7 @@ export class RepeatedCall {
   }
 }
 
-type RepeatedCallOptions = {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly random: Random;
+type RepeatedCallOptions = Platform & {
   readonly periodMillis: number;
   readonly failedMillis: number;
   readonly call: () => void;

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import type { ControlLink } from "../platform/control-link.ts";
+import type { Platform } from "../platform/ports.ts";
 import { recordedRaft } from "../raft/recorded-raft.ts";
 import type { RecordKeeper } from "../raft/recording.ts";
 import { createReplica } from "../replica/create-replica.ts";
@@ -12,16 +13,9 @@ import {
 } from "../storage/small-files/recovery-files.ts";
 import { TlsSnapshotLink } from "../transport/snapshots/tls-snapshot-link.ts";
 import { TlsTransport } from "../transport/tls-transport.ts";
-import type { bunClock, bunRandom, bunTimers } from "./bun-platform.ts";
 import type { NodeFailure } from "./node-failure.ts";
 import type { NodeParts } from "./server.ts";
 import { Succession } from "./succession.ts";
-
-export type Platform = {
-  readonly clock: ReturnType<typeof bunClock>;
-  readonly timers: ReturnType<typeof bunTimers>;
-  readonly random: ReturnType<typeof bunRandom>;
-};
 
 /** Limit on the records read in one slice of a snapshot, in addition to the time limit. */
 const SNAPSHOT_SLICE_RECORDS = 4_096;

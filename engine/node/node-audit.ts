@@ -1,7 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Clock } from "../platform/clock.ts";
-import type { Logger } from "../platform/logger.ts";
+import type { Ports } from "../platform/ports.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Applied, Replica } from "../replica/replica.ts";
 import { AuditFile } from "../security/audit/audit-file.ts";
@@ -19,12 +18,9 @@ export type NodeAudit = {
   stop(): Promise<void>;
 };
 
-type Options = {
+type Options = Omit<Ports, "random"> & {
   readonly directory: string;
   readonly replica: Pick<Replica, "listen">;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
 };
 
 const DIRECTORY = "audit";

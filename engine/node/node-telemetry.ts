@@ -4,8 +4,7 @@ import type { TaskUsageReader } from "../model/usage/local-usage.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { DiskSpace } from "../platform/disk-space.ts";
 import type { LeaderLink } from "../platform/leader-link.ts";
-import type { Logger } from "../platform/logger.ts";
-import type { Timers } from "../platform/timers.ts";
+import type { Ports } from "../platform/ports.ts";
 import type { Replica, RoleEvent } from "../replica/replica.ts";
 import type { HeldCertificates } from "../security/certificates/held-certificates.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
@@ -82,12 +81,9 @@ export function startMetrics(
   return metrics;
 }
 
-type Tracing = {
+type Tracing = Omit<Ports, "random"> & {
   readonly nodeId: NodeId;
   readonly replica: Pick<Replica, "listen" | "status">;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly onDropped: (spans: number) => void;
 };

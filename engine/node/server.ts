@@ -15,7 +15,7 @@ import { RUNTIME_RULES, setZoneRules } from "../lib/zone-rules.ts";
 import type { NodeLabels } from "../model/constraints.ts";
 import type { NlError } from "../model/error-code.ts";
 import { supportedLevel, ZONE_RULES_LEVEL } from "../model/feature-level.ts";
-import { NOBODY, type NodeId, type PeerId } from "../model/ids.ts";
+import { NOBODY } from "../model/ids.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
 import type { ControlLink } from "../platform/control-link.ts";
@@ -23,6 +23,7 @@ import type { DiskSpace } from "../platform/disk-space.ts";
 import type { LogStore, StorageError } from "../platform/log-store.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { Notifier } from "../platform/notifier.ts";
+import type { Platform } from "../platform/ports.ts";
 import type { ReloadSettings } from "../platform/reload-settings.ts";
 import type { ResultReader } from "../platform/result-reader.ts";
 import type { SnapshotStore } from "../platform/snapshot-store.ts";
@@ -34,6 +35,7 @@ import type { HeldCertificates } from "../security/certificates/held-certificate
 import { specOf } from "../state/jobs/spec-of.ts";
 import { neededUploads } from "../state/uploads/pinned-uploads.ts";
 import { archiveHashes } from "../state/uploads/upload-list.ts";
+import type { Identity } from "../storage/mark-file.ts";
 import { sleepFile } from "../storage/small-files/sleep-file.ts";
 import { localTasks } from "../task-host/lease/local-tasks.ts";
 import { machineLabels } from "../task-host/lease/machine-labels.ts";
@@ -41,7 +43,7 @@ import type { Metrics } from "../telemetry/metrics.ts";
 import type { GrpcServer } from "../transport/grpc/grpc-server.ts";
 import type { TlsTransport } from "../transport/tls-transport.ts";
 import { bunClock, bunRandom, bunTimers } from "./bun-platform.ts";
-import { consensus, type Platform, reportingDiverged } from "./consensus.ts";
+import { consensus, reportingDiverged } from "./consensus.ts";
 import { executorSettings, machineLoad } from "./executor-config.ts";
 import { keptMillis, leaderSettings } from "./leader-settings.ts";
 import { Listeners } from "./listeners.ts";
@@ -65,12 +67,7 @@ import { installedRules } from "./zones/installed-rules.ts";
 /** Wires the modules of a server node together. It has no logic of its own. */
 
 export type NodeParts = DiagnosisParts & {
-  readonly identity: {
-    readonly clusterId: string;
-    readonly nodeId: NodeId;
-    readonly peerId: PeerId;
-    readonly storeId: string;
-  };
+  readonly identity: Identity;
   /** The `host:port` at which the node listens and the other members reach it. */
   readonly rpcAddress: string;
   readonly httpAddress: string;

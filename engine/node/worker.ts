@@ -20,12 +20,10 @@ import {
   instanceOf,
 } from "../model/node/instance.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
-import type { Clock } from "../platform/clock.ts";
 import type { ControlLink } from "../platform/control-link.ts";
-import type { Random } from "../platform/random.ts";
+import type { Platform } from "../platform/ports.ts";
 import type { TaskAccess } from "../platform/task-access.ts";
 import type { TaskHost } from "../platform/task-host.ts";
-import type { Timers } from "../platform/timers.ts";
 import { proofLabels } from "../security/machine-proof.ts";
 import type { RegisterNode } from "../state/command.ts";
 import { markSuperseded, supersededPath } from "../storage/small-files/recovery-files.ts";
@@ -67,8 +65,6 @@ export type TemporaryWorker = {
 };
 
 type RunningWorker = RunningNode & { readonly temporary: TemporaryWorker | undefined };
-
-type Platform = { readonly clock: Clock; readonly timers: Timers; readonly random: Random };
 
 /** Longer than the leader's long-poll timeout. */
 const CALL_MILLIS = 5_000;

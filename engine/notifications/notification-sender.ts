@@ -12,6 +12,7 @@ import {
   type NotificationSettings,
 } from "../model/notifications/notification-settings.ts";
 import { MAILTO } from "../model/notifications/receiver.ts";
+import type { ExcerptRequest } from "../platform/notifier.ts";
 import {
   type DeliveryError,
   type Message,
@@ -35,15 +36,6 @@ const EXCERPT_JOBS_MAX = 5;
 const TEMPORARY_STATUSES: ReadonlySet<number> = new Set([408, 425, 429]);
 /** Without an API version in the URL, Discord may send `Retry-After` in milliseconds. */
 const DISCORD_PAUSE_MILLIS_MAX = 60_000;
-
-type ExcerptRequest = {
-  readonly jobId: string;
-  /** The output is read only if the job still belongs to this user. */
-  readonly owner: string;
-  readonly lines: number;
-  readonly includesStdout: boolean;
-  readonly mask: Mask;
-};
 
 type NotificationOptions = {
   readonly settings: () => NotificationSettings;

@@ -1,6 +1,7 @@
 import type { Notify } from "../model/job-spec.ts";
 import type { RunChanges } from "../model/notes/run-changes.ts";
 import type { WordedRemark } from "../model/notes/run-remarks.ts";
+import type { Mask } from "../model/notifications/mask-values.ts";
 import type {
   EndedJob,
   NodeAlert,
@@ -95,3 +96,13 @@ export const temporaryError = (problem: string): DeliveryError => ({
 export interface Notifier {
   send(message: Message, done: (error: DeliveryError | null, status?: number) => void): void;
 }
+
+export type ExcerptRequest = {
+  readonly jobId: string;
+  /** The output is read only if the job still belongs to this user. */
+  readonly owner: string;
+  readonly lines: number;
+  readonly includesStdout: boolean;
+  /** Hides the values of the job's secrets. */
+  readonly mask: Mask;
+};

@@ -29,15 +29,18 @@ export type OutputChunk = {
   readonly written?: readonly WrittenAt[];
 };
 
+export type OutputRead = {
+  readonly offset: number;
+  readonly tailBytes: number;
+  readonly follow: boolean;
+  /** The reader is the `nl run` that submitted the job, so the task is throttled to its pace. */
+  readonly holds: boolean;
+  readonly signal: AbortSignal;
+};
+
+export type OutputRequest = OutputRead & { readonly attemptId: AttemptId };
+
 /** Reads the output of a task on this machine, optionally following it until the task ends. */
 export interface OutputReader {
-  read(request: {
-    readonly attemptId: AttemptId;
-    readonly offset: number;
-    readonly tailBytes: number;
-    readonly follow: boolean;
-    /** The reader is the `nl run` that submitted the job, so the task is throttled to its pace. */
-    readonly holds: boolean;
-    readonly signal: AbortSignal;
-  }): AsyncIterable<OutputChunk>;
+  read(request: OutputRequest): AsyncIterable<OutputChunk>;
 }

@@ -1,13 +1,11 @@
 import type { Result } from "../lib/result.ts";
 import type { Index, NodeId, PeerId, Term, UnixMillis } from "../model/ids.ts";
-import type { Clock } from "../platform/clock.ts";
 import type { Done } from "../platform/completion.ts";
 import type { LogStore, StorageError } from "../platform/log-store.ts";
 import type { Logger } from "../platform/logger.ts";
-import type { Random } from "../platform/random.ts";
+import type { Platform } from "../platform/ports.ts";
 import type { SnapshotLink } from "../platform/snapshot-link.ts";
 import type { SnapshotStore } from "../platform/snapshot-store.ts";
-import type { Timers } from "../platform/timers.ts";
 import type { Transport } from "../platform/transport.ts";
 import type {
   Boot,
@@ -53,10 +51,7 @@ export type ReplicaOptions = {
   readonly createRaft?: (config: RaftConfig, boot: Boot) => Raft;
   /** Every state transition of the core, for the simulator and replay. */
   readonly trace?: (event: TraceEvent) => void;
-  readonly platform: {
-    readonly clock: Clock;
-    readonly timers: Timers;
-    readonly random: Random;
+  readonly platform: Platform & {
     readonly logStore: LogStore;
     readonly snapshots: SnapshotStore;
     readonly snapshotLink: SnapshotLink;

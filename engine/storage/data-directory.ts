@@ -13,7 +13,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { assert } from "../lib/assert.ts";
 import { unlessMissing } from "../lib/missing-file.ts";
 import type { Result } from "../lib/result.ts";
-import { type Index, NOBODY, type NodeId, type PeerId, type Term } from "../model/ids.ts";
+import { type Index, NOBODY, type Term } from "../model/ids.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import type { HardState, SnapshotMeta } from "../raft/types.ts";
 import { ORIGIN, positionOf } from "./chain.ts";
@@ -24,19 +24,11 @@ import { digestOf, findMismatch, writeSnapshotFile } from "./snapshots/snapshot-
 import { attempt, StorageException } from "./storage-exception.ts";
 
 /** What a node's data directory starts with: its identity and the cluster's first snapshot. */
-export type NewNode = {
-  readonly clusterId: string;
-  readonly nodeId: NodeId;
-  readonly peerId: PeerId;
-  /** Random, generated for this directory and never reused. */
-  readonly storeId: string;
+export type NewNode = Identity & {
   /** The snapshot at index 1 that names the first voters; the same for all of them. */
   readonly snapshot: SnapshotMeta;
   readonly snapshotBytes: Uint8Array;
 };
-
-/** A node that joins a cluster starts with only its identity. */
-export type JoinedNode = Omit<NewNode, "snapshot" | "snapshotBytes">;
 
 const ID_CHARACTERS_MAX = 64;
 
@@ -60,7 +52,7 @@ export function initDataDirectory(
 
 /** Writes the initial data of a joining node: an empty log and no configuration. */
 export const initJoinedDirectory = (
-  options: JoinedNode & { readonly directory: string },
+  options: Identity & { readonly directory: string },
 ): Result<void, StorageError> =>
   attempt(`creating ${options.directory}`, () =>
     writeNode(options, () => {
@@ -169,7 +161,7 @@ function hasSnapshot(log: string): boolean {
 
 /** `writeSnapshot` writes the log's base snapshot, if it has one. */
 function writeNode(
-  options: JoinedNode & { readonly directory: string },
+  options: Identity & { readonly directory: string },
   writeSnapshot: () => SnapshotMeta | null,
 ): void {
   const { directory, clusterId, nodeId, peerId, storeId } = options;

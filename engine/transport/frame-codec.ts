@@ -92,15 +92,9 @@ export function decodeFrame(bytes: Uint8Array): Result<Frame, FrameError> {
 }
 
 /** Shared by every stream whose first frame identifies the sender. */
-export function decodeHello(hello: {
-  readonly clusterId: string;
-  readonly from: number;
-  readonly to: number;
-  readonly storeId: string;
-  readonly toStoreId: string;
-  readonly life: number;
-  readonly address: string;
-}): Result<Hello, FrameError> {
+export function decodeHello(
+  hello: Omit<Hello, "from" | "to"> & { readonly from: number; readonly to: number },
+): Result<Hello, FrameError> {
   const { clusterId, from, to, storeId, toStoreId, life, address } = hello;
   const isPlain = [clusterId, storeId, toStoreId, address].every((text) => TEXT.test(text));
   if (!isPlain || from === 0 || to === 0 || life === 0) {

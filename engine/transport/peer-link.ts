@@ -1,8 +1,5 @@
 import type { SecureContext } from "node:tls";
-import type { Clock } from "../platform/clock.ts";
-import type { Logger } from "../platform/logger.ts";
-import type { Random } from "../platform/random.ts";
-import type { Timers } from "../platform/timers.ts";
+import type { Ports } from "../platform/ports.ts";
 import type { PeerAddress, Successor, TransportEvent } from "../platform/transport.ts";
 import type { Message } from "../raft/types.ts";
 import type { AcceptedStream } from "./accepted-stream.ts";
@@ -19,12 +16,8 @@ const RETIRED_LIVES_MAX = 64;
 const COMMIT_UPDATE_WAIT_MILLIS = 2;
 
 /** What every link of one transport shares. */
-export type LinkWorld = {
+export type LinkWorld = Ports & {
   readonly secureContext: SecureContext;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly random: Random;
-  readonly logger: Logger;
   readonly membersAt: readonly string[];
   readonly diverged: DivergedServers;
   readonly onSuccessor: (successor: Successor) => void;

@@ -1,10 +1,8 @@
 import { createSecureContext, type SecureContext, type TLSSocket } from "node:tls";
 import { err, ok, type Result } from "../lib/result.ts";
 import { NOBODY, type PeerId } from "../model/ids.ts";
-import type { Clock } from "../platform/clock.ts";
-import type { Logger } from "../platform/logger.ts";
+import type { Ports } from "../platform/ports.ts";
 import type { Random } from "../platform/random.ts";
-import type { Timers } from "../platform/timers.ts";
 import type { PeerAddress, Successor, Transport, TransportEvent } from "../platform/transport.ts";
 import type { Message } from "../raft/types.ts";
 import type { TlsIdentity } from "../security/certificates/certificate-files.ts";
@@ -29,7 +27,7 @@ const UNKNOWN_PEERS_MAX = 16;
 /** Limit on remembered rejections (address and reason); beyond it all are logged again. */
 const REJECTIONS_MAX = 64;
 
-export type TlsTransportOptions = {
+export type TlsTransportOptions = Ports & {
   readonly clusterId: string;
   /** The identity that this process presents to its peers. */
   readonly self: PeerAddress;
@@ -40,10 +38,6 @@ export type TlsTransportOptions = {
   /** Only for a member that this node has dialled, and whose certificate TLS has verified. */
   readonly onSuccessor?: (successor: Successor) => void;
   readonly tls: TlsIdentity;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly random: Random;
-  readonly logger: Logger;
 };
 
 /**

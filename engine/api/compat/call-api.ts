@@ -4,9 +4,7 @@ import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { Rpc } from "../../model/wire/rpc.ts";
-import type { Clock } from "../../platform/clock.ts";
-import type { Random } from "../../platform/random.ts";
-import type { Timers } from "../../platform/timers.ts";
+import type { Platform } from "../../platform/ports.ts";
 import type { Api } from "../pipeline/api.ts";
 import type { Caller } from "../pipeline/caller.ts";
 
@@ -17,7 +15,7 @@ export type CompatCall = {
   readonly nodeId: NodeId;
   /** The `traceparent` of a gRPC call. */
   readonly traceParent?: string | undefined;
-  readonly platform: { readonly clock: Clock; readonly random: Random; readonly timers: Timers };
+  readonly platform: Platform;
 };
 
 /** The same call with a new deadline, for one step of a call that has several. */

@@ -1,8 +1,6 @@
 import type { NodeId } from "../../model/ids.ts";
 import type { CompatSettings } from "../../model/node/node-config.ts";
-import type { Clock } from "../../platform/clock.ts";
-import type { Random } from "../../platform/random.ts";
-import type { Timers } from "../../platform/timers.ts";
+import type { Platform } from "../../platform/ports.ts";
 import type { Access } from "../../security/tokens/access.ts";
 import type { Api } from "../pipeline/api.ts";
 import type { AnonymousDenial } from "../pipeline/caller.ts";
@@ -14,7 +12,7 @@ export type WebDeps = {
   readonly access: Access;
   readonly clusterId: string;
   readonly nodeId: NodeId;
-  readonly platform: { readonly clock: Clock; readonly timers: Timers; readonly random: Random };
+  readonly platform: Platform;
   /** The public address of a reverse proxy in front of this node, or null. */
   readonly proxyUrl: URL | null;
   /** Loads the dashboard's static assets. */

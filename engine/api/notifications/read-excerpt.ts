@@ -2,18 +2,10 @@ import { stripVTControlCharacters } from "node:util";
 import type { OutputChunk } from "../../../proto/gen/nl/v1/jobs.ts";
 import { clip } from "../../lib/clean-text.ts";
 import type { JobId } from "../../model/ids.ts";
-import { CUT, type Mask } from "../../model/notifications/mask-values.ts";
+import { CUT } from "../../model/notifications/mask-values.ts";
+import type { ExcerptRequest } from "../../platform/notifier.ts";
 import { attemptOutput } from "../output/output-source.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-
-export type ExcerptRequest = {
-  readonly jobId: string;
-  readonly owner: string;
-  readonly lines: number;
-  readonly includesStdout: boolean;
-  /** Hides the values of the job's secrets. */
-  readonly mask: Mask;
-};
 
 /** The excerpt is taken from this much of the end of both streams. */
 const TAIL_BYTES = 1024 * 1024;

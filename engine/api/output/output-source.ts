@@ -7,7 +7,7 @@ import { InvariantError } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { attemptId, isJobId } from "../../model/ids.ts";
-import type { OutputChunk } from "../../platform/output-reader.ts";
+import type { OutputChunk, OutputRead } from "../../platform/output-reader.ts";
 import type { Attempt } from "../../state/cluster-state.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import type { Reader } from "../pipeline/caller.ts";
@@ -19,14 +19,7 @@ import { fromStore, fromTaskHost, isHeld } from "./output-holders.ts";
 const CHUNK_BYTES_MAX = 256 * 1024;
 const STREAMS = { none: 0, stdout: 1, stderr: 2 } as const;
 
-type AttemptRead = {
-  readonly attempt: Attempt;
-  readonly offset: number;
-  readonly tailBytes: number;
-  readonly follow: boolean;
-  readonly holds: boolean;
-  readonly signal: AbortSignal;
-};
+type AttemptRead = OutputRead & { readonly attempt: Attempt };
 
 /** The output of one attempt, from whichever node has it. */
 export async function* attemptOutput(

@@ -21,6 +21,7 @@ import { withoutPersonal } from "../../model/node/personal-node.ts";
 import type { Change } from "../../model/notes/change-text.ts";
 import { POLICIES } from "../../model/operations.ts";
 import { USER_LIMITS } from "../../model/users/user-limits.ts";
+import type { ExcerptRequest } from "../../platform/notifier.ts";
 import type {
   BlobPart,
   BlobRequest,
@@ -41,7 +42,7 @@ import { type SubmitChannel, SubmitPipe } from "../jobs/submit/submit-stream.ts"
 import { LegacyImports } from "../legacy/legacy-imports.ts";
 import { OlderWorkers } from "../legacy/older-workers.ts";
 import { nodeMessages } from "../nodes/node-message.ts";
-import { type ExcerptRequest, readExcerpt } from "../notifications/read-excerpt.ts";
+import { readExcerpt } from "../notifications/read-excerpt.ts";
 import { DECLARED_POLICIES, declaredMethod, METHODS } from "../operations/registry.ts";
 import { readLocalOutput } from "../output/output-source.ts";
 import { readArtifacts, readLocalArtifacts } from "../output/read-artifacts.ts";

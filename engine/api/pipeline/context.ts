@@ -4,18 +4,15 @@ import type { NotificationSettings } from "../../model/notifications/notificatio
 import type { ReadLocalUsage } from "../../model/usage/local-usage.ts";
 import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
 import type { ArtifactReader } from "../../platform/artifact-reader.ts";
-import type { Clock } from "../../platform/clock.ts";
 import type { LeaderCalls } from "../../platform/leader-calls.ts";
 import type { LeaderLink } from "../../platform/leader-link.ts";
-import type { Logger } from "../../platform/logger.ts";
 import type { NodeDiagnosis } from "../../platform/node-diagnosis.ts";
 import type { Notifier } from "../../platform/notifier.ts";
 import type { OutputLink } from "../../platform/output-link.ts";
 import type { OutputReader } from "../../platform/output-reader.ts";
-import type { Random } from "../../platform/random.ts";
+import type { Ports } from "../../platform/ports.ts";
 import type { ReloadSettings } from "../../platform/reload-settings.ts";
 import type { TaskControl } from "../../platform/task-access.ts";
-import type { Timers } from "../../platform/timers.ts";
 import type { UploadStore } from "../../platform/upload-store.ts";
 import type { Replica } from "../../replica/replica.ts";
 import type { Denial } from "../../security/audit/denial-counts.ts";
@@ -51,12 +48,7 @@ export type ApiDeps = {
   readonly readLocalUsage: ReadLocalUsage;
   readonly uploads: UploadStore;
   readonly data: LocalData;
-  readonly platform: {
-    readonly clock: Clock;
-    readonly timers: Timers;
-    readonly random: Random;
-    readonly logger: Logger;
-  };
+  readonly platform: Ports;
   /**
    * Null unless the disk is low on space; then a one-sentence reason, and new jobs are rejected.
    */

@@ -2,9 +2,7 @@ import { cleanLine, clip } from "../../lib/clean-text.ts";
 import { firstOf, whenAborted } from "../../lib/first-of.ts";
 import type { ObjectStoreSettings } from "../../model/node/object-store-settings.ts";
 import type { ObjectStorage } from "../../platform/blob-store.ts";
-import type { Clock } from "../../platform/clock.ts";
-import type { Logger } from "../../platform/logger.ts";
-import type { Random } from "../../platform/random.ts";
+import type { Ports } from "../../platform/ports.ts";
 import type { Timers } from "../../platform/timers.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { type PublishedSettings, publishedSettings } from "../../state/blobs/store-settings.ts";
@@ -26,7 +24,7 @@ export const STORE_TIMES = {
 };
 
 /** One server's settings for object storage, and its ports. */
-export type StoreContext = {
+export type StoreContext = Ports & {
   readonly nodeId: string;
   /** Null: the node has no store setting. */
   readonly store: ConfiguredStore | "off" | null;
@@ -35,10 +33,6 @@ export type StoreContext = {
     "view" | "status" | "time" | "listen" | "propose" | "successors" | "transferLeader"
   >;
   readonly times: typeof STORE_TIMES;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly random: Random;
-  readonly logger: Logger;
 };
 
 const ERROR_LENGTH_MAX = 1_000;

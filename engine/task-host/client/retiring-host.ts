@@ -2,7 +2,7 @@ import { ok, type Result } from "../../lib/result.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { Done } from "../../platform/completion.ts";
-import type { OutputChunk, OutputReader } from "../../platform/output-reader.ts";
+import type { OutputChunk, OutputRequest } from "../../platform/output-reader.ts";
 import type {
   ExecCall,
   ExecUpdate,
@@ -98,7 +98,7 @@ export class RetiringHost {
     else this.#life.client.renewLease(lease, onApplied);
   }
 
-  async *read(request: Parameters<OutputReader["read"]>[0]): AsyncGenerator<OutputChunk> {
+  async *read(request: OutputRequest): AsyncGenerator<OutputChunk> {
     const { client } = this.#use();
     try {
       yield* client.read(request);

@@ -31,7 +31,7 @@ import type { TaskSignal } from "../../model/task-signals.ts";
 import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { Logger } from "../../platform/logger.ts";
-import type { OutputChunk, OutputReader } from "../../platform/output-reader.ts";
+import type { OutputChunk, OutputReader, OutputRequest } from "../../platform/output-reader.ts";
 import type {
   ExecCall,
   ExecUpdate,
@@ -108,7 +108,7 @@ const SLOW_HOST = "the task host has not reported its drivers in time: is the ma
 const NO_METADATA = new Metadata();
 const TASK_INPUT_BYTES = bulkEncoder(WriteTaskInputRequest);
 
-type HostCursor = Omit<Parameters<OutputReader["read"]>[0], "offset" | "tailBytes" | "signal"> & {
+type HostCursor = Omit<OutputRequest, "offset" | "tailBytes" | "signal"> & {
   offset: number;
   tailBytes: number;
 };
@@ -284,7 +284,7 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
   }
 
   /** Resumes after a short disconnection. Throws after a long one, or if the attempt is unknown. */
-  async *read(request: Parameters<OutputReader["read"]>[0]): AsyncGenerator<OutputChunk> {
+  async *read(request: OutputRequest): AsyncGenerator<OutputChunk> {
     const { signal, ...cursor } = request;
     while (!signal.aborted) {
       const wire = await this.#connected(signal);

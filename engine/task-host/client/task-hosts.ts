@@ -18,7 +18,7 @@ import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { ArtifactChunk, ArtifactRequest, BlobFile } from "../../platform/artifact-reader.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { Logger } from "../../platform/logger.ts";
-import type { OutputChunk, OutputReader } from "../../platform/output-reader.ts";
+import type { OutputChunk, OutputRequest } from "../../platform/output-reader.ts";
 import type {
   ExecCall,
   ExecUpdate,
@@ -188,7 +188,7 @@ export class TaskHosts implements TaskHost, TaskAccess {
   }
 
   /** Resumes if the attempt's host is replaced during the call. */
-  async *read(request: Parameters<OutputReader["read"]>[0]): AsyncGenerator<OutputChunk> {
+  async *read(request: OutputRequest): AsyncGenerator<OutputChunk> {
     await Promise.race([this.#ready, Bun.sleep(READ_TIMEOUT_MILLIS)]);
     const own = this.#own;
     let rest = request;

@@ -1,5 +1,5 @@
 import { whenAborted } from "../../lib/first-of.ts";
-import type { OutputChunk, SkipCause } from "../../platform/output-reader.ts";
+import type { OutputChunk, OutputRead, SkipCause } from "../../platform/output-reader.ts";
 import type { TaskStatus } from "../../platform/task-host.ts";
 import type { OutputStream } from "../drivers/task-driver.ts";
 import { Changes } from "../tasks/changes.ts";
@@ -7,15 +7,6 @@ import { FrameReader } from "./read-frames.ts";
 import type { HeldPosition, ReaderHold } from "./reader-hold.ts";
 import { listOutput, type OutputDisk, StreamFiles } from "./stream-files.ts";
 import { TRIMMED_MARK } from "./trim-output.ts";
-
-export type ReadRequest = {
-  readonly offset: number;
-  readonly tailBytes: number;
-  readonly follow: boolean;
-  /** Whether this is the reader that a held task waits for. */
-  readonly holds: boolean;
-  readonly signal: AbortSignal;
-};
 
 export type OutputOptions = {
   /** Bytes kept at the head and at the tail of each stream. */
@@ -123,7 +114,7 @@ export class TaskOutput {
    * Reads the stored output from `offset` on, in the order written. With `follow` it continues
    * until the task finishes. Ends with a `complete` chunk, or silently on abort.
    */
-  async *read(request: ReadRequest): AsyncGenerator<OutputChunk> {
+  async *read(request: OutputRead): AsyncGenerator<OutputChunk> {
     this.#readers += 1;
     let held: HeldPosition | null = null;
     try {

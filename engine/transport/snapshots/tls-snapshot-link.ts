@@ -1,15 +1,13 @@
 import { createSecureContext, type SecureContext, type TLSSocket } from "node:tls";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { PeerId } from "../../model/ids.ts";
-import type { Clock } from "../../platform/clock.ts";
-import type { Logger } from "../../platform/logger.ts";
+import type { Ports } from "../../platform/ports.ts";
 import type {
   SnapshotLink,
   SnapshotLinkEvents,
   SnapshotMessage,
 } from "../../platform/snapshot-link.ts";
 import type { SnapshotStore } from "../../platform/snapshot-store.ts";
-import type { Timers } from "../../platform/timers.ts";
 import type { PeerAddress } from "../../platform/transport.ts";
 import type { TlsIdentity } from "../../security/certificates/certificate-files.ts";
 import type { Principal } from "../../security/identity.ts";
@@ -27,15 +25,12 @@ const BYTES_PER_SECOND = 32 * 1024 * 1024;
 /** Limit on concurrent incoming transfers. Each peer has one, and needs a node certificate. */
 const INCOMING_MAX = 32;
 
-export type TlsSnapshotLinkOptions = {
+export type TlsSnapshotLinkOptions = Omit<Ports, "random"> & {
   readonly clusterId: string;
   /** The transport's handshake. Every peer admitted for Raft may send a snapshot. */
   readonly handshake: Handshake;
   readonly tls: TlsIdentity;
   readonly store: SnapshotStore;
-  readonly timers: Timers;
-  readonly clock: Clock;
-  readonly logger: Logger;
   /** The total send rate across all peers. */
   readonly bytesPerSecond?: number;
   readonly chunkBytes?: number;
