@@ -1,5 +1,5 @@
 import { CallsService, type ManyResponse } from "../../proto/gen/nl/v1/calls.ts";
-import { asBuffer } from "../lib/as-buffer.ts";
+import { asBuffer, asIs } from "../lib/as-buffer.ts";
 import { ok } from "../lib/result.ts";
 import { fromFailure, nlError } from "../model/error-code.ts";
 import type { Rpc } from "../model/wire/rpc.ts";
@@ -91,7 +91,6 @@ function answerAt({ answers }: ManyResponse, at: number): BatchedResult<Buffer> 
   };
 }
 
-const asIs = (bytes: Buffer): Buffer => bytes;
 const asBytes = (path: string): Rpc<never, Buffer> => ({
   path,
   requestSerialize: asIs,

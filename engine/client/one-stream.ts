@@ -1,8 +1,9 @@
-import { Metadata, type ServiceError } from "@grpc/grpc-js";
+import type { ServiceError } from "@grpc/grpc-js";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import { nlError } from "../model/error-code.ts";
 import type { Rpc } from "../model/wire/rpc.ts";
+import { openStream } from "../transport/grpc/open-stream.ts";
 import { callError, mayPass, unreachable } from "./call-error.ts";
 import { cancelWith } from "./cancel-with.ts";
 import type { NodePool } from "./node-pool.ts";
@@ -69,14 +70,7 @@ async function* readOnce<Req, Res>(
 ): AsyncGenerator<Res, NlError | null> {
   const channel = await pool.connected(address);
   if (channel === undefined) return unreachable([address], "");
-  const { path, requestSerialize, responseDeserialize } = rpc;
-  const stream = channel.makeServerStreamRequest(
-    path,
-    requestSerialize,
-    responseDeserialize,
-    request,
-    new Metadata(),
-  );
+  const stream = openStream(channel, rpc, request);
   const letGo = cancelWith(signal, stream);
   try {
     yield* stream as AsyncIterable<Res>;

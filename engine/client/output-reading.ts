@@ -1,4 +1,4 @@
-import { type ClientReadableStream, Metadata, type ServiceError } from "@grpc/grpc-js";
+import type { ClientReadableStream, ServiceError } from "@grpc/grpc-js";
 import {
   JobsService,
   type OutputChunk,
@@ -6,6 +6,7 @@ import {
 } from "../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
+import { openStream } from "../transport/grpc/open-stream.ts";
 import { type CallError, callError, mayPass, unreachable } from "./call-error.ts";
 import { cancelWith } from "./cancel-with.ts";
 import type { NodePool } from "./node-pool.ts";
@@ -89,14 +90,7 @@ async function* readOnce(
 ): AsyncGenerator<Result<OutputChunk, NlError>, CallError | null> {
   const channel = await pool.connected(address);
   if (channel === undefined) return { error: unreachable([address], ""), told: false };
-  const { path, requestSerialize, responseDeserialize } = JobsService.readOutput;
-  const stream = channel.makeServerStreamRequest(
-    path,
-    requestSerialize,
-    responseDeserialize,
-    cursor.next,
-    new Metadata(),
-  );
+  const stream = openStream(channel, JobsService.readOutput, cursor.next);
   const letGo = cancelWith(signal, stream);
   const openedAt = performance.now();
   try {

@@ -1,5 +1,6 @@
 import type { Client as Channel, ClientUnaryCall, ServiceError } from "@grpc/grpc-js";
 import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
+import { asIs } from "../lib/as-buffer.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type ErrorCode, failWith, type NlError, nlError } from "../model/error-code.ts";
 import { POLICIES_BY_PATH } from "../model/operations.ts";
@@ -293,8 +294,6 @@ function forCaller(error: NlError, { kind }: Traits, address: string): NlError {
 }
 
 const stopped = (): NlError => nlError("timed_out", "the request was aborted", "try again");
-
-const asIs = (bytes: Buffer): Buffer => bytes;
 
 /** Encodes the request once for all tries. The encoder throws on an out-of-range number. */
 function encode<Req, Res>(rpc: Rpc<Req, Res>, request: Req): Result<Buffer, NlError> {

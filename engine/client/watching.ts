@@ -1,8 +1,8 @@
-import type { ServiceError } from "@grpc/grpc-js";
-import { type Client as Channel, type ClientReadableStream, Metadata } from "@grpc/grpc-js";
+import type { Client as Channel, ClientReadableStream, ServiceError } from "@grpc/grpc-js";
 import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
 import { type WatchFrame, WatchRequest, WatchService } from "../../proto/gen/nl/v1/watch.ts";
 import type { ErrorCode } from "../model/error-code.ts";
+import { openStream } from "../transport/grpc/open-stream.ts";
 import { callError } from "./call-error.ts";
 import type { WatchEvent, Watching, WatchOptions } from "./client.ts";
 import type { NodePool } from "./node-pool.ts";
@@ -115,14 +115,7 @@ export class RunningWatch implements Watching {
   #open(channel: Channel): ClientReadableStream<WatchFrame> {
     const request = WatchRequest.fromPartial({ ...this.#options, sinceRevision: this.#revision });
     this.#isFirstFrame = true;
-    const { path, requestSerialize, responseDeserialize } = WatchService.watch;
-    return channel.makeServerStreamRequest(
-      path,
-      requestSerialize,
-      responseDeserialize,
-      request,
-      new Metadata(),
-    );
+    return openStream(channel, WatchService.watch, request);
   }
 
   #endOf(failure: ServiceError): Ended {

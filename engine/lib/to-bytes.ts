@@ -1,7 +1,8 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 
-type Codec<T> = { readonly encode: (message: T, writer: BinaryWriter) => BinaryWriter };
+export type Codec<T> = { readonly encode: (message: T, writer: BinaryWriter) => BinaryWriter };
 
+/** Keeps its buffer, of up to twice the size of the largest message. */
 let writer = new BinaryWriter();
 
 /**

@@ -12,7 +12,7 @@ import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
 import { ArtifactPiece, JobsService, OutputChunk } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer, asIs } from "../../lib/as-buffer.ts";
 import { assert } from "../../lib/assert.ts";
 import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import type { Result } from "../../lib/result.ts";
@@ -127,8 +127,6 @@ function leaderHint(api: Api): Metadata | undefined {
   metadata.set(LEADER_TRAILER, address);
   return metadata;
 }
-
-const asIs = (bytes: Buffer): Buffer => bytes;
 
 /** The service's methods with raw bytes as their messages. */
 export function inBytes(service: Service): Record<string, MethodDefinition<Buffer, Uint8Array>> {

@@ -1,4 +1,5 @@
 import type { ChannelCredentials, Client, ServiceError } from "@grpc/grpc-js";
+import { asIs } from "../../lib/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { INSTANCE_IS_COPY } from "../../model/node/instance.ts";
@@ -86,5 +87,3 @@ export class AnyServer {
     });
   }
 }
-
-const asIs = (bytes: Buffer): Buffer => bytes;

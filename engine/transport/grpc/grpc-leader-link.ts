@@ -17,8 +17,6 @@ const CONNECT_MILLIS_MAX = 1_000;
 
 const GREETING_MILLIS = 500;
 
-const asIs = (response: { readonly response: Uint8Array }): Uint8Array => response.response;
-
 /**
  * Forwards calls to the leader over a dedicated channel. A call that was never sent fails with
  * `no_leader`, since it had no effect. One whose response was lost fails with `indefinite`.
@@ -100,7 +98,7 @@ function send(client: Client, hop: Hop, done: Done<Uint8Array, NlError>): void {
     },
     { deadline: hop.deadline },
     (failure, response) => {
-      if (response !== undefined) done(ok(asIs(response)));
+      if (response !== undefined) done(ok(response.response));
       else if (failure) done(err(errorOfCall(failure, `${method} at node ${hop.leader.nodeId}`)));
     },
   );

@@ -1,6 +1,7 @@
-import { type ChannelCredentials, Metadata, type ServiceError } from "@grpc/grpc-js";
+import type { ChannelCredentials, ServiceError } from "@grpc/grpc-js";
 import type { OutputChunk as ChunkMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
+import { whenAborted } from "../../lib/first-of.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { type NodeId, parseAttemptId } from "../../model/ids.ts";
@@ -11,6 +12,7 @@ import type { OutputLink } from "../../platform/output-link.ts";
 import { type OutputChunk, skipCauseOf } from "../../platform/output-reader.ts";
 import { errorOfCall, slowNode } from "./grpc-failure.ts";
 import { type ChannelOptions, NodeChannels, READ_PING_TIMEOUT_MILLIS } from "./node-channels.ts";
+import { openStream } from "./open-stream.ts";
 
 /** A frozen node accepts the connection and then says nothing. */
 const CONNECT_MILLIS = 5_000;
@@ -66,23 +68,14 @@ export class GrpcOutputLink implements OutputLink {
     const client = await this.#channels.connect(node, CONNECT_MILLIS);
     if (!client.ok)
       return yield err(client.error === "slow" ? slowNode(nodeId) : unreachable(nodeId));
-    const { path, requestSerialize, responseDeserialize } = rpc;
-    const call = client.value.makeServerStreamRequest(
-      path,
-      requestSerialize,
-      responseDeserialize,
-      message,
-      new Metadata(),
-    );
-    const cancel = (): void => call.cancel();
-    signal.addEventListener("abort", cancel);
-    if (signal.aborted) cancel();
+    const call = openStream(client.value, rpc, message);
+    const stopListening = whenAborted(signal)(() => call.cancel());
     try {
       for await (const item of call as AsyncIterable<Res>) yield ok(item);
     } catch (error) {
       if (!signal.aborted) yield err(lost(error as ServiceError, nodeId));
     } finally {
-      signal.removeEventListener("abort", cancel);
+      stopListening();
       call.cancel();
     }
   }
