@@ -1,3 +1,4 @@
+import { inBatches } from "../lib/in-batches.ts";
 import { BadCopyError } from "../model/blobs/bad-copy-error.ts";
 import type { BlobId } from "../model/blobs/blob-id.ts";
 import type { StoredBlob } from "../model/blobs/blob-sync.ts";
@@ -50,16 +51,5 @@ export async function receiveBlobs(
 const firstLength = ({ sizeBytes }: StoredBlob): number =>
   Math.min(sizeBytes || CHUNK_BYTES, CHUNK_BYTES);
 
-function* batchesOf(blobs: readonly StoredBlob[]): Generator<readonly StoredBlob[]> {
-  let batch: StoredBlob[] = [];
-  let bytes = 0;
-  for (const blob of blobs) {
-    if (batch.length === BATCH_MAX || bytes + firstLength(blob) > READ_BYTES_MAX) {
-      yield batch;
-      [batch, bytes] = [[], 0];
-    }
-    batch.push(blob);
-    bytes += firstLength(blob);
-  }
-  if (batch.length > 0) yield batch;
-}
+const batchesOf = (blobs: readonly StoredBlob[]): Iterable<readonly StoredBlob[]> =>
+  inBatches(blobs, { countMax: BATCH_MAX, bytesMax: READ_BYTES_MAX, bytesOf: firstLength });

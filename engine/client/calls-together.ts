@@ -1,5 +1,6 @@
 import { CallsService, type ManyResponse } from "../../proto/gen/nl/v1/calls.ts";
 import { asBuffer, asIs } from "../lib/as-buffer.ts";
+import { inBatches } from "../lib/in-batches.ts";
 import { ok } from "../lib/result.ts";
 import { fromFailure, nlError } from "../model/error-code.ts";
 import type { Rpc } from "../model/wire/rpc.ts";
@@ -97,21 +98,12 @@ const asBytes = (path: string): Rpc<never, Buffer> => ({
   responseDeserialize: asIs,
 });
 
-function cut(all: readonly Waiting[]): readonly (readonly Waiting[])[] {
-  const batches: Waiting[][] = [];
-  let freeBytes = 0;
-  for (const one of all) {
-    const last = batches.at(-1);
-    if (last === undefined || last.length >= CALLS_MAX || one.request.length > freeBytes) {
-      batches.push([one]);
-      freeBytes = BYTES_MAX - one.request.length;
-    } else {
-      last.push(one);
-      freeBytes -= one.request.length;
-    }
-  }
-  return batches;
-}
+const cut = (all: readonly Waiting[]): Iterable<readonly Waiting[]> =>
+  inBatches(all, {
+    countMax: CALLS_MAX,
+    bytesMax: BYTES_MAX,
+    bytesOf: (one) => one.request.length,
+  });
 
 // Released names.
 export type { BatchedResult as Answer };

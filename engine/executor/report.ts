@@ -1,4 +1,5 @@
 import { assert } from "../lib/assert.ts";
+import { inBatches } from "../lib/in-batches.ts";
 import { boundedReport, fileReportBytes } from "../model/file-report.ts";
 import type { NodeId } from "../model/ids.ts";
 import { type AttemptEnd, NOTHING_RAN, type RunFacts } from "../model/run-facts.ts";
@@ -56,19 +57,12 @@ export function reportBytes(report: AttemptReport): number {
 }
 
 /** Splits reports into calls of which each fits into one log entry. */
-export function* reportCalls(reports: readonly AttemptReport[]): Generator<AttemptReport[]> {
-  let call: AttemptReport[] = [];
-  let bytes = 0;
-  for (const report of reports) {
-    if (call.length === REPORTS_PER_CALL_MAX || bytes + reportBytes(report) > ENTRY_BYTES_MAX) {
-      yield call;
-      [call, bytes] = [[], 0];
-    }
-    call.push(report);
-    bytes += reportBytes(report);
-  }
-  if (call.length > 0) yield call;
-}
+export const reportCalls = (reports: readonly AttemptReport[]): Generator<AttemptReport[]> =>
+  inBatches(reports, {
+    countMax: REPORTS_PER_CALL_MAX,
+    bytesMax: ENTRY_BYTES_MAX,
+    bytesOf: reportBytes,
+  });
 
 function factsOf(task: TaskStatus): RunFacts {
   const { startedAt, finishedAt, end, exitCode, signal, stdoutBytes, stderrBytes } = task;

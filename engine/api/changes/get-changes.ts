@@ -1,5 +1,5 @@
 import type { GetChangesRequest, GetChangesResponse } from "../../../proto/gen/nl/v1/history.ts";
-import { ok, type Result } from "../../lib/result.ts";
+import { mapResults, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Change } from "../../model/notes/change-text.ts";
@@ -68,11 +68,5 @@ function requestedJobs(
     if (!flow.ok) return flow.error.code === "expired" ? ok([]) : flow;
     return ok(flow.value.jobs.flatMap(({ jobId }) => stepRuns(view, jobId).job ?? []));
   }
-  const jobs: Job[] = [];
-  for (const id of jobIds) {
-    const job = resolveJob(view, id);
-    if (!job.ok) return job;
-    jobs.push(job.value);
-  }
-  return ok(jobs);
+  return mapResults(jobIds, (id) => resolveJob(view, id));
 }

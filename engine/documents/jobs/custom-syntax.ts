@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, mapResults, ok, type Result } from "../../lib/result.ts";
 import type { Values } from "../../model/job-fields/field.ts";
 import type { CustomKey } from "../../model/job-fields/field-list.ts";
 import {
@@ -64,9 +64,11 @@ export const CUSTOM_SYNTAX: { readonly [Key in CustomKey]: Syntax<JobSpec[Key]> 
   stdin: checked(z.union([text, z.strictObject({ base64: text })]), (input = "") =>
     ok(typeof input === "string" ? toBase64(input) : input.base64),
   ),
-  files: checked(z.record(text, file), (files = {}) => parseEach(Object.entries(files), parseFile)),
-  volumes: checked(texts, (volumes = []) => parseEach(volumes, parseVolume)),
-  secrets: checked(texts, (secrets = []) => parseEach(secrets, parseSecret)),
+  files: checked(z.record(text, file), (files = {}) =>
+    mapResults(Object.entries(files), parseFile),
+  ),
+  volumes: checked(texts, (volumes = []) => mapResults(volumes, parseVolume)),
+  secrets: checked(texts, (secrets = []) => mapResults(secrets, parseSecret)),
   resumes: checked(z.boolean(), (resumes) => ok(resumes)),
   result: selfChecking(
     z.union([
@@ -139,17 +141,4 @@ function parseFile([path, given]: [string, z.infer<typeof file>]): Result<SpecFi
   return (given.text === undefined) === (base64 === undefined)
     ? err(specError(`files.${path}`, "needs one of text and base64"))
     : ok({ path, content: base64 ?? toBase64(given.text ?? ""), executable });
-}
-
-function parseEach<Item, T>(
-  items: readonly Item[],
-  parse: (item: Item) => Result<T, SpecError>,
-): Result<readonly T[], SpecError> {
-  const values: T[] = [];
-  for (const item of items) {
-    const value = parse(item);
-    if (!value.ok) return value;
-    values.push(value.value);
-  }
-  return ok(values);
 }

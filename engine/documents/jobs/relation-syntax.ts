@@ -1,5 +1,5 @@
 import { nearest } from "../../lib/nearest.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, mapResults, ok, type Result } from "../../lib/result.ts";
 import {
   type ArraySpec,
   CONDITIONS,
@@ -42,14 +42,7 @@ const OPTIONAL_COUNTS: Readonly<Record<string, keyof ArraySpec>> = {
 
 /** `command`, `https://hooks.example.com/x`, `[{to: …, when: "any", secret: NAME}]`. */
 export function parseNotify(input: unknown): Result<readonly Notify[], SpecError> {
-  const items: readonly unknown[] = Array.isArray(input) ? input : [input];
-  const notify: Notify[] = [];
-  for (const item of items) {
-    const target = parseTarget(item);
-    if (!target.ok) return target;
-    notify.push(target.value);
-  }
-  return ok(notify);
+  return mapResults([input].flat(), (item) => parseTarget(item));
 }
 
 function parseTarget(item: unknown): Result<Notify, SpecError> {
@@ -86,13 +79,9 @@ function withExcerpt(target: Notify, given: Fields): Result<Notify, SpecError> {
 /** `build`, `[build, {job: test, when: "any"}]`. */
 export function parseAfter(input: unknown): Result<readonly Dependency[], SpecError> {
   const items: readonly unknown[] = Array.isArray(input) ? input : [input];
-  const dependencies: Dependency[] = [];
-  for (const [i, item] of items.entries()) {
-    const dependency = parseDependency(items.length === 1 ? "after" : `after.${i}`, item);
-    if (!dependency.ok) return dependency;
-    dependencies.push(dependency.value);
-  }
-  return ok(dependencies);
+  return mapResults(items, (item, i) =>
+    parseDependency(items.length === 1 ? "after" : `after.${i}`, item),
+  );
 }
 
 function parseDependency(field: string, item: unknown): Result<Dependency, SpecError> {
