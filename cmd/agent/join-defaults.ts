@@ -1,6 +1,6 @@
 import { connect } from "node:net";
+import { splitAddress } from "../../engine/lib/host-of.ts";
 import type { NodeAddresses } from "../../engine/node/node-addresses.ts";
-import { splitAddress } from "../../engine/node/node-addresses.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { isFree } from "../data-root/ports.ts";
 import { HTTP_OFFSET } from "./settings/listen-addresses.ts";

@@ -1,11 +1,8 @@
 import { setTimeout } from "node:timers/promises";
+import { splitAddress } from "../../engine/lib/host-of.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import type { NodeLogger } from "../../engine/node/bun-platform.ts";
-import {
-  listeningEndpoint,
-  readNodeAddresses,
-  splitAddress,
-} from "../../engine/node/node-addresses.ts";
+import { listeningEndpoint, readNodeAddresses } from "../../engine/node/node-addresses.ts";
 import { listenError } from "../../engine/node/node-failure.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { isOwnHost, listenErrorCode } from "../data-root/ports.ts";

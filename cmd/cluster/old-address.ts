@@ -1,6 +1,5 @@
-import { hostOf } from "../../engine/lib/host-of.ts";
+import { hostOf, splitAddress } from "../../engine/lib/host-of.ts";
 import { isLoopback } from "../../engine/model/node/is-loopback.ts";
-import { splitAddress } from "../../engine/node/node-addresses.ts";
 import { isOwnHost } from "../data-root/ports.ts";
 
 /** Where other machines reached a server of the old cluster. */

@@ -1,11 +1,8 @@
 import { basename, dirname } from "node:path";
+import { splitAddress } from "../../engine/lib/host-of.ts";
 import { moveNode } from "../../engine/node/join-node.ts";
 import { isWorkerOnly } from "../../engine/node/known-servers.ts";
-import {
-  type NodeAddresses,
-  readNodeAddresses,
-  splitAddress,
-} from "../../engine/node/node-addresses.ts";
+import { type NodeAddresses, readNodeAddresses } from "../../engine/node/node-addresses.ts";
 import { findAgentPid, readAgentStart } from "../agent/agent-process.ts";
 import { saveMovedMembers } from "../agent/moved-members.ts";
 import { requireUsableAddress } from "../agent/own-address.ts";

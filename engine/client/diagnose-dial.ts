@@ -1,4 +1,5 @@
 import { connect, type TLSSocket } from "node:tls";
+import { splitAddress } from "../lib/host-of.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
 import { unreachable } from "./call-error.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
@@ -41,11 +42,9 @@ const distrust = (why: string): NlError =>
   nlError("unauthenticated", why, "specify this cluster's files with --ca-cert, --cert and --key");
 
 function dial(address: string, credentials: Credentials): Promise<DialFailure> {
-  const colon = address.lastIndexOf(":");
   const socket = connect({
     ...credentials,
-    host: address.slice(0, colon).replace(/^\[|\]$/g, ""),
-    port: Number(address.slice(colon + 1)),
+    ...splitAddress(address),
     servername: CLUSTER_SERVER_NAME,
     ALPNProtocols: ["h2"],
     timeout: LIMIT_MILLIS,

@@ -2,6 +2,7 @@ import { createHash, X509Certificate } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { assert } from "../lib/assert.ts";
+import { splitAddress } from "../lib/host-of.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { failWith, type NlError, nlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
@@ -32,7 +33,7 @@ import { type ClusterState, createState } from "../state/create-state.ts";
 import { encodeState } from "../state/snapshot/state-walk.ts";
 import { createClusterDirectories, type NewNode } from "../storage/data-directory.ts";
 import { bunClock, bunRandom } from "./bun-platform.ts";
-import { nodeAddressesPath, nodeAddressesText, splitAddress } from "./node-addresses.ts";
+import { nodeAddressesPath, nodeAddressesText } from "./node-addresses.ts";
 import { resealSecrets } from "./reseal-secrets.ts";
 import {
   authorityOf,

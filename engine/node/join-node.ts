@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { type Joined, joinCluster } from "../client/join-cluster.ts";
 import { backoffMillis } from "../lib/backoff.ts";
@@ -25,7 +25,7 @@ import {
   removeLeftStagings,
   stagingOf,
 } from "../storage/data-directory.ts";
-import { syncPath } from "../storage/node-files.ts";
+import { replaceSynced, syncPath } from "../storage/node-files.ts";
 import { isWorkerOnly, markPersonal, markTemporary, rememberServers } from "./known-servers.ts";
 import { type NodeAddresses, readNodeAddresses, writeNodeAddresses } from "./node-addresses.ts";
 
@@ -203,9 +203,7 @@ async function newPendingJoin(plan: JoinPlan, token: JoinTokenParts): Promise<Pe
   const { caFingerprint } = token;
   const pending = { caFingerprint, storeId: randomText(plan.random, 24), ...request };
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(`${path}.new`, JSON.stringify(pending), { mode: 0o600 });
-  syncPath(`${path}.new`);
-  renameSync(`${path}.new`, path);
+  replaceSynced(path, JSON.stringify(pending));
   syncPath(dirname(path));
   return pending;
 }

@@ -1,9 +1,9 @@
 import { randomUUID } from "node:crypto";
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { succeeds } from "../lib/result.ts";
 import type { LinkedNode } from "../platform/leader-link.ts";
-import { syncPath } from "../storage/node-files.ts";
+import { replaceSynced } from "../storage/node-files.ts";
 
 const serversFile = (directory: string): string => join(directory, "servers.json");
 
@@ -60,15 +60,9 @@ export class KnownServers {
     if (servers.length === 0 || JSON.stringify(servers) === JSON.stringify(this.#list)) return;
     this.#list = servers;
     // The disk is full. The next start uses the previous list, which probably has a live server.
-    succeeds(() => writeServers(this.#path, servers));
+    succeeds(() => replaceSynced(this.#path, JSON.stringify(servers)));
   }
 }
 
 export const rememberServers = (directory: string, servers: readonly LinkedNode[]): void =>
-  writeServers(serversFile(directory), servers);
-
-function writeServers(path: string, servers: readonly LinkedNode[]): void {
-  writeFileSync(`${path}.new`, JSON.stringify(servers), { mode: 0o600 });
-  syncPath(`${path}.new`);
-  renameSync(`${path}.new`, path);
-}
+  replaceSynced(serversFile(directory), JSON.stringify(servers));

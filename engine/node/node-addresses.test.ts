@@ -5,12 +5,8 @@ import { join } from "node:path";
 import { flipped } from "../../tests/support/corruption.ts";
 import { isMissing } from "../../tests/support/requirements.ts";
 import { seeded } from "../../tests/support/seeded.ts";
-import {
-  nodeAddressesPath,
-  nodeAddressesText,
-  readNodeAddresses,
-  splitAddress,
-} from "./node-addresses.ts";
+import { splitAddress } from "../lib/host-of.ts";
+import { nodeAddressesPath, nodeAddressesText, readNodeAddresses } from "./node-addresses.ts";
 
 const FLIPS = 200;
 const ADDRESSES = { rpcAddress: "127.0.0.1:7171", httpAddress: "127.0.0.1:7181" };

@@ -1,10 +1,11 @@
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { splitAddress } from "../lib/host-of.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
 import { isLoopback } from "../model/node/is-loopback.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
-import { syncPath } from "../storage/node-files.ts";
+import { replaceSynced } from "../storage/node-files.ts";
 
 /** `host:port` of a node's two ports, as the other members reach it. */
 export type NodeAddresses = { readonly rpcAddress: string; readonly httpAddress: string };
@@ -36,13 +37,6 @@ export function ownerEndpoints(
 export const addressOfEndpoint = ({ host, port }: Endpoint): string =>
   host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 
-/** An IPv6 address has brackets only together with a port. The system expects it without. */
-export function splitAddress(address: string): Endpoint {
-  const colon = address.lastIndexOf(":");
-  const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
-  return { host, port: Number(address.slice(colon + 1)) };
-}
-
 export const nodeAddressesPath = (nodeDirectory: string): string =>
   join(nodeDirectory, "node.json");
 
@@ -55,11 +49,7 @@ export const nodeAddressesText = ({ rpcAddress, httpAddress }: NodeAddresses): s
 
 /** Replaces the file atomically, because a node's addresses can change. */
 export function writeNodeAddresses(nodeDirectory: string, addresses: NodeAddresses): void {
-  const path = nodeAddressesPath(nodeDirectory);
-  writeFileSync(`${path}.new`, nodeAddressesText(addresses), { mode: 0o600 });
-  // Otherwise a power failure could leave an empty file, and the node would not start.
-  syncPath(`${path}.new`);
-  renameSync(`${path}.new`, path);
+  replaceSynced(nodeAddressesPath(nodeDirectory), nodeAddressesText(addresses));
 }
 
 export function readNodeAddresses(nodeDirectory: string): Result<NodeAddresses, NlError> {

@@ -1,4 +1,5 @@
 import { type ChannelCredentials, credentials } from "@grpc/grpc-js";
+import { splitAddress } from "../lib/host-of.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Timers } from "../platform/timers.ts";
@@ -16,7 +17,6 @@ import { GrpcServer } from "../transport/grpc/grpc-server.ts";
 import { Tunnels } from "../transport/grpc/tunnels.ts";
 import type { TlsSnapshotLink } from "../transport/snapshots/tls-snapshot-link.ts";
 import type { TlsTransport } from "../transport/tls-transport.ts";
-import { splitAddress } from "./node-addresses.ts";
 import { UnreachableWorkers } from "./unreachable-workers.ts";
 
 /** Connects a node's certificates to the links and listeners that present them. */

@@ -10,6 +10,7 @@ import { preferRelay } from "../blobs/prefer-relay.ts";
 import { Departure } from "../executor/departure.ts";
 import { RemoteExecutor } from "../executor/remote-executor.ts";
 import { personalPollMillis } from "../executor/settings.ts";
+import { splitAddress } from "../lib/host-of.ts";
 import type { NlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { NOBODY } from "../model/ids.ts";
@@ -42,7 +43,7 @@ import { isTemporaryWorker, KnownServers, personalOwner } from "./known-servers.
 import { WEB_OFFSET } from "./listeners.ts";
 import { localUsageReader } from "./local-usage.ts";
 import { memoryBytes, memoryLabels } from "./machine-memory.ts";
-import { listeningEndpoint, splitAddress } from "./node-addresses.ts";
+import { listeningEndpoint } from "./node-addresses.ts";
 import { createNodeData, type NodeData } from "./node-data.ts";
 import { createDiagnosis } from "./node-diagnosis.ts";
 import { listenError } from "./node-failure.ts";

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import { syncDirectory } from "../storage/small-files/sync-directory.ts";
-import { writeAll } from "../storage/snapshots/snapshot-bytes.ts";
+import { writeAll } from "../storage/small-files/write-all.ts";
 
 type Fill<T> = (append: (bytes: Uint8Array) => Promise<void>) => Promise<Result<T, NlError>>;
 

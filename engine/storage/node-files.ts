@@ -1,4 +1,12 @@
-import { chmodSync, chownSync, fsyncSync, openSync, statSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  fsyncSync,
+  openSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import { closing } from "./small-files/closing.ts";
 
@@ -35,4 +43,11 @@ export function makePrivate(path: string): void {
 export function syncPath(path: string): void {
   using file = closing(openSync(path, "r"));
   fsyncSync(file.fd);
+}
+
+/** Syncs before the rename, because a power failure could otherwise leave an empty file. */
+export function replaceSynced(path: string, text: string): void {
+  writeFileSync(`${path}.new`, text, { mode: FILE_MODE });
+  syncPath(`${path}.new`);
+  renameSync(`${path}.new`, path);
 }

@@ -1,4 +1,5 @@
 import { connect, type SecureContext, type TLSSocket } from "node:tls";
+import { splitAddress } from "../lib/host-of.ts";
 import type { PeerAddress } from "../platform/transport.ts";
 import { nodeServerName } from "../security/certificates/server-name.ts";
 import type { NodeProtocol } from "./frame-socket.ts";
@@ -21,8 +22,6 @@ export function dialPeer(
 
 /** Accepts `[::1]:7171` and `host:7171`. An address without a port fails like port 0. */
 function hostAndPort(address: string): { readonly host: string; readonly port: number } {
-  const colon = address.lastIndexOf(":");
-  const port = Number(address.slice(colon + 1));
-  const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
+  const { host, port } = splitAddress(address);
   return { host, port: Number.isInteger(port) && port > 0 && port < 65536 ? port : 0 };
 }

@@ -108,11 +108,6 @@ export const loadNodeIdentity = (
   now: UnixMillis,
 ): Promise<Result<TlsIdentity, CertificateFileError>> => loadIdentity(directory, "node", now);
 
-export const loadClientIdentity = (
-  directory: string,
-  now: UnixMillis,
-): Promise<Result<TlsIdentity, CertificateFileError>> => loadIdentity(directory, "client", now);
-
 /**
  * Reads a certificate and its key, without checking its issuer or expiry. The key file may also
  * contain the old key, if a process died while writing a new pair.
@@ -133,7 +128,7 @@ export async function loadKeyedCertificate(
   return err({ kind: isReadable ? "key-mismatch" : "malformed", path: paths.key });
 }
 
-async function loadIdentity(
+export async function loadIdentity(
   directory: string,
   holder: "node" | "client",
   now: UnixMillis,

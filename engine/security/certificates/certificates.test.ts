@@ -11,7 +11,7 @@ import { formatPrincipal, identify, parsePrincipal } from "../identity.ts";
 import {
   CERTIFICATE_FILES,
   loadAuthority,
-  loadClientIdentity,
+  loadIdentity,
   loadNodeIdentity,
   saveAuthority,
   saveIdentity,
@@ -118,11 +118,11 @@ describe("certificate files", () => {
       const path = join(directory, "client.pem");
       const kindAfter = async (identity: typeof first & { caPem: string }, at = now) => {
         value(await saveIdentity(directory, "client", identity));
-        const loaded = await loadClientIdentity(directory, at);
+        const loaded = await loadIdentity(directory, "client", at);
         return loaded.ok ? null : loaded.error;
       };
 
-      expect(await loadClientIdentity(directory, now)).toMatchObject({
+      expect(await loadIdentity(directory, "client", now)).toMatchObject({
         ok: false,
         error: { kind: "unreadable", path },
       });

@@ -11,12 +11,11 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { type FileHandle, open } from "node:fs/promises";
+import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { ignoreMissing } from "../../lib/missing-file.ts";
 import type { StorageError } from "../../platform/log-store.ts";
 import type { SnapshotMeta } from "../../raft/types.ts";
-import { bytes } from "../../state/store/record-fields.ts";
 import { DIRECTORY_MODE, FILE_MODE, syncPath } from "../node-files.ts";
 import { closing } from "../small-files/closing.ts";
 import { StorageException } from "../storage-exception.ts";
@@ -85,15 +84,6 @@ export async function readChunk(
     length += bytesRead;
   }
   return chunk.subarray(0, length);
-}
-
-export async function writeAll(file: FileHandle, bytes: Uint8Array, offset: number): Promise<void> {
-  let written = 0;
-  while (written < bytes.length) {
-    const left = bytes.length - written;
-    const { bytesWritten } = await file.write(bytes, written, left, offset + written);
-    written += bytesWritten;
-  }
 }
 
 /** Null when the bytes match `snapshot`; otherwise a description of the mismatch. */

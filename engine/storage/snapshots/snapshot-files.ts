@@ -10,6 +10,7 @@ import { notingFailure } from "../disk/failed-writes.ts";
 import { measureFreeBytes } from "../disk/free-space.ts";
 import { FILE_MODE } from "../node-files.ts";
 import { syncDirectory } from "../small-files/sync-directory.ts";
+import { writeAll } from "../small-files/write-all.ts";
 import { attemptAsync, StorageException } from "../storage-exception.ts";
 import {
   Digest,
@@ -20,7 +21,6 @@ import {
   PARTIAL,
   readChunk,
   snapshotPaths,
-  writeAll,
 } from "./snapshot-bytes.ts";
 
 /**

@@ -13,6 +13,7 @@ import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { packBlob } from "../../model/blobs/blob-id.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";
 import { requireSpareSpace } from "../../storage/disk/failed-writes.ts";
+import { writeAll } from "../../storage/small-files/write-all.ts";
 import { ArtifactContents, readAt } from "./artifact-contents.ts";
 import { ARTIFACTS_PACK, type IndexedFile, readIndex } from "./artifact-index.ts";
 
@@ -74,7 +75,7 @@ async function moveSteps(
   for (let next = await steps.next(); !next.done; ) {
     const { start, parts, stored } = next.value;
     requireSpareSpace(directory, stored.length);
-    await writeAt(pack, storedOffset(start), stored);
+    await writeAll(pack, stored, storedOffset(start));
     const moving = pack.datasync().then(async () => {
       for (const part of parts.toReversed()) await cutOff(directory, part);
     });
@@ -112,12 +113,6 @@ async function cutOff(directory: string, part: Part): Promise<void> {
   if (length >= part.artifact.sizeBytes || statSync(path).nlink > 1) return;
   // If nl is not root, another user may own the file. It is then removed as a whole, later.
   await truncate(path, length).catch(() => undefined);
-}
-
-async function writeAt(handle: FileHandle, offset: number, bytes: Buffer): Promise<void> {
-  for (let done = 0; done < bytes.length; ) {
-    done += (await handle.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
-  }
 }
 
 /** A file that something else has shortened leaves a hole, which must not get a valid name. */
