@@ -51,20 +51,8 @@ export type ExecutorOptions = {
   readonly settings: ExecutorSettings;
 };
 
-export interface Executor {
-  start(): void;
-  /** Tasks keep running. The agent adopts them when it restarts. */
-  stop(): void;
-  /** True while this node may start attempts. */
-  holdsLease(): boolean;
-}
-
-export function createExecutor(options: ExecutorOptions): Executor {
-  return new RunningExecutor(options);
-}
-
 /** Makes this machine's tasks match its assigned attempts: observe, reconcile, act, report. */
-class RunningExecutor implements Executor {
+export class Executor {
   readonly #options: ExecutorOptions;
   readonly #tasks = new TaskTable();
   readonly #pendingStarts: PendingStarts;
@@ -113,6 +101,7 @@ class RunningExecutor implements Executor {
     this.#scheduleReconcile();
   }
 
+  /** Tasks keep running. The agent adopts them when it restarts. */
   stop(): void {
     this.#isRunning = false;
     this.#unsubscribe();
@@ -123,6 +112,7 @@ class RunningExecutor implements Executor {
     this.#options.taskHost.stop();
   }
 
+  /** True while this node may start attempts. */
   holdsLease(): boolean {
     const { clock, feed } = this.#options;
     return this.#lease.mayAct(clock.monotonicMillis(), feed.view.appliedIndex);

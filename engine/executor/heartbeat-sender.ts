@@ -37,9 +37,7 @@ export class HeartbeatSender {
     this.#tasks = tasks;
     this.#onGranted = onGranted;
     this.#call = new RepeatedCall({
-      clock: options.clock,
-      timers: options.timers,
-      random: options.random,
+      ...options,
       periodMillis: options.settings.heartbeatMillis,
       failedMillis: options.settings.failedCallMillis,
       call: () => this.#send(),

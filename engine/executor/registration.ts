@@ -28,9 +28,7 @@ export class Registration {
     this.#tasks = tasks;
     this.#onRegistered = onRegistered;
     this.#call = new RepeatedCall({
-      clock: options.clock,
-      timers: options.timers,
-      random: options.random,
+      ...options,
       periodMillis: options.settings.repeatMillis,
       failedMillis: options.settings.failedCallMillis,
       call: () => this.#register(),

@@ -7,7 +7,7 @@ import { CallLog } from "../api/pipeline/call-log.ts";
 import { type AnonymousDenial, NOBODY_NAME, operationName } from "../api/pipeline/caller.ts";
 import { metered } from "../api/pipeline/metered.ts";
 import { planBackfillRun } from "../api/reruns/plan-backfill-run.ts";
-import { createExecutor, type Executor } from "../executor/executor.ts";
+import { Executor } from "../executor/executor.ts";
 import { noTasks } from "../executor/no-tasks.ts";
 import { createLeaderDuties } from "../leader/leader-duties.ts";
 import { err, ok, type Result } from "../lib/result.ts";
@@ -362,7 +362,7 @@ function startExecutor(executing: Executing): Executor {
   const { parts, platform, replica, link, warnings, onOutvoted, webAddress } = executing;
   const { identity, config, logger, worker } = parts;
   const machine = { ...machineLabels(parts.directory), ...memoryLabels() };
-  const executor = createExecutor({
+  const executor = new Executor({
     nodeId: identity.nodeId,
     clusterId: identity.clusterId,
     registration: {

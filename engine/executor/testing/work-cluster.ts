@@ -11,7 +11,7 @@ import { FakeCluster, type FakeNode } from "../../replica/testing/fake-cluster.t
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import { createExecutor, type Executor } from "../executor.ts";
+import { Executor } from "../executor.ts";
 import { EXECUTOR_DEFAULTS, type ExecutorSettings } from "../settings.ts";
 import { FakeTaskHost } from "./fake-task-host.ts";
 
@@ -135,7 +135,7 @@ export class WorkCluster extends FakeCluster {
   #createExecutor(node: FakeNode, host: FakeTaskHost): Executor {
     const { clock, timers, random } = this.world;
     const { replica, nodeId } = node;
-    return createExecutor({
+    return new Executor({
       nodeId,
       clusterId: "test-cluster",
       registration: {

@@ -110,7 +110,7 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
     copier: options.copier,
   });
   tasks.recover();
-  const { ended, end } = ending();
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
   const idle = new IdleEnd(options.idleMillis ?? IDLE_MILLIS, () => tasks.liveCount === 0, end);
   const hasAgent = (): boolean => idle.hasAgent;
   const leaseProxy = leaseProxyOf(options, { directory, tasks, leaseFile, hasAgent });
@@ -229,11 +229,6 @@ function leaseProxyOf(
     after: afterMillis,
   });
   return leaseProxy;
-}
-
-function ending(): { readonly ended: Promise<void>; readonly end: () => void } {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  return { ended: promise, end: resolve };
 }
 
 /**

@@ -1,6 +1,6 @@
 import { planBackfillRun } from "../../../engine/api/reruns/plan-backfill-run.ts";
 import type { BlobKeeper } from "../../../engine/blobs/blob-keeper.ts";
-import { createExecutor, type Executor } from "../../../engine/executor/executor.ts";
+import { Executor } from "../../../engine/executor/executor.ts";
 import { EXECUTOR_DEFAULTS } from "../../../engine/executor/settings.ts";
 import { createLeaderDuties, type LeaderDuties } from "../../../engine/leader/leader-duties.ts";
 import { LEADER_DEFAULTS } from "../../../engine/leader/settings.ts";
@@ -200,7 +200,7 @@ function createSimExecutor(
 ): Executor {
   const { nodeId, peerId, clock, timers, random, logger, taskHost, controlLink } = options;
   const { storePorts } = options;
-  return createExecutor({
+  return new Executor({
     nodeId,
     clusterId: CLUSTER_ID,
     registration: {
