@@ -1,3 +1,4 @@
+import type { Library } from "bun:ffi";
 import { dlopen, FFIType, ptr } from "bun:ffi";
 import { closeSync, writeSync } from "node:fs";
 import { assert } from "../lib/assert.ts";
@@ -7,19 +8,7 @@ import { assert } from "../lib/assert.ts";
  * in a task), a file lock that the kernel drops when its holder dies, files without a name, ACLs,
  * the parent of a namespace, and inotify events that another process reads.
  */
-type Libc = {
-  pipe2(ends: ReturnType<typeof ptr>, flags: number): number;
-  socketpair(domain: number, type: number, protocol: number, ends: ReturnType<typeof ptr>): number;
-  memfd_create(name: Uint8Array, flags: number): number;
-  flock(fd: number, operation: number): number;
-  lockf(fd: number, command: number, length: number): number;
-  fcntl(fd: number, command: number, value: number): number;
-  ioctl(fd: number, request: number, argument: BigUint64Array | null): number;
-  lgetxattr(path: Uint8Array, name: Uint8Array, value: null, size: number): number | bigint;
-  inotify_init1(flags: number): number;
-  inotify_add_watch(fd: number, path: Uint8Array, mask: number): number;
-  strerror(errno: number): unknown;
-};
+type Libc = Library<typeof SYMBOLS>["symbols"];
 
 const CANDIDATES = ["libc.so.6", "libc.musl-x86_64.so.1", "libc.musl-aarch64.so.1"];
 const SYMBOLS = {
