@@ -1,5 +1,5 @@
 import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
-import type { Job, ReadOutputRequest } from "../../proto/gen/nl/v1/jobs.ts";
+import { type Job, ReadOutputRequest } from "../../proto/gen/nl/v1/jobs.ts";
 import { accessCalls } from "./calls/access.ts";
 import { clusterCalls } from "./calls/cluster.ts";
 import { defaultsCalls } from "./calls/defaults.ts";
@@ -71,7 +71,10 @@ export function connect(options: ConnectOptions): GrpcClient {
     waitJob: (idOrPrefix, signal): CallResult<Job> => waitJob(calls, idOrPrefix, signal),
     waitJobs: (ids, signal) => waitJobs(calls, ids, signal),
     readOutput: (request, signal) =>
-      readOutput(pool, { ...WHOLE_OUTPUT, ...request }, { signal, patienceMillis: timeoutMillis }),
+      readOutput(pool, ReadOutputRequest.create(request), {
+        signal,
+        patienceMillis: timeoutMillis,
+      }),
     watch: (request: WatchOptions, onEvent) => {
       const watching = new RunningWatch(pool, request, onEvent);
       void watching.run();
@@ -86,12 +89,3 @@ export function connect(options: ConnectOptions): GrpcClient {
     close: () => pool.close(),
   };
 }
-
-const WHOLE_OUTPUT: Omit<ReadOutputRequest, "jobId"> = {
-  holds: false,
-  attempt: 0,
-  follow: false,
-  offset: 0,
-  tailBytes: 0,
-  untilJobOver: false,
-};

@@ -1,9 +1,9 @@
 import type { OutputChunk as WireChunk } from "../../proto/gen/nl/v1/jobs.ts";
 import type { ExchangeRequest, ExchangeResponse } from "../../proto/gen/nl/v1/programs.ts";
-import type {
-  RenewLeaseRequest,
-  StartTaskRequest,
-  DriverStatus as WireDriver,
+import {
+  type RenewLeaseRequest,
+  type StartTaskRequest,
+  type DriverStatus as WireDriver,
   TaskStatus as WireStatus,
 } from "../../proto/gen/nl/v1/task_host.ts";
 import type { TaskUsage as WireUsage } from "../../proto/gen/nl/v1/usage.ts";
@@ -112,23 +112,7 @@ export function encodeStatus(status: TaskStatus): WireStatus {
   };
 }
 
-export const SNAPSHOT_DONE: WireStatus = {
-  attemptId: "",
-  fence: 0,
-  phase: "",
-  startedAt: 0,
-  finishedAt: 0,
-  end: "",
-  exitCode: undefined,
-  signal: "",
-  detail: "",
-  stdoutBytes: 0,
-  stderrBytes: 0,
-  outputAtLeast: false,
-  driver: "",
-  peakMemoryBytes: 0,
-  snapshotDone: true,
-};
+export const SNAPSHOT_DONE = WireStatus.create({ snapshotDone: true });
 
 export function decodeStatus(wire: WireStatus): TaskStatus {
   const { snapshotDone: _, exitCode, startedAt, finishedAt, ...rest } = wire;

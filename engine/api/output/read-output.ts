@@ -1,5 +1,5 @@
 import {
-  type OutputChunk as ChunkMessage,
+  OutputChunk as ChunkMessage,
   JobsService,
   type ReadOutputRequest,
 } from "../../../proto/gen/nl/v1/jobs.ts";
@@ -127,18 +127,8 @@ function nothingThere(job: Job | undefined, cursor: Cursor): Result<ChunkMessage
   return ok(emptyChunk(cursor));
 }
 
-const emptyChunk = (cursor: Cursor): ChunkMessage => ({
-  offset: cursor.offset,
-  stream: 0,
-  data: Buffer.alloc(0),
-  skippedBytes: 0,
-  skippedCause: "",
-  nodeId: "",
-  at: 0,
-  complete: true,
-  attempt: cursor.attempt,
-  written: [],
-});
+const emptyChunk = ({ offset, attempt }: Cursor): ChunkMessage =>
+  ChunkMessage.create({ offset, attempt, complete: true });
 
 /** Sends the output of one attempt. `ended` means that the whole read is complete. */
 async function* readAttempt(

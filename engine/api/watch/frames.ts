@@ -1,4 +1,4 @@
-import { type ClusterEvent, type WatchDelta, WatchFrame } from "../../../proto/gen/nl/v1/watch.ts";
+import { type ClusterEvent, WatchDelta, WatchFrame } from "../../../proto/gen/nl/v1/watch.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
@@ -79,11 +79,11 @@ export function nodeRow(
  */
 export function deltaFrames(source: RowSource, pending: PendingChanges): readonly SharedFrame[] {
   const deltas: WatchDelta[] = [];
-  let delta = emptyDelta();
+  let delta = WatchDelta.create();
   let remaining = 0;
   const deltaWithCapacity = (): WatchDelta => {
     if (remaining === 0) {
-      delta = emptyDelta();
+      delta = WatchDelta.create();
       deltas.push(delta);
       remaining = FRAME_ROWS_MAX;
     }
@@ -107,14 +107,6 @@ export function deltaFrames(source: RowSource, pending: PendingChanges): readonl
     return new SharedFrame({ $case: "delta", value }, seen);
   });
 }
-
-const emptyDelta = (): WatchDelta => ({
-  jobs: [],
-  nodes: [],
-  removedJobs: [],
-  removedNodes: [],
-  events: [],
-});
 
 function eventMessage(change: Change): ClusterEvent {
   return { revision: formatRevision(change.fact), at: change.at, ...described(change.fact) };

@@ -1,7 +1,7 @@
-import type {
-  JobInfo,
+import {
+  type JobInfo,
   ListJobsRequest,
-  ListJobsResponse,
+  type ListJobsResponse,
 } from "../../../../proto/gen/compat/nomad_lite.ts";
 import {
   type Job,
@@ -49,22 +49,13 @@ export async function* streamJobs(
   do {
     // Each page gets a new deadline: a slow reader may take longer than one call.
     const inTime = withTimeout(compatCall, PAGE_MILLIS_MAX);
-    const page = await listNomadJobs(inTime, { ...ALL, ...request, pageToken });
+    const all = ListJobsRequest.create({ pageSize: PAGE_MAX });
+    const page = await listNomadJobs(inTime, { ...all, ...request, pageToken });
     if (!page.ok) return yield page;
     for (const job of page.value.jobs) yield ok(job);
     pageToken = page.value.nextPageToken;
   } while (pageToken !== "");
 }
-
-const ALL: ListJobsRequest = {
-  pageSize: PAGE_MAX,
-  pageToken: "",
-  statusFilter: 0,
-  workerIdFilter: 0,
-  commandFilter: "",
-  createdAfterMs: 0,
-  createdBeforeMs: 0,
-};
 
 type Page = {
   readonly jobs: readonly Job[];
