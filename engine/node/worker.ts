@@ -25,6 +25,7 @@ import type { ControlLink } from "../platform/control-link.ts";
 import type { Platform } from "../platform/ports.ts";
 import type { TaskAccess } from "../platform/task-access.ts";
 import type { TaskHost } from "../platform/task-host.ts";
+import { within } from "../platform/within.ts";
 import { proofLabels } from "../security/machine-proof.ts";
 import type { RegisterNode } from "../state/command.ts";
 import { markSuperseded, supersededPath } from "../storage/small-files/recovery-files.ts";
@@ -173,11 +174,8 @@ function onRejected(directory: string, { code, message, hint }: NlError) {
 
 /** A cluster that is down delays the stop only briefly. */
 async function announceStop(executor: RemoteExecutor, { timers }: Platform): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const cancel = timers.after(DRAIN_CALLS_MILLIS, resolve);
-  executor.announceStop(resolve);
-  await promise;
-  cancel();
+  const announced = new Promise<void>((resolve) => executor.announceStop(resolve));
+  await within(timers, DRAIN_CALLS_MILLIS, announced);
 }
 
 const createDeparture = ({ directory, config }: WorkerParts, { clock }: Platform) =>

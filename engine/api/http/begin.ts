@@ -1,5 +1,6 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { within } from "../../platform/within.ts";
 import type { Call } from "./route.ts";
 
 /** Longer than it takes to look up a job and reject an unauthorized reader. */
@@ -20,10 +21,7 @@ export async function begin<T>(
     iterator.return?.().catch(deps.onBug);
   };
   caller.signal.addEventListener("abort", end, { once: true });
-  const { promise: silence, resolve } = Promise.withResolvers<null>();
-  const cancel = deps.platform.timers.after(REJECTED_WITHIN_MILLIS, () => resolve(null));
-  const early = await Promise.race([first, silence]);
-  cancel();
+  const early = await within(deps.platform.timers, REJECTED_WITHIN_MILLIS, first);
   if (caller.signal.aborted) end();
   if (early?.done !== false || early.value.ok) return ok(resumed(first, iterator));
   end();

@@ -1,4 +1,5 @@
 import type { Timers } from "../../platform/timers.ts";
+import { within } from "../../platform/within.ts";
 
 const BEAT_MILLIS = 10_000;
 /**
@@ -13,10 +14,7 @@ export async function* withBeats(
 ): AsyncGenerator<string> {
   try {
     for (let next = events.next(); ; ) {
-      const { promise: silence, resolve } = Promise.withResolvers<null>();
-      const cancel = timers.after(BEAT_MILLIS, () => resolve(null));
-      const event = await Promise.race([next, silence]);
-      cancel();
+      const event = await within(timers, BEAT_MILLIS, next);
       if (event?.done === true) return;
       yield event === null ? BEAT : event.value;
       if (event !== null) next = events.next();

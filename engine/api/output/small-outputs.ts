@@ -4,6 +4,7 @@ import { unpackOutput } from "../../blobs/formats/output-pack.ts";
 import { areBlocksIntact, BLOCK_BYTES, PackReader } from "../../blobs/formats/pack.ts";
 import { type Holder, OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { JobId } from "../../model/ids.ts";
+import { within } from "../../platform/within.ts";
 import { blobSource, isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import type { Attempt } from "../../state/cluster-state.ts";
@@ -54,10 +55,7 @@ export async function withSmallOutputs(
       for (const [index, located] of some.entries()) await add(located, packs[index]);
     }
   });
-  await new Promise((resolve, reject) => {
-    const cancel = context.platform.timers.after(READ_MILLIS_MAX, () => resolve(null));
-    void Promise.all(reads).then(resolve, reject).finally(cancel);
-  });
+  await within(context.platform.timers, READ_MILLIS_MAX, Promise.all(reads));
   return elements.map((element) => {
     const chunks = outputs.get(element.job?.id ?? "");
     return chunks === undefined ? element : { ...element, output: { chunks } };

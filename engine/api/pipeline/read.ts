@@ -1,6 +1,7 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { UNKNOWN_AGE_MILLIS } from "../../model/unknown-age.ts";
+import { within } from "../../platform/within.ts";
 import { outranks } from "../../security/identity.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { authorizeCaller } from "./authorize-caller.ts";
@@ -79,13 +80,7 @@ function rejectOutdated({ replica, platform, nodeId }: ApiContext, caller: Calle
 async function ageOfState(context: ApiContext): Promise<number> {
   const known = context.digests.ageMillis();
   if (known !== null && known < CONFIRMED_MILLIS) return known;
-  await new Promise<void>((resolve) => {
-    const cancel = context.platform.timers.after(CONFIRM_WAIT_MILLIS, resolve);
-    void barrier(context).then(() => {
-      cancel();
-      resolve();
-    });
-  });
+  await within(context.platform.timers, CONFIRM_WAIT_MILLIS, barrier(context));
   return context.digests.ageMillis() ?? UNKNOWN_AGE_MILLIS;
 }
 
