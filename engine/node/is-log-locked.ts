@@ -1,6 +1,7 @@
-import { closeSync, openSync } from "node:fs";
+import { openSync } from "node:fs";
 import { orNull } from "../lib/result.ts";
 import { nodeFiles } from "../storage/node-files.ts";
+import { closing } from "../storage/small-files/closing.ts";
 import { hasRecordLock } from "../task-host/libc.ts";
 
 /**
@@ -12,9 +13,6 @@ export function isLogLocked(directory: string): boolean {
   if (process.platform !== "linux") return false;
   const fd = orNull(() => openSync(nodeFiles(directory).log, "r+"));
   if (fd === null) return false;
-  try {
-    return hasRecordLock(fd);
-  } finally {
-    closeSync(fd);
-  }
+  using _file = closing(fd);
+  return hasRecordLock(fd);
 }

@@ -1,5 +1,6 @@
-import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { fstatSync, openSync, readSync } from "node:fs";
 import { unlessMissing } from "../lib/missing-file.ts";
+import { closing } from "./small-files/closing.ts";
 
 /**
  * SQLite silently treats the first bad frame of a WAL as its end. But every transaction is synced
@@ -19,12 +20,9 @@ export const FRAME_BYTES = FRAME_HEADER_BYTES + PAGE_BYTES;
 export function countDurableFrames(walPath: string): number {
   const fd = unlessMissing(() => openSync(walPath, "r"));
   if (fd === null) return 0;
-  try {
-    const count = Math.floor((fstatSync(fd).size - WAL_HEADER_BYTES) / FRAME_BYTES);
-    return count < 1 ? 0 : lastProvenFrame(fd, count);
-  } finally {
-    closeSync(fd);
-  }
+  using _file = closing(fd);
+  const count = Math.floor((fstatSync(fd).size - WAL_HEADER_BYTES) / FRAME_BYTES);
+  return count < 1 ? 0 : lastProvenFrame(fd, count);
 }
 
 function lastProvenFrame(fd: number, count: number): number {

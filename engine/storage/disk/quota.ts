@@ -1,5 +1,6 @@
-import { closeSync, fstatSync, openSync, statfsSync, statSync } from "node:fs";
+import { fstatSync, openSync, statfsSync, statSync } from "node:fs";
 import { orNull } from "../../lib/result.ts";
+import { closing } from "../small-files/closing.ts";
 import { tryReadFile } from "../small-files/try-read-file.ts";
 import { enforcesQuota, getQuota, ioctl, type QuotaKind } from "./disk-calls.ts";
 
@@ -136,9 +137,6 @@ const isBtrfs = (directory: string): boolean =>
 function withDirectory<T>(directory: string, use: (fd: number) => T): T | null {
   const fd = orNull(() => openSync(directory, "r"));
   if (fd === null) return null;
-  try {
-    return use(fd);
-  } finally {
-    closeSync(fd);
-  }
+  using _file = closing(fd);
+  return use(fd);
 }

@@ -25,6 +25,7 @@ import { setImmediate } from "node:timers/promises";
 import { ignoreMissing } from "../../lib/missing-file.ts";
 import { orNull, succeeds } from "../../lib/result.ts";
 import { privateName } from "../../model/notes/private-names.ts";
+import { closing } from "../../storage/small-files/closing.ts";
 
 /** A path or an archive that the job supplied is invalid, so a retry would also fail. */
 export class JobPathError extends Error {}
@@ -372,16 +373,13 @@ function grantAccess(entry: Buffer): boolean {
   const fd = orNull(() => openSync(entry, OPEN_ENTRY));
   // An entry that has vanished is not unreadable.
   if (fd === null) return true;
-  try {
-    const stats = fstatSync(fd);
-    if (stats.isSymbolicLink()) return true;
-    const [self, needed] = [`/proc/self/fd/${fd}`, stats.isDirectory() ? R_OK | X_OK : R_OK];
-    if (canAccess(self, needed)) return true;
-    orNull(() => chmodSync(self, (stats.mode & 0o777) | (needed << OWNER_BITS_SHIFT)));
-    return canAccess(self, needed);
-  } finally {
-    closeSync(fd);
-  }
+  using _file = closing(fd);
+  const stats = fstatSync(fd);
+  if (stats.isSymbolicLink()) return true;
+  const [self, needed] = [`/proc/self/fd/${fd}`, stats.isDirectory() ? R_OK | X_OK : R_OK];
+  if (canAccess(self, needed)) return true;
+  orNull(() => chmodSync(self, (stats.mode & 0o777) | (needed << OWNER_BITS_SHIFT)));
+  return canAccess(self, needed);
 }
 
 const canAccess = (path: string, mode: number): boolean => succeeds(() => accessSync(path, mode));

@@ -3,6 +3,7 @@ import { closeSync, fstatSync, futimesSync, readSync, unlinkSync, writeFileSync 
 import { succeeds } from "../../lib/result.ts";
 import { lackOfSpace } from "../../model/blobs/store-limits.ts";
 import { measureFreeBytes } from "../../storage/disk/free-space.ts";
+import { closing } from "../../storage/small-files/closing.ts";
 import {
   type Cause,
   FILES_MAX,
@@ -119,11 +120,8 @@ async function copyEntry(copy: Copy, entry: Entry): Promise<Omission | null> {
   if (total.files >= FILES_MAX) return "count";
   const source = entry.open();
   if (source === null) return "unreadable";
-  try {
-    return await copyFile(copy, entry, source);
-  } finally {
-    closeSync(source);
-  }
+  using _file = closing(source);
+  return await copyFile(copy, entry, source);
 }
 
 function isBelow(path: string, directories: ReadonlySet<string>): boolean {
