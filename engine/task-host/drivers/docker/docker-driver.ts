@@ -171,22 +171,13 @@ export class DockerDriver implements TaskDriver {
     this.#names.set(launch.attemptId, name);
     const wasDaemonDown = before.isOfAnotherBoot || this.#missed.has(launch.attemptId);
     try {
-      const connected = await this.#connect();
-      if (!connected.ok) throw new Error(connected.error);
+      const docker = await this.#connectOrThrow();
       const ofHost = `nl.host=${this.#host.hostKey}`;
-      if (launch.array)
-        await killWarmContainers(connected.value, ofHost, (one) => this.#warm.isOwn(one));
-      const container = connected.value.getContainer(name);
-      const life = () => this.#watch.life(connected.value);
-      const files = new TaskFiles(connected.value, this.#host.hostKey, launch);
-      const task = await adoptContainer({
-        docker: connected.value,
-        container,
-        life,
-        launch,
-        before,
-        wasDaemonDown,
-      });
+      if (launch.array) await killWarmContainers(docker, ofHost, (one) => this.#warm.isOwn(one));
+      const container = docker.getContainer(name);
+      const life = () => this.#watch.life(docker);
+      const files = new TaskFiles(docker, this.#host.hostKey, launch);
+      const task = await adoptContainer({ docker, container, life, launch, before, wasDaemonDown });
       if (task !== null) return returningFiles(task, files);
       await files.takeBack();
       return null;
@@ -205,11 +196,8 @@ export class DockerDriver implements TaskDriver {
 
   /** Kills and removes the container of any host's task. Throws unless it is certain to be deleted. */
   async destroy(task: Pick<TaskLaunch, "clusterId" | "attemptId">): Promise<void> {
-    const connected = await this.#connect();
-    if (!connected.ok) throw new Error(connected.error);
-    const removal = connected.value
-      .getContainer(containerName(task))
-      .remove({ force: true, v: true });
+    const docker = await this.#connectOrThrow();
+    const removal = docker.getContainer(containerName(task)).remove({ force: true, v: true });
     await unlessAborted(AbortSignal.timeout(TRIAL_MILLIS), removal).catch((error: unknown) => {
       if (httpStatus(error) !== 404) throw error;
     });
@@ -217,9 +205,8 @@ export class DockerDriver implements TaskDriver {
 
   /** Likewise for every reused container of a node, because none is named after its element. */
   async destroyReused(nodeKey: string): Promise<void> {
-    const connected = await this.#connect();
-    if (!connected.ok) throw new Error(connected.error);
-    const removal = killWarmContainers(connected.value, `nl.node=${nodeKey}`);
+    const docker = await this.#connectOrThrow();
+    const removal = killWarmContainers(docker, `nl.node=${nodeKey}`);
     await unlessAborted(AbortSignal.timeout(TRIAL_MILLIS), removal);
   }
 
@@ -471,6 +458,12 @@ export class DockerDriver implements TaskDriver {
     this.#docker = new Docker({ ...address.value, headers: { Connection: "close" } });
     if (host !== undefined) process.env["DOCKER_HOST"] = host;
     return ok(this.#docker);
+  }
+
+  async #connectOrThrow(): Promise<Dockerode> {
+    const connected = await this.#connect();
+    if (!connected.ok) throw new Error(connected.error);
+    return connected.value;
   }
 }
 

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Duplex } from "node:stream";
+import { firstOf, whenEmitted } from "../../../lib/first-of.ts";
 import type { RunningTask, TaskLaunch } from "../task-driver.ts";
 
 /**
@@ -59,11 +60,4 @@ export const wasInputCut = ({ spec, directory }: TaskLaunch): boolean =>
 
 /** Also resolves when the stream closes; nothing more is written then. */
 const drained = (stream: NodeJS.EventEmitter): Promise<void> =>
-  new Promise((resolve) => {
-    const events = ["drain", "close", "error"];
-    const finish = (): void => {
-      for (const event of events) stream.off(event, finish);
-      resolve();
-    };
-    for (const event of events) stream.on(event, finish);
-  });
+  firstOf(...["drain", "close", "error"].map((event) => whenEmitted(stream, event)));
