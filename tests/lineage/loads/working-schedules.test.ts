@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { FRIDAYS } from "./calendar.ts";
 import { type Exit, LoadCluster, type Task } from "./load-cluster.ts";
 
@@ -216,3 +216,25 @@ test.each(Object.entries(EXAMPLES))(
     expect(after).toEqual(before);
   },
 );
+
+test("the guide's stock loads the file of each day that passed during an outage", async () => {
+  const dates: (string | undefined)[] = [];
+  const cluster = new LoadCluster({
+    seed: 1,
+    level: FEATURE_LEVEL,
+    startAt: Date.parse("2027-03-25T12:00:00Z"),
+    settings: {},
+    run: ({ name, env }) => {
+      if (name === "load") dates.push(env["NL_SCHEDULED_DATE"]);
+      return { exitCode: 0 };
+    },
+    listItems: () => [],
+    onMessage: () => {},
+  });
+  await cluster.apply("stock", fromGuide("incremental", "stock"));
+
+  cluster.nl.wait(Date.parse("2027-03-29T04:00:00Z") - cluster.nl.now);
+  cluster.settle();
+
+  expect(dates).toEqual(["2027-03-26", "2027-03-29"]);
+});
