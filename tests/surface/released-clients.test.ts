@@ -9,6 +9,7 @@ import * as fifth from "./client-1.1.0.ts";
 import * as sixth from "./client-1.2.0.ts";
 import * as seventh from "./client-1.3.0.ts";
 import * as eighth from "./client-1.4.0.ts";
+import * as ninth from "./client-1.5.0.ts";
 import * as second from "./client-a5f305d4.ts";
 import * as third from "./client-e7a266bd.ts";
 
@@ -154,5 +155,20 @@ test("a program written against the client of 1.4.0 keeps working", async () => 
     personal: true,
     vote: "not_found",
     listsOthers: true,
+  });
+});
+
+test("a program written against the client of 1.5.0 keeps working", async () => {
+  expect(await ninth.undoPause(options)).toEqual({
+    changesPause: true,
+    states: ["paused", "new"],
+    doneFrom: "22:00",
+    accept: "empty-retry,held-cursor",
+    owedRuns: [],
+  });
+  expect(await ninth.declareResumes(options)).toEqual({
+    memoryWarning: undefined,
+    resumes: true,
+    attempts: [],
   });
 });
