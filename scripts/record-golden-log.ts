@@ -3,6 +3,7 @@ import {
   CARRY_LEVEL,
   FLOWS_LEVEL,
   LINEAGE_LEVEL,
+  OUTCOMES_LEVEL,
   SUCCESS_LEVEL,
   TEAMS_LEVEL,
   V1_LEVEL,
@@ -25,6 +26,7 @@ import { LEVEL_8_GENERATORS } from "../tests/golden/logs/random-level-8-commands
 import { LEVEL_9_GENERATORS } from "../tests/golden/logs/random-level-9-commands.ts";
 import { LEVEL_10_GENERATORS, userFor } from "../tests/golden/logs/random-level-10-commands.ts";
 import { LEVEL_11_GENERATORS } from "../tests/golden/logs/random-level-11-commands.ts";
+import { LEVEL_12_GENERATORS } from "../tests/golden/logs/random-level-12-commands.ts";
 import { PIPELINE_GENERATORS } from "../tests/golden/logs/random-pipeline-commands.ts";
 import { STORE_GENERATORS } from "../tests/golden/logs/random-store-commands.ts";
 import { TEAM_GENERATORS } from "../tests/golden/logs/random-team-commands.ts";
@@ -33,8 +35,18 @@ import { V1_JOB_GENERATORS } from "../tests/golden/logs/random-v1-job-commands.t
 import { LEVEL_11_NODES } from "../tests/golden/logs/scenarios/level-11-nodes.ts";
 import { LEVEL_11_RUNS } from "../tests/golden/logs/scenarios/level-11-runs.ts";
 import { LEVEL_11_SCHEDULES } from "../tests/golden/logs/scenarios/level-11-schedules.ts";
+import { LEVEL_12_ALERTS } from "../tests/golden/logs/scenarios/level-12-alerts.ts";
+import { LEVEL_12_ATTEMPTS } from "../tests/golden/logs/scenarios/level-12-attempts.ts";
+import { LEVEL_12_DEFERRAL } from "../tests/golden/logs/scenarios/level-12-deferral.ts";
+import { riseToLevel12 } from "../tests/golden/logs/scenarios/level-12-rise.ts";
+import { LEVEL_12_RUNS } from "../tests/golden/logs/scenarios/level-12-runs.ts";
 import { leaveRecords, RARE_CASES } from "../tests/golden/logs/scenarios/rare-cases.ts";
-import { OWNER, type Recorder, resetNodes } from "../tests/golden/logs/scenarios/scenario.ts";
+import {
+  OWNER,
+  type Recorder,
+  type Rise,
+  resetNodes,
+} from "../tests/golden/logs/scenarios/scenario.ts";
 import { SimRandom } from "../tests/sim/world/sim-random.ts";
 import { reject } from "./command-line.ts";
 
@@ -43,10 +55,11 @@ import { reject } from "./command-line.ts";
  * log passes through the earlier levels, so that it also has their records and each upgrade.
  */
 
-const EARLIER_LEVEL_ENTRIES = 400;
+const EARLIER_LEVEL_ENTRIES = 200;
 /** The log continues beyond the minimum until it covers the level. */
-const ENTRIES_MIN = 7_000;
-const ENTRIES_MAX = 14_000;
+const ENTRIES_MIN = 6_000;
+/** The default tier replays the newest log, so another seed is better than a longer log. */
+const ENTRIES_MAX = 7_000;
 /** Beyond the minimum, short-lived records are created again at this interval. */
 const RENEWAL_ENTRIES = 250;
 /** Any change of a rule changes the random commands, which can then miss a rare case. */
@@ -65,8 +78,19 @@ const generators = [
   { level: TEAMS_LEVEL, rows: [TEAM_GENERATORS, LEVEL_9_GENERATORS] },
   { level: CARRY_LEVEL, rows: [LEVEL_10_GENERATORS] },
   { level: SUCCESS_LEVEL, rows: [LEVEL_11_GENERATORS] },
+  { level: OUTCOMES_LEVEL, rows: [LEVEL_12_GENERATORS] },
 ].map(({ level, rows }) => ({ level, weighted: rows.flat().flatMap(repeatByWeight) }));
-const scenarios = [resetNodes, ...LEVEL_11_RUNS, ...LEVEL_11_SCHEDULES, ...LEVEL_11_NODES];
+const scenarios = [
+  resetNodes,
+  ...LEVEL_11_RUNS,
+  ...LEVEL_11_SCHEDULES,
+  ...LEVEL_12_RUNS,
+  ...LEVEL_12_ALERTS,
+  ...LEVEL_12_DEFERRAL,
+  ...LEVEL_12_ATTEMPTS,
+  ...LEVEL_11_NODES,
+];
+const rises: Readonly<Record<number, Rise>> = { [OUTCOMES_LEVEL]: riseToLevel12 };
 
 for (let seed = featureLevel; seed < featureLevel + SEEDS_MAX; seed++) {
   const log = recordLog(new SimRandom(seed, "golden log"));
@@ -101,7 +125,10 @@ function recordLog(random: SimRandom): Result<GoldenLog, readonly string[]> {
 
   while (state.featureLevel < featureLevel) {
     for (let i = 0; i < EARLIER_LEVEL_ENTRIES; i++) sendRandom(recorder);
-    upgrade(recorder, state.featureLevel + 1);
+    const level = state.featureLevel + 1;
+    const afterRise = rises[level]?.(recorder);
+    upgrade(recorder, level);
+    afterRise?.();
   }
   for (const scenario of scenarios) scenario(recorder);
   while (entries.length < ENTRIES_MIN) sendRandom(recorder);

@@ -117,13 +117,41 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
     ...fields("run-history", ["changeCount"]),
     ...fields("backfill", ["empty", "held", "exceptions"]),
   ],
+  12: [
+    ...remarks(["resumed-leftovers", "omitted-leftovers", "earlier-files", "touched-files"]),
+    ...["missed", "refused", "failing", "leftovers"].map((kind) => `new incident ${kind}`),
+    ...["missed", "refused", "leftovers"].map((kind) => `adopted incident ${kind}`),
+    ...["missed", "refused", "failing", "no_success_for", "running_for"].map(
+      (kind) => `alert ${kind}`,
+    ),
+    "diverged alert",
+    "rejection runs-queued",
+    ...fields("note-absence", ["awaited", "holdsFirstSteps"]),
+    ...fields("fire-schedule", ["delayedAfter"]),
+    ...fields("job", ["failedMachines"]),
+    ...fields("attempt", ["fileReport", "limits", "isBound", "killedProcesses"]),
+    ...fields("schedule", ["accept", "doneFrom", "deferred", "absence", "delayedAfter"]),
+    ...fields("schedule-change", ["changesPause"]),
+    ...fields("schedule-health", ["incidents", "reviewedIndex", "starved"]),
+    ...fields("scheduled-run", ["heldBy", "standing", "hadAdvanced"]),
+  ],
 };
 
 /** The level from which a case is no longer written. The logs of earlier levels have it. */
-const RETIRED_FROM: Readonly<Record<string, number>> = {
-  "record unstarted-run": 9,
-  "field schedule-health.succeededFor": 9,
-  "field schedule.withOwnValues": 9,
+const RETIRED_FROM: Readonly<Record<number, readonly string[]>> = {
+  9: [
+    "record unstarted-run",
+    ...fields("schedule-health", ["succeededFor"]),
+    ...fields("schedule", ["withOwnValues"]),
+  ],
+  12: [
+    "command review-alerts",
+    "work held by an excepted need",
+    ...remarks(["unchanged-files", "resumed-files", "unfollowed-link", "unmatched-artifacts"]),
+    ...remarks(["moved-files", "passed-files", "quiet-need", "failed-need"]),
+    ...fields("review-alerts", ["deadlines"]),
+    ...fields("schedule-health", ["deadlineDayFrom", "heldWork"]),
+  ],
 };
 
 /** What a golden log has exercised. A command counts only if it had an effect at the log's level. */
@@ -154,16 +182,16 @@ export class LogCoverage {
   missing(last: ClusterView): readonly string[] {
     const isKnown = ({ level }: { readonly level: number }): boolean => level <= this.#level;
     const commands = Object.values(COMMANDS).filter(isKnown);
-    const cases = Object.entries(CASES).filter(([level]) => isKnown({ level: Number(level) }));
-    const required = [
-      ...commands.map(({ kind }) => `command ${kind}`),
-      ...cases.flatMap(([, names]) => names),
-    ];
+    const upToLevel = (cases: typeof CASES): readonly string[] =>
+      Object.entries(cases).flatMap(([level, names]) =>
+        Number(level) <= this.#level ? names : [],
+      );
+    const required = [...commands.map(({ kind }) => `command ${kind}`), ...upToLevel(CASES)];
     const absent = RECORD_KINDS.filter((kind) => isKnown(kind) && last.records(kind).size === 0);
     return [
       ...required.filter((name) => !this.#reached.has(name)),
       ...absent.map(({ name }) => `record ${name}`),
-    ].filter((name) => this.#level < (RETIRED_FROM[name] ?? Number.POSITIVE_INFINITY));
+    ].filter((name) => !upToLevel(RETIRED_FROM).includes(name));
   }
 }
 

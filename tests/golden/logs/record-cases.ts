@@ -48,7 +48,13 @@ export const RECORD_CASES: Readonly<Record<string, Describe>> = Object.fromEntri
   casesOf(CREDENTIAL, (credential) => ({
     [credential.revoked ? "used invitation" : "unused invitation"]: isInvitation(credential),
   })),
-  casesOf(SCHEDULE_HEALTH, ({ alerts, failedRuns = [] }) => ({
+  casesOf(SCHEDULE_HEALTH, ({ alerts, failedRuns = [], incidents = [] }) => ({
+    ...Object.fromEntries(
+      incidents.map(({ kind, index }) => [
+        `${index === 0 ? "adopted" : "new"} incident ${kind}`,
+        true,
+      ]),
+    ),
     ...Object.fromEntries(alerts.map(({ kind }) => [`alert ${kind}`, true])),
     "alert for a run that has lost its node": alerts.some(({ detail }) =>
       detail.includes("has lost its node"),
@@ -57,6 +63,7 @@ export const RECORD_CASES: Readonly<Record<string, Describe>> = Object.fromEntri
       failedRuns.length > 1 && alerts.some(({ kind }) => kind === "failing"),
   })),
   casesOf(NODE_HEALTH, ({ alerts }) => ({
+    "diverged alert": alerts.some(({ kind }) => kind === "diverged"),
     "clock alert": alerts.some(({ kind }) => kind === "clock"),
   })),
 ]);

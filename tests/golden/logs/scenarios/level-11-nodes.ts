@@ -4,11 +4,12 @@ import { HOST_LABEL } from "../../../../engine/model/constraints.ts";
 import type { NodeId } from "../../../../engine/model/ids.ts";
 import { LIMITS } from "../../../../engine/model/limits.ts";
 import { machineIdLabels } from "../../../../engine/model/node/machine-id.ts";
+import { lesser } from "../../../../engine/model/restricted.ts";
 import { BLOB } from "../../../../engine/state/blobs/blob.ts";
 import type { RegisterNode } from "../../../../engine/state/command.ts";
 import { exemptionFor } from "../../../../engine/state/nodes/lease-exemption.ts";
 import { AT_DESK } from "../../../../engine/state/testing/personal-worker.ts";
-import { node, nodeInfo } from "../../../../engine/state/testing/test-cluster.ts";
+import { node, nodeInfo, specWith } from "../../../../engine/state/testing/test-cluster.ts";
 import { recordBlobs } from "../random-store-commands.ts";
 import {
   assign,
@@ -55,10 +56,15 @@ function register(log: Recorder, id: NodeId | undefined, change: Partial<Registe
   return nodeId;
 }
 
+/** The servers then have the lease exemption. */
+export const shareMachine: Scenario = (log) => {
+  for (const id of SERVERS) register(log, id, onMachine("first"));
+};
+
 const addWorkers: Scenario = (log) => {
   const { state } = log.cluster;
   const isExempt = (): boolean => exemptionFor(state, node(1)).isExempt;
-  for (const id of SERVERS) register(log, id, onMachine("first"));
+  shareMachine(log);
   register(log, join(log, "worker"), onMachine("second"));
   assert(isExempt(), "a worker on another machine leaves the exemption");
   const moving = register(log, join(log, "worker"), onMachine("first"));
@@ -100,6 +106,8 @@ const usePersonalWorker: Scenario = (log) => {
   for (const job of [foreign, submit(log, {}, "hal")]) {
     assert(!assign(log, job, nodeId), "a personal worker gets only its owner's jobs with here");
   }
+  const marked = submit(log, lesser(specWith(AT_DESK)), "hal");
+  assert(!assign(log, marked, nodeId), "a personal worker gets no job of a lesser credential");
 
   const blob = { id: packBlob("f".repeat(64)), content: "output", sizeBytes: 100 } as const;
   for (const [job, holder] of [

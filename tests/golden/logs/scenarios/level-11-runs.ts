@@ -1,6 +1,4 @@
 import { assert } from "../../../../engine/lib/assert.ts";
-import { hereNote } from "../../../../engine/model/legacy/names-in-note.ts";
-import { backgroundNote } from "../../../../engine/model/notes/background-note.ts";
 import { NOTIFICATION } from "../../../../engine/state/notifications/notification.ts";
 import { node, specWith } from "../../../../engine/state/testing/test-cluster.ts";
 import {
@@ -8,12 +6,15 @@ import {
   CARRY,
   EMPTY,
   FAILED,
+  HERE,
+  NOTIFY,
+  PAIR,
   POLL,
   RETRY,
   RecordedSchedule,
   step,
 } from "./recorded-schedule.ts";
-import { DAY, HOUR, resetNodes, runAttempt, type Scenario } from "./scenario.ts";
+import { DAY, HOUR, RUNNING, resetNodes, runAttempt, type Scenario } from "./scenario.ts";
 
 const leaveOutSteps: Scenario = (log) => {
   const array = { count: 0, maxParallel: 0, items: [], only: [], itemsFrom: "list" };
@@ -43,14 +44,15 @@ const leaveOutSteps: Scenario = (log) => {
 
 const holdWork: Scenario = (log) => {
   const polls = [step("orders", { ...POLL, ...CARRY }), step("prices", POLL)];
-  const notify = [{ to: "command", when: "failure", secret: "" }] as const;
-  const jobs = [...polls, step("load", { ...after("orders", "prices"), notify })];
+  const jobs = [...polls, step("load", { ...after("orders", "prices"), ...NOTIFY })];
   const schedule = new RecordedSchedule(log, "held", { jobs, remindMillis: HOUR });
   schedule.run({ prices: [EMPTY] });
-  // The grace period, the alert, no reminder yet, and a reminder.
-  for (const millis of [DAY, HOUR, HOUR / 2, HOUR / 2]) {
+  log.cluster.wait(DAY);
+  schedule.run({ prices: [EMPTY] });
+  // The alert, no reminder yet, and a reminder.
+  for (const millis of [0, HOUR / 2, HOUR / 2]) {
     log.cluster.wait(millis);
-    log.send({ kind: "review-alerts", names: ["held"] });
+    schedule.reviewAlerts();
   }
   assert(schedule.hasAlert("stuck"), "held work raises an alert");
   schedule.run();
@@ -93,50 +95,6 @@ const moveCursor: Scenario = (log) => {
   const exceptions = { skipped: [second + 1], repeated: [second] };
   for (const at of [second, second + 1])
     schedule.backfill(at, { extract: [EMPTY] }, { exceptions });
-};
-
-const HERE = { here: "/srv", machine: "a,b", driver: "plain", artifacts: ["*.csv"] } as const;
-const RUNNING = { phase: "running", end: null, exitCode: null, finishedAt: null } as const;
-const PAIR = { array: { count: 2, maxParallel: 0, items: [], only: [], itemsFrom: "" } };
-
-const noteFilesAndProcesses: Scenario = (log) => {
-  const schedule = new RecordedSchedule(log, "noted", {
-    jobs: [step("dump", { ...HERE, ...CARRY })],
-  });
-  const files = (["touched", "link", "resumed", "unmatched"] as const).map((kind) =>
-    hereNote(kind, ["a.csv"], 1),
-  );
-  const detail = [...files, backgroundNote(["gzip"])].join("; ");
-  schedule.run({ dump: [{ detail, carriedResult: "10" }] });
-  schedule.run();
-};
-
-const missFiles: Scenario = (log) => {
-  const touched = { detail: hereNote("touched", ["a.csv"], 1) };
-  const jobs = [
-    step("fetch", { ...HERE, ...RETRY }),
-    step("load", { ...after("fetch"), ...CARRY }),
-  ];
-  const schedule = new RecordedSchedule(log, "unchanged", { jobs });
-  schedule.run({ fetch: [FAILED, touched] });
-  schedule.run({ load: [FAILED] });
-  schedule.run({ fetch: [touched] });
-  assert(schedule.hasAlert("leftovers"), "a cursor that passes unchanged files raises an alert");
-
-  const older = { fetch: [{ detail: hereNote("older", ["a.csv"], 1) }] };
-  schedule.run();
-  schedule.rerun(older);
-  assert(!schedule.hasAlert("leftovers"), "the rerun of a success lacks no files");
-  schedule.run({ load: [FAILED] });
-  schedule.rerun(older);
-  assert(schedule.hasAlert("leftovers"), "the rerun of a failure may lack files");
-  schedule.run(older, { cause: "asked", previousResult: "1" });
-  assert(schedule.hasAlert("leftovers"), "a run from an earlier cursor may lack files");
-
-  schedule.put({ jobs: [step("fetch", { ...HERE, ...RETRY, ...PAIR })] });
-  schedule.fire();
-  for (const exit of [touched, FAILED, {}]) runAttempt(log, schedule.readyJob, exit);
-  assert(!schedule.hasAlert("leftovers"), "a retry casts no doubt on another element's files");
 };
 
 const interruptRuns: Scenario = (log) => {
@@ -191,8 +149,6 @@ export const LEVEL_11_RUNS: readonly Scenario[] = [
   holdWork,
   repeatRuns,
   moveCursor,
-  noteFilesAndProcesses,
-  missFiles,
   interruptRuns,
   hang,
   requestApproval,

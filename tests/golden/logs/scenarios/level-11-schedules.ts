@@ -1,12 +1,11 @@
 import { assert } from "../../../../engine/lib/assert.ts";
 import { uploadBlob } from "../../../../engine/model/blobs/blob-id.ts";
-import type { UnixMillis } from "../../../../engine/model/ids.ts";
 import { LIMITS } from "../../../../engine/model/limits.ts";
 import { BLOB } from "../../../../engine/state/blobs/blob.ts";
 import { node } from "../../../../engine/state/testing/test-cluster.ts";
 import { recordBlobs } from "../random-store-commands.ts";
 import { EMPTY, FAILED, POLL, RecordedSchedule, step } from "./recorded-schedule.ts";
-import { DAY, HOUR, OWNER, type Scenario, submit } from "./scenario.ts";
+import { HOUR, OWNER, type Scenario, submit } from "./scenario.ts";
 
 const followPolls: Scenario = (log) => {
   const inbox = new RecordedSchedule(log, "inbox", { jobs: [step("poll", POLL)] });
@@ -34,51 +33,6 @@ const followPolls: Scenario = (log) => {
   const { id: schedule } = new RecordedSchedule(log, "unstarted").stored;
   summary.put({ needs: [schedule] });
   summary.fire({ needs: [{ schedule, at: null, isExcepted: false }] });
-};
-
-const passDeadlines: Scenario = (log) => {
-  const { cluster, send } = log;
-  const name = "daily-file";
-  const schedule = new RecordedSchedule(log, name, { jobs: [step("poll", POLL)], doneBy: "07:00" });
-  let from = cluster.now;
-  const isMissedAfter = (exits: readonly { readonly exitCode?: number }[]): boolean => {
-    cluster.wait(from + DAY - HOUR - cluster.now);
-    const dueDateFrom = cluster.now;
-    for (const exit of exits) schedule.run({ poll: [exit] });
-    cluster.wait(from + DAY - cluster.now);
-    const times = { at: cluster.now, from, workFrom: from, dueAt: schedule.stored.lastAt };
-    send({ kind: "review-alerts", names: [name], deadlines: [{ name, ...times, dueDateFrom }] });
-    from = times.at;
-    return schedule.hasAlert("done_by");
-  };
-  assert(!isMissedAfter([{}, FAILED, EMPTY]), "one failed poll does not miss a deadline");
-  assert(isMissedAfter([EMPTY]), "a day without work misses its deadline");
-  schedule.run();
-  assert(isMissedAfter([EMPTY]), "late work does not meet the next deadline");
-
-  const isMissedAfterEvening = (wasPolled: boolean): boolean => {
-    cluster.wait(8 * HOUR);
-    if (wasPolled) schedule.run({ poll: [EMPTY] });
-    schedule.run();
-    return isMissedAfter([EMPTY]);
-  };
-  for (let day = 0; day < 4; day++) assert(isMissedAfterEvening(true), "an unusual time is late");
-  assert(isMissedAfterEvening(false), "a rare poll needs more successes");
-  assert(!isMissedAfterEvening(true), "work at the usual time meets the next deadline");
-};
-
-const exceptNeed: Scenario = (log) => {
-  const { cluster, send } = log;
-  new RecordedSchedule(log, "workdays").run();
-  const report = new RecordedSchedule(log, "week-report", { needs: ["workdays"] });
-  for (const days of [1, 7]) {
-    cluster.wait(HOUR);
-    const needs = [{ schedule: "workdays", at: cluster.now, isExcepted: true }];
-    report.fire({ needs, nextAt: (cluster.now + days * DAY) as UnixMillis });
-    cluster.wait(DAY + HOUR);
-    send({ kind: "review-alerts", names: ["week-report"] });
-    assert(report.hasAlert("stuck") === (days === 7), "a holiday holds only a weekly run's work");
-  }
 };
 
 const needColleague: Scenario = (log) => {
@@ -147,11 +101,9 @@ const queueBehindAnchor: Scenario = (log) => {
   schedule.fire({ anchorId });
 };
 
-/** Needs, deadlines, recorded changes, upload lists and anchors. */
+/** Needs, recorded changes, upload lists and anchors. */
 export const LEVEL_11_SCHEDULES: readonly Scenario[] = [
   followPolls,
-  passDeadlines,
-  exceptNeed,
   needColleague,
   changeAndUndo,
   divideUploads,

@@ -1,7 +1,18 @@
+import { LIMITS } from "../../../../engine/model/limits.ts";
 import { node } from "../../../../engine/state/testing/test-cluster.ts";
 import { rerunFlowTwice } from "../random-level-8-commands.ts";
-import { after, FAILED, RETRY, RecordedSchedule, step } from "./recorded-schedule.ts";
-import { assign, HOUR, OWNER, type Scenario, submit } from "./scenario.ts";
+import { shareMachine } from "./level-11-nodes.ts";
+import { after, CARRY, FAILED, PAIR, RETRY, RecordedSchedule, step } from "./recorded-schedule.ts";
+import {
+  assign,
+  HOUR,
+  OWNER,
+  RUNNING,
+  resetNodes,
+  runAttempt,
+  type Scenario,
+  submit,
+} from "./scenario.ts";
 
 /** Leaves the first node ready for the jobs of the next scenarios. */
 const changeDrain: Scenario = ({ send }) => {
@@ -38,13 +49,47 @@ const rerunTwice: Scenario = (log) => {
   if (second !== null) log.send(second);
 };
 
+const loseAttempt: Scenario = (log) => {
+  const nodeId = node(2);
+  const { id } = runAttempt(log, submit(log, { lostAfterMillis: HOUR }), { ...RUNNING, nodeId });
+  log.send({ kind: "mark-node", nodeId, liveness: "lost" });
+  log.send({ kind: "lose-attempts", nodeId, attemptIds: [id] });
+};
+
+const changeDefaults: Scenario = ({ send }) => {
+  for (const lostAfterMillis of [HOUR, 0]) send({ kind: "set-job-defaults", lostAfterMillis });
+};
+
+const revokeToken: Scenario = ({ send }) => {
+  const terms = { role: "worker", lifetimeMillis: HOUR, uses: 1 } as const;
+  send({ kind: "create-join-token", tokenId: "revoked", secretHash: "ab12", ...terms });
+  send({ kind: "revoke-join-token", tokenId: "revoked" });
+};
+
+const expireHistory: Scenario = (log) => {
+  const schedule = new RecordedSchedule(log, "expired", { jobs: [step("extract", CARRY)] });
+  schedule.fire();
+  const jobIds = schedule.stored.running;
+  schedule.finish();
+  log.send({ kind: "pause-schedule", name: "expired", paused: true, mayChangeAny: true });
+  schedule.remove();
+  log.send({ kind: "collect-jobs", jobIds, rule: "request" });
+  log.cluster.wait(LIMITS.removedScheduleMillis);
+  log.send({ kind: "maintain-runs" });
+};
+
 /** The last state needs every record kind, and the random commands soon delete these. */
 export const leaveRecords: Scenario = (log) => {
   const { send } = log;
+  resetNodes(log);
+  shareMachine(log);
   send({ kind: "put-template", name: "kept", definition: "run: date" });
   send({ kind: "set-node-receiver", to: "command", format: "", secret: "" });
-  send({ kind: "set-resource", name: "dongle", changes: [{ node: "", amount: 1 }], replace: true });
+  const changes = [{ node: "", amount: 1 }];
+  send({ kind: "set-resource", name: "dongle", changes, replace: true, project: "lab" });
   assign(log, submit(log, { reserve: ["dongle=1"] }));
+  submit(log, { array: { ...PAIR.array, itemsHash: "b".repeat(64) } });
+  send({ kind: "set-quota", user: "kit", running: 2, jobs: 0, share: 0 });
   const receiver = { receiver: "kept", owner: `user/${OWNER}`, host: "chat.example" };
   send({
     kind: "record-delivery",
@@ -56,4 +101,15 @@ export const leaveRecords: Scenario = (log) => {
 };
 
 /** The cases of earlier levels that would take thousands of random commands. */
-export const RARE_CASES: readonly Scenario[] = [changeDrain, replaceRun, rerunTwice, leaveRecords];
+export const RARE_CASES: readonly Scenario[] = [
+  changeDrain,
+  resetNodes,
+  replaceRun,
+  rerunTwice,
+  loseAttempt,
+  resetNodes,
+  changeDefaults,
+  revokeToken,
+  expireHistory,
+  leaveRecords,
+];

@@ -1,11 +1,13 @@
 import { planRerun } from "../../../../engine/api/reruns/plan-rerun.ts";
+import { reviewSchedule } from "../../../../engine/leader/schedules/due-alerts.ts";
 import { assert } from "../../../../engine/lib/assert.ts";
+import { OUTCOMES_LEVEL } from "../../../../engine/model/feature-level.ts";
 import type { UnixMillis } from "../../../../engine/model/ids.ts";
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../../../engine/model/job-spec.ts";
-import { healthOf } from "../../../../engine/state/alerts/schedule-health.ts";
+import { healthOf, type ScheduleHealth } from "../../../../engine/state/alerts/schedule-health.ts";
 import type { Job } from "../../../../engine/state/cluster-state.ts";
-import type { AttemptReport } from "../../../../engine/state/command.ts";
+import type { AttemptReport, CommandBody } from "../../../../engine/state/command.ts";
 import { FLOW } from "../../../../engine/state/flows/flow.ts";
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
 import { runAt } from "../../../../engine/state/runs/read-runs.ts";
@@ -14,12 +16,14 @@ import { type BackfillPlan, WHOLE_RUNS } from "../../../../engine/state/schedule
 import type { FireSchedule } from "../../../../engine/state/schedules/fire-schedule.ts";
 import type { PutSchedule } from "../../../../engine/state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule } from "../../../../engine/state/schedules/schedule.ts";
+import type { TestCluster } from "../../../../engine/state/testing/test-cluster.ts";
 import { putNightly, scheduledJob } from "../../../../engine/state/testing/test-schedule.ts";
 import { mint } from "../random-job-commands.ts";
 import { firingFields } from "../random-v1-job-commands.ts";
 import { MINUTE, OWNER, type Recorder, runAttempt } from "./scenario.ts";
 
-type Definition = Partial<PutSchedule["order"]> & { readonly owner?: string };
+type Definition = Partial<PutSchedule["order"]> &
+  Partial<Pick<PutSchedule, "alert" | "paused">> & { readonly owner?: string };
 
 /** By step, how its attempts end. Any other attempt succeeds, with a new carried result. */
 type Exits = Readonly<Record<string, readonly Partial<AttemptReport>[]>>;
@@ -29,7 +33,17 @@ export const FAILED = { exitCode: 1 };
 
 export const POLL = { emptyOnExit: EMPTY.exitCode };
 export const CARRY = { carry: true, result: STDOUT_RESULT, resultFormat: "text" } as const;
+export const HERE = {
+  here: "/srv",
+  machine: "a,b",
+  driver: "plain",
+  artifacts: ["*.csv"],
+} as const;
+export const PAIR = { array: { count: 2, maxParallel: 0, items: [], only: [], itemsFrom: "" } };
+export const NOTIFY = { notify: [{ to: "command", when: "failure", secret: "" }] } as const;
 export const RETRY = { retries: { ...SPEC_DEFAULTS.retries, count: 1, backoffMillis: 0 } };
+
+export const ALERT_FAILING = { noSuccessForMillis: 0, runningForMillis: 0, alertFailing: true };
 
 export const step = (name: string, change: Partial<JobSpec> = {}) =>
   scheduledJob({ name, ...change });
@@ -37,6 +51,17 @@ export const step = (name: string, change: Partial<JobSpec> = {}) =>
 export const after = (...jobs: readonly string[]): Pick<JobSpec, "after"> => ({
   after: jobs.map((job) => ({ job, when: "success" })),
 });
+
+/** What the leader would propose now; null if the stored alerts are current. */
+export function alertReview(
+  { state: view, now }: TestCluster,
+  schedule: Schedule,
+): CommandBody | null {
+  if (view.featureLevel < OUTCOMES_LEVEL) return { kind: "review-alerts", names: [schedule.id] };
+  const health = healthOf(view, schedule.id, now);
+  const review = reviewSchedule({ view, schedule, health, now }, now);
+  return review && { kind: "set-alerts", reviews: [review], seenIndex: view.appliedIndex };
+}
 
 /** A schedule of a scenario, which also acts as the leader and the nodes. */
 export class RecordedSchedule {
@@ -68,13 +93,24 @@ export class RecordedSchedule {
     return job;
   }
 
-  hasAlert(kind: string): boolean {
-    const { state, now } = this.#log.cluster;
-    return healthOf(state, this.#name, now).alerts.some((alert) => alert.kind === kind);
+  get health(): ScheduleHealth {
+    return healthOf(this.#log.cluster.state, this.#name, this.#log.cluster.now);
   }
 
-  put({ owner = OWNER, ...order }: Definition = {}): void {
-    this.#log.send({ ...putNightly(order), name: this.#name, takeOver: true }, owner);
+  /** After the leader's next review. */
+  hasAlert(kind: string): boolean {
+    this.reviewAlerts();
+    return this.health.alerts.some((alert) => alert.kind === kind);
+  }
+
+  reviewAlerts(): void {
+    const command = alertReview(this.#log.cluster, this.stored);
+    if (command !== null) this.#log.send(command);
+  }
+
+  put({ owner = OWNER, alert, paused = null, ...order }: Definition = {}): void {
+    const settings = { name: this.#name, paused, takeOver: true, ...(alert && { alert }) };
+    this.#log.send({ ...putNightly(order), ...settings }, owner);
   }
 
   remove(): void {

@@ -2,7 +2,7 @@ import { assert } from "../../../../engine/lib/assert.ts";
 import type { NodeId } from "../../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import type { Attempt, Job } from "../../../../engine/state/cluster-state.ts";
-import type { AttemptReport, CommandBody } from "../../../../engine/state/command.ts";
+import type { Assignment, AttemptReport, CommandBody } from "../../../../engine/state/command.ts";
 import { grownMemoryOf } from "../../../../engine/state/jobs/attempts/grow-memory.ts";
 import { encodeSpec } from "../../../../engine/state/jobs/spec-codec.ts";
 import {
@@ -20,6 +20,9 @@ import { mint } from "../random-job-commands.ts";
  * reached those that `coverage.ts` cannot recognize in a single entry.
  */
 export type Scenario = (log: Recorder) => void;
+
+/** Prepares at the previous level, and returns what follows the rise. */
+export type Rise = (log: Recorder) => () => void;
 
 export type Recorder = {
   readonly random: SimRandom;
@@ -61,12 +64,29 @@ export function submit(log: Recorder, change: Partial<JobSpec>, user = OWNER): J
 }
 
 /** Undefined if the node does not get the job. */
-export function assign(log: Recorder, job: Job, nodeId: NodeId = node(1)): Attempt | undefined {
+export function assign(
+  log: Recorder,
+  job: Job,
+  nodeId: NodeId = node(1),
+  kind: Pick<Assignment, "isAhead" | "isBound"> = {},
+): Attempt | undefined {
   const { id: jobId, run, spec } = job;
   const next = { number: (run?.attempt ?? 0) + 1, cause: run?.cause ?? "first" } as const;
   const where = { nodeId, grownMemoryBytes: grownMemoryOf(spec) };
-  log.send({ kind: "assign-attempts", assignments: [{ jobId, ...next, ...where }] });
+  log.send({ kind: "assign-attempts", assignments: [{ jobId, ...next, ...where, ...kind }] });
   return log.cluster.state.liveAttempts(nodeId).find((attempt) => attempt.jobId === jobId);
+}
+
+/** The report of an attempt that has only started. */
+export const RUNNING = { phase: "running", end: null, exitCode: null, finishedAt: null } as const;
+
+export function endAttempt(
+  log: Recorder,
+  attempt: Attempt,
+  exit: Partial<AttemptReport> = {},
+): void {
+  const success = { finishedAt: log.cluster.now, end: "exited", exitCode: 0 } as const;
+  log.send({ kind: "report-attempts", reports: [reportOf(attempt, { ...success, ...exit })] });
 }
 
 /** Runs one attempt. By default, it succeeds on the first node. */
@@ -74,7 +94,6 @@ export function runAttempt(log: Recorder, job: Job, exit: Partial<AttemptReport>
   const startedAt = log.cluster.now;
   const attempt = assign(log, job, exit.nodeId);
   assert(attempt !== undefined, "the job of a scenario is assigned");
-  const success = { startedAt, finishedAt: log.cluster.now, end: "exited", exitCode: 0 } as const;
-  log.send({ kind: "report-attempts", reports: [reportOf(attempt, { ...success, ...exit })] });
+  endAttempt(log, attempt, { startedAt, ...exit });
   return attempt;
 }
