@@ -20,7 +20,7 @@ import { withinParallelLimits } from "./parallel-reruns.ts";
 import { changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
 import { hasFilter, jobsOfRun, type RunSelection, selectRun } from "./select/run-selection.ts";
-import type { Selected } from "./select/selection.ts";
+import { isSelection, type Selected } from "./select/selection.ts";
 import { withOwnValue } from "./submit/custom-flags.ts";
 import { parseSpec } from "./submit/spec-file.ts";
 import { pairs } from "./submit/spec-values.ts";
@@ -71,6 +71,8 @@ const RERUN = {
   selecting: ["failed"],
   selects: (invocation: Invocation) => ({
     deadLetters: invocation.isSet("failed"),
+    // A repair can be repeated, so a name covers the job and its reruns.
+    latestRuns: invocation.isSet("failed") && !isSelection(invocation),
     withElements: true,
   }),
   states: FINISHED_STATES,

@@ -344,17 +344,17 @@ describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
     expect(reruns.map(({ stderr }) => stderr.includes("earlier upload"))).toEqual([true, false]);
   });
 
-  test("nl map --attach prints all of a repaired map by name, and one array by id", async () => {
+  test("a map is repaired and printed by its name, and an id prints one array", async () => {
     const script = `test $1 != b || test -e ${FIXED}.map && echo "$1,1"`;
     const first = (
       await nl("map -d --here --name sweep -- sh -c", script, "sh", "{}", ":::", "a", "b", "c")
     ).stdout.trim();
     await nl("wait", first);
-    const stillFailed = (await nl("rerun -q --failed --wait", first)).stdout.trim();
+    await nl("rerun --failed --wait sweep");
     const broken = await nl("map --attach sweep");
     writeFileSync(`${FIXED}.map`, "");
 
-    const repair = (await nl("rerun -q --failed", stillFailed)).stdout.trim();
+    const repair = (await nl("rerun -q --failed sweep")).stdout.trim();
 
     expect(broken.stderr).toContain("1 of 3 failed");
     expect(await nl("map --attach sweep")).toMatchObject({ code: 0, stdout: "a,1\nb,1\nc,1\n" });
