@@ -429,3 +429,32 @@ test("a review by the rules of level 11 that arrives after the rise changes noth
 
   expect(cluster.messages).toEqual([]);
 });
+
+test.each([
+  ["its next time", []],
+  ["a user", [job(1)]],
+])("with overlap replace, a run that %s has cancelled is reported as %j", (cause, reported) => {
+  const cluster = new Reviewed({}, { overlap: "replace" });
+  cluster.fireAt(1);
+  cluster.begin(job(1));
+
+  if (cause === "a user") cluster.run({ kind: "cancel-job", jobId: job(1) });
+  else cluster.fireAt(2);
+  cluster.end(job(1), 143);
+
+  expect(cluster.reportedJobs).toEqual(reported);
+});
+
+test("a job that an outage has interrupted is stuck only at the time after the outage", () => {
+  const cluster = new Reviewed();
+  cluster.fireAt(1);
+  cluster.begin(job(1));
+  cluster.mark(1, "lost");
+
+  cluster.catchUp(2, 4);
+  cluster.reviewAt(4);
+  expect(cluster.messages).toEqual(["missed firing"]);
+  cluster.fireAndReview(5);
+
+  expect(cluster.messages).toContain("stuck firing");
+});

@@ -57,7 +57,7 @@ const RESOLUTIONS: Readonly<Record<AlertKind, (watched: Watched, alert: Alert) =
     done_by: (watched) => (watched.schedule.doneBy ? isDeadlineMet(watched) && SUCCEEDED : CHANGED),
     leftovers: (watched, alert) =>
       latest(watched, "succeeded") > incidentAt(watched, alert) &&
-      "a later run succeeded without such files",
+      `${SUCCEEDED} without such files`,
     keep: ({ health, now }) =>
       now - (health.keepAtRiskAt ?? 0) >= KEEP_ALERT_MILLIS &&
       "no kept run was at risk or deleted for a week",

@@ -38,17 +38,19 @@ export function jobWaits(view: ClusterView, schedule: Schedule, now: number): re
  */
 export function isStarved(applying: Applying, schedule: Schedule, command: FireSchedule): boolean {
   const { state, at } = applying;
-  const { cause, instant, jobIds } = command;
+  const { cause, instant, jobIds, missedAt } = command;
   if (state.featureLevel < OUTCOMES_LEVEL || cause !== "due" || jobIds.length === 0) return false;
   // The previous run has not had a whole period in which to start.
   if (pausedMillis(state, schedule.lastAt, at) > 0) return false;
   const waits = jobWaits(state, schedule, at);
   if (waits.some(({ kind }) => kind === "running")) return false;
   const isOwed = (schedule.absence?.owedSince ?? instant) < instant;
-  // The elements of a working array wait for a moment after each other.
+  const isLate = missedAt !== null || at - instant > schedule.jitterMillis + PICKUP_MILLIS_MAX;
+  // A job that has started waits for a moment after an outage, and so does an array between elements.
   const lacksNode = (job: Job): boolean =>
     job.submittedAt < instant &&
-    (!job.links?.elements || lastStartOf(state, job) === null || hasStoppedNode(state, job));
+    (lastStartOf(state, job) === null ||
+      (!isLate && (!job.links?.elements || hasStoppedNode(state, job))));
   return isOwed || waits.some(({ kind, job }) => kind === "node" && lacksNode(job));
 }
 

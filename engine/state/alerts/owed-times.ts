@@ -97,7 +97,7 @@ function behindRun(watched: Watched, { job }: JobWait): readonly OwedTime[] {
 }
 
 const AWAITED = {
-  node: "a node",
+  node: "a node, capacity or quota",
   approval: "approval",
   turn: "its concurrency key",
   held: "its release",
@@ -110,9 +110,8 @@ function owedByJob(watched: Watched, { job, kind }: JobWait, isIdle: boolean): O
   const ends = submittedWith(view, job).map((one) => (one !== job && one.run?.finishedAt) || 0);
   const since = Math.max(job.submittedAt, ...ends);
   const lost = lostNodeOf(view, job);
-  const cause = lost
-    ? `has lost its node ${lost}`
-    : `is waiting for ${AWAITED[kind as keyof typeof AWAITED]}`;
+  const awaited = AWAITED[kind as keyof typeof AWAITED];
+  const cause = lost ? `has lost its node ${lost}` : `is waiting for ${awaited}`;
   const detail = `the run of ${utcTime(at)} ${cause}; see: nl explain ${job.id}`;
   // A weekly run may wait for days by design.
   const isLate = watched.schedule.lastAt > job.submittedAt && isOverdue(watched, since);
@@ -150,7 +149,7 @@ function owedSinceStarved({ view, schedule, health }: Watched): readonly OwedTim
   if (starved === undefined || starved.at < watchedSince) return [];
   // With `catch_up: none`, nothing is left to start when the nodes return.
   if (runAt(view, schedule, schedule.lastAt)?.state === "missed") return [];
-  const detail = `no job has started since ${utcTime(starved.at)}, when a run was waiting for a node`;
+  const detail = `no job has started since ${utcTime(starved.at)}, when a run was waiting for ${AWAITED.node}`;
   return [{ at: starved.at, kind: "job", since: 0, isStuck: false, detail }];
 }
 

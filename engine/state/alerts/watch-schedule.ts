@@ -7,6 +7,7 @@ import type { Applying } from "../applying.ts";
 import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isSkipped } from "../flows/skip-step.ts";
+import { wasReplaced } from "../jobs/cancel-job.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import {
   noteFiringBefore12,
@@ -35,8 +36,8 @@ import { applyAlertChange } from "./set-alerts.ts";
 
 /** Stores the facts that only one entry shows. The leader derives the alerts from them. */
 
-type Misses = { readonly kind: Exclude<MissKind, "stuck">; readonly count: number };
-type Miss = Misses & Pick<Incident, "at" | "detail">;
+type Misses = { readonly kind: MissKind; readonly count: number };
+type Miss = Misses & Pick<Incident, "kind" | "at" | "detail">;
 
 /** Call after a schedule was created, changed, paused, resumed or removed. */
 export function noteScheduleChange(applying: Applying, name: string, before?: Schedule): void {
@@ -63,8 +64,8 @@ export function noteScheduleChange(applying: Applying, name: string, before?: Sc
 }
 
 /**
- * Call when a job has finished, after the record of its run was updated. Returns whether the rule
- * `failing` replaces the job's notifications.
+ * Call when a job has finished, after the record of its run was updated. Returns whether its
+ * failure needs no notification, because `failing` reports it or `overlap: replace` intends it.
  */
 export function noteJobEnd(applying: Applying, job: Job): boolean {
   const { state } = applying;
@@ -74,12 +75,13 @@ export function noteJobEnd(applying: Applying, job: Job): boolean {
   if (run === undefined || schedule === undefined) return false;
   if (healthOf(state, schedule.id, applying.at).starved && lastStartOf(state, job) !== null)
     updateHealth(applying, schedule, { starved: undefined });
-  if (!decidesRun(state, job, run)) return false;
+  const isReplaced = schedule.overlap === "replace" && wasReplaced(state, job);
+  if (!decidesRun(state, job, run)) return isReplaced;
   // The failure of an earlier date says nothing about the current runs.
   const isCurrent = run.at >= schedule.lastAt || schedule.running.includes(job.id);
-  if (run.state !== "completed") return isCurrent && noteFailure(applying, schedule, job);
-  noteCompletion(applying, schedule, { run, isCurrent });
-  return false;
+  if (run.state === "completed") noteCompletion(applying, schedule, { run, isCurrent });
+  else if (isCurrent && noteFailure(applying, schedule, job)) return true;
+  return isReplaced;
 }
 
 /** The success of an earlier date counts from its own time, so an old backfill ends no alert. */
@@ -89,11 +91,15 @@ function noteCompletion(
   { run, isCurrent }: { readonly run: ScheduledRun; readonly isCurrent: boolean },
 ): void {
   const { state, at } = applying;
-  const { failedRuns, lastSuccessAt } = healthOf(state, schedule.id, at);
+  const { failedRuns, lastSuccessAt, incidents } = healthOf(state, schedule.id, at);
   const successAt = isCurrent ? at : run.at;
   const hasWorked = hasDoneWork(run) && !hasRemark(run, "empty-rerun");
   if (hasWorked && successAt > (lastSuccessAt ?? 0))
     updateHealth(applying, schedule, { lastSuccessAt: successAt });
+  // Any success is later than 0, so a repair ends `leftovers` although its time is earlier.
+  const passed = incidents?.map((one) => (one.kind === "leftovers" ? { ...one, at: 0 } : one));
+  if (passed && hasWorked && !run.hasOwnValues && !run.remarks?.some(raisesAlert))
+    updateHealth(applying, schedule, { incidents: passed });
   if (failedRuns && (isCurrent || runsBefore(state, schedule).find(hasStarted)?.at === run.at))
     updateHealth(applying, schedule, { failedRuns: undefined });
 }
@@ -140,12 +146,11 @@ export function noteFiring(
   // The caller of a manual run sees its outcome.
   if (command.cause === "asked") return;
   const { instant } = command;
-  const { misses } = healthOf(state, before.id, at);
   const { outcome, detail: why } =
     firingAt(state, state.records(SCHEDULE).get(before.id) ?? before, instant) ?? {};
   if (command.wasStarved) {
-    const stuck = misses.stuck + (outcome === "skipped" ? 1 : 0);
-    updateHealth(applying, before, { starved: { at, index }, misses: { ...misses, stuck } });
+    updateHealth(applying, before, { starved: { at, index } });
+    if (outcome === "skipped") countMisses(applying, before, { kind: "stuck", count: 1 });
   }
   noteMissedTimes(applying, before, command);
   if (outcome !== "refused") return;

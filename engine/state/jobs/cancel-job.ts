@@ -3,8 +3,10 @@ import { MAINTENANCE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import { cancelArray } from "../arrays/arrays.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import { runningStep } from "../flows/advance-flow.ts";
+import { flowById } from "../flows/flow.ts";
 import type { Step } from "../flows/flow-progress.ts";
 import type { LogCommand } from "../log-command.ts";
 import type { StoredJob } from "../store/state-store.ts";
@@ -33,6 +35,9 @@ function cancelForUser(applying: Applying, { jobId }: CancelJob): Outcome {
 export function applyCancelJob(applying: Applying, { jobId }: CancelJob, by = ""): void {
   if (finallyStep(applying, jobId) === null) cancel(applying, jobId, by);
 }
+
+export const wasReplaced = (view: ClusterView, { state, cancelledBy, links }: Job): boolean =>
+  state === "cancelled" && !cancelledBy && !flowById(view, links?.flow ?? "")?.progress?.timedOut;
 
 function finallyStep({ state }: Applying, jobId: JobId): Step | null {
   const job = state.jobs.get(jobId);

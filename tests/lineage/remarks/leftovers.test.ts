@@ -236,3 +236,16 @@ test("an alert that several runs of level 11 have raised lasts until a later suc
   load.passHours(1);
   expect(sent(load).slice(2)).toEqual(["leftovers resolved"]);
 });
+
+test("the repair of the run that left the files ends the alert", async () => {
+  const load = await createLoad();
+  load.passHours(1, DRAINED);
+  load.passHours(1, withGroup("omitted"));
+  const ids = { flow: load.run(1).flowId ?? "", newFlowId: load.cluster.newId() };
+  const request = RerunFlowRequest.fromPartial({ ...ids, options: { fromSteps: ["write"] } });
+
+  successOf(await rerunFlow(load.cluster.context, ALICE, request));
+  load.settle({});
+
+  expect(sent(load)).toEqual(["leftovers firing", "leftovers resolved"]);
+});
