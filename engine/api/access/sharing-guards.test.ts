@@ -126,7 +126,8 @@ test.each([
     expect(await showsNames(reader)).toEqual([true, true, true, true, false, false]);
 
   await world.define({ ...SHARED, isHere: true, owner: "boss" });
-  expect(await showsNames("bea")).not.toContain(true);
+  // The new owner may not read the earlier jobs either, unless her role allows it.
+  for (const other of ["bea", "boss"]) expect(await showsNames(other)).not.toContain(true);
 });
 
 test("an administrator who may not start a shared here job is told to join its team", async () => {

@@ -25,6 +25,7 @@ import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { latestRow, wasStoppedByTimeout } from "../reruns/latest-row.ts";
+import { mayListFiles } from "../schedules/remark-messages.ts";
 import { history } from "./job-history.ts";
 import { overview } from "./overview.ts";
 import { DAY_MILLIS, periodOf } from "./period.ts";
@@ -110,8 +111,13 @@ export function* listScheduleRuns(
 ): Sliced<Result<ListScheduleRunsResponse, NlError>> {
   const schedule = view.records(SCHEDULE).get(request.name);
   if (schedule === undefined) return err(unknownSchedule(request.name));
-  const since = valuesSince(caller, schedule);
-  return ok(yield* scheduleRuns(view, schedule, { ...request, now, valuesSince: since }));
+  const runs = yield* scheduleRuns(view, schedule, {
+    ...request,
+    now,
+    valuesSince: valuesSince(caller, schedule),
+    namesFiles: (run) => mayListFiles(caller, view, run),
+  });
+  return ok(runs);
 }
 
 export function* listScheduleSummaries(

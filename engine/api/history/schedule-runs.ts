@@ -12,7 +12,7 @@ import { retriesOf } from "../../state/jobs/run-times.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
-import { scheduleHistory } from "../schedules/schedule-history.ts";
+import { type HistoryPage, scheduleHistory } from "../schedules/schedule-history.ts";
 import { displayState, durationOf, isArray } from "./job-times.ts";
 import { mapInSlices, type Sliced } from "./slices.ts";
 import { jobName } from "./spec-texts.ts";
@@ -22,10 +22,8 @@ const RUNS_DEFAULT = 30;
 /** The cost of a step, in records. */
 const STEP_RECORDS = 4;
 
-type Request = Omit<ListScheduleRunsRequest, "name"> & {
-  readonly now: number;
-  readonly valuesSince?: number;
-};
+type Request = Omit<ListScheduleRunsRequest, "name"> &
+  Pick<HistoryPage, "valuesSince" | "namesFiles"> & { readonly now: number };
 
 /** A grid of runs and steps. */
 export function* scheduleRuns(
@@ -36,12 +34,7 @@ export function* scheduleRuns(
   const limit = Math.min(request.limit || RUNS_DEFAULT, SCHEDULE_RUNS_MAX);
   const before = request.before || Number.POSITIVE_INFINITY;
   const runs = yield* mapInSlices(
-    scheduleHistory(view, schedule, {
-      limit,
-      before,
-      valuesSince: request.valuesSince,
-      foldsEmpty: true,
-    }),
+    scheduleHistory(view, schedule, { ...request, limit, before, foldsEmpty: true }),
     ({ jobs }) => STEP_RECORDS * jobs.length,
     (firing) => runMessage(view, { schedule, firing }, request.now),
   );

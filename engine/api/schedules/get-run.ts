@@ -21,7 +21,7 @@ import { needsLevel } from "../access/errors.ts";
 import { getFlow } from "../flows/flows.ts";
 import { displayState } from "../history/job-times.ts";
 import { jobMessage } from "../jobs/job-message.ts";
-import { maySeeValues, redactJob, valuesSince } from "../jobs/redact-job.ts";
+import { redactJob } from "../jobs/redact-job.ts";
 import type { Handler } from "../operations/handler.ts";
 import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -36,7 +36,7 @@ import {
   type RunSource,
   waitingTimes,
 } from "./find-run.ts";
-import { remarksOfRun } from "./remark-messages.ts";
+import { mayListFiles, remarksOfRun } from "./remark-messages.ts";
 import { mayChangeAsOwner } from "./schedule-access.ts";
 import { waitingRun } from "./waiting-run.ts";
 
@@ -66,9 +66,6 @@ export const getRun = withView<"getRun">(
       return ok({ ...described.value, ...about, flow: info, hasFlow: true, wholeJobId: "" });
     }
     const jobs = jobsOfRun(view, run);
-    const namesFiles = jobs[0]
-      ? maySeeValues(caller, jobs[0])
-      : schedule !== undefined && valuesSince(caller, schedule) === 0;
     const info = FlowInfo.fromPartial({
       name,
       schedule: name,
@@ -76,7 +73,7 @@ export const getRun = withView<"getRun">(
       timezone: zoneOfRun(run) || source.timezone,
       principal: schedule?.principal ?? "",
       ...runInfo(view, run, jobs),
-      ...remarksOfRun(view, run, namesFiles),
+      ...remarksOfRun(view, run, mayListFiles(caller, view, run)),
       runChanges: jobs[0] && changesOfJob(view, jobs[0]),
     });
     const steps = jobs.map((job) => stepMessage(view, caller, job));

@@ -17,6 +17,7 @@ import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { removalEffects } from "./edits/edit-effects.ts";
 import { missingSchedule, recordedChanges } from "./recorded-changes.ts";
+import { mayListFiles } from "./remark-messages.ts";
 import { scheduleHistory } from "./schedule-history.ts";
 import { scheduleMessage } from "./schedule-message.ts";
 import { owedRuns, waitingRun } from "./waiting-run.ts";
@@ -57,6 +58,7 @@ function scheduleResponse(
     limit: Math.min(historyLimit || HISTORY_DEFAULT, HISTORY_PAGE_MAX),
     before: historyBefore || Number.POSITIVE_INFINITY,
     valuesSince: valuesSince(caller, schedule),
+    namesFiles: (run) => mayListFiles(caller, view, run),
     foldsEmpty: foldEmpty,
   });
   const carried = detail === "all" ? carriedMessage(view, schedule) : undefined;

@@ -8,6 +8,9 @@ import { runForJob } from "../../state/runs/read-runs.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import { isEmptyRerun } from "../../state/runs/run-state.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { maySeeValues, valuesSince } from "../jobs/redact-job.ts";
+import type { Caller } from "../pipeline/caller.ts";
 
 type Remarked = Pick<FlowInfo, "isCursorHeld" | "remarks">;
 
@@ -25,11 +28,13 @@ export function remarksOfRun(
   return remarks === undefined ? {} : { isCursorHeld, remarks: { items: remarks.map(message) } };
 }
 
-/** Whether a run was submitted after this log index, such as that of a take-over. False if unknown. */
-export function isRunAfter(view: ClusterView, run: ScheduledRun, index: number): boolean {
-  if (index === 0 || index === Infinity || run.remarks === undefined) return index === 0;
+/** The jobs decide while they are stored, because a take-over does not pass them to the new owner. */
+export function mayListFiles(caller: Caller, view: ClusterView, run: ScheduledRun): boolean {
+  if (run.remarks === undefined) return false;
   const jobs = jobsOfRun(view, run);
-  return jobs.length > 0 && jobs.every(({ submittedIndex }) => submittedIndex > index);
+  if (jobs.length > 0) return jobs.every((job) => maySeeValues(caller, job));
+  const schedule = view.records(SCHEDULE).get(run.schedule);
+  return schedule !== undefined && valuesSince(caller, schedule) === 0;
 }
 
 /** What the record of its run adds to a flow. A run keeps the result of the level at which it finished. */

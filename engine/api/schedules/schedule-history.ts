@@ -17,14 +17,15 @@ import type { Schedule } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
 import { isRunRepaired } from "../history/repairs.ts";
 import { queuedFor } from "./queued-run.ts";
-import { isRunAfter, remarksOfRun } from "./remark-messages.ts";
+import { remarksOfRun } from "./remark-messages.ts";
 
 /** The latest `limit` scheduled times before `before`. */
 export type HistoryPage = {
   readonly limit: number;
   readonly before: number;
-  /** Includes the carried results and file names of the runs that started after this log index. */
+  /** Includes the carried results of the runs that started after this log index. */
   readonly valuesSince?: number | undefined;
+  readonly namesFiles?: (run: ScheduledRun) => boolean;
   /** Consecutive empty runs share the entry of the last one, and count as one towards `limit`. */
   readonly foldsEmpty?: boolean | undefined;
 };
@@ -36,7 +37,7 @@ const COMPARED_RUNS_MAX = 999;
 export function scheduleHistory(
   view: ClusterView,
   schedule: Schedule,
-  { limit, before, valuesSince = Number.POSITIVE_INFINITY, foldsEmpty }: HistoryPage,
+  { limit, before, valuesSince = Number.POSITIVE_INFINITY, namesFiles, foldsEmpty }: HistoryPage,
 ): ScheduleFiring[] {
   const entries: ScheduleFiring[] = [];
   for (let until = before; entries.length < limit; ) {
@@ -44,7 +45,7 @@ export function scheduleHistory(
     if (run === undefined) break;
     const folded = foldsEmpty && run.isEmpty ? emptyRunsUpTo(view, run) : {};
     const values = (run.carry?.startedIndex ?? 0) > valuesSince && carriedFields(view, run);
-    const remarks = remarksOfRun(view, run, isRunAfter(view, run, valuesSince));
+    const remarks = remarksOfRun(view, run, namesFiles?.(run) ?? false);
     entries.push({ ...firingMessage(view, schedule, run), ...remarks, ...folded, ...values });
     until = folded.emptySince ?? run.at;
   }

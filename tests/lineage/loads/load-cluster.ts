@@ -132,7 +132,7 @@ export class LoadCluster {
 
   /** The entry of `nl schedule history` for a time. */
   runAt(name: string, at: number): ScheduleFiring | undefined {
-    const page = { limit: 1, before: at + 1, valuesSince: 0 };
+    const page = { limit: 1, before: at + 1, valuesSince: 0, namesFiles: () => true };
     const history = scheduleHistory(this.nl.state, this.#schedule(name), page);
     return history.find(({ instant }) => instant === at);
   }
