@@ -1,4 +1,4 @@
-import type { GetChangesRequest, GetChangesResponse } from "../../../proto/gen/nl/v1/history.ts";
+import type { GetChangesRequest } from "../../../proto/gen/nl/v1/history.ts";
 import { mapResults, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
@@ -9,22 +9,16 @@ import { ownerName } from "../access/as-owner.ts";
 import { findFlow } from "../flows/flows.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
 import { resolveJob } from "../jobs/resolve-job.ts";
+import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { readView } from "../pipeline/read.ts";
 import { COMPARED_JOBS_MAX, findChanges, withoutNames } from "./find-changes.ts";
 
 /** A notification is sent without the changes rather than late. */
 const SEARCH_MILLIS_MAX = 2_000;
 
-export async function getChanges(
-  context: ApiContext,
-  caller: Caller,
-  request: GetChangesRequest,
-): Promise<Result<GetChangesResponse, NlError>> {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const jobs = requestedJobs(reading.value.view, caller, request);
+export const getChanges = withView<"getChanges">(async ({ context, caller, view, request }) => {
+  const jobs = requestedJobs(view, caller, request);
   if (!jobs.ok) return jobs;
   const found = await findChanges(context, caller, jobs.value);
   if (!found.ok) return found;
@@ -35,7 +29,7 @@ export async function getChanges(
     return maySee ? comparison : withoutNames(comparison);
   });
   return ok({ comparisons });
-}
+});
 
 /** The kinds and counts for a notification, by job id. Only the jobs of `owner` are read. */
 export async function readChanges(

@@ -1,9 +1,11 @@
+import type { MasterServiceService } from "../../../proto/gen/compat/conductor.ts";
+import type { SchedulerServiceService } from "../../../proto/gen/compat/nomad_lite.ts";
 import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
-import type { Rpc } from "../../model/wire/rpc.ts";
+import type { Rpc, ServedRpc } from "../../model/wire/rpc.ts";
 import type { Platform } from "../../platform/ports.ts";
 import type { Api } from "../pipeline/api.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -17,6 +19,19 @@ export type CompatCall = {
   readonly traceParent?: string | undefined;
   readonly platform: Platform;
 };
+
+type HandlerOf<Method> =
+  Method extends ServedRpc<infer Req, infer Res>
+    ? (compatCall: CompatCall, request: Req) => Promise<Result<Res, NlError>>
+    : never;
+
+/** The request and response types of a handler follow from the name of its RPC. */
+export type ConductorHandler<Name extends keyof MasterServiceService> = HandlerOf<
+  MasterServiceService[Name]
+>;
+export type NomadHandler<Name extends keyof SchedulerServiceService> = HandlerOf<
+  SchedulerServiceService[Name]
+>;
 
 /** The same call with a new deadline, for one step of a call that has several. */
 export const withTimeout = (compatCall: CompatCall, millis: number): CompatCall => ({

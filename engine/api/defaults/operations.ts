@@ -1,12 +1,8 @@
 import { z } from "zod";
-import {
-  type JobDefaults,
-  type SetJobDefaultsRequest,
-  SharesService,
-} from "../../../proto/gen/nl/v1/shares.ts";
+import { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
 import { plainSpec } from "../../documents/jobs/plain-spec.ts";
 import { validateSpec } from "../../documents/jobs/spec-rules.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import { ON_LOST } from "../../model/job-spec.ts";
@@ -14,13 +10,9 @@ import { changedDefaults, type DefaultValues } from "../../state/defaults/job-de
 import { needsLevel } from "../access/errors.ts";
 import { idempotentWrite, type Operation, read } from "../operations/declare.ts";
 import { ADMINS, USERS } from "../operations/grants.ts";
-import type { Caller } from "../pipeline/caller.ts";
-import type { ApiContext } from "../pipeline/context.ts";
+import { type Handler, withView } from "../operations/handler.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 import { changesOf, defaultsFor } from "./fill-defaults.ts";
-
-type Answer = Promise<Result<JobDefaults, NlError>>;
 
 const fields = {
   image: z.string().describe("empty for the node's default image"),
@@ -29,6 +21,23 @@ const fields = {
   timeoutMillis: z.int().min(0).describe("0 for the built-in default"),
   onLost: z.string().describe("rerun, fail or wait; empty for the built-in default"),
   lostAfterMillis: z.int().min(0).describe("0 for the built-in default"),
+};
+
+const getJobDefaults = withView<"getJobDefaults">(({ view }) =>
+  ok(changedDefaults(defaultsFor(view), {})),
+);
+
+const setJobDefaults: Handler<"setJobDefaults"> = async (context, caller, changes) => {
+  const { view } = context.replica;
+  const values = changedDefaults(defaultsFor(view), changes);
+  const level = values.onLost !== "" || values.lostAfterMillis > 0 ? V1_LEVEL : STORE_LEVEL;
+  const error = needsLevel(view, "a job default", { level }) ?? errorIn(values);
+  if (error !== null) return err(error);
+  const set = await proposeOne(context, caller, {
+    body: { kind: "set-job-defaults", ...changes },
+    subject: "setting the job defaults",
+  });
+  return set.ok ? ok(values) : set;
 };
 
 export const DEFAULTS_OPERATIONS: readonly Operation[] = [
@@ -47,28 +56,6 @@ export const DEFAULTS_OPERATIONS: readonly Operation[] = [
     response: z.looseObject(fields),
   }),
 ];
-
-async function getJobDefaults(context: ApiContext, caller: Caller): Answer {
-  const reading = await readView(context, caller, false);
-  return reading.ok ? ok(changedDefaults(defaultsFor(reading.value.view), {})) : reading;
-}
-
-async function setJobDefaults(
-  context: ApiContext,
-  caller: Caller,
-  changes: SetJobDefaultsRequest,
-): Answer {
-  const { view } = context.replica;
-  const values = changedDefaults(defaultsFor(view), changes);
-  const level = values.onLost !== "" || values.lostAfterMillis > 0 ? V1_LEVEL : STORE_LEVEL;
-  const error = needsLevel(view, "a job default", { level }) ?? errorIn(values);
-  if (error !== null) return err(error);
-  const set = await proposeOne(context, caller, {
-    body: { kind: "set-job-defaults", ...changes },
-    subject: "setting the job defaults",
-  });
-  return set.ok ? ok(values) : set;
-}
 
 /** `plain` is excluded: it would silently give the network to a job that has `network: none`. */
 const DEFAULT_DRIVERS = ["", "auto", "docker", "process"];

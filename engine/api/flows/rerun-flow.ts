@@ -19,9 +19,9 @@ import { authorizeStart } from "../access/authorize-start.ts";
 import { needsLevel } from "../access/errors.ts";
 import { runInSlices, type Sliced } from "../history/slices.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
+import { withView } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { readView } from "../pipeline/read.ts";
 import {
   currentDefinition,
   type DefinedSteps,
@@ -45,14 +45,8 @@ const DRY_RUN_ID = "000000000000";
 type Request = Omit<RerunFlowRequest, "options"> & RerunOptions & { readonly hasChanges: boolean };
 
 /** When a client retries after a lost response, the name may already refer to the new flow. */
-export async function rerunFlow(
-  context: ApiContext,
-  caller: Caller,
-  { options = RerunOptions.fromPartial({}), ...message }: RerunFlowRequest,
-): Submitting {
-  const reading = await readView(context, caller, false);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const rerunFlow = withView<"rerunFlow">(async ({ context, caller, view, request: sent }) => {
+  const { options = RerunOptions.fromPartial({}), ...message } = sent;
   const request = {
     ...message,
     ...options,
@@ -72,7 +66,7 @@ export async function rerunFlow(
     rejectOptions(view, request);
   const rerun = rejection ? err(rejection) : await submitRerun(context, caller, flow, request);
   return rerun.ok ? rerun : err(withTakeOverHint(rerun.error, changesOfFlow(view, flow)));
-}
+});
 
 async function submitRerun(
   context: ApiContext,

@@ -18,6 +18,7 @@ import { isOwner } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { filterInSlices, runInSlices, type Sliced } from "../history/slices.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
+import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { authorOf } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -31,11 +32,7 @@ import { admitSteps, proposeFlow, type Submitting } from "./propose-flow.ts";
 import { rejectDescription } from "./reject-description.ts";
 import { checkedPlan, existingFlow, planMessage } from "./rerun-flow.ts";
 
-export async function submitFlow(
-  context: ApiContext,
-  caller: Caller,
-  request: SubmitFlowRequest,
-): Submitting {
+export const submitFlow: Handler<"submitFlow"> = async (context, caller, request) => {
   const { view } = context.replica;
   const { flowId, name, onlyStep = "" } = request;
   if (!isJobId(flowId)) return err(notAnId(flowId));
@@ -50,7 +47,7 @@ export async function submitFlow(
   if (!bound.ok) return err(flowRejection(bound.error));
   if (onlyStep === "") return submitNew(context, caller, withOptions(bound.value, request));
   return submitStep(context, caller, { ...request, flowId, onlyStep, definition: jobs.value });
-}
+};
 
 /** Dates are printed with four digits for the year. */
 const SCHEDULED_AT_MAX = Date.UTC(9999, 0, 1);

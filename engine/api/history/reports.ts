@@ -1,15 +1,4 @@
-import type {
-  GetHistoryRequest,
-  GetHistoryResponse,
-  GetOverviewRequest,
-  GetOverviewResponse,
-  GetTimelineRequest,
-  GetTimelineResponse,
-  ListScheduleRunsRequest,
-  ListScheduleRunsResponse,
-  ListScheduleSummariesRequest,
-  ListScheduleSummariesResponse,
-} from "../../../proto/gen/nl/v1/history.ts";
+import type { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { ANY_STATE, isScheduleState, SCHEDULE_STATES } from "../../model/schedule-state.ts";
@@ -21,6 +10,7 @@ import { findFlow } from "../flows/flows.ts";
 import { jobSummaryMessage } from "../jobs/job-message.ts";
 import { redactJob, valuesSince } from "../jobs/redact-job.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
+import type { RequestOf, ResponseOf } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
@@ -41,9 +31,10 @@ type Reading = {
   readonly now: number;
 };
 
-type Report<Req, Res> = (reading: Reading, request: Req) => Sliced<Result<Res, NlError>>;
+type Work<Req, Res> = (reading: Reading, request: Req) => Sliced<Result<Res, NlError>>;
+type Report<Name extends keyof HistoryService> = Work<RequestOf<Name>, ResponseOf<Name>>;
 
-export function inSlices<Req, Res>(report: Report<Req, Res>) {
+export function inSlices<Req, Res>(report: Work<Req, Res>) {
   return async (context: ApiContext, caller: Caller, request: Req) => {
     const reading = await readView(context, caller, false);
     if (!reading.ok) return reading;
@@ -59,18 +50,12 @@ export function inSlices<Req, Res>(report: Report<Req, Res>) {
   };
 }
 
-export function* getHistory(
-  { view }: Reading,
-  request: GetHistoryRequest,
-): Sliced<Result<GetHistoryResponse, NlError>> {
+export const getHistory: Report<"getHistory"> = function* ({ view }, request) {
   const period = periodOf(request.since, request.until || Number.POSITIVE_INFINITY);
   return period.ok ? ok(yield* history(view, { ...request, ...period.value })) : period;
-}
+};
 
-export function* getTimeline(
-  { caller, view, now }: Reading,
-  request: GetTimelineRequest,
-): Sliced<Result<GetTimelineResponse, NlError>> {
+export const getTimeline: Report<"getTimeline"> = function* ({ caller, view, now }, request) {
   if (request.flow !== "") {
     const flow = findFlow(view, caller, request.flow);
     if (!flow.ok) return flow;
@@ -84,12 +69,12 @@ export function* getTimeline(
   const period = periodOf(request.since || Math.max(until - DAY_MILLIS, first), until);
   if (!period.ok) return period;
   return ok(yield* periodTimeline(view, { ...request, ...period.value, now }));
-}
+};
 
-export function* getOverview(
-  { context, caller, view, now }: Reading,
-  request: GetOverviewRequest,
-): Sliced<Result<GetOverviewResponse, NlError>> {
+export const getOverview: Report<"getOverview"> = function* (
+  { context, caller, view, now },
+  request,
+) {
   const period = periodOf(request.since || Math.max(0, now - DAY_MILLIS), now);
   if (!period.ok) return period;
   const answer = yield* overview(view, { ...request, ...period.value }, (job) => {
@@ -103,12 +88,12 @@ export function* getOverview(
     return redactJob({ caller, view }, job, { ...row, ...cause });
   });
   return ok(answer);
-}
+};
 
-export function* listScheduleRuns(
-  { view, now, caller }: Reading,
-  request: ListScheduleRunsRequest,
-): Sliced<Result<ListScheduleRunsResponse, NlError>> {
+export const listScheduleRuns: Report<"listScheduleRuns"> = function* (
+  { view, now, caller },
+  request,
+) {
   const schedule = view.records(SCHEDULE).get(request.name);
   if (schedule === undefined) return err(unknownSchedule(request.name));
   const runs = yield* scheduleRuns(view, schedule, {
@@ -118,12 +103,12 @@ export function* listScheduleRuns(
     namesFiles: (run) => mayListFiles(caller, view, run),
   });
   return ok(runs);
-}
+};
 
-export function* listScheduleSummaries(
-  { view, now }: Reading,
-  request: ListScheduleSummariesRequest,
-): Sliced<Result<ListScheduleSummariesResponse, NlError>> {
+export const listScheduleSummaries: Report<"listScheduleSummaries"> = function* (
+  { view, now },
+  request,
+) {
   if (!["", ...SCHEDULE_STATUSES].includes(request.status)) {
     const hint = `use one of ${SCHEDULE_STATUSES.join(", ")}`;
     return failWith("invalid_argument", "unknown status of a schedule", hint);
@@ -134,4 +119,4 @@ export function* listScheduleSummaries(
     return failWith("invalid_argument", "unknown state of a schedule", hint);
   }
   return ok(yield* scheduleSummaries(view, { ...request, now }));
-}
+};

@@ -1,5 +1,3 @@
-import type { RegisterNode as RegisterMessage } from "../../../proto/gen/nl/v1/command.ts";
-import type { RegisterResponse } from "../../../proto/gen/nl/v1/worker.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { AttemptId, Index, NodeId } from "../../model/ids.ts";
@@ -45,11 +43,7 @@ export const report: Handler<"report"> = (context, caller, request) => {
   );
 };
 
-export function register(
-  context: ApiContext,
-  caller: Caller,
-  request: RegisterMessage,
-): Promise<Result<RegisterResponse, NlError>> {
+export const register: Handler<"register"> = (context, caller, request) => {
   if (!isSelf(caller, request.nodeId)) return rejectOther(caller);
   const labels = isPersonalCaller(caller.principal) ? provenLabels(request.labels) : request.labels;
   const node = readWire(() => registerFromWire({ ...request, labels }));
@@ -64,7 +58,7 @@ export function register(
       resolve(done.ok ? ok({ index: done.value }) : done),
     ),
   );
-}
+};
 
 const DESCRIPTION_LENGTH_MAX = 8 * 1024;
 

@@ -4,6 +4,7 @@ import type { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
 import type { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import type { DiagnosisService } from "../../../proto/gen/nl/v1/diagnosis.ts";
 import type { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
+import type { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
 import type { HostsService } from "../../../proto/gen/nl/v1/hosts.ts";
 import type { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
@@ -31,6 +32,7 @@ type Rpcs = AccessService &
   ClusterService &
   DiagnosisService &
   FlowsService &
+  HistoryService &
   HostsService &
   JobsService &
   NodesService &
@@ -45,11 +47,11 @@ type Rpcs = AccessService &
   UpkeepService &
   WorkerService;
 
-type Request<Name extends keyof Rpcs> = ReturnType<Rpcs[Name]["requestDeserialize"]>;
-type Response<Name extends keyof Rpcs> = ReturnType<Rpcs[Name]["responseDeserialize"]>;
+export type RequestOf<Name extends keyof Rpcs> = ReturnType<Rpcs[Name]["requestDeserialize"]>;
+export type ResponseOf<Name extends keyof Rpcs> = ReturnType<Rpcs[Name]["responseDeserialize"]>;
 
 /** The handler of a unary RPC. Its request and response types follow from the RPC's name. */
-export type Handler<Name extends keyof Rpcs> = RpcHandler<Request<Name>, Response<Name>>;
+export type Handler<Name extends keyof Rpcs> = RpcHandler<RequestOf<Name>, ResponseOf<Name>>;
 
 type ViewHandler<Req, Res> = (call: {
   readonly context: ApiContext;
@@ -60,7 +62,7 @@ type ViewHandler<Req, Res> = (call: {
 
 /** A handler that starts with a linearizable read: its `view` has all that was acknowledged. */
 export function withView<Name extends keyof Rpcs>(
-  handle: ViewHandler<Request<Name>, Response<Name>>,
+  handle: ViewHandler<RequestOf<Name>, ResponseOf<Name>>,
 ): Handler<Name> {
   return async (context, caller, request) => {
     const reading = await readView(context, caller, false);

@@ -1,8 +1,4 @@
-import type {
-  GetClusterHealthResponse,
-  ListWorkersRequest,
-  ListWorkersResponse,
-} from "../../../../proto/gen/compat/conductor.ts";
+import type { GetClusterHealthResponse } from "../../../../proto/gen/compat/conductor.ts";
 import { ClusterService } from "../../../../proto/gen/nl/v1/cluster.ts";
 import { JobsService, ListJobsRequest } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { type Node, NodesService } from "../../../../proto/gen/nl/v1/nodes.ts";
@@ -10,7 +6,7 @@ import { ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
 import { type NodeStatus, statusOf } from "../../../model/node/node-status.ts";
 import { withoutPersonal } from "../../../model/node/personal-node.ts";
-import { type CompatCall, callNativeApi } from "../call-api.ts";
+import { type CompatCall, type ConductorHandler, callNativeApi } from "../call-api.ts";
 
 /** Used only to count the dead letters. */
 const DEAD_LETTERS = ListJobsRequest.fromPartial({ deadLetters: true, limit: 1, stale: true });
@@ -39,10 +35,10 @@ export async function getClusterHealth(
   });
 }
 
-export async function listWorkers(
-  compatCall: CompatCall,
-  { statusFilter }: ListWorkersRequest,
-): Promise<Result<ListWorkersResponse, NlError>> {
+export const listWorkers: ConductorHandler<"listWorkers"> = async (
+  compatCall,
+  { statusFilter },
+) => {
   const found = await fetchWorkers(compatCall);
   if (!found.ok) return found;
   const workers = found.value.workers
@@ -57,7 +53,7 @@ export async function listWorkers(
       capabilities: { ...one.labels, drivers: one.drivers.join(",") },
     }));
   return ok({ workers, total: workers.length });
-}
+};
 
 type Found = { readonly nodes: readonly Node[]; readonly workers: readonly Node[] };
 

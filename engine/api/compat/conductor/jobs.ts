@@ -1,17 +1,4 @@
-import type {
-  CancelJobRequest,
-  CancelJobResponse,
-  GetJobStatusRequest,
-  GetJobStatusResponse,
-  ListDLQRequest,
-  ListDLQResponse,
-  ListJobsRequest,
-  ListJobsResponse,
-  RetryFromDLQRequest,
-  RetryFromDLQResponse,
-  SubmitJobRequest,
-  SubmitJobResponse,
-} from "../../../../proto/gen/compat/conductor.ts";
+import type { ListJobsResponse, SubmitJobRequest } from "../../../../proto/gen/compat/conductor.ts";
 import {
   type Job,
   JobsService,
@@ -25,7 +12,7 @@ import type { JobSpec } from "../../../model/job-spec.ts";
 import { TYPE_LABEL, VERSION_LABEL } from "../../../model/template-labels.ts";
 import { specFromMessage, specToMessage } from "../../../model/wire/spec-message.ts";
 import { specByType } from "../../templates/spec-by-type.ts";
-import { type CompatCall, callNativeApi } from "../call-api.ts";
+import { type CompatCall, type ConductorHandler, callNativeApi } from "../call-api.ts";
 import {
   cancelAndWait,
   cancelMessage,
@@ -38,10 +25,7 @@ import { conductorJob, conductorJobWithResult, conductorPriority, referencedJob 
 const RETRIES_MAX = 1_000;
 
 /** A Conductor job type maps to a template, and its payload to the template's payload. */
-export async function submitConductorJob(
-  compatCall: CompatCall,
-  request: SubmitJobRequest,
-): Promise<Result<SubmitJobResponse, NlError>> {
+export const submitConductorJob: ConductorHandler<"submitJob"> = async (compatCall, request) => {
   // Otherwise the caller would be denied the first step, which is to render a template.
   const denial = await compatCall.api.reject(compatCall.caller, JobsService.submitJob.path);
   if (denial !== null) return err(denial);
@@ -55,7 +39,7 @@ export async function submitConductorJob(
   if (!jobId.ok) return err(submissionError(jobId.error));
   // This is the status of the call, not of the job: the client treats any other value as a failure.
   return ok({ jobId: jobId.value, status: "success", message: "the job is submitted" });
-}
+};
 
 async function submitTyped(
   compatCall: CompatCall,
@@ -118,41 +102,32 @@ async function submit(compatCall: CompatCall, spec: JobSpec): Promise<Result<Job
   return failure === undefined ? ok(jobId) : err(fromFailure(failure));
 }
 
-export async function getConductorJobStatus(
-  compatCall: CompatCall,
-  { jobId }: GetJobStatusRequest,
-): Promise<Result<GetJobStatusResponse, NlError>> {
+export const getConductorJobStatus: ConductorHandler<"getJobStatus"> = async (
+  compatCall,
+  { jobId },
+) => {
   const job = await fetchJob(compatCall, jobId);
   return job.ok ? ok({ job: await conductorJobWithResult(compatCall, job.value) }) : job;
-}
+};
 
-export async function cancelConductorJob(
-  compatCall: CompatCall,
-  { jobId }: CancelJobRequest,
-): Promise<Result<CancelJobResponse, NlError>> {
+export const cancelConductorJob: ConductorHandler<"cancelJob"> = async (compatCall, { jobId }) => {
   const stopped = await cancelAndWait(compatCall, jobId);
   return stopped.ok ? ok({ success: true, message: cancelMessage(jobId, stopped.value) }) : stopped;
-}
+};
 
-export async function listConductorJobs(
-  compatCall: CompatCall,
-  { statusFilter, ...page }: ListJobsRequest,
-): Promise<Result<ListJobsResponse, NlError>> {
+export const listConductorJobs: ConductorHandler<"listJobs"> = async (
+  compatCall,
+  { statusFilter, ...page },
+) => {
   const states = statusFilter === "" ? [] : [statusFilter];
   return listPart(compatCall, { ...page, states, deadLetters: false });
-}
+};
 
-export const listDlq = (
-  compatCall: CompatCall,
-  page: ListDLQRequest,
-): Promise<Result<ListDLQResponse, NlError>> =>
+export const listDlq: ConductorHandler<"listDlq"> = (compatCall, page) =>
   listPart(compatCall, { ...page, states: [], deadLetters: true });
 
 /** Reruns the job under a new id, so that the result of the original is kept. */
-export async function retryFromDlq(
-  compatCall: CompatCall,
-  { jobId }: RetryFromDLQRequest,
-): Promise<Result<RetryFromDLQResponse, NlError>> {
+export const retryFromDlq: ConductorHandler<"retryFromDlq"> = async (compatCall, { jobId }) => {
   const found = await fetchJob(compatCall, jobId);
   if (!found.ok) return found;
   const { state } = found.value;
@@ -164,7 +139,7 @@ export async function retryFromDlq(
   const again = await callNativeApi(compatCall, JobsService.rerunJob, request);
   if (!again.ok) return err(submissionError(again.error));
   return ok({ success: true, message: `it runs again as ${newJobId}` });
-}
+};
 
 const PAGE_MAX = 1_000;
 /** The jobs before the offset are read too. */

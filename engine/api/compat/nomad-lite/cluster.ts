@@ -1,10 +1,6 @@
 import type {
   DrainNodeResponse,
   GetClusterStatusResponse,
-  GetRaftLogEntriesRequest,
-  GetRaftLogEntriesResponse,
-  TransferLeadershipRequest,
-  TransferLeadershipResponse,
 } from "../../../../proto/gen/compat/nomad_lite.ts";
 import { ClusterService } from "../../../../proto/gen/nl/v1/cluster.ts";
 import { type Job, JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
@@ -14,7 +10,13 @@ import type { NlError } from "../../../model/error-code.ts";
 import { isUp, statusOf } from "../../../model/node/node-status.ts";
 import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import { unknownNode } from "../../../state/nodes/rejection.ts";
-import { type CompatCall, callForNumbers, callNativeApi, withTimeout } from "../call-api.ts";
+import {
+  type CompatCall,
+  callForNumbers,
+  callNativeApi,
+  type NomadHandler,
+  withTimeout,
+} from "../call-api.ts";
 import { submittedIn, toNomadCommand } from "./log-command.ts";
 
 const LOG_LIMIT = 100;
@@ -45,10 +47,10 @@ export async function getClusterStatus(
   });
 }
 
-export async function getRaftLogEntries(
-  compatCall: CompatCall,
-  { startIndex, limit }: GetRaftLogEntriesRequest,
-): Promise<Result<GetRaftLogEntriesResponse, NlError>> {
+export const getRaftLogEntries: NomadHandler<"getRaftLogEntries"> = async (
+  compatCall,
+  { startIndex, limit },
+) => {
   const numbers = await callForNumbers(compatCall);
   if (!numbers.ok) return numbers;
   // nomad-lite lists the log from the first entry; nl defaults to the last entries.
@@ -68,7 +70,7 @@ export async function getRaftLogEntries(
     lastLogIndex: lastIndex,
     firstAvailableIndex,
   });
-}
+};
 
 async function fetchJobs(
   compatCall: CompatCall,
@@ -81,10 +83,10 @@ async function fetchJobs(
   return new Map(jobs.map((job) => [job.id, job]));
 }
 
-export async function transferLeadership(
-  compatCall: CompatCall,
-  { targetNodeId }: TransferLeadershipRequest,
-): Promise<Result<TransferLeadershipResponse, NlError>> {
+export const transferLeadership: NomadHandler<"transferLeadership"> = async (
+  compatCall,
+  { targetNodeId },
+) => {
   const numbers = await callForNumbers(compatCall);
   if (!numbers.ok) return numbers;
   const to = targetNodeId === 0 ? "" : numbers.value.named(targetNodeId);
@@ -97,7 +99,7 @@ export async function transferLeadership(
     message: `leadership transferred to node ${leaderId}`,
     newLeaderId: numbers.value.of(leaderId),
   });
-}
+};
 
 /** Drains the node that receives the call. Success tells the caller that it is safe to stop it. */
 export async function drainNomadNode(

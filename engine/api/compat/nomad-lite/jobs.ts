@@ -1,18 +1,10 @@
-import type {
-  CancelJobRequest,
-  CancelJobResponse,
-  GetJobStatusRequest,
-  GetJobStatusResponse,
-  SubmitJobRequest,
-  SubmitJobResponse,
-} from "../../../../proto/gen/compat/nomad_lite.ts";
 import { JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { plainSpec } from "../../../documents/jobs/plain-spec.ts";
-import { err, ok, type Result } from "../../../lib/result.ts";
+import { err, ok } from "../../../lib/result.ts";
 import { failWith, type NlError } from "../../../model/error-code.ts";
 import { type JobId, mintJobId } from "../../../model/ids.ts";
 import { specToMessage } from "../../../model/wire/spec-message.ts";
-import { type CompatCall, callForNumbers, callNativeApi } from "../call-api.ts";
+import { callForNumbers, callNativeApi, type NomadHandler } from "../call-api.ts";
 import {
   cancelAndWait,
   cancelMessage,
@@ -26,10 +18,10 @@ import { jobInfo } from "./job-info.ts";
 
 const COMMAND_BYTES_MAX = 1_024;
 
-export async function submitNomadJob(
-  compatCall: CompatCall,
-  { command, image = "" }: SubmitJobRequest,
-): Promise<Result<SubmitJobResponse, NlError>> {
+export const submitNomadJob: NomadHandler<"submitJob"> = async (
+  compatCall,
+  { command, image = "" },
+) => {
   const bytes = Buffer.byteLength(command);
   if (command.trim() === "" || bytes > COMMAND_BYTES_MAX) {
     const sentence = `command: must have 1 to ${COMMAND_BYTES_MAX} bytes, not ${bytes}`;
@@ -45,12 +37,9 @@ export async function submitNomadJob(
   const job = await fetchJob(compatCall, jobId);
   // The job has been submitted, even if the follow-up read fails.
   return ok({ jobId: uuidOf(jobId), createdAtMs: job.ok ? job.value.submittedAt : clock.now() });
-}
+};
 
-export async function cancelNomadJob(
-  compatCall: CompatCall,
-  { jobId: uuid }: CancelJobRequest,
-): Promise<Result<CancelJobResponse, NlError>> {
+export const cancelNomadJob: NomadHandler<"cancelJob"> = async (compatCall, { jobId: uuid }) => {
   const jobId = jobIdOf(uuid);
   if (!jobId.ok) return jobId;
   const stopped = await cancelAndWait(compatCall, jobId.value);
@@ -61,12 +50,12 @@ export async function cancelNomadJob(
   return job?.ok && job.value.finishedAt > 0
     ? failWith("already_over", `job is already ${job.value.state}`)
     : err(asTheyKnowIt(stopped.error, jobId.value));
-}
+};
 
-export async function getNomadJobStatus(
-  compatCall: CompatCall,
-  { jobId: uuid }: GetJobStatusRequest,
-): Promise<Result<GetJobStatusResponse, NlError>> {
+export const getNomadJobStatus: NomadHandler<"getJobStatus"> = async (
+  compatCall,
+  { jobId: uuid },
+) => {
   const jobId = jobIdOf(uuid);
   if (!jobId.ok) return jobId;
   const found = await fetchJob(compatCall, jobId.value);
@@ -81,7 +70,7 @@ export async function getNomadJobStatus(
     executedBy: job.startedAt === 0 ? 0 : info.assignedWorker,
     exitCode: job.exitCode,
   });
-}
+};
 
 const asTheyKnowIt = (error: NlError, jobId: JobId): NlError => ({
   ...error,

@@ -1,8 +1,4 @@
-import {
-  type JobInfo,
-  ListJobsRequest,
-  type ListJobsResponse,
-} from "../../../../proto/gen/compat/nomad_lite.ts";
+import { type JobInfo, ListJobsRequest } from "../../../../proto/gen/compat/nomad_lite.ts";
 import {
   type Job,
   JobsService,
@@ -11,7 +7,13 @@ import {
 import { ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
 import { formatCursor } from "../../jobs/list-jobs.ts";
-import { type CompatCall, callForNumbers, callNativeApi, withTimeout } from "../call-api.ts";
+import {
+  type CompatCall,
+  callForNumbers,
+  callNativeApi,
+  type NomadHandler,
+  withTimeout,
+} from "../call-api.ts";
 import { commandLine, jobInfo, statesOf } from "./job-info.ts";
 
 const PAGE_DEFAULT = 100;
@@ -21,10 +23,7 @@ const PAGES_READ_MAX = 20;
 const PAGE_MILLIS_MAX = 30_000;
 
 /** Newest first. */
-export async function listNomadJobs(
-  compatCall: CompatCall,
-  request: ListJobsRequest,
-): Promise<Result<ListJobsResponse, NlError>> {
+export const listNomadJobs: NomadHandler<"listJobs"> = async (compatCall, request) => {
   const numbers = await callForNumbers(compatCall);
   if (!numbers.ok) return numbers;
   const { workerIdFilter } = request;
@@ -38,7 +37,7 @@ export async function listNomadJobs(
     nextPageToken,
     totalCount: total,
   });
-}
+};
 
 /** Streams all current jobs, one page at a time. */
 export async function* streamJobs(
