@@ -46,7 +46,6 @@ export const ACCESS_OPERATIONS: readonly Operation[] = [
     route: "POST /v1/login",
     summary: "Exchange an OpenID Connect token for a certificate",
     body: z.strictObject({ requestPem: z.string().describe("PKCS #10") }),
-    request: ({ body }) => body,
     response: z.looseObject({
       certificatePem: z.string(),
       caPem: z.string(),
@@ -79,7 +78,6 @@ export const ACCESS_OPERATIONS: readonly Operation[] = [
     route: "POST /v1/credentials/revoke",
     summary: "Revoke a token or certificate",
     body: z.strictObject({ id: z.string().describe("token/ID or certificate/SERIAL") }),
-    request: ({ body }) => body,
     response: done,
   }),
   read(AccessService.listUsers, listUsers, {
@@ -136,7 +134,6 @@ export const ACCESS_OPERATIONS: readonly Operation[] = [
     route: "POST /v1/authority",
     summary: "Start or finish a CA rotation",
     body: z.strictObject({ finish: z.boolean().describe("if true, stop trusting the old CA") }),
-    request: ({ body }) => body,
     response: z.looseObject({
       fingerprint: z.string(),
       expiresAt: z.number(),

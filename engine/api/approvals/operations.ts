@@ -8,29 +8,25 @@ import { OWNERS } from "../operations/grants.ts";
 
 const decided = z.looseObject({ id: z.string(), state: z.enum(JOB_STATES), reason: z.string() });
 
-const deciding = ({ path }: { readonly path: string }, isApproved: boolean) =>
-  changeWaitingJob({
-    path,
+const decision = (verb: "approve" | "reject", summary: string): Operation => {
+  const rpc = JobsService[`${verb}Job`];
+  const decide = changeWaitingJob({
+    path: rpc.path,
     what: "an approval",
     level: DECIDE_APPROVAL.level,
-    body: (jobId) => ({ kind: "decide-approval", jobId, isApproved }),
+    body: (jobId) => ({ kind: "decide-approval", jobId, isApproved: verb === "approve" }),
   });
+  return idempotentWrite(rpc, decide, {
+    roles: OWNERS,
+    route: `POST /v1/jobs/{id}/${verb}`,
+    summary,
+    request: ({ id }) => ({ jobId: id }),
+    response: decided,
+    toJson: ({ jobId: id, state, reason, index }) => ({ id, state, reason, index }),
+  });
+};
 
 export const APPROVAL_OPERATIONS: readonly Operation[] = [
-  idempotentWrite(JobsService.approveJob, deciding(JobsService.approveJob, true), {
-    roles: OWNERS,
-    route: "POST /v1/jobs/{id}/approve",
-    summary: "Approve a job that waits for approval",
-    request: ({ id }) => ({ jobId: id }),
-    response: decided,
-    toJson: ({ jobId: id, state, reason, index }) => ({ id, state, reason, index }),
-  }),
-  idempotentWrite(JobsService.rejectJob, deciding(JobsService.rejectJob, false), {
-    roles: OWNERS,
-    route: "POST /v1/jobs/{id}/reject",
-    summary: "Reject a job that waits for approval, which cancels it",
-    request: ({ id }) => ({ jobId: id }),
-    response: decided,
-    toJson: ({ jobId: id, state, reason, index }) => ({ id, state, reason, index }),
-  }),
+  decision("approve", "Approve a job that waits for approval"),
+  decision("reject", "Reject a job that waits for approval, which cancels it"),
 ];

@@ -69,7 +69,6 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
     body: z.strictObject({
       to: z.string().default("").describe("if empty, the most up-to-date voter"),
     }),
-    request: ({ body }) => body,
     response: z.looseObject({
       leaderId: z.string(),
       term: z.number(),
@@ -81,7 +80,6 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
     route: "POST /v1/cluster/pause",
     summary: "Pause the cluster: running tasks finish, and no attempt starts",
     body: z.strictObject({ message: z.string().default("").describe("the reason") }),
-    request: ({ body }) => body,
     response: done.extend({ existed: z.boolean().describe("it was already paused") }),
   }),
   idempotentWrite(ClusterService.resumeCluster, resumeCluster, {

@@ -52,7 +52,6 @@ export const DEFAULTS_OPERATIONS: readonly Operation[] = [
     route: "POST /v1/defaults",
     summary: "Set job defaults; omitted fields keep their values",
     body: z.strictObject(fields).partial(),
-    request: ({ body }) => body,
     response: z.looseObject(fields),
   }),
 ];

@@ -51,7 +51,6 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
       until: time.describe("submitted before this time"),
       limit: count(HISTORY_LIMIT_MAX).default(0).describe("the length of each list"),
     }),
-    request: ({ query }) => query,
     response: history,
     toJson: historyRecord,
   }),
@@ -94,7 +93,6 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
       limit: count(OVERVIEW_LIMIT_MAX).default(0).describe("the length of each list"),
       buckets,
     }),
-    request: ({ query }) => query,
     response: overview,
     toJson: overviewRecord,
   }),
@@ -127,7 +125,6 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
         .optional()
         .describe("only schedules in this state, or any; orders and counts them by state"),
     }),
-    request: ({ query }) => query,
     response: scheduleSummaries,
     toJson: scheduleSummariesRecord,
   }),

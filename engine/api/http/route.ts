@@ -67,7 +67,7 @@ export type Translation<Req, Res, Query, Body> = Pick<
 > & {
   readonly query?: Query;
   readonly body?: Body;
-  /** May be omitted only if the request message needs no fields. */
+  /** May be omitted only if the fields of the query and the body are the request message. */
   readonly request?: (input: {
     readonly id: string;
     readonly query: z.output<Query>;
@@ -81,7 +81,7 @@ export type Translation<Req, Res, Query, Body> = Pick<
   readonly response: z.ZodType;
   /** By default, the response message is sent as it is. */
   readonly toJson?: (response: Res) => object;
-} & (Record<never, never> extends Req ? unknown : { readonly request: unknown });
+} & (z.output<Query> & z.output<Body> extends Req ? unknown : { readonly request: unknown });
 
 export type RequestHeader = { readonly name: string; readonly description: string };
 
@@ -145,21 +145,21 @@ export function translated<
 >(rpc: Rpc<Req, Res>, row: Translation<Req, Res, Query, Body>): RouteDeclaration {
   const { route, operationId, summary, header, toJson = (response) => response as object } = row;
   const [, path] = route.split(" ");
-  const query = row.query ?? NOTHING;
+  const querySchema = row.query ?? NOTHING;
   const handle = async (call: Call): Promise<Response> => {
     const { id, request } = call;
-    const parts = validate(query, queryOf(request.url));
+    const parts = validate(querySchema, queryOf(request.url));
     if (!parts.ok) return problemResponse(parts.error);
     const body = await readBody(request, row.body);
     if (!body.ok) return problemResponse(body.error);
     const newId = chosenId(call, `${path}/${id}`);
     if (!newId.ok) return problemResponse(newId.error);
     // Both type parameters default to `NOTHING`, the schema used when the row has none.
-    const input = {
-      query: parts.value as z.output<Query>,
-      body: body.value.value as z.output<Body>,
-    };
-    const message = row.request?.({ id, newId: newId.value, ...input }) ?? ({} as Req);
+    const query = parts.value as z.output<Query>;
+    const fields = body.value.value as z.output<Body>;
+    const message =
+      row.request?.({ id, newId: newId.value, query, body: fields }) ??
+      ({ ...query, ...fields } as Req);
     const tooOld = await requireLevel(call, row.level?.(message) ?? 0);
     if (tooOld !== null) return problemResponse(tooOld);
     const response = await callApi(call, rpc, message);
@@ -168,7 +168,7 @@ export function translated<
   return {
     route,
     summary,
-    query,
+    query: querySchema,
     handle,
     ...(operationId && { operationId }),
     ...(header && { header }),

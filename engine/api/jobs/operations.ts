@@ -222,7 +222,6 @@ export const JOB_OPERATIONS: readonly Operation[] = [
       limit: count(PAGE_MAX).default(100),
       cursor: z.string().default("").describe("nextCursor of the previous page"),
     }),
-    request: ({ query }) => query,
     response: z.looseObject({ jobs: z.array(queued), total: z.number(), nextCursor: z.string() }),
   }),
   read(QueueService.explainJob, explainJob, {

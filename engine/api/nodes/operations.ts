@@ -47,7 +47,6 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     route: "GET /v1/nodes",
     summary: "List nodes and their capacity",
     query: z.strictObject({ stale: flag.default(false) }),
-    request: ({ query }) => query,
     response: z.looseObject({ nodes: z.array(node), index: z.number() }),
   }),
   read(NodesService.getLiveUsage, getLiveUsage, {
