@@ -47,28 +47,12 @@ function runMessage(
   { schedule, firing }: { readonly schedule: Schedule; readonly firing: ScheduleFiring },
   now: number,
 ): ScheduleRun {
-  const { instant, outcome, detail, state = "", flowId = "", startedAt, finishedAt = now } = firing;
+  const { instant, state = "", flowId = "", startedAt, finishedAt = now } = firing;
   const jobs = firing.jobs.flatMap(({ id }) => view.jobs.get(id as JobId) ?? []);
   return {
+    ...firing,
     scheduledAt: instant,
-    outcome,
-    detail,
-    cause: firing.cause,
     state,
-    timezone: firing.timezone,
-    failedStep: firing.failedStep,
-    outOfDate: firing.outOfDate,
-    missedAfter: firing.missedAfter,
-    empty: firing.empty,
-    isCursorHeld: firing.isCursorHeld,
-    remarks: firing.remarks,
-    retries: firing.retries,
-    emptyRuns: firing.emptyRuns,
-    emptySince: firing.emptySince,
-    previousResult: firing.previousResult,
-    storedResult: firing.storedResult,
-    isRepaired: firing.isRepaired,
-    startedAt,
     flowId,
     durationMillis:
       startedAt === undefined

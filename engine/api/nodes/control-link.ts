@@ -3,12 +3,12 @@ import { type HoldTasksResponse, HostsService } from "../../../proto/gen/nl/v1/h
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
-import type { AttemptId, Index, NodeId, Term } from "../../model/ids.ts";
+import type { Index, NodeId, Term } from "../../model/ids.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { ControlLink } from "../../platform/control-link.ts";
 import type { HostLink, HostOrders } from "../../platform/host-link.ts";
-import type { Declined, StopReason, TaskStatus } from "../../platform/task-host.ts";
+import type { TaskStatus } from "../../platform/task-host.ts";
 import { reportToWire } from "../../state/jobs/attempts/report-attempts.ts";
 import { registerToWire } from "../../state/nodes/register-node.ts";
 import { decodeRequest, decodeSecrets } from "../../task-host/wire.ts";
@@ -89,28 +89,8 @@ function ordersFromWire(wire: HoldTasksResponse): HostOrders {
     const request = decodeRequest(start);
     return request === null ? [] : [{ request, secrets: decodeSecrets(start) }];
   });
-  return {
-    granted: wire.granted,
-    exemption: wire.exemption,
-    challenge: wire.challenge,
-    starts,
-    queues: wire.queues.map(({ holders, queued }) => ({
-      holders: holders as AttemptId[],
-      queued: queued as AttemptId[],
-    })),
-    stops: wire.stops.map(({ attemptId, reason, graceMillis }) => ({
-      attemptId: attemptId as AttemptId,
-      reason: reason as StopReason,
-      graceMillis,
-    })),
-    declines: wire.declines.map(({ attemptId, fence, end }) => ({
-      attemptId: attemptId as AttemptId,
-      fence,
-      end: end as Declined["end"],
-    })),
-    settled: wire.settled.map((attemptId) => attemptId as AttemptId),
-    servers: wire.servers.map(({ nodeId, address }) => ({ nodeId: nodeId as NodeId, address })),
-  };
+  // The cast only brands ids and narrows words that the leader wrote from these types.
+  return { ...(wire as HoldTasksResponse & Omit<HostOrders, "starts">), starts };
 }
 
 /** Encodes a task with the states of a report, which has none for starting or stopping. */

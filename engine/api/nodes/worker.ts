@@ -14,16 +14,12 @@ import type { ApiContext } from "../pipeline/context.ts";
 /** Runs on the leader. A node may send heartbeats only for itself. */
 export const heartbeat: Handler<"heartbeat"> = (context, caller, request) => {
   if (!isSelf(caller, request.nodeId)) return rejectOther(caller);
+  const { stateIndex, stateHash, ...fields } = request;
   const beat: Heartbeat = {
+    ...fields,
     nodeId: request.nodeId as NodeId,
     attemptIds: request.attemptIds as AttemptId[],
-    running: request.running,
-    memoryUsedBytes: request.memoryUsedBytes,
-    cpuUsedMillis: request.cpuUsedMillis,
-    stateMark: { index: request.stateIndex as Index, hash: request.stateHash },
-    version: request.version,
-    leaseBoundIndex: request.leaseBoundIndex,
-    divergedWarning: request.divergedWarning,
+    stateMark: { index: stateIndex as Index, hash: stateHash },
   };
   return new Promise((resolve) =>
     context.duties.heartbeat(beat, (done) =>

@@ -121,6 +121,7 @@ function storedArtifacts(
 /** `Worker.ReadLocalArtifacts`: serves artifacts stored on this machine to another node. */
 export async function* readLocalArtifacts(
   context: HeldHere,
+  _caller: Reader,
   { jobId, attempt, path, list, allKinds, resumeAt }: ReadArtifactsRequest,
 ): Chunks {
   if (!isJobId(jobId)) return yield err(notAnId(jobId));

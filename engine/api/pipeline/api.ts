@@ -82,24 +82,7 @@ const DELIVERIES_PER_SECOND = 50;
 type Chunks = AsyncIterable<Result<OutputChunk, NlError>>;
 type Artifacts = AsyncIterable<Result<ArtifactPiece, NlError>>;
 
-/**
- * The cluster's operations on this node. The transport authenticates the caller; every call is
- * authorized here.
- */
-export interface Api {
-  start(): void;
-  /** Redirects new calls to other nodes and ends long-lived ones. */
-  stop(): void;
-  /** A unary call. The request and response are encoded messages of `proto/nl/v1`. */
-  call(path: string, caller: Caller, request: Buffer): Promise<Result<Uint8Array, NlError>>;
-  /** The leader's address if it is another node, otherwise empty. */
-  leaderAddress(): string;
-  /** The nodes' statuses for this node's metrics. Personal workers must raise no alert there. */
-  nodes(): ReturnType<typeof nodeMessages>;
-  /** Null if the caller may currently call `path`. The call itself is authorized again. */
-  reject(caller: Caller, path: string): Promise<NlError | null>;
-  /** A call that another server forwarded, with the identity that it verified. */
-  forwarded(caller: Caller, request: Buffer): Promise<Result<Uint8Array, NlError>>;
+interface LongLived {
   readOutput(caller: Reader, request: ReadOutputRequest): Chunks;
   readLocalOutput(caller: Reader, request: ReadOutputRequest): Chunks;
   readArtifacts(caller: Reader, request: ReadArtifactsRequest): Artifacts;
@@ -113,6 +96,26 @@ export interface Api {
     request: WatchRequest,
     sink: WatchSink,
   ): Promise<Result<WatchSession, NlError>>;
+}
+
+/**
+ * The cluster's operations on this node. The transport authenticates the caller; every call is
+ * authorized here.
+ */
+export interface Api extends LongLived {
+  start(): void;
+  /** Redirects new calls to other nodes and ends long-lived ones. */
+  stop(): void;
+  /** A unary call. The request and response are encoded messages of `proto/nl/v1`. */
+  call(path: string, caller: Caller, request: Buffer): Promise<Result<Uint8Array, NlError>>;
+  /** The leader's address if it is another node, otherwise empty. */
+  leaderAddress(): string;
+  /** The nodes' statuses for this node's metrics. Personal workers must raise no alert there. */
+  nodes(): ReturnType<typeof nodeMessages>;
+  /** Null if the caller may currently call `path`. The call itself is authorized again. */
+  reject(caller: Caller, path: string): Promise<NlError | null>;
+  /** A call that another server forwarded, with the identity that it verified. */
+  forwarded(caller: Caller, request: Buffer): Promise<Result<Uint8Array, NlError>>;
   /** The unencrypted archive of a complete backup, for this node's timer. */
   saveTimedBackup(signal: AbortSignal): AsyncIterable<Result<BackupChunk, NlError>>;
   /** Reads a result for the leader's duties; see `ResultReader`. */
@@ -299,18 +302,6 @@ function answered(
   );
 }
 
-type LongLived = Pick<
-  Api,
-  | "readOutput"
-  | "readLocalOutput"
-  | "readArtifacts"
-  | "readLocalArtifacts"
-  | "saveBackup"
-  | "saveSnapshot"
-  | "noteOversizedDelivery"
-  | "watch"
->;
-
 /** The server-streaming operations. */
 function longLivedOperations(
   context: ApiContext & { readonly hub: WatchHub },
@@ -319,38 +310,30 @@ function longLivedOperations(
 ): LongLived {
   const relays = new Gate(RELAYS_MAX);
   const [readers, savers] = [new Gate(READERS_MAX), new Gate(SAVERS_MAX)];
-  const read = <T>(
-    caller: Reader,
-    { path }: { readonly path: string },
-    open: (caller: Reader) => AsyncIterable<Result<T, NlError>>,
-    gate = caller.principal.kind === "node" ? relays : readers,
-  ): AsyncIterable<Result<T, NlError>> =>
-    longLived.read(caller, { path, gate }, (admitted) =>
-      streams.read(admitted, () => open(admitted)),
-    );
+  const reading =
+    <Args extends unknown[], T>(
+      { path }: { readonly path: string },
+      open: (
+        context: ApiContext,
+        caller: Reader,
+        ...args: Args
+      ) => AsyncIterable<Result<T, NlError>>,
+      ownGate?: Gate,
+    ) =>
+    (caller: Reader, ...args: Args): AsyncIterable<Result<T, NlError>> => {
+      const gate = ownGate ?? (caller.principal.kind === "node" ? relays : readers);
+      return longLived.read(caller, { path, gate }, (admitted) =>
+        streams.read(admitted, () => open(context, admitted, ...args)),
+      );
+    };
   return {
-    readOutput: (original, request) =>
-      read(original, JobsService.readOutput, (caller) => readOutput(context, caller, request)),
-    readLocalOutput: (original, request) =>
-      read(original, WorkerService.readLocalOutput, (caller) =>
-        readLocalOutput(context, caller, request),
-      ),
-    readArtifacts: (original, request) =>
-      read(original, JobsService.readArtifacts, (caller) =>
-        readArtifacts(context, caller, request),
-      ),
-    readLocalArtifacts: (original, request) =>
-      read(original, WorkerService.readLocalArtifacts, () => readLocalArtifacts(context, request)),
-    saveBackup: (original) =>
-      read(original, ClusterService.saveBackup, (caller) => saveBackup(context, caller), savers),
+    readOutput: reading(JobsService.readOutput, readOutput),
+    readLocalOutput: reading(WorkerService.readLocalOutput, readLocalOutput),
+    readArtifacts: reading(JobsService.readArtifacts, readArtifacts),
+    readLocalArtifacts: reading(WorkerService.readLocalArtifacts, readLocalArtifacts),
+    saveBackup: reading(ClusterService.saveBackup, saveBackup, savers),
+    saveSnapshot: reading(ClusterService.saveSnapshot, saveSnapshot, savers),
     noteOversizedDelivery: (caller, delivery) => noteOversized(context, caller, delivery),
-    saveSnapshot: (original) =>
-      read(
-        original,
-        ClusterService.saveSnapshot,
-        (caller) => saveSnapshot(context, caller),
-        savers,
-      ),
     watch: (original, request, sink) =>
       longLived.watch(original, { path: WatchService.watch.path, sink }, (caller, inner) =>
         streams.watch(caller, inner, (counting) =>

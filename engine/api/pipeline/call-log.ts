@@ -77,13 +77,8 @@ export class CallLog {
         WorkerService.readLocalArtifacts.path,
         api.readLocalArtifacts,
       ),
-      saveBackup: (caller) =>
-        this.#stream(this.#begin(ClusterService.saveBackup.path, caller), api.saveBackup(caller)),
-      saveSnapshot: (caller) =>
-        this.#stream(
-          this.#begin(ClusterService.saveSnapshot.path, caller),
-          api.saveSnapshot(caller),
-        ),
+      saveBackup: this.#reading(ClusterService.saveBackup.path, api.saveBackup),
+      saveSnapshot: this.#reading(ClusterService.saveSnapshot.path, api.saveSnapshot),
       watch: (caller, request, sink) =>
         this.#unary(
           this.#begin(WatchService.watch.path, caller, request),
@@ -138,16 +133,15 @@ export class CallLog {
     });
   }
 
-  #reading<C extends Caller, R extends { readonly jobId: string }, T>(
+  #reading<C extends Caller, Args extends [] | [{ readonly jobId: string }], T>(
     path: string,
-    open: (caller: C, request: R) => AsyncIterable<Result<T, NlError>>,
+    open: (caller: C, ...args: Args) => AsyncIterable<Result<T, NlError>>,
   ): typeof open {
-    return (caller, request) =>
-      this.#stream(this.#begin(path, caller, request), open(caller, request));
-  }
-
-  #stream<T>(finish: Finish | null, items: AsyncIterable<Result<T, NlError>>): typeof items {
-    return finish === null ? items : untilEnd(items, finish);
+    return (caller, ...args) => {
+      const finish = this.#begin(path, caller, args[0]);
+      const items = open(caller, ...args);
+      return finish === null ? items : untilEnd(items, finish);
+    };
   }
 
   #newTraceId(): string {

@@ -81,7 +81,7 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
       reject(caller) === null ? readLocalOutput(options, caller, request) : none(),
     readArtifacts: none,
     readLocalArtifacts: (caller, request) =>
-      reject(caller) === null ? readLocalArtifacts(options, request) : none(),
+      reject(caller) === null ? readLocalArtifacts(options, caller, request) : none(),
     saveBackup: none,
     saveTimedBackup: none,
     saveSnapshot: none,
