@@ -8,16 +8,11 @@ import { JOB_STATES } from "./run-facts.ts";
  * searches the name, the flow or schedule, and, if it is long enough, the ID. A label can be matched by its key alone. `!`
  * hides what the rest of its term matches.
  */
-export type JobFilter = {
-  readonly states: readonly string[];
-  readonly nodes: readonly string[];
-  readonly names: readonly string[];
-  readonly ids: readonly string[];
-  readonly labels: readonly string[];
-  readonly owners: readonly string[];
-  readonly words: readonly string[];
+export type JobFilter = { readonly [Key in keyof Terms]: readonly string[] } & {
   readonly excluded: readonly JobFilter[];
 };
+
+type Terms = Record<(typeof KEYS)[keyof typeof KEYS] | "words", string[]>;
 
 export type Filterable = {
   readonly id: string;
@@ -32,7 +27,7 @@ export type Filterable = {
   readonly labels: Readonly<Record<string, string>>;
 };
 
-export const EVERYTHING: JobFilter = {
+const noTerms = (): Terms => ({
   states: [],
   nodes: [],
   names: [],
@@ -40,8 +35,9 @@ export const EVERYTHING: JobFilter = {
   labels: [],
   owners: [],
   words: [],
-  excluded: [],
-};
+});
+
+export const EVERYTHING: JobFilter = { ...noTerms(), excluded: [] };
 
 const KEYS = {
   state: "states",
@@ -67,15 +63,7 @@ export function parseFilter(text: string): Result<JobFilter, string> {
 }
 
 function parseTerms(terms: readonly string[]): Result<JobFilter, string> {
-  const filter: Record<Exclude<keyof JobFilter, "excluded">, string[]> = {
-    states: [],
-    nodes: [],
-    names: [],
-    ids: [],
-    labels: [],
-    owners: [],
-    words: [],
-  };
+  const filter = noTerms();
   for (const word of terms) {
     const colon = word.indexOf(":");
     if (colon < 0) {

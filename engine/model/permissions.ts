@@ -1,39 +1,41 @@
-import { NO_GPUS, type NodeGpus } from "./node/gpus.ts";
+import { NO_GPUS } from "./node/gpus.ts";
 
 /** What a node allows jobs beyond their own sandbox. Anything not listed here is denied. */
-export type Permissions = {
+export type Permissions = Readonly<typeof NO_PERMISSIONS>;
+
+export const NO_PERMISSIONS = {
   /** Jobs may run as uid 0 of their container. */
-  readonly rootUser: boolean;
+  rootUser: false,
   /** IDs of this node's accounts and groups that any job may use together with a shared mount. */
-  readonly uids: readonly number[];
-  readonly gids: readonly number[];
-  readonly hostNetwork: boolean;
-  readonly gpus: boolean;
-  readonly offeredGpus: NodeGpus;
+  uids: [] as readonly number[],
+  gids: [] as readonly number[],
+  hostNetwork: false,
+  gpus: false,
+  offeredGpus: NO_GPUS,
   /** Such as /dev/fuse. */
-  readonly devices: readonly string[];
+  devices: [] as readonly string[],
   /** Directories that any job may mount. Subdirectories are excluded, because jobs control them. */
-  readonly folders: readonly { readonly path: string; readonly readOnly: boolean }[];
+  folders: [] as readonly { readonly path: string; readonly readOnly: boolean }[],
   /** Directories that jobs mount by name. */
-  readonly volumes: Readonly<Record<string, string>>;
+  volumes: {} as Readonly<Record<string, string>>,
   /** The names of those volumes in which each user has a directory that no other user's job sees. */
-  readonly perUserVolumes: readonly string[];
+  perUserVolumes: [] as readonly string[],
   /** Files and directories in /etc that every process sandbox gets, in addition to the usual ones. */
-  readonly etcPaths: readonly string[];
+  etcPaths: [] as readonly string[],
   /** Jobs may run without a sandbox. */
-  readonly plain: boolean;
+  plain: false,
   /** If nl runs as root, tasks without a sandbox may run as root. */
-  readonly plainAsRoot: boolean;
+  plainAsRoot: false,
   /** The owner of this machine, or null. */
-  readonly owner: Owner | null;
+  owner: null as Owner | null,
   /** The users whose jobs may use `here`. */
-  readonly accounts: readonly Account[];
+  accounts: [] as readonly Account[],
   /** The host name, which jobs with `here` use to select the machine they were submitted from. */
-  readonly machine: string;
+  machine: "",
   /** Directories that have the same contents on other machines, with their subdirectories. */
-  readonly shared: readonly string[];
+  shared: [] as readonly string[],
   /** nl's own directories, which are never mounted. */
-  readonly sealed: readonly string[];
+  sealed: [] as readonly string[],
 };
 
 /** An owner with the admin role may mount any directory and use the host network, as this user. */
@@ -53,27 +55,6 @@ export type Account = {
   readonly home: string;
   /** It is root or nl's own account, which can read nl's keys. */
   readonly needsAdmin: boolean;
-};
-
-export const NO_PERMISSIONS: Permissions = {
-  rootUser: false,
-  uids: [],
-  gids: [],
-  hostNetwork: false,
-  gpus: false,
-  offeredGpus: NO_GPUS,
-  devices: [],
-  folders: [],
-  volumes: {},
-  perUserVolumes: [],
-  etcPaths: [],
-  plain: false,
-  plainAsRoot: false,
-  owner: null,
-  accounts: [],
-  machine: "",
-  shared: [],
-  sealed: [],
 };
 
 /** The per-user volume that the nodes of `nl up` offer, and its directory in the cluster's. */

@@ -83,49 +83,33 @@ export type BlobReport = {
 };
 
 /** The leader's response, sent after the reported changes are committed. */
-export type BlobOrders = {
-  readonly index: Index;
-  /** False until the cluster's feature level supports the store. */
-  readonly maySeal: boolean;
-  /** No node can be rolled back to a version that does not read bundles. */
-  readonly mayBundle: boolean;
-  /** The cluster reports the loss of kept runs, so a store's limit may fall with the disk. */
-  readonly hasKeepAlert: boolean;
-  readonly remove: readonly BlobId[];
-  /** Checked blobs that are worth keeping, although the caller is not one of their holders. */
-  readonly cached: readonly BlobId[];
-  /** Output to reduce to its head and tail, and then remove. */
-  readonly excerpts: readonly { readonly id: BlobId; readonly attemptId: AttemptId }[];
-  readonly copies: readonly BlobLocation[];
-  /** Copies of the caller that a reader could not use. */
-  readonly verify: readonly BlobId[];
-  /** Blobs whose records were deleted after `seenIndex`. The holder checks those that it has. */
-  readonly deleted: readonly BlobId[];
-  /** The leader does not know all of those, so the holder checks every blob. */
-  readonly hasGap: boolean;
-  readonly expected: readonly BlobId[];
-  readonly isAuditComplete: boolean;
-  /** Admits the holder's next report. */
-  readonly ticket: string;
-  /** The report had another ticket and was ignored. Only `ticket` is set then. */
-  readonly isRejected: boolean;
-};
+export type BlobOrders = Readonly<typeof NO_ORDERS>;
 
-export const NO_ORDERS: BlobOrders = {
+export const NO_ORDERS = {
   index: 0 as Index,
+  /** False until the cluster's feature level supports the store. */
   maySeal: false,
+  /** No node can be rolled back to a version that does not read bundles. */
   mayBundle: false,
+  /** The cluster reports the loss of kept runs, so a store's limit may fall with the disk. */
   hasKeepAlert: false,
-  remove: [],
-  cached: [],
-  excerpts: [],
-  copies: [],
-  verify: [],
-  deleted: [],
+  remove: [] as readonly BlobId[],
+  /** Checked blobs that are worth keeping, although the caller is not one of their holders. */
+  cached: [] as readonly BlobId[],
+  /** Output to reduce to its head and tail, and then remove. */
+  excerpts: [] as readonly { readonly id: BlobId; readonly attemptId: AttemptId }[],
+  copies: [] as readonly BlobLocation[],
+  /** Copies of the caller that a reader could not use. */
+  verify: [] as readonly BlobId[],
+  /** Blobs whose records were deleted after `seenIndex`. The holder checks those that it has. */
+  deleted: [] as readonly BlobId[],
+  /** The leader does not know all of those, so the holder checks every blob. */
   hasGap: false,
-  expected: [],
+  expected: [] as readonly BlobId[],
   isAuditComplete: false,
+  /** Admits the holder's next report. */
   ticket: "",
+  /** The report had another ticket and was ignored. Only `ticket` is set then. */
   isRejected: false,
 };
 
