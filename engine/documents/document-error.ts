@@ -1,5 +1,8 @@
 import { err, type Result } from "../lib/result.ts";
 
+/** A mapping of a document, before its fields are checked. */
+export type Fields = Readonly<Record<string, unknown>>;
+
 /** An error in a document, worded for its author. */
 export type DocumentError = {
   /** 1-based; 0 for the document as a whole. */

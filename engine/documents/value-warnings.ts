@@ -1,7 +1,6 @@
+import type { Fields } from "./document-error.ts";
 import { mapping } from "./flows/each-job.ts";
 import type { Warning, WarningName } from "./warnings.ts";
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /** A valid field that probably does not do what its author expects. */
 export type FieldWarning = Warning & { readonly field: readonly string[] };

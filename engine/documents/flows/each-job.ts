@@ -1,6 +1,5 @@
 import { isMapping } from "../../lib/is-mapping.ts";
-
-type Fields = Readonly<Record<string, unknown>>;
+import type { Fields } from "../document-error.ts";
 
 /** Transforms one job of a document, given its fields and its path. */
 type Change = (job: Fields, path: readonly string[]) => unknown;

@@ -2,7 +2,7 @@ import { isMapping } from "../../lib/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { FLOW_JOBS_MAX } from "../../model/job-spec.ts";
 import { SCHEDULE_JOBS_MAX } from "../../model/schedule.ts";
-import type { Written } from "../document-error.ts";
+import type { Fields, Written } from "../document-error.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { fixedFieldError } from "../templates/fixed-fields.ts";
 import { type Values, valuesOf } from "../templates/parameter-values.ts";
@@ -12,8 +12,6 @@ import { type Parameter, parseParameters } from "../templates/template.ts";
 import { type FindTemplate, type TemplateTypeError, typedJob } from "../templates/typed-jobs.ts";
 import { mapping, STEP_PARTS } from "./each-job.ts";
 import { defaultsError, inheritedDefaults, withStepDefaults } from "./step-defaults.ts";
-
-type Fields = Readonly<Record<string, unknown>>;
 
 export type FlowReading = {
   readonly written: Written;

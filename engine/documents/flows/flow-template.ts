@@ -1,6 +1,6 @@
 import { isMapping } from "../../lib/is-mapping.ts";
 import { ok, type Result } from "../../lib/result.ts";
-import type { Written } from "../document-error.ts";
+import type { Fields, Written } from "../document-error.ts";
 import { specError } from "../jobs/spec-error.ts";
 import { valuesOf } from "../templates/parameter-values.ts";
 import { declarationOf, isFlowTemplate } from "../templates/template.ts";
@@ -8,8 +8,6 @@ import { givenTexts, labelsOfType, type TemplateTypeError } from "../templates/t
 import { mapping } from "./each-job.ts";
 import { type FlowReading, invalid } from "./expand-flow.ts";
 import { withStepDefaults } from "./step-defaults.ts";
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /**
  * Replaces `type: NAME` with the fields of that template, if it has `jobs`. The values in

@@ -1,5 +1,6 @@
 import { isMapping } from "../../lib/is-mapping.ts";
 import { ok, type Result } from "../../lib/result.ts";
+import type { Fields } from "../document-error.ts";
 import { FIELD_DESCRIPTIONS } from "../jobs/field-descriptions.ts";
 import { specError } from "../jobs/spec-error.ts";
 import { sampleOf } from "../templates/render-template.ts";
@@ -16,7 +17,6 @@ import {
 import { type FlowDocument, NOT_A_FLOW, parseFlow } from "./flow-document.ts";
 import { withFlowTemplate } from "./flow-template.ts";
 
-type Fields = Readonly<Record<string, unknown>>;
 type Reading = Omit<FlowReading, "noun">;
 
 /** Reads a flow file, with its parameters, defaults and templates. */

@@ -5,7 +5,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
-import type { Written } from "../document-error.ts";
+import type { Fields, Written } from "../document-error.ts";
 import { specError } from "../jobs/spec-error.ts";
 import { parseTime } from "../parse-time.ts";
 import { readSchedule, renderSource } from "../schedules/read-schedule.ts";
@@ -18,7 +18,6 @@ import type { FlowDocument } from "./flow-document.ts";
 import { withFlowTemplate } from "./flow-template.ts";
 import { readFlow } from "./read-flow.ts";
 
-type Fields = Readonly<Record<string, unknown>>;
 type Values = FlowReading["given"];
 type Read<T> = Promise<Result<T, TemplateTypeError>>;
 

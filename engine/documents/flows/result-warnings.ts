@@ -1,9 +1,9 @@
 import { resultVariable } from "../../model/variable-name.ts";
+import type { Fields } from "../document-error.ts";
 import { warningTexts } from "../warnings.ts";
 import { mapping, STEP_PARTS } from "./each-job.ts";
 import { withStepDefaults } from "./step-defaults.ts";
 
-type Fields = Readonly<Record<string, unknown>>;
 type Step = { readonly key: string; readonly path: string; readonly fields: Fields };
 
 const WARNINGS_MAX = 20;

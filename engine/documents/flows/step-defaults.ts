@@ -1,7 +1,6 @@
 import { isMapping } from "../../lib/is-mapping.ts";
+import type { Fields } from "../document-error.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /** Merged key by key. In any other field, a step's value replaces the default. */
 const MERGED = ["env", "labels", "resources", "retries", "parameters"];

@@ -13,7 +13,7 @@ import {
   WHENS,
 } from "../../model/job-spec.ts";
 import { NOTIFICATION_FORMATS } from "../../model/notifications/notification-format.ts";
-import type { Written } from "../document-error.ts";
+import type { Fields, Written } from "../document-error.ts";
 import { notOneOf, type SpecError, specError } from "./spec-error.ts";
 
 /** Parsers for the fields that relate a job to others. Each has a short and a long form. */
@@ -204,8 +204,6 @@ export function parseConcurrency(input: unknown): Result<Concurrency | null, Spe
     ? err(notOneOf("concurrency.overlap", OVERLAPS, overlap))
     : ok({ key, overlap: known });
 }
-
-type Fields = Readonly<Record<string, unknown>>;
 
 function readFields(
   field: string,

@@ -4,7 +4,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { tryParseJson } from "../../lib/try-parse-json.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
 import { scheduleSource } from "../../records/schedule-schema.ts";
-import type { Written } from "../document-error.ts";
+import type { Fields, Written } from "../document-error.ts";
 import { STEP_PARTS } from "../flows/each-job.ts";
 import { expandFlow, type FlowReading, invalid, pick } from "../flows/expand-flow.ts";
 import { withFlowTemplate } from "../flows/flow-template.ts";
@@ -20,7 +20,6 @@ import { type FindTemplate, type TemplateTypeError, typedJob } from "../template
 import { returnedScheduleFile } from "./returned-schedule.ts";
 import { parseSchedule } from "./schedule-document.ts";
 
-type Fields = Readonly<Record<string, unknown>>;
 type Reading = Pick<FlowReading, "written" | "find">;
 type Read<T> = Promise<Result<T, TemplateTypeError>>;
 

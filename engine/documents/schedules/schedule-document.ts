@@ -8,7 +8,7 @@ import { joinCron } from "../../model/cron-list.ts";
 import type { ScheduleDefinition, When } from "../../model/schedule.ts";
 import { SCHEDULE_FIELDS } from "../../model/schedule-fields.ts";
 import { groupOptions } from "../../model/schedule-options.ts";
-import type { Written } from "../document-error.ts";
+import type { Fields, Written } from "../document-error.ts";
 import { parseDuration } from "../durations.ts";
 import { parseSteps } from "../flows/flow-document.ts";
 import { FIELD_DESCRIPTIONS } from "../jobs/field-descriptions.ts";
@@ -22,8 +22,6 @@ import { parseTriggers } from "./trigger-fields.ts";
 const FIELDS = Object.keys(SCHEDULE_FIELDS).filter(
   (field) => field !== "parameters" && field !== "defaults",
 );
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /** Parses one schedule of a file. The error's field path is relative to the schedule. */
 export function parseSchedule(

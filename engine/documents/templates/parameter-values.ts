@@ -23,7 +23,7 @@ export function valuesOf(
     const value = Object.hasOwn(given, name) ? given[name] : parameter.default;
     if (value === null || value === undefined) {
       if (required)
-        return err(specError(name, `is required: ${describeType(parameter)}`, `-p ${name}=…`));
+        return err(specError(name, `is required: ${typeOf(parameter).noun}`, `-p ${name}=…`));
       values.set(name, "");
       continue;
     }
@@ -47,44 +47,30 @@ function unknownParameter(name: string, names: readonly string[], noun: string):
 
 /** Null if the value is valid for the parameter. */
 export function valueError(parameter: Parameter, value: string): string | null {
-  return isFine(parameter, value)
-    ? null
-    : `must be ${describeType(parameter)}, not ${JSON.stringify(shortened(value))}`;
+  const { noun, isValid } = typeOf(parameter);
+  return isValid(value) ? null : `must be ${noun}, not ${JSON.stringify(shortened(value))}`;
 }
 
-function isFine({ type, choices }: Parameter, value: string): boolean {
-  switch (type) {
-    case "integer":
-      return /^-?\d+$/.test(value);
-    case "number":
-      return /^-?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?$/.test(value);
-    case "boolean":
-      return value === "true" || value === "false";
-    case "choice":
-      return choices.includes(value);
-    case "json":
-      return isJson(value);
-    default:
-      return !value.includes("\0");
-  }
-}
+type ValueType = { readonly noun: string; readonly isValid: (value: string) => boolean };
 
-function describeType({ type, choices }: Parameter): string {
-  switch (type) {
-    case "integer":
-      return "an integer";
-    case "number":
-      return "a number";
-    case "boolean":
-      return "a boolean, true or false";
-    case "choice":
-      return `one of ${choices.join(", ")}`;
-    case "json":
-      return "a JSON value";
-    default:
-      return "a string";
-  }
-}
+const TYPES: Readonly<Record<Exclude<Parameter["type"], "choice">, ValueType>> = {
+  string: { noun: "a string", isValid: (value) => !value.includes("\0") },
+  integer: { noun: "an integer", isValid: (value) => /^-?\d+$/.test(value) },
+  number: {
+    noun: "a number",
+    isValid: (value) => /^-?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?$/.test(value),
+  },
+  boolean: {
+    noun: "a boolean, true or false",
+    isValid: (value) => value === "true" || value === "false",
+  },
+  json: { noun: "a JSON value", isValid: isJson },
+};
+
+const typeOf = ({ type, choices }: Parameter): ValueType =>
+  type === "choice"
+    ? { noun: `one of ${choices.join(", ")}`, isValid: (value) => choices.includes(value) }
+    : TYPES[type];
 
 const QUOTED_LENGTH_MAX = 60;
 

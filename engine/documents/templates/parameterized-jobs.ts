@@ -1,7 +1,6 @@
 import { isMapping } from "../../lib/is-mapping.ts";
+import type { Fields } from "../document-error.ts";
 import { mapping, STEP_PARTS } from "../flows/each-job.ts";
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /** A template, flow or schedule that declares parameters, or one of its steps or its `defaults`. */
 export type ParameterizedJob = {

@@ -4,14 +4,12 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { TYPE_LABEL, VERSION_LABEL } from "../../model/template-labels.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import { definitionOf } from "../../records/definition.ts";
-import { type SpecDocument, type Written, writtenUnder } from "../document-error.ts";
+import { type Fields, type SpecDocument, type Written, writtenUnder } from "../document-error.ts";
 import { mapping } from "../flows/each-job.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { isReturnedJob } from "../returned-records.ts";
 import type { Template } from "./template.ts";
 import { valueText } from "./written-values.ts";
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /** `version` is empty for a template defined in the same document, which is not yet applied. */
 type Found = { readonly template: Template; readonly version: string };
