@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { teamUser } from "../../model/users/team-name.ts";
 import { LEAF_MILLIS } from "../../security/certificates/certificates.ts";
@@ -11,10 +11,12 @@ import {
   type CredentialRecord,
   type TeamMember,
 } from "../../state/access/credential.ts";
-import { TEAM_ROLE_MAX } from "../../state/access/team.ts";
+import { TEAM_ROLE_MAX, teamOf } from "../../state/access/team.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { rejectionError } from "../../state/rejection-table.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { memberFor } from "./team-grant.ts";
+import { memberOf } from "../pipeline/team-member.ts";
 
 /** A credential that a caller wants to create. A `lifetimeMillis` of 0 means the default. */
 export type CredentialRequest =
@@ -189,3 +191,37 @@ const NOT_RENEWABLE = nlError(
   "a certificate obtained by logging in cannot be renewed",
   "log in again: nl login",
 );
+
+/** The member to whom a new credential of `user` is tied; undefined if that is no team. */
+function memberFor(
+  view: ClusterView,
+  caller: Caller & { readonly principal: User },
+  { kind, user }: { readonly kind: CredentialRequest["kind"]; readonly user: User },
+): Result<TeamMember | undefined, NlError> {
+  const team = teamOf(view, user.name);
+  if (team === undefined && kind !== "team") return ok(undefined);
+  if (kind === "certificate") {
+    const hint = "issue a personal certificate; its holder then runs nl team use";
+    return failWith("refused", `only a member can obtain a certificate of ${user.name}`, hint);
+  }
+  if (outranks(user.role, TEAM_ROLE_MAX)) {
+    return failWith(
+      "forbidden",
+      `a team cannot have the role ${user.role}`,
+      `use ${TEAM_ROLE_MAX}`,
+    );
+  }
+  const { principal, credential } = caller;
+  const own = memberOf(caller, view);
+  if (own !== undefined && (kind === "team" || user.name !== principal.name)) {
+    const message = `a credential of ${principal.name} cannot be exchanged for another team credential`;
+    return failWith("forbidden", message, "use your personal certificate");
+  }
+  const { person, parents } = own ?? { person: principal.name, parents: [] };
+  if (credential === null || !team?.members.includes(person)) {
+    return err(rejectionError({ kind: "not-a-member", name: person, user: user.name }));
+  }
+  // A renewal replaces the presented certificate, which is then revoked.
+  const presented = kind === "renewal" ? [] : [credentialOf(credential), credential.endsWith ?? []];
+  return ok({ person, parents: [...parents, ...presented.flat()] });
+}

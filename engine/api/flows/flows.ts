@@ -16,6 +16,7 @@ import {
 import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
 import { failsFlow, positionsOf } from "../../state/flows/flow-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { runTimes } from "../../state/jobs/run-times.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { isPartialRerun, lastFlow } from "../../state/lineage/flow-chain.ts";
 import { flowOutcome } from "../../state/lineage/flow-outcome.ts";
@@ -23,6 +24,7 @@ import { stepRuns } from "../../state/lineage/latest-runs.ts";
 import { changesOfFlow } from "../../state/lineage/run-changes.ts";
 import { isEmptyFlow } from "../../state/runs/empty-flow.ts";
 import { hasEmptyRuns, isOfEmptyRun, lastStoredWork } from "../../state/runs/read-runs.ts";
+import { zoneOfJob } from "../../state/runs/recorded-time.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { isOwner } from "../access/as-owner.ts";
 import { jobMessage } from "../jobs/job-message.ts";
@@ -35,7 +37,6 @@ import { readView } from "../pipeline/read.ts";
 import { outOfDateOf } from "../reruns/job-standing.ts";
 import { mergedProgress } from "../reruns/latest-row.ts";
 import { remarksOfFlow } from "../schedules/remark-messages.ts";
-import { flowTimes } from "./flow-times.ts";
 
 export const getFlow: Handler<"getFlow"> = async (context, caller, request) => {
   const reading = await readView(context, caller, request.stale);
@@ -238,4 +239,17 @@ function missingFlow(view: ClusterView, text: string): Result<never, NlError> {
   return mayBeFlow && view.expired(elementId(text, 0)) !== undefined
     ? expiredFlow(text)
     : failWith("not_found", `flow ${text} not found`, "list flows with nl flow ls");
+}
+
+type FlowTimes = Pick<FlowInfo, "scheduledAt" | "timezone" | "startedAt" | "finishedAt">;
+
+/** The times of a flow come from its jobs, and are unknown once those have been deleted. */
+function flowTimes(view: ClusterView, flow: Flow): FlowTimes {
+  const jobs = flow.jobs.flatMap(({ jobId }) => view.jobs.get(jobId) ?? []);
+  const own = jobs.filter(({ links }) => links?.flow === flow.id);
+  const first = jobs.find((job) => job.scheduled !== null);
+  return {
+    ...(jobs.length === flow.jobs.length && runTimes(view, own)),
+    ...(first?.scheduled && { scheduledAt: first.scheduled.at, timezone: zoneOfJob(view, first) }),
+  };
 }

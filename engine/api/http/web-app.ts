@@ -1,20 +1,19 @@
 import { type Context, Hono } from "hono";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { SCHEMA_KINDS, schemaText } from "../../documents/schema-files.ts";
-import type { ErrorCode } from "../../model/error-code.ts";
-import { nlError } from "../../model/error-code.ts";
+import { type ErrorCode, nlError } from "../../model/error-code.ts";
 import { serveCompat } from "../compat/rest.ts";
 import { internalError } from "../grpc/status.ts";
 import { ROUTES } from "../operations/registry.ts";
 import { nodeCaller } from "../pipeline/caller.ts";
+import { noLeader } from "../pipeline/errors.ts";
 import { rejectLongUrl } from "./header-limits.ts";
-import { health } from "./health.ts";
 import { DEADLINE_MILLIS, identify, requestTraceId, type WebCaller } from "./identify.ts";
 import { rejectInvalidUtf8 } from "./input.ts";
 import { openApi } from "./open-api.ts";
 import { servePages } from "./pages.ts";
 import { problemResponse } from "./problem.ts";
-import type { Route } from "./route.ts";
+import { callApi, type Route } from "./route.ts";
 import { rejectOtherSites } from "./same-site.ts";
 import { chooseTeam, endSession, login } from "./session.ts";
 import { beginSignOn, CALLBACK_PATH, finishSignOn, listIssuers } from "./single-sign-on.ts";
@@ -146,3 +145,14 @@ async function answer(
 
 const thisNode = ({ nodeId, platform }: WebDeps, { signal }: Request): WebCaller =>
   nodeCaller(nodeId, platform.clock.monotonicMillis() + DEADLINE_MILLIS, signal);
+
+/** Reports whether this node can serve. Load balancers and supervisors call it without a token. */
+async function health(deps: WebDeps): Promise<Response> {
+  const deadlineMillis = deps.platform.clock.monotonicMillis() + 1_000;
+  const caller = nodeCaller(deps.nodeId, deadlineMillis, new AbortController().signal);
+  const status = await callApi({ deps, caller }, ClusterService.getStatus, {});
+  if (!status.ok) return problemResponse(status.error);
+  if (status.value.leaderId === "") return problemResponse(noLeader());
+  if (status.value.ready) return new Response("READY\n");
+  return problemResponse(nlError("unreachable", "this node is still catching up", "", 1_000));
+}

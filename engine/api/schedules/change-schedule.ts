@@ -5,6 +5,7 @@ import {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { carriedProblem } from "../../model/carried-result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { SUCCESS_LEVEL } from "../../model/feature-level.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
@@ -17,16 +18,15 @@ import { rejectionError } from "../../state/rejection-table.ts";
 import { firingAt } from "../../state/runs/record-firing.ts";
 import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
-import { firingIds } from "../../state/schedules/start-run.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import { firingIds, scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { rejectNewRuns } from "../access/authorize-start.ts";
 import { needsLevel } from "../access/errors.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import type { Handler } from "../operations/handler.ts";
-import { actorOf } from "../pipeline/caller.ts";
+import { actorOf, type Caller } from "../pipeline/caller.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { jobsWithValues } from "./jobs-with-values.ts";
-import { rejectPreviousResult } from "./previous-result.ts";
+import { jobsWithValues, rejectOwnValues } from "./jobs-with-values.ts";
 import { retryOvertaken } from "./retry-overtaken.ts";
 import { mayChangeAsOwner, rejectOutsider } from "./schedule-access.ts";
 
@@ -160,3 +160,48 @@ function rejectUsedIds(view: ClusterView, principal: string, run: WantedRun): Nl
   const message = `run ${run.flowId} already exists with different parameters`;
   return nlError("job_conflict", message, "use a different id or idempotency key");
 }
+
+type CursorRequest = {
+  readonly previousResult: string | undefined;
+  readonly isUnset: boolean;
+  /** The run has its own parameter values. */
+  readonly isTrial: boolean;
+};
+
+/** The value reaches the owner's jobs as a parameter does, so it needs the same rights. */
+function rejectPreviousResult(
+  caller: Caller,
+  schedule: Schedule,
+  { previousResult, isUnset, isTrial }: CursorRequest,
+): NlError | null {
+  if (previousResult === undefined && !isUnset) return null;
+  const flag = isUnset ? "--unset-previous-result" : "--previous-result";
+  const denied = rejectOwnValues(caller, schedule, {
+    what: "its previous result",
+    flag,
+  });
+  if (denied !== null) return denied;
+  const carrier = scheduledSpecs(schedule.jobs).find(({ spec }) => spec.carry);
+  if (carrier === undefined)
+    return invalid(`schedule ${schedule.id} has no step with carry`, "nl help incremental");
+  if (isTrial) {
+    const message = "a run with other parameter values cannot set the previous result";
+    return invalid(message, `omit -p or ${flag}`);
+  }
+  if (previousResult === undefined) return null;
+  if (isUnset)
+    return invalid(
+      "the previous result cannot be both set and unset",
+      `omit --previous-result or ${flag}`,
+    );
+  const problem = carriedProblem(previousResult, carrier.spec.resultFormat);
+  return problem === null
+    ? null
+    : invalid(
+        `the previous result ${problem}`,
+        `write it as step ${carrier.name} returns it, or use --unset-previous-result`,
+      );
+}
+
+const invalid = (message: string, hint: string): NlError =>
+  nlError("invalid_argument", message, hint);

@@ -3,6 +3,7 @@ import { withContentsPatterns } from "../../model/artifact-paths.ts";
 import { withRelativeFiles } from "../../model/here.ts";
 import { withItemsDependency } from "../../model/job-fields/items-from.ts";
 import { COMMAND_BYTES_MAX, type JobSpec, SPEC_BYTES_MAX } from "../../model/job-spec.ts";
+import { REDACTED } from "../../model/redacted.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { isVariableName } from "../../model/variable-name.ts";
 import { checkCarry } from "../schedules/carry-rules.ts";
@@ -10,7 +11,6 @@ import { checkFields, tooMany } from "./field-rules.ts";
 import { checkHere } from "./here-rules.ts";
 import { imageError } from "./image-reference.ts";
 import { checkMemoryMax, withStartingMemory } from "./memory-rules.ts";
-import { checkRedacted } from "./redacted-rule.ts";
 import { RELATION_RULES } from "./relation-rules.ts";
 import { checkReserve } from "./resource-rules.ts";
 import { SANDBOX_RULES } from "./sandbox-rules.ts";
@@ -187,3 +187,24 @@ const byteLength = (text: string): number => Buffer.byteLength(text);
 
 export const TOO_LARGE_HINT =
   "move code or data to another file, and read that with --upload or --here";
+
+const AS_CONTENT = Buffer.from(REDACTED, "utf8").toString("base64");
+
+/** Rejects a definition whose values were redacted because another user read it. */
+function checkRedacted({ env, files, notify, stdin, upload }: JobSpec): SpecError | null {
+  if (upload === REDACTED) return hidden("upload");
+  if (notify.some(({ to }) => to.endsWith(REDACTED))) return hidden("notify");
+  const variable = Object.keys(env).find((name) => env[name] === REDACTED);
+  if (variable !== undefined) return hidden(`env.${variable}`);
+  const isHidden = (content: string): boolean => content === REDACTED || content === AS_CONTENT;
+  const file = files.find(({ content }) => isHidden(content));
+  if (file !== undefined) return hidden(`files.${file.path}`);
+  return isHidden(stdin) ? hidden("stdin") : null;
+}
+
+const hidden = (field: string): SpecError =>
+  specError(
+    field,
+    "was hidden when this definition was read",
+    "only the job's owner can read this value",
+  );
