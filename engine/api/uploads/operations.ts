@@ -1,10 +1,11 @@
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
+import { readUpload } from "../legacy/read-upload.ts";
 import { CHUNK_BYTES, idempotentWrite, type Operation, read } from "../operations/declare.ts";
 import { SERVERS_OR_OWN_NODE, SUBMITTERS } from "../operations/grants.ts";
 import { planUpload, putUploadList } from "./upload-lists.ts";
 import { uploadRoute } from "./upload-route.ts";
-import { putUpload, readUpload } from "./uploads.ts";
+import { putUpload } from "./uploads.ts";
 
 export const UPLOAD_OPERATIONS: readonly Operation[] = [
   idempotentWrite(JobsService.putUpload, putUpload, {

@@ -1,5 +1,4 @@
 import { JobsService, PutUploadRequest } from "../../../proto/gen/nl/v1/jobs.ts";
-import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { assert } from "../../lib/assert.ts";
 import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import { ok, type Result } from "../../lib/result.ts";
@@ -13,19 +12,16 @@ import type { ForwardedCall } from "../../platform/leader-link.ts";
 import { UPLOAD_CHUNK_BYTES, type UploadTaken } from "../../platform/upload-store.ts";
 import { isReachable } from "../../scheduler/inputs/blob-holders.ts";
 import { blobLocation } from "../../scheduler/inputs/manifest-of.ts";
-import { accessOf } from "../../security/roles.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { spansDomains } from "../../state/blobs/failure-domain.ts";
 import { isObjectStoreWritable } from "../../state/blobs/object-store.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
-import { blobsOfRecord } from "../../state/uploads/pinned-uploads.ts";
 import { situationOf } from "../blobs/get-inputs.ts";
 import { membersAfter } from "../cluster/members-after.ts";
 import type { Handler } from "../operations/handler.ts";
-import { authorOf, type Caller } from "../pipeline/caller.ts";
+import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { forwardedAs } from "../pipeline/forwarded-as.ts";
-import { readView } from "../pipeline/read.ts";
 import { hasLimits } from "../quotas/record-limits.ts";
 
 /** A chunk that was passed to this server and to one other. */
@@ -181,33 +177,6 @@ export async function hasUploadAt(
   }
   const sentence = `node ${node.id}, which may have upload ${hash}, is not responding`;
   return failWith("unreachable", sentence, "try again, or send the upload again");
-}
-
-/** Serves an upload to a node below feature level 6. Newer ones call `Blobs.ReadBlobs`. */
-export const readUpload: Handler<"readUpload"> = async (context, caller, { hash, offset }) => {
-  // A worker learns of an attempt from the leader, possibly before this server has applied it.
-  if (!mayRead(context, caller, hash)) await readView(context, caller, false);
-  if (!mayRead(context, caller, hash)) {
-    const sentence = `no attempt assigned to ${authorOf(caller.principal)} uses this upload`;
-    return failWith(
-      "forbidden",
-      sentence,
-      "a worker can read only the uploads of its own attempts",
-    );
-  }
-  const found = /^[0-9a-f]{64}$/.test(hash) ? await context.uploads.read(hash, offset) : null;
-  if (found === null) return failWith("not_found", `upload ${hash} not found on this node`);
-  return ok({ data: Buffer.from(found.data), totalBytes: found.totalBytes });
-};
-
-function mayRead({ replica, olderWorkers }: ApiContext, caller: Caller, hash: string): boolean {
-  const { principal } = caller;
-  if (accessOf(principal, WorkerService.readUpload.path) === "all") return true;
-  if (principal.kind !== "node") return false;
-  return replica.view.liveAttempts(principal.nodeId).some(({ id, jobId }) => {
-    const job = replica.view.jobs.get(jobId);
-    return olderWorkers.uploadOf(id) === hash || (job && blobsOfRecord(job.spec).includes(hash));
-  });
 }
 
 /** Verifies an upload or fetches it from any holder, for a reader on this server. It stays for a while. */
