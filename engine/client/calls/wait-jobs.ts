@@ -2,13 +2,12 @@ import { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
 import type { Job } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { waitSingly } from "../legacy/wait-singly.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
-import { TRY_MILLIS, waitJob } from "./wait-job.ts";
+import { TRY_MILLIS } from "./wait-job.ts";
 
 /** Maximum job ids in one call. */
 const IDS_MAX = 5_000;
-/** Maximum concurrent single-job waits, the fallback for an older node. */
-const SINGLE_MAX = 256;
 
 type WaitResult = Result<readonly Job[], NlError>;
 /** The unfinished jobs that one call waits for. */
@@ -51,12 +50,5 @@ async function waitForSome(
     { tryMillis: TRY_MILLIS, signal },
   );
   if (answer.ok) return ok(answer.value.jobs);
-  if (answer.error.code !== "refused") return answer;
-  const jobs: Job[] = [];
-  const some = jobIds.slice(0, SINGLE_MAX).map((id) => waitJob(calls, id, signal));
-  for (const one of await Promise.all(some)) {
-    if (!one.ok) return one;
-    jobs.push(one.value);
-  }
-  return ok(jobs);
+  return answer.error.code === "refused" ? waitSingly(calls, jobIds, signal) : answer;
 }
