@@ -1,6 +1,6 @@
 import { randomBytes, X509Certificate } from "node:crypto";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { LEAF_MILLIS } from "../../security/certificates/certificates.ts";
 import { credentialOf, datesOf } from "../../security/presented-credential.ts";
@@ -45,7 +45,7 @@ export const redeemInvitation = withView<"redeemInvitation">(
     const record = view.records(USER).get(user.name);
     if (view.records(CREDENTIAL).get(credentialId)?.revoked !== false) return err(USED);
     if (record?.disabled) {
-      return err(nlError("refused", `user ${user.name} is disabled`, "ask an administrator"));
+      return failWith("refused", `user ${user.name} is disabled`, "ask an administrator");
     }
     const issued = await issue(context, user, request.requestPem);
     if (!issued.ok) return issued;

@@ -1,6 +1,6 @@
 import type { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { Index, JobId } from "../../model/ids.ts";
 import { type JobFilter, parseFilter } from "../../model/job-filter.ts";
 import { JOB_STATES } from "../../model/run-facts.ts";
@@ -151,7 +151,7 @@ function parseSearch(text: string): Result<JobFilter | null, NlError> {
   const parsed = isLong
     ? err(`the filter exceeds ${SEARCH_LENGTH_MAX} characters`)
     : parseFilter(text);
-  return parsed.ok ? parsed : err(nlError("invalid_argument", parsed.error, "nl help terminal-ui"));
+  return parsed.ok ? parsed : failWith("invalid_argument", parsed.error, "nl help terminal-ui");
 }
 
 function parseCursor(text: string): Result<Submission | null, NlError> {

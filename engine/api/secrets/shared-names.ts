@@ -1,5 +1,5 @@
-import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { secretsOfTarget } from "../../model/job-spec.ts";
 import { roleOfUser } from "../../state/access/role-of-user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
@@ -67,12 +67,10 @@ export function defaultAdminUsers(
   if (isTrusted) return ok([]);
   if (known.users.every((user) => user === self)) return ok(known.users);
   const command = `nl secret set ${name} --users`;
-  return err(
-    nlError(
-      "refused",
-      `secret ${name} was set by ${ownerName(known)}, so an administrator's new value must list the users who may read it`,
-      `only you: ${command} ${self}; as before: ${command} ${known.users.join(",")}`,
-    ),
+  return failWith(
+    "refused",
+    `secret ${name} was set by ${ownerName(known)}, so an administrator's new value must list the users who may read it`,
+    `only you: ${command} ${self}; as before: ${command} ${known.users.join(",")}`,
   );
 }
 

@@ -1,6 +1,6 @@
 import { SlurmService } from "../../../proto/gen/nl/v1/slurm.ts";
 import { err, ok } from "../../lib/result.ts";
-import { nlError } from "../../model/error-code.ts";
+import { failWith } from "../../model/error-code.ts";
 import { ARRAY_COUNT_MAX } from "../../model/job-spec.ts";
 import { RESERVE_SLURM_IDS } from "../../state/slurm/reserve-slurm-ids.ts";
 import { LATEST_RESERVATION, SLURM_IDS } from "../../state/slurm/slurm-ids.ts";
@@ -20,7 +20,7 @@ const COUNT_MAX = 1 + ARRAY_COUNT_MAX;
 /** A retry reserves other ids, and the first ones stay unused. */
 const reserveSlurmIds: Handler<"reserveSlurmIds"> = async (context, caller, { count }) => {
   if (count < 1 || count > COUNT_MAX) {
-    return err(nlError("invalid_argument", `count must be from 1 to ${COUNT_MAX}`));
+    return failWith("invalid_argument", `count must be from 1 to ${COUNT_MAX}`);
   }
   const tooOld = needsLevel(context.replica.view, "sbatch", RESERVE_SLURM_IDS);
   if (tooOld !== null) return err(tooOld);

@@ -1,6 +1,6 @@
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import { whenFromWire } from "../../model/wire/schedule-message.ts";
 import { parseSchedule } from "../schedules/schedule-document.ts";
 import { mapping } from "./each-job.ts";
@@ -41,14 +41,14 @@ export async function withInheritedTimes(
     timing = found.value;
   }
   const message = `the needs of ${run.name} form a cycle, or a chain of over ${CHAIN_LENGTH_MAX}`;
-  return err(nlError("invalid_spec", message, "set cron or every in one of the schedules"));
+  return failWith("invalid_spec", message, "set cron or every in one of the schedules");
 }
 
 function writtenTiming(name: string, fields: unknown): Found {
   const read = parseSchedule(name, { ...pick(mapping(fields), TIMING_FIELDS), run: "true" });
   if (read.ok) return read;
   const { field, message, suggestion } = read.error;
-  return err(nlError("invalid_spec", `${field}: ${message}`, suggestion));
+  return failWith("invalid_spec", `${field}: ${message}`, suggestion);
 }
 
 function storedTiming(stored: Stored): Found {

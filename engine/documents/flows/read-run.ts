@@ -2,7 +2,7 @@ import { nextInstant } from "../../calendar/instants.ts";
 import { isMapping } from "../../lib/is-mapping.ts";
 import { localDate } from "../../lib/local-time.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
 import type { Fields, Written } from "../document-error.ts";
@@ -155,7 +155,7 @@ export function scheduledTime(
   const time = parseTime(date, { now, timezone, prefersDate: true });
   if (!time.ok || time.value.from <= 0) {
     const problem = time.ok ? "is not a date since 1970" : time.error;
-    return err(nlError("invalid_argument", `date: "${date}" ${problem}`));
+    return failWith("invalid_argument", `date: "${date}" ${problem}`);
   }
   const { text, from: start, isDate: anyTimeOfDay } = time.value;
   const before = (start - 1) as UnixMillis;
