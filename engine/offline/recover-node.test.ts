@@ -15,10 +15,17 @@ import { isMissing } from "../../tests/support/requirements.ts";
 import { seeded } from "../../tests/support/seeded.ts";
 import { mountSmallDisk } from "../../tests/support/small-disk.ts";
 import type { Result } from "../lib/result.ts";
+import { OBJECT_STORE } from "../model/blobs/blob-id.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { Index, NodeId, PeerId, Term, UnixMillis } from "../model/ids.ts";
 import { newNodes } from "../node/create-cluster.ts";
 import { createRaft } from "../raft/raft.ts";
 import type { Entry } from "../raft/types.ts";
+import {
+  OBJECT_STORE_STATE,
+  objectStoreOf,
+  UNUSED_OBJECT_STORE,
+} from "../state/blobs/object-store.ts";
 import { encodeCommand } from "../state/command-codec.ts";
 import { decodeState } from "../state/snapshot/state-loader.ts";
 import { initDataDirectory, initJoinedDirectory, readIdentity } from "../storage/data-directory.ts";
@@ -221,6 +228,22 @@ describe("a node that is recovered", () => {
     expect(old).toBe("compacted");
     expect(nodes.get(SELF.nodeId)?.storeId).toBe("another");
     expect(nodes.get("n3" as NodeId)?.drain?.deadlineAt).toBe((NOW + LAST) as UnixMillis);
+  });
+
+  test("only reads the old directory of object storage, in which the others may still delete", () => {
+    const location = "s3://bucket/dev-1-abc";
+    const before = value(openStoppedNode(directory, SELF));
+    before.state.raiseFeatureLevel(FEATURE_LEVEL);
+    before.state
+      .table(OBJECT_STORE_STATE)
+      .put({ ...UNUSED_OBJECT_STORE, id: OBJECT_STORE, location });
+    value(recoverNode(before, NOW, "another"));
+    before.log.close();
+
+    const after = value(openStoppedNode(directory, SELF));
+    after.log.close();
+
+    expect(objectStoreOf(after.state)).toMatchObject({ location: "", formerLocations: [location] });
   });
 
   test("is no longer damaged, and a second recovery adds only one entry", () => {

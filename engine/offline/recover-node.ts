@@ -21,6 +21,7 @@ import type {
 import type { CommandBody } from "../state/command.ts";
 import { encodeCommand } from "../state/command-codec.ts";
 import { NODE } from "../state/nodes/node.ts";
+import { leaveLocation } from "../state/snapshot/restore-objects.ts";
 import { INDEXES_SKIPPED } from "../state/snapshot/restored-index.ts";
 import { encodeState } from "../state/snapshot/state-walk.ts";
 import { nodeFiles } from "../storage/node-files.ts";
@@ -91,6 +92,7 @@ function writeSnapshot(
 ): Result<SnapshotMeta, StorageError> {
   const own = state.nodes.get(self.nodeId);
   if (own !== undefined) state.table(NODE).put({ ...own, storeId });
+  leaveLocation(state, state);
   const bytes = encodeState(state);
   const digest = digestOf(bytes);
   const id = `recovered-${storeId}`;

@@ -30,7 +30,7 @@ export const UNUSED_OBJECT_STORE: ObjectStoreState = {
 const FIELDS = {
   /**
    * `s3://bucket/prefix/NAME`, the only directory in which this cluster writes and deletes. Empty
-   * after a restore, until the leader has chosen a new name.
+   * after a restore or a recovery, until the leader has chosen a new name.
    */
   location: text(),
   /** Read-only directories from before a restore or a change of the setting, until they are copied. */

@@ -16,16 +16,18 @@ export const outlivesNodes = (view: ClusterView, blob: BlobRecord | undefined): 
   objectStoreOf(view) !== undefined &&
   (blob.sizeBytes === 0 || blob.holders.includes(OBJECT_STORE));
 
-/**
- * Keeps the records of the data in object storage. The old cluster may still be running, so its
- * directory becomes a former location, which is only read.
- */
-export function restoreObjects(saved: ClusterState, state: ClusterState): void {
-  if (objectStoreOf(saved) === undefined) return;
-  const formerLocations = readableLocations(saved);
+/** The old cluster may still be running, so its directory becomes a former location, which is only read. */
+export function leaveLocation(old: ClusterView, state: ClusterState): void {
+  if (objectStoreOf(old) === undefined) return;
+  const formerLocations = readableLocations(old);
   state
     .table(OBJECT_STORE_STATE)
     .put({ ...UNUSED_OBJECT_STORE, id: OBJECT_STORE, formerLocations });
+}
+
+/** Keeps the records of the data in object storage. */
+export function restoreObjects(saved: ClusterState, state: ClusterState): void {
+  leaveLocation(saved, state);
   for (const blob of saved.records(BLOB).values()) {
     if (!outlivesNodes(saved, blob)) continue;
     const holders = blob.holders.filter((holder) => holder === OBJECT_STORE);
