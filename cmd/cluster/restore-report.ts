@@ -90,10 +90,7 @@ function jobLines({ report: { jobs }, oldNodes, program }: Restored): readonly s
     .map((job) => `${jobLabel(job)}: first run ${program} rerun ${job.lostInputs.join(" ")}`);
   return [
     ...section("jobs that were running will run again", ofKind("interrupted")),
-    ...section(
-      "jobs that were running have failed, as they may not run twice",
-      ofKind("abandoned"),
-    ),
+    ...section("jobs that were running have failed, and will not run again", ofKind("abandoned")),
     ...section("completed jobs will run again, as other jobs need their files", ofKind("repeated")),
     ...section(
       "waiting jobs will run, even if they ran after the backup was saved",
