@@ -4,7 +4,7 @@ import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { requireLevel } from "../cluster/add/binary-level.ts";
-import { describeRise } from "../cluster/rolling/downgrade.ts";
+import { describeRise, savesHold } from "../cluster/rolling/downgrade.ts";
 import { upgradeWarnings } from "../cluster/rolling/upgrade-warnings.ts";
 import { rememberChoices } from "../data-root/cluster-file.ts";
 import type { BringUp, Up } from "./bring-up.ts";
@@ -63,7 +63,7 @@ export async function upgradeNodes(options: BringUp, before: Up): Promise<Up> {
     supportedLevel: FEATURE_LEVEL,
     hasLocalNodes: true,
   });
-  const isHeld = Number(cluster.settings?.["NL_HOLD_LEVEL"]) <= before.featureLevel;
+  const isHeld = savesHold(cluster, before.featureLevel);
   const affected = await withLocalClient(options, (client) =>
     upgradeWarnings(client, before.featureLevel),
   );

@@ -21,12 +21,14 @@ test(
     const moved = await now.nl(["up", "--port-base", `${now.portBase}`]);
     const held = await upgrade(`${LAST_RELEASE.featureLevel}`);
     const back = await old.nl(["up", "--upgrade"]);
+    const planned = await now.nl(["cluster", "upgrade", "--dry-run"]);
     const final = await upgrade("");
 
     // A new address restarts the agents, which would upgrade them.
     expect(moved).toMatchObject({ code: 4, stderr: expect.stringContaining("another build") });
     expect([held.code, back.code, final.code], back.stderr).toEqual([0, 0, 0]);
     expect(held.stderr).not.toContain("feature level");
+    expect(planned).toMatchObject({ code: 0, stderr: expect.not.stringContaining("NL_HOLD") });
     expect(final.stderr).toMatch(/feature level rises from.*no\s+way\s+back.*NL_HOLD_LEVEL=/s);
   },
   ROUND_TRIP_MILLIS,

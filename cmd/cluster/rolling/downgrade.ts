@@ -3,6 +3,7 @@ import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { orNull } from "../../../engine/lib/result.ts";
 import { orFail } from "../../cli/nl-failure.ts";
 import { VERSION } from "../../cli/version.ts";
+import type { LocalCluster } from "../../data-root/cluster-file.ts";
 import type { Connection } from "./connected-cluster.ts";
 import type { CheckedHost } from "./ports.ts";
 
@@ -34,6 +35,10 @@ export function describeRise(
     `to the earlier release; to postpone that, interrupt this and first run: ${hold}`
   );
 }
+
+/** Whether the settings of `nl up` hold the cluster at `level`. */
+export const savesHold = ({ settings }: LocalCluster, level: number): boolean =>
+  Number(settings?.["NL_HOLD_LEVEL"]) <= level;
 
 /** For the commands with which earlier releases roll back, which must keep working. */
 export async function warnOfDowngrade(

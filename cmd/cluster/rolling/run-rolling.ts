@@ -24,7 +24,7 @@ import { PARALLEL_HOSTS } from "../add/open-host.ts";
 import { Turns } from "../add/turns.ts";
 import { reportOutdatedServers } from "../outdated-servers.ts";
 import { ConnectedCluster, type Connection } from "./connected-cluster.ts";
-import { describeDowngrade, describeRise } from "./downgrade.ts";
+import { describeDowngrade, describeRise, savesHold } from "./downgrade.ts";
 import { findHosts, type HostAddress } from "./find-hosts.ts";
 import { recordHosts } from "./node-hosts.ts";
 import { observeNodes } from "./observe-nodes.ts";
@@ -99,8 +99,8 @@ async function createRun(
   const hasLocalNodes = (local?.cluster.nodes.length ?? 0) > 0;
   const rise = request.binary && describeRise(featureLevel, { supportedLevel, hasLocalNodes });
   if (rise !== null) {
-    for (const line of await riseWarnings(client, featureLevel, asTyped(rise, world.env)))
-      steps.warn(line);
+    const text = asTyped(rise, world.env);
+    for (const line of await riseWarnings(client, featureLevel, { text, local })) steps.warn(line);
   }
   return {
     ...request,
@@ -119,14 +119,16 @@ async function createRun(
   };
 }
 
-/** The advice to hold the level is wrong once a server does. */
+/** The advice to hold the level is wrong once a server does. Version 1.4.0 does not publish that. */
 async function riseWarnings(
   client: Client,
   level: number,
-  rise: string,
+  { text, local }: { readonly text: string; readonly local: BringUp | null },
 ): Promise<readonly string[]> {
-  const isHeld = orFail(await client.listNodes()).nodes.some((node) => holdsLevel(node, level));
-  return [...(await upgradeWarnings(client, level)), ...(isHeld ? [] : [rise])];
+  const isHeld =
+    (local !== null && savesHold(local.cluster, level)) ||
+    orFail(await client.listNodes()).nodes.some((node) => holdsLevel(node, level));
+  return [...(await upgradeWarnings(client, level)), ...(isHeld ? [] : [text])];
 }
 
 function selectNodes(nodes: readonly Node[], names: readonly string[]): readonly Node[] {
