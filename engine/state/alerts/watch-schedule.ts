@@ -158,13 +158,14 @@ export function noteFiring(
   noteMiss(applying, before, { kind: "refused", count: 1, at: instant, detail });
 }
 
+/** A time that a pause of the schedule or the cluster has delayed was not meant to run. */
+export const wasPausedSince = ({ state, at }: Applying, { id }: Schedule, since: number): boolean =>
+  since < healthOf(state, id, at).watchedSince || pausedMillis(state, since, at) > 0;
+
 function noteMissedTimes(applying: Applying, before: Schedule, command: FireSchedule): void {
-  const { state, at: now } = applying;
   const { instant, missedAt, missedCount: count = 1, jobIds } = command;
   if (missedAt === null || missedAt <= before.lastAt) return;
-  // Times that passed while the schedule or the cluster was paused were not meant to run.
-  if (missedAt < healthOf(state, before.id, now).watchedSince) return;
-  if (pausedMillis(state, missedAt, now) > 0) return;
+  if (wasPausedSince(applying, before, missedAt)) return;
   const later = count > 1 ? ` and ${count - 1} more` : "";
   const detail = `missed the run of ${utcTime(missedAt)}${later}: it could not be started in time`;
   const at = jobIds.length === 0 ? instant : missedAt;

@@ -1,12 +1,15 @@
+import { utcTime } from "../../lib/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
 import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../model/schedule.ts";
-import { countMisses } from "../alerts/watch-schedule.ts";
+import { countMisses, noteMiss, wasPausedSince } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { runsBefore } from "../runs/read-runs.ts";
 import { recorded } from "../runs/record-firing.ts";
+import { isAway } from "./absence.ts";
 import { dependents } from "./needs-graph.ts";
+import { isIdle } from "./overlap.ts";
 import type { Schedule } from "./schedule.ts";
 
 /** A deferred time waits in the schedule's queue, and `catch_up` decides whether it stays (ADR-0142). */
@@ -45,13 +48,17 @@ export function surplusTimes(
   return times.slice(0, -catchUpMax).filter((at) => !isAwaited(view, schedule, at));
 }
 
-/** Records that a deferred time will not start. The alerts report the absence as a whole. */
+/** Records that a deferred time will not start. During an absence, the alerts report that as a whole. */
 export function dropDeferred(applying: Applying, schedule: Schedule, at: UnixMillis): Schedule {
   const detail =
     schedule.absence === undefined
       ? "it could not be started in time"
       : "its nodes were offline or drained";
-  countMisses(applying, schedule, { kind: "missed", count: 1 });
+  const isOverlap = schedule.overlap === "skip" && !isIdle(applying.state, schedule);
+  const isQuiet = schedule.catchUpMax > 0 || isAway(schedule) || isOverlap;
+  const note = isQuiet || wasPausedSince(applying, schedule, at) ? countMisses : noteMiss;
+  const text = `missed the run of ${utcTime(at)}: ${detail}`;
+  note(applying, schedule, { kind: "missed", count: 1, at, detail: text });
   const waiting = schedule.waiting.filter((one) => one !== at);
   return recorded(applying, { ...schedule, waiting }, { instant: at, outcome: "missed", detail });
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { successOf } from "../loads/load-cluster.ts";
-import { EVERY_INTERVAL, Laptop, numberOf } from "./laptop.ts";
+import { EVERY_INTERVAL, Laptop, MINUTE, numberOf } from "./laptop.ts";
 
 /** What a time that starts late means for the runs around it. */
 
@@ -67,3 +67,29 @@ test("a second manual run is rejected while the first waits behind a deferred ti
 
   expect(await laptop.runNow()).toMatchObject({ error: { code: "wrong_state" } });
 });
+
+test.each([
+  ["an outage", "skip", ["load missed firing"]],
+  ["an unfinished run", "queue", ["load missed firing"]],
+  ["an unfinished run", "skip", []],
+  ["a pause", "skip", []],
+])(
+  "with catch_up none, a time that %s delays after a return, with overlap %s, sends %j",
+  async (cause, overlap, messages) => {
+    const laptop = new Laptop();
+    await laptop.cluster.apply("load", { ...EVERY_INTERVAL, catch_up: "none", overlap });
+    if (cause === "an unfinished run") laptop.workMillis = 4 * MINUTE;
+    laptop.until(1.1);
+    laptop.leave("silent");
+    laptop.until(2.02);
+
+    laptop.return();
+    if (cause === "an outage") laptop.outage(2.5);
+    laptop.pause(cause === "a pause");
+    laptop.until(2.6);
+    laptop.pause(false);
+    laptop.until(2.9);
+
+    expect([laptop.started(), laptop.messages]).toEqual([[1], messages]);
+  },
+);
