@@ -4,8 +4,11 @@ import { mintJobId, type UnixMillis } from "../../model/ids.ts";
 import { LATE_MILLIS_MAX } from "../../model/schedule.ts";
 import { chooseAnchor } from "../../scheduler/order/choose-anchor.ts";
 import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
+import { lastStartOf, scheduleJobs } from "../../state/alerts/schedule-jobs.ts";
 import { changesPause, currentPause, pausesOf } from "../../state/cluster/pause.ts";
+import type { Job } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
+import { wasShutDown } from "../../state/jobs/attempts/settle-job.ts";
 import { isAway, type NoteAbsence } from "../../state/schedules/absence.ts";
 import { surplusTimes } from "../../state/schedules/deferred-times.ts";
 import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
@@ -47,13 +50,13 @@ export class FireSchedules {
   readonly #waiting = new WaitingRuns();
   readonly #absences: Absences;
   readonly #sleeps: Sleeps;
-  readonly #startedAtMillis: number;
+  readonly #startedAt: UnixMillis;
 
   constructor(leadership: Leadership, contacts: Contacts, sleeps: Sleeps) {
     this.#leadership = leadership;
     this.#absences = new Absences(leadership, contacts);
     this.#sleeps = sleeps;
-    this.#startedAtMillis = leadership.options.clock.monotonicMillis();
+    this.#startedAt = leadership.options.replica.time();
   }
 
   start(): void {
@@ -157,16 +160,26 @@ export class FireSchedules {
     this.#propose({ kind: "fire-schedule", name, revision, ...chosen, delayedAfter });
   }
 
-  /** A late run is itself a delay for the next time. A new leader may follow an outage. */
-  #delayedAfter({ lastAt, jitterMillis }: Schedule, next: Firing): number | undefined {
-    const { replica, clock } = this.#leadership.options;
-    if (replica.view.featureLevel < DEFERRAL_LEVEL || next.cause !== "due") return undefined;
+  /** A late or interrupted run is itself a delay for the next time. */
+  #delayedAfter(schedule: Schedule, next: Firing): number | undefined {
+    const { replica } = this.#leadership.options;
+    const { lastAt, jitterMillis } = schedule;
+    if (replica.view.featureLevel < DEFERRAL_LEVEL) return undefined;
+    if (next.cause === "waiting" && next.starts && next.instant < this.#startedAt) return lastAt;
+    if (next.cause !== "due") return undefined;
     const now = replica.clockTime();
     const lateMillis = now - next.instant;
     const isLate = next.missedAt !== null || lateMillis > LATE_MILLIS_MAX + jitterMillis;
     if (isLate || this.#sleeps.inactiveMillis(lateMillis) > 0) return next.instant;
-    const isNew = clock.monotonicMillis() - this.#startedAtMillis < now - lastAt;
-    return isNew || this.#sleeps.inactiveMillis(now - lastAt) > 0 ? lastAt : undefined;
+    const wasInterrupted = scheduleJobs(replica.view, schedule).some((job) => this.#isResumed(job));
+    return wasInterrupted || this.#sleeps.inactiveMillis(now - lastAt) > 0 ? lastAt : undefined;
+  }
+
+  /** A new leader cannot tell an outage from an election, so it counts only a job that it had to start. */
+  #isResumed(job: Job): boolean {
+    const { view } = this.#leadership.options.replica;
+    if (view.attemptsOf(job.id).some(wasShutDown)) return true;
+    return job.submittedAt < this.#startedAt && (lastStartOf(view, job) ?? 0) >= this.#startedAt;
   }
 
   #propose(command: FireSchedule | NoteAbsence): void {

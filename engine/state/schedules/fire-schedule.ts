@@ -68,7 +68,7 @@ export type FireSchedule = {
   readonly previousResult?: string | undefined;
   /** The waiting job behind which the run is queued. */
   readonly anchorId?: string | undefined;
-  /** For `due`: the new value of the schedule's field, after a pause or an outage. */
+  /** The new value of the schedule's field, after a pause or an outage. */
   readonly delayedAfter?: number | undefined;
 };
 
@@ -186,13 +186,13 @@ function rejectRun(
 }
 
 /** Advances the schedule, so that this time cannot fire again. */
-function advance(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {
-  const { cause, instant, nextAt, missedAt } = command;
+function advance(applying: Applying, known: Schedule, command: FireSchedule): Schedule {
+  const { cause, instant, nextAt, missedAt, delayedAfter = known.delayedAfter } = command;
+  const schedule = { ...known, delayedAfter };
   if (dropsDeferred(schedule, command)) return dropDeferred(applying, schedule, instant);
   if (cause === "waiting") return { ...schedule, waiting: schedule.waiting.slice(1) };
   if (cause !== "due") return schedule;
-  const { delayedAfter = schedule.delayedAfter } = command;
-  const next = { ...schedule, delayedAfter, lastAt: instant, nextAt, nextWall: command.nextWall };
+  const next = { ...schedule, lastAt: instant, nextAt, nextWall: command.nextWall };
   // A leader that had not yet applied the last firing reports that time as missed.
   if (missedAt === null || missedAt <= schedule.lastAt) return next;
   const { missedCount: count = 1, jobIds } = command;

@@ -1,5 +1,6 @@
 import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
 import { isJobFinished } from "../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { node } from "../../../engine/state/testing/test-cluster.ts";
@@ -116,10 +117,12 @@ export class Laptop {
     }
   }
 
-  /** No server runs until the time with this number. */
+  /** The machine is off until the time with this number, so a running task has to start again. */
   outage(number: number): void {
-    this.cluster.nl.wait(time(number) - this.cluster.nl.now);
-    this.cluster.changeLeader();
+    const { cluster } = this;
+    cluster.finishRunning({ end: "drained", detail: SHUTDOWN_DETAIL });
+    cluster.nl.wait(time(number) - cluster.nl.now);
+    cluster.changeLeader();
   }
 
   #run({ schedule, at, env, carry }: Task): Exit | "running" {

@@ -93,3 +93,19 @@ test.each([
     expect([laptop.started(), laptop.messages]).toEqual([[1], messages]);
   },
 );
+
+test.each([
+  ["a change of leader", "skipped", (laptop: Laptop) => laptop.cluster.changeLeader()],
+  ["an outage", "ran", (laptop: Laptop) => laptop.outage(1.7)],
+])("after %s, the time that meets the running job: %s", async (_, outcome, disturb) => {
+  const laptop = new Laptop();
+  await laptop.cluster.apply("load", EVERY_INTERVAL);
+  laptop.workMillis = 12 * MINUTE;
+  laptop.until(1.5);
+
+  disturb(laptop);
+  laptop.workMillis = 6 * MINUTE;
+  laptop.until(2.95);
+
+  expect(laptop.started().includes(2) ? "ran" : await laptop.outcome(2)).toBe(outcome);
+});

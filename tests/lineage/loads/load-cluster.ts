@@ -16,6 +16,7 @@ import { scheduleToMessage } from "../../../engine/model/wire/schedule-message.t
 import { jobInputs } from "../../../engine/scheduler/inputs/job-inputs.ts";
 import { lostWork } from "../../../engine/scheduler/inputs/lost-work.ts";
 import type { Job } from "../../../engine/state/cluster-state.ts";
+import type { AttemptReport } from "../../../engine/state/command.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
 import { taskSpec } from "../../../engine/state/jobs/task-spec.ts";
@@ -160,9 +161,9 @@ export class LoadCluster {
     this.#leader = this.#newLeader();
   }
 
-  finishRunning(): void {
+  finishRunning(end: Partial<AttemptReport> = { end: "exited", exitCode: 0 }): void {
     const { nl } = this;
-    const facts = { end: "exited", exitCode: 0, finishedAt: nl.now } as const;
+    const facts = { ...end, finishedAt: nl.now };
     const reports = Array.from(nl.state.liveAttempts(node(1)), (one) => reportOf(one, facts));
     nl.apply({ kind: "report-attempts", reports });
   }

@@ -73,8 +73,14 @@ export function missedTimes({ scenario, times }: Pick<Knowledge, "scenario" | "t
   );
 }
 
-const missed = (known: Knowledge): Verdict =>
-  missedTimes(known).includes(known.times.at(-1)?.at ?? 0) ? "may" : null;
+/** With `catch_up: none`, nothing makes up for a time of a drain either. */
+function missed(known: Knowledge): Verdict {
+  const { scenario, times } = known;
+  const last = times.at(-1);
+  if (last === undefined) return null;
+  const isDropped = scenario.catchUp === "none" && isLost(scenario, last);
+  return isDropped || missedTimes(known).includes(last.at) ? "may" : null;
+}
 
 /** A late run may count from its scheduled time or from its end. */
 function noSuccess({ scenario, log, now, times }: Knowledge): Verdict {

@@ -20,6 +20,8 @@ test.each([
   ["a failure handler that has run does not hold the cursor after a repair", 5_542],
   ["a step in finally does not hold the cursor after a repair", 19_859],
   ["a success between two failures ends the alert, and it begins again", 16_235],
+  ["a change of leader adds no run behind one that waits for its key", 13_671],
+  ["a time that a short drain loses is missed", 4_312],
 ])("%s", (_, seed) => check(seed, 1));
 
 async function check(from: number, count: number): Promise<void> {

@@ -66,7 +66,7 @@ export function loseAttempt(applying: Applying, attempt: Attempt, { kind, detail
   settleJob(applying, lost, { kind });
 }
 
-const wasShutDown = ({ startedAt, detail }: Attempt): boolean =>
+export const wasShutDown = ({ startedAt, detail }: Attempt): boolean =>
   startedAt !== null && detail.startsWith(SHUTDOWN_DETAIL);
 
 type Settled = {
