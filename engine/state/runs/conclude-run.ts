@@ -7,7 +7,6 @@ import { concludeWorkBefore12 } from "../legacy/remarks/conclude-work.ts";
 import { flowOutcome } from "../lineage/flow-outcome.ts";
 import { finishCarrying } from "./carry.ts";
 import { pollsOf } from "./empty-flow.ts";
-import type { Steps } from "./flow-work.ts";
 import {
   emptyAfterWork,
   firstOutOfDate,
@@ -15,6 +14,7 @@ import {
   firstWithOlderInput,
   leftOutSteps,
   partialInput,
+  type Steps,
 } from "./flow-work.ts";
 import { wouldMoveCursor } from "./held-cursor.ts";
 import { leftoverRemarks } from "./leftover-remarks.ts";

@@ -5,8 +5,7 @@ import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { isVisibleFrom } from "../lineage/latest-runs.ts";
 import { valueId, valueText } from "./carried-value.ts";
-import type { Steps } from "./flow-work.ts";
-import { isEmptyPoll } from "./flow-work.ts";
+import { isEmptyPoll, type Steps } from "./flow-work.ts";
 import { historyKey } from "./run-history.ts";
 import type { ScheduledRun } from "./scheduled-run.ts";
 
