@@ -78,7 +78,7 @@ describe("whole nodes", () => {
     }));
 
   test("let runs and a long queue take turns", () =>
-    checkLayer("turns", 4, (reports) => {
+    checkLayer("turns", 5, (reports) => {
       expect(total(reports, "fired")).toBeGreaterThan(40);
     }));
 
