@@ -1,4 +1,5 @@
 import { SQLiteError } from "bun:sqlite";
+import { firstError } from "../lib/first-error.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { describeWriteError } from "../model/disk/low-disk-messages.ts";
 import type { StorageError } from "../platform/log-store.ts";
@@ -44,7 +45,8 @@ export function naming<T>(operation: string, work: () => T): T {
   throw new StorageException(result.error.kind, result.error.detail);
 }
 
-export function toStorageError(operation: string, thrown: unknown): StorageError {
+export function toStorageError(operation: string, caught: unknown): StorageError {
+  const thrown = firstError(caught);
   if (thrown instanceof StorageException) return thrown.error;
   if (thrown instanceof SQLiteError) {
     const kind = kindOfSqlite(thrown.code ?? "");

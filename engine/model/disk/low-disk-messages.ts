@@ -1,3 +1,4 @@
+import { firstError } from "../../lib/first-error.ts";
 import type { FileSystemSpace, ShortageCause, WriteFailure } from "./shortage.ts";
 
 type Shortage = {
@@ -27,7 +28,7 @@ const PROBLEMS: ReadonlyMap<string, string> = new Map<ShortageCause, string>([
 
 /** An error as text. The runtime has no description of EDQUOT. */
 export const describeWriteError = (error: unknown): string =>
-  String(error).replace("EDQUOT: unknown error", `EDQUOT: ${WRITE_FAILURES.EDQUOT}`);
+  String(firstError(error)).replace("EDQUOT: unknown error", `EDQUOT: ${WRITE_FAILURES.EDQUOT}`);
 
 /** A node of an earlier version reports no cause. */
 export const lowDiskProblem = (cause = ""): string => PROBLEMS.get(cause) ?? ALMOST_FULL;

@@ -1,3 +1,5 @@
+import { firstError } from "../../lib/first-error.ts";
+
 /** What this user may use of a file system. An amount that it does not count is infinite. */
 export type FileSystemSpace = {
   readonly sizeBytes: number;
@@ -39,7 +41,8 @@ export function measuredShortage(
 }
 
 /** Null for any error but a lack of space. */
-export function writeFailureOf(thrown: unknown): WriteFailure | null {
+export function writeFailureOf(caught: unknown): WriteFailure | null {
+  const thrown = firstError(caught);
   const code = thrown instanceof Error && "code" in thrown ? thrown.code : null;
   return code === "ENOSPC" || code === "EDQUOT" ? code : null;
 }
