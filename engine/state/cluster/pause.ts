@@ -2,16 +2,26 @@ import { MAINTENANCE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Fact } from "../fact.ts";
-import { group, list, number, optional, text, word } from "../store/record-fields.ts";
+import {
+  group,
+  list,
+  number,
+  optional,
+  type RecordOf,
+  text,
+  word,
+} from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** A time in which the cluster starts no attempt (ADR-0073). */
-export type Pause = {
-  readonly startedAt: UnixMillis;
+export type Pause = RecordOf<typeof FIELDS>;
+
+const FIELDS = {
+  startedAt: number<UnixMillis>(),
   /** Null while it lasts. */
-  readonly endedAt: UnixMillis | null;
-  readonly principal: string;
-  readonly message: string;
+  endedAt: optional<UnixMillis>(),
+  principal: word(),
+  message: text(),
 };
 
 /** The id of the only record. */
@@ -24,17 +34,7 @@ export const PAUSES = recordKind<{ readonly id: string; readonly pauses: readonl
   level: MAINTENANCE_LEVEL,
   deletion: "never",
   isRestored: true,
-  fields: {
-    id: word(),
-    pauses: list(
-      group<Pause>({
-        startedAt: number(),
-        endedAt: optional(),
-        principal: word(),
-        message: text(),
-      }),
-    ),
-  },
+  fields: { id: word(), pauses: list(group<Pause>(FIELDS)) },
 });
 
 export const pausesOf = (view: ClusterView): readonly Pause[] =>

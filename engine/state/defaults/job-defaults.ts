@@ -1,21 +1,14 @@
 import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { LogCommand } from "../log-command.ts";
-import { later, number, word } from "../store/record-fields.ts";
+import { later, number, type RecordOf, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** Empty or 0 stands for the built-in default. */
-export type DefaultValues = {
-  readonly image: string;
-  readonly driver: string;
-  readonly memoryBytes: number;
-  readonly timeoutMillis: number;
-  readonly onLost: string;
-  readonly lostAfterMillis: number;
-};
+export type DefaultValues = Omit<JobDefaults, "id" | "updatedAt">;
 
 /** The values for fields that a job omits. The API adds them to a spec before it is proposed. */
-export type JobDefaults = DefaultValues & { readonly id: string; readonly updatedAt: UnixMillis };
+export type JobDefaults = RecordOf<typeof FIELDS>;
 
 /** The id of the only record. */
 export const CLUSTER_DEFAULTS = "cluster";
@@ -29,22 +22,24 @@ export const NO_DEFAULTS: DefaultValues = {
   lostAfterMillis: 0,
 };
 
+const FIELDS = {
+  id: word(),
+  image: word(),
+  driver: word(),
+  memoryBytes: number(),
+  timeoutMillis: number(),
+  updatedAt: number<UnixMillis>(),
+  onLost: later<string>(V1_LEVEL, "", word()),
+  lostAfterMillis: later<number>(V1_LEVEL, 0, number()),
+};
+
 export const JOB_DEFAULTS = recordKind<JobDefaults>({
   name: "job-defaults",
   number: 78,
   level: STORE_LEVEL,
   deletion: "by-command",
   isRestored: true,
-  fields: {
-    id: word(),
-    image: word(),
-    driver: word(),
-    memoryBytes: number(),
-    timeoutMillis: number(),
-    updatedAt: number(),
-    onLost: later<string>(V1_LEVEL, "", word()),
-    lostAfterMillis: later<number>(V1_LEVEL, 0, number()),
-  },
+  fields: FIELDS,
 });
 
 /** A field that is absent keeps its value. */

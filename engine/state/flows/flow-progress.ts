@@ -9,6 +9,7 @@ import {
   list,
   number,
   optional,
+  type RecordOf,
   text,
 } from "../store/record-fields.ts";
 
@@ -16,16 +17,7 @@ import {
  * A flow's graph and how far it has come. It is stored with the flow, because the job of a finished
  * step can be removed while other steps still depend on its outcome.
  */
-export type FlowProgress = {
-  /** In the order of `Flow.jobs`: each step comes after its dependencies, and `finally` last. */
-  readonly steps: readonly Step[];
-  /** The flow whose other steps a partial rerun keeps; empty = every step runs. */
-  readonly rerunOf: string;
-  /** When the flow times out; null = never. */
-  readonly deadline: UnixMillis | null;
-  readonly timedOut: boolean;
-  readonly finishedAt: UnixMillis | null;
-};
+export type FlowProgress = RecordOf<typeof FIELDS>;
 
 export type Step = {
   readonly status: StepStatus;
@@ -78,7 +70,8 @@ const after: Field<Step["after"]> = {
   since: null,
 };
 
-const progress = group<FlowProgress>({
+const FIELDS = {
+  /** In the order of `Flow.jobs`: each step comes after its dependencies, and `finally` last. */
   steps: list(
     group<Step>({
       status: choice<StepStatus>({
@@ -95,11 +88,15 @@ const progress = group<FlowProgress>({
       after,
     }),
   ),
+  /** The flow whose other steps a partial rerun keeps; empty = every step runs. */
   rerunOf: text(),
-  deadline: optional(),
+  /** When the flow times out; null = never. */
+  deadline: optional<UnixMillis>(),
   timedOut: flag(),
-  finishedAt: optional(),
-});
+  finishedAt: optional<UnixMillis>(),
+};
+
+const progress = group<FlowProgress>(FIELDS);
 
 /** An absent value is neither written nor hashed. */
 export const PROGRESS_FIELD: Field<FlowProgress | null> = {

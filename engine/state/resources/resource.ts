@@ -1,6 +1,6 @@
 import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { group, list, number, word } from "../store/record-fields.ts";
+import { group, list, number, type RecordOf, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import { OWNER_FIELD, type Shared } from "../stored-owner.ts";
 import { PROJECT_FIELD } from "../stored-project.ts";
@@ -13,11 +13,16 @@ export const EACH_NODE = "*";
 export type ResourceAmount = { readonly node: string; readonly amount: number };
 
 /** A named resource, such as a licence. A job must fit both the cluster's and its node's amount. */
-export type Resource = Shared & {
-  readonly id: string;
+export type Resource = Shared & RecordOf<typeof FIELDS>;
+
+const FIELDS = {
+  id: word(),
   /** Sorted by node; never empty. */
-  readonly amounts: readonly ResourceAmount[];
-  readonly updatedAt: UnixMillis;
+  amounts: list(group<ResourceAmount>({ node: word(), amount: number() })),
+  updatedAt: number<UnixMillis>(),
+  principal: word(),
+  project: PROJECT_FIELD,
+  owner: OWNER_FIELD,
 };
 
 export const RESOURCE = recordKind<Resource>({
@@ -26,12 +31,5 @@ export const RESOURCE = recordKind<Resource>({
   level: STORE_LEVEL,
   deletion: "by-command",
   isRestored: true,
-  fields: {
-    id: word(),
-    amounts: list(group<ResourceAmount>({ node: word(), amount: number() })),
-    updatedAt: number(),
-    principal: word(),
-    project: PROJECT_FIELD,
-    owner: OWNER_FIELD,
-  },
+  fields: FIELDS,
 });

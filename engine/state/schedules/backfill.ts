@@ -10,6 +10,7 @@ import {
   number,
   omittable,
   optional,
+  type RecordOf,
   text,
   word,
 } from "../store/record-fields.ts";
@@ -43,28 +44,43 @@ export const rerunsSteps = ({
   onlyStep,
 }: Pick<BackfillPlan, "fromStep" | "onlyStep">): boolean => fromStep !== "" || onlyStep !== "";
 
-/** `failed`: a run did not succeed. `stopped`: no more runs can be submitted. */
-type BackfillState = "running" | "completed" | "failed" | "cancelled" | "stopped";
-
 /** The latest backfill of a schedule. It has a cursor, so its size does not depend on the range. */
-export type Backfill = BackfillPlan & {
+export type Backfill = BackfillPlan & RecordOf<typeof FIELDS>;
+
+const FIELDS = {
   /** The name of the schedule. */
-  readonly id: string;
+  id: text(),
+  backfillId: text(),
+  when: WHEN_FIELD,
+  timezone: word(),
+  startsAt: number<UnixMillis>(),
+  from: number<UnixMillis>(),
+  to: number<UnixMillis>(),
+  total: number(),
+  maxParallel: number(),
+  rerun: flag(),
   /** The owner of the schedule when the backfill started. */
-  readonly principal: string;
-  readonly state: BackfillState;
+  principal: word(),
+  /** `failed`: a run did not succeed. `stopped`: no more runs can be submitted. */
+  state: choice({ running: 0, completed: 1, failed: 2, cancelled: 3, stopped: 4 }),
   /** The next time to start or skip. Null after the last one. */
-  readonly nextAt: UnixMillis | null;
+  nextAt: optional<UnixMillis>(),
   /** The runs whose results have not been counted yet. */
-  readonly running: readonly { readonly at: UnixMillis; readonly runId: string }[];
-  readonly completed: number;
-  /** How many of the completed runs had nothing to do, and how many others held the cursor. */
-  readonly empty?: number | undefined;
-  readonly held?: number | undefined;
-  readonly failed: number;
-  readonly skipped: number;
+  running: list(group({ at: number<UnixMillis>(), runId: text() })),
+  completed: number(),
+  failed: number(),
+  skipped: number(),
   /** Why the next run was rejected, or empty. */
-  readonly detail: string;
+  detail: text(),
+  fromStep: later<string>(V1_LEVEL, "", text()),
+  onlyStep: later<string>(V1_LEVEL, "", text()),
+  /** How many of the completed runs had nothing to do, and how many others held the cursor. */
+  empty: omittable(SUCCESS_LEVEL, number()),
+  held: omittable(SUCCESS_LEVEL, number()),
+  exceptions: omittable(
+    SUCCESS_LEVEL,
+    group<BackfillExceptions>({ skipped: list(number()), repeated: list(number()) }),
+  ),
 };
 
 export const BACKFILL = recordKind<Backfill>({
@@ -74,32 +90,5 @@ export const BACKFILL = recordKind<Backfill>({
   deletion: "by-command",
   // The old cluster may have run more of its times after the snapshot.
   isRestored: false,
-  fields: {
-    id: text(),
-    backfillId: text(),
-    when: WHEN_FIELD,
-    timezone: word(),
-    startsAt: number(),
-    from: number(),
-    to: number(),
-    total: number(),
-    maxParallel: number(),
-    rerun: flag(),
-    principal: word(),
-    state: choice({ running: 0, completed: 1, failed: 2, cancelled: 3, stopped: 4 }),
-    nextAt: optional(),
-    running: list(group({ at: number<UnixMillis>(), runId: text() })),
-    completed: number(),
-    failed: number(),
-    skipped: number(),
-    detail: text(),
-    fromStep: later<string>(V1_LEVEL, "", text()),
-    onlyStep: later<string>(V1_LEVEL, "", text()),
-    empty: omittable(SUCCESS_LEVEL, number()),
-    held: omittable(SUCCESS_LEVEL, number()),
-    exceptions: omittable(
-      SUCCESS_LEVEL,
-      group<BackfillExceptions>({ skipped: list(number()), repeated: list(number()) }),
-    ),
-  },
+  fields: FIELDS,
 });

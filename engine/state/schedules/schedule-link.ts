@@ -2,23 +2,10 @@ import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import type { Anchor } from "../store/pending-queue.ts";
-import { type Field, group, number, text, word } from "../store/record-fields.ts";
+import { type Field, group, number, type RecordOf, text, word } from "../store/record-fields.ts";
 
 /** One run of a schedule. */
-type RunLink = {
-  /** The name of the schedule. */
-  readonly schedule: string;
-  /** Distinguishes the schedule from another user's earlier one with the same name. */
-  readonly createdIndex: Index;
-  /** The time that the run stands for, which is not necessarily when it started. */
-  readonly at: UnixMillis;
-  /** The time zone of the schedule when the run started. */
-  readonly timezone: string;
-  /** The id from which the ids of its jobs were derived. A time can be run more than once. */
-  readonly runId: string;
-  /** The number of jobs that the run started with. */
-  readonly jobCount: number;
-};
+type RunLink = Omit<ScheduleLink, "step">;
 
 /** The additions are stored in fields of their own, because the encoding of the link is released. */
 export type StartingRun = RunLink & {
@@ -36,20 +23,26 @@ export type FlowRun = Omit<RunLink, "jobCount">;
 export const TRIAL_RUN_INDEX = 1 as Index;
 
 /** Links a job to its run. Array elements and reruns inherit it. */
-export type ScheduleLink = RunLink & {
+export type ScheduleLink = RecordOf<typeof FIELDS>;
+
+const FIELDS = {
+  /** The name of the schedule. */
+  schedule: word(),
+  /** Distinguishes the schedule from another user's earlier one with the same name. */
+  createdIndex: number<Index>(),
+  /** The time that the run stands for, which is not necessarily when it started. */
+  at: number<UnixMillis>(),
+  /** The time zone of the schedule when the run started. */
+  timezone: word(),
+  /** The id from which the ids of its jobs were derived. A time can be run more than once. */
+  runId: text(),
+  /** The number of jobs that the run started with. */
+  jobCount: number(),
   /** The original job that this one is or replaces. Empty for an element and for its reruns. */
-  readonly step: JobId | "";
+  step: text<JobId | "">(),
 };
 
-const link = group<ScheduleLink>({
-  schedule: word(),
-  createdIndex: number(),
-  at: number(),
-  timezone: word(),
-  runId: text(),
-  jobCount: number(),
-  step: text(),
-});
+const link = group<ScheduleLink>(FIELDS);
 
 /** Null is the default, which is neither written nor hashed. */
 export const SCHEDULE_LINK: Field<ScheduleLink | null> = {

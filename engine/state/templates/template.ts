@@ -1,18 +1,23 @@
 import type { UnixMillis } from "../../model/ids.ts";
-import { number, text, word } from "../store/record-fields.ts";
+import { number, type RecordOf, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import { OWNER_FIELD, type Shared } from "../stored-owner.ts";
 import { PROJECT_FIELD } from "../stored-project.ts";
 
 /** A job file with parameters, stored as text. `engine/documents` parses it. */
-export type TemplateRecord = Shared & {
+export type TemplateRecord = Shared & RecordOf<typeof FIELDS>;
+
+const FIELDS = {
   /** The name, or `NAME@VERSION` for a previous version. */
-  readonly id: string;
+  id: text(),
   /** Starts at 1 and increases with every change. */
-  readonly version: number;
+  version: number(),
   /** JSON. */
-  readonly definition: string;
-  readonly updatedAt: UnixMillis;
+  definition: text(),
+  updatedAt: number<UnixMillis>(),
+  principal: word(),
+  project: PROJECT_FIELD,
+  owner: OWNER_FIELD,
 };
 
 export const TEMPLATE = recordKind<TemplateRecord>({
@@ -21,15 +26,7 @@ export const TEMPLATE = recordKind<TemplateRecord>({
   level: 3,
   deletion: "by-command",
   isRestored: true,
-  fields: {
-    id: text(),
-    version: number(),
-    definition: text(),
-    updatedAt: number(),
-    principal: word(),
-    project: PROJECT_FIELD,
-    owner: OWNER_FIELD,
-  },
+  fields: FIELDS,
 });
 
 export const versionId = (name: string, version: number): string => `${name}@${version}`;
