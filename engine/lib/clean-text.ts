@@ -18,8 +18,7 @@ const onOneLine = (text: string): string =>
   text.replace(/\s+/g, (space) => (/[\r\n]/.test(space) ? " " : space));
 
 // Controls except tab and newline, format characters (bidirectional, zero-width), line and
-// paragraph
-// separators, lone surrogates.
+// paragraph separators, lone surrogates.
 const UNSAFE = /[^\P{Cc}\t\n]|[\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu;
 
 function visible(character: string): string {

@@ -1,6 +1,7 @@
 import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { LIMITS } from "../../model/limits.ts";
+import { ROLES, type Role } from "../../model/node/user-role.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { forgetOldest } from "../legacy/forget-oldest-credential.ts";
@@ -10,13 +11,12 @@ import { CREDENTIAL, type TeamMember } from "./credential.ts";
 import { forgetExpired } from "./forget-expired.ts";
 import { isActiveMember } from "./membership.ts";
 import { teamOf } from "./team.ts";
-import { USER_ROLES, type UserRole } from "./user.ts";
 
 type AddCredential = {
   readonly kind: "add-credential";
   readonly credentialId: string;
   readonly user: string;
-  readonly role: UserRole;
+  readonly role: Role;
   readonly note: string;
   readonly expiresAt: UnixMillis;
   readonly member?: TeamMember | undefined;
@@ -28,7 +28,7 @@ export const ADD_CREDENTIAL: LogCommand<AddCredential, "addCredential"> = {
   decode: (message) => ({
     kind: "add-credential",
     ...message,
-    role: parseEnum(USER_ROLES, message.role),
+    role: parseEnum(ROLES, message.role),
     expiresAt: message.expiresAt as UnixMillis,
   }),
   describe: ({ user, role, credentialId }) => `issue ${credentialId} to ${user} (${role})`,

@@ -1,7 +1,8 @@
+import type { Role } from "../../model/node/user-role.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isUserOf, type Secret } from "../secrets/secret.ts";
 import { roleOfCredentials } from "./role-of-user.ts";
-import { USER, type UserRole } from "./user.ts";
+import { USER } from "./user.ts";
 
 /** An upper bound: it takes rights away from a job or schedule, and never adds any. */
 export type OwnerRights = { readonly maySubmit: boolean; readonly mayBeAdmin: boolean };
@@ -23,7 +24,7 @@ export function ownerRights(view: Users, principal: string): OwnerRights {
 export const credentialRights = (view: Users, name: string, now: number): OwnerRights =>
   rightsOf(roleOfCredentials(view, name, { now }) ?? "viewer");
 
-const rightsOf = (role: UserRole): OwnerRights => ({
+const rightsOf = (role: Role): OwnerRights => ({
   maySubmit: role !== "viewer",
   mayBeAdmin: role === "admin",
 });

@@ -1,6 +1,7 @@
+import { ROLES, type Role } from "../../model/node/user-role.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { CREDENTIAL, type CredentialRecord } from "./credential.ts";
-import { USER, USER_ROLES, type UserRole } from "./user.ts";
+import { USER } from "./user.ts";
 
 type Users = Pick<ClusterView, "records">;
 
@@ -14,7 +15,7 @@ type Among = {
  * The assigned role, or else the highest of the user's valid credentials; undefined without either
  * (ADR-0139). A single credential may have a lower one.
  */
-export const roleOfUser = (view: Users, name: string, among: Among): UserRole | undefined =>
+export const roleOfUser = (view: Users, name: string, among: Among): Role | undefined =>
   view.records(USER).get(name)?.role || roleOfCredentials(view, name, among);
 
 /** What `roleOfUser` returns once the user's record is removed. */
@@ -22,9 +23,9 @@ export function roleOfCredentials(
   view: Users,
   name: string,
   { now, except }: Among,
-): UserRole | undefined {
+): Role | undefined {
   const held = [...view.records(CREDENTIAL).values()].filter(
     (one) => one.user === name && !one.revoked && one.expiresAt > now && !except?.(one),
   );
-  return USER_ROLES.find((role) => held.some((one) => (one.role || "viewer") === role));
+  return ROLES.find((role) => held.some((one) => (one.role || "viewer") === role));
 }

@@ -1,4 +1,5 @@
 import { isFull, LIMITS } from "../../model/limits.ts";
+import { ROLES, type Role } from "../../model/node/user-role.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
@@ -6,13 +7,13 @@ import { parseEnum } from "../parse-enum.ts";
 import { revokeFormerMembers } from "./membership.ts";
 import { removeWorkers } from "./remove-workers.ts";
 import { requireAdmin } from "./require-admin.ts";
-import { USER, USER_ROLES, type UserRecord, type UserRole } from "./user.ts";
+import { USER, type UserRecord } from "./user.ts";
 
 type SetUser = {
   readonly kind: "set-user";
   readonly name: string;
   /** Empty leaves it unchanged. */
-  readonly role: UserRole | "";
+  readonly role: Role | "";
   /** Null leaves it unchanged. */
   readonly disabled: boolean | null;
 };
@@ -24,7 +25,7 @@ export const SET_USER: LogCommand<SetUser, "setUser"> = {
   decode: ({ name, role, disabled }) => ({
     kind: "set-user",
     name,
-    role: parseEnum(["", ...USER_ROLES], role),
+    role: parseEnum(["", ...ROLES], role),
     disabled: disabled ?? null,
   }),
   describe: (body) => `set user ${body.name}${describeChange(body)}`,

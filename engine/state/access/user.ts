@@ -3,9 +3,6 @@ import type { RecordOf } from "../store/record-fields.ts";
 import { choice, flag, number, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-export const USER_ROLES = ["admin", "operator", "submitter", "viewer"] as const;
-export type UserRole = (typeof USER_ROLES)[number];
-
 /** The cluster's record of a user. It overrides the role in the user's credentials. */
 export type UserRecord = RecordOf<typeof FIELDS>;
 

@@ -8,8 +8,8 @@ import {
 import type { AttemptId } from "../../model/ids.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { StoredJob } from "../store/state-store.ts";
+import { uploadsOfRecord } from "../uploads/pinned-uploads.ts";
 import type { BlobRecord } from "./blob.ts";
-import { uploadsOfRecord } from "./upload-references.ts";
 
 /** Whether each node that holds the blob shares it with object storage or two other nodes. */
 export const isReplicated = ({ holders }: BlobRecord): boolean =>

@@ -2,10 +2,9 @@ import { type BlobId, blobHash } from "../../model/blobs/blob-id.ts";
 import { type JobId, parseAttemptId, type UnixMillis } from "../../model/ids.ts";
 import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { definedUploads, pinnedUploads } from "../uploads/pinned-uploads.ts";
+import { definedUploads, pinnedUploads, uploadsOfRecord } from "../uploads/pinned-uploads.ts";
 import { UPLOAD_LIST } from "../uploads/upload-list.ts";
 import type { BlobRecord } from "./blob.ts";
-import { uploadsOfRecord } from "./upload-references.ts";
 
 /** An archive, or the list of a divided upload. */
 type Upload = Pick<BlobRecord, "id" | "sentAt">;

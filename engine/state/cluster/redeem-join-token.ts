@@ -45,10 +45,9 @@ function applyRedeemJoinToken(applying: Applying, command: RedeemJoinToken): Out
   const { state } = applying;
   const { node, tokenId, secretHash } = command;
   const token = state.joinTokens.get(tokenId);
+  if (token === undefined) return applying.reject({ kind: "bad-token", why: "unknown" });
   const rejected = rejectionFor(token, secretHash, applying);
-  if (token === undefined || rejected !== null) {
-    return applying.reject(rejected ?? { kind: "bad-token", why: "unknown" });
-  }
+  if (rejected !== null) return applying.reject(rejected);
   const known = state.nodes.values().find(({ storeId }) => storeId === node.storeId);
   const owner = ownerOf(token);
   if (known !== undefined) {
@@ -71,12 +70,7 @@ function applyRedeemJoinToken(applying: Applying, command: RedeemJoinToken): Out
 
 const USED_UP: Rejection = { kind: "bad-token", why: "used-up" };
 
-function rejectionFor(
-  token: JoinToken | undefined,
-  secretHash: string,
-  { at }: Applying,
-): Rejection | null {
-  if (token === undefined) return { kind: "bad-token", why: "unknown" };
+function rejectionFor(token: JoinToken, secretHash: string, { at }: Applying): Rejection | null {
   if (token.secretHash !== secretHash) return { kind: "bad-token", why: "wrong-secret" };
   if (token.revoked) return { kind: "bad-token", why: "revoked" };
   return token.expiresAt <= at ? { kind: "bad-token", why: "expired" } : null;

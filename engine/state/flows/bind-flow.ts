@@ -2,6 +2,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import { renameItemsSource } from "../../model/job-fields/items-from.ts";
 import { type JobSpec, secretsOf } from "../../model/job-spec.ts";
+import { orderByNeeds } from "../../model/triggers/order-by-needs.ts";
 import { elementId } from "../arrays/element-id.ts";
 import type { SubmittedFlow } from "../command.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
@@ -74,27 +75,11 @@ export function inOrder<Node extends Ordered>(
   jobs: readonly Node[],
 ): Result<readonly Node[], FlowError> {
   const byName = new Map(jobs.map((job) => [job.name, job]));
-  const done = new Set<string>();
-  const path: string[] = [];
-  const ordered: Node[] = [];
-  const visit = (job: Node): FlowError | null => {
-    if (done.has(job.name)) return null;
-    const start = path.indexOf(job.name);
-    if (start >= 0) return { kind: "cycle", path: [...path.slice(start), job.name] };
-    path.push(job.name);
-    for (const dependency of job.spec.after) {
-      const before = byName.get(dependency.job);
-      const error = before === undefined ? null : visit(before);
-      if (error !== null) return error;
-    }
-    path.pop();
-    done.add(job.name);
-    ordered.push(job);
-    return null;
-  };
-  for (const job of jobs.toSorted((a, b) => Number(a.spec.isFinally) - Number(b.spec.isFinally))) {
-    const error = visit(job);
-    if (error !== null) return err(error);
-  }
-  return ok(ordered);
+  const finallyLast = jobs.toSorted((a, b) => Number(a.spec.isFinally) - Number(b.spec.isFinally));
+  const ordered = orderByNeeds(
+    finallyLast.map(({ name }) => name),
+    (name) => byName.get(name)?.spec.after.map(({ job }) => job),
+  );
+  if (!ordered.ok) return err({ kind: "cycle", path: ordered.error });
+  return ok(ordered.value.flatMap((name) => byName.get(name) ?? []));
 }

@@ -1,5 +1,5 @@
 import { JobSpec as WireSpec } from "../../../proto/gen/nl/v1/spec.ts";
-import { err, type Result } from "../../lib/result.ts";
+import { err, orNull, type Result } from "../../lib/result.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { specFromMessage, specToMessage } from "../../model/wire/spec-message.ts";
 import { BYTES, SPEC_FIELD, VARINT, varintAt } from "./spec-wire-fields.ts";
@@ -13,7 +13,7 @@ export function encodeSpec(spec: JobSpec): Uint8Array {
 
 /** The error is one sentence. Decoding is not validation: `engine/documents` has the schema. */
 export function decodeSpec(bytes: Uint8Array): Result<JobSpec, string> {
-  const wire = decodeWire(bytes);
+  const wire = orNull(() => WireSpec.decode(bytes));
   return wire === null ? err("the spec's bytes are not a JobSpec message") : specFromMessage(wire);
 }
 
@@ -57,14 +57,6 @@ export function relatesToOthers(bytes: Uint8Array): boolean {
     else return false;
   }
   return false;
-}
-
-function decodeWire(bytes: Uint8Array): WireSpec | null {
-  try {
-    return WireSpec.decode(bytes);
-  } catch (_malformed) {
-    return null;
-  }
 }
 
 function sorted(map: Readonly<Record<string, string>>): Record<string, string> {

@@ -3,9 +3,10 @@ import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { hasFailed } from "../runs/polling.ts";
 import { hasEmptyRuns, lastSuccess, runAt } from "../runs/read-runs.ts";
+import { presentSchedule } from "../runs/run-history.ts";
 import { EARLIER_SUCCESS, SCHEDULED_RUN } from "../runs/scheduled-run.ts";
 import type { JobSource } from "../schedules/job-source.ts";
-import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import type { Schedule } from "../schedules/schedule.ts";
 import type { JobsOfSchedule } from "../schedules/scheduled-jobs.ts";
 import { newestMembers, successFinder, timesKeptForFiles } from "./newest-members.ts";
 
@@ -22,8 +23,7 @@ const LAST_RUNS = 3;
 /** The schedule whose rules of retention apply to these jobs, if any. */
 export function keepingSchedule(view: ClusterView, source: JobSource): Schedule | undefined {
   if (source === null || view.featureLevel < KEEP_LEVEL) return undefined;
-  const schedule = view.records(SCHEDULE).get(source.id);
-  return schedule?.createdIndex === source.createdIndex ? schedule : undefined;
+  return presentSchedule(view, source);
 }
 
 export const hasKeep = ({ keepRuns, keepMillis }: Schedule): boolean =>

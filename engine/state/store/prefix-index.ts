@@ -31,23 +31,14 @@ export class PrefixIndex {
     const found: JobId[] = [];
     const { first, count } = bucketsOf(prefix);
     for (let bucket = first; bucket < first + count && found.length < limit; bucket++) {
-      this.#collect({ bucket, prefix, limit, found });
+      let slot = this.#buckets.newest(bucket);
+      while (slot !== NO_SLOT && found.length < limit) {
+        const id = this.#idAt(slot);
+        if (id.startsWith(prefix)) found.push(id);
+        slot = this.#buckets.olderThan(slot);
+      }
     }
     return found;
-  }
-
-  #collect(search: {
-    readonly bucket: number;
-    readonly prefix: string;
-    readonly limit: number;
-    readonly found: JobId[];
-  }): void {
-    let slot = this.#buckets.newest(search.bucket);
-    while (slot !== NO_SLOT && search.found.length < search.limit) {
-      const id = this.#idAt(slot);
-      if (id.startsWith(search.prefix)) search.found.push(id);
-      slot = this.#buckets.olderThan(slot);
-    }
   }
 }
 

@@ -1,3 +1,4 @@
+import { type BlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
 import { specBlobs } from "../../model/job-fields/spec-blobs.ts";
 import type { ClusterView, SpecRecord } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
@@ -25,6 +26,10 @@ const known = new WeakMap<SpecRecord, readonly string[]>();
 /** Like `blobsOf`, for scans over all jobs: equal specs share one record. */
 export const blobsOfRecord = (spec: SpecRecord): readonly string[] =>
   known.getOrInsertComputed(spec, () => blobsOf(spec.bytes));
+
+/** The uploads that a job with this spec refers to: its directory, and the items of its array. */
+export const uploadsOfRecord = (spec: SpecRecord): readonly BlobId[] =>
+  blobsOfRecord(spec).map(uploadBlob);
 
 export const uploadsOfTemplate = (definition: string): readonly string[] =>
   [...definition.matchAll(IN_DEFINITION)].map(([, hash = ""]) => hash);
