@@ -13,7 +13,7 @@ import type { Viewer } from "../../model/users/may-offer.ts";
 import { totalJobCount, wholeJobs } from "./job-counts.ts";
 
 export type Connection =
-  | { readonly kind: "connecting"; readonly address: string; readonly tries: number }
+  | { readonly kind: "connecting"; readonly address: string }
   | { readonly kind: "loading"; readonly nodeId: string; readonly total: number }
   | { readonly kind: "attached"; readonly nodeId: string; readonly roundTripMillis: number | null }
   /** The connection was lost, and the data is marked as stale. */
@@ -21,7 +21,6 @@ export type Connection =
       readonly kind: "reconnecting";
       readonly since: number;
       readonly tries: number;
-      readonly address: string;
       readonly reason: string;
     }
   | { readonly kind: "refused"; readonly message: string };
@@ -71,7 +70,7 @@ const FINISHED_MAX = 1_000;
 
 export const createModel = (now: number, finishedMax = FINISHED_MAX): Model => ({
   version: 0,
-  connection: { kind: "connecting", address: "", tries: 0 },
+  connection: { kind: "connecting", address: "" },
   clusterName: "",
   status: null,
   jobs: new Map(),
@@ -137,15 +136,14 @@ function totalJobsInStatus(status: ClusterStatus): number | null {
 }
 
 function connecting(before: Connection, address: string): Connection {
-  if (before.kind === "reconnecting") return { ...before, address, tries: before.tries + 1 };
-  const tries = before.kind === "connecting" ? before.tries + 1 : 1;
-  return { kind: "connecting", address, tries };
+  if (before.kind === "reconnecting") return { ...before, tries: before.tries + 1 };
+  return { kind: "connecting", address };
 }
 
 function lost(before: Connection, reason: string, now: number): Connection {
   if (before.kind === "reconnecting") return { ...before, reason };
   if (before.kind === "connecting") return before;
-  return { kind: "reconnecting", since: now, tries: 0, address: "", reason };
+  return { kind: "reconnecting", since: now, tries: 0, reason };
 }
 
 function applySnapshot(model: Model, event: Extract<WatchEvent, { kind: "snapshot" }>): void {

@@ -71,9 +71,8 @@ export function paste(ui: UiState, text: string, model: Model): UiState {
 function perform(ui: UiState, action: Action, model: Model): Pressed {
   switch (action) {
     case "reconnect":
-      return { ui, effects: [{ kind: "reconnect" }] };
     case "quit":
-      return { ui, effects: [{ kind: "quit" }] };
+      return { ui, effects: [{ kind: action }] };
     case "copy":
       return copyIds(ui, model);
     default:

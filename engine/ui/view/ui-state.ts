@@ -89,9 +89,7 @@ export type DrainFields = Readonly<Record<DrainField, string>>;
 /** A side effect for the renderer's host to perform. The result comes back as a message. */
 export type Effect =
   | { readonly kind: "drain"; readonly requests: readonly DrainRequest[] }
-  | { readonly kind: "undrain"; readonly nodeId: string }
-  | { readonly kind: "transfer"; readonly nodeId: string }
-  | { readonly kind: "cancel"; readonly jobIds: readonly string[] }
+  | { readonly kind: "undrain" | "transfer"; readonly nodeId: string }
   | { readonly kind: "rerun"; readonly jobIds: readonly string[]; readonly current?: true }
   | {
       readonly kind: "resume-flow";
@@ -101,7 +99,7 @@ export type Effect =
     }
   /** Reads what has changed since a scheduled run, and then shows the dialog of its rerun. */
   | { readonly kind: "check-run"; readonly dialog: Dialog }
-  | { readonly kind: "hold" | "release" | "drop"; readonly jobIds: readonly string[] }
+  | { readonly kind: "cancel" | "hold" | "release" | "drop"; readonly jobIds: readonly string[] }
   | { readonly kind: "approve" | "reject"; readonly jobIds: readonly string[] }
   | { readonly kind: "run"; readonly name: string }
   | { readonly kind: "pause"; readonly name: string; readonly paused: boolean }
@@ -109,8 +107,7 @@ export type Effect =
   | { readonly kind: "shell"; readonly jobId: string }
   /** Copies text to the clipboard. */
   | { readonly kind: "copy"; readonly text: string }
-  | { readonly kind: "reconnect" }
-  | { readonly kind: "quit" };
+  | { readonly kind: "reconnect" | "quit" };
 
 export type Message = {
   readonly text: string;

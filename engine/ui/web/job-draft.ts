@@ -1,3 +1,5 @@
+import { shellWord } from "../../model/script-file.ts";
+
 export const EMPTY_DRAFT = {
   run: "",
   name: "",
@@ -68,11 +70,7 @@ export function draftCommandLine(draft: JobDraft): string {
     ["retries", draft.retries],
     ["network", draft.network],
   ].flatMap(([name = "", value = ""]) =>
-    value.trim() === "" ? [] : [`--${name} ${quoted(value.trim())}`],
+    value.trim() === "" ? [] : [`--${name} ${shellWord(value.trim())}`],
   );
-  return ["nl run", ...flags, `-- sh -ec ${quoted(draft.run.trim())}`].join(" ");
+  return ["nl run", ...flags, `-- sh -ec ${shellWord(draft.run.trim())}`].join(" ");
 }
-
-/** Quotes text as one shell word. */
-export const quoted = (text: string): string =>
-  /^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;

@@ -1,3 +1,4 @@
+import { firstOf, whenAborted } from "../../lib/first-of.ts";
 import { withBasePath } from "./base-path.ts";
 
 /**
@@ -91,14 +92,8 @@ async function turn(reader: StreamReader, source: EventSource, signal: AbortSign
 
 /** Resolves when the time has passed or the signal aborts. With null, only the signal counts. */
 function wait(millis: number | null, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return Promise.resolve();
-  return new Promise((resolve) => {
-    const end = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", end);
-      resolve();
-    };
-    const timer = millis === null ? undefined : setTimeout(end, millis);
-    signal.addEventListener("abort", end);
+  return firstOf(whenAborted(signal), (fire) => {
+    const timer = millis === null ? undefined : setTimeout(fire, millis);
+    return () => clearTimeout(timer);
   });
 }

@@ -1,4 +1,5 @@
 import { localTime } from "../../../lib/local-time.ts";
+import { zoneOffset } from "../../../lib/zone-rules.ts";
 
 /** A period, drawn across `width` cells in a time zone. */
 export type Scale = {
@@ -29,11 +30,11 @@ export function axisTicks(scale: Scale): readonly Tick[] {
   const { since, until, width, timezone } = scale;
   const least = ((until - since) / width) * TICK_CELLS;
   const step = STEPS.find((millis) => millis >= least) ?? Math.ceil(least / DAY) * DAY;
-  const offset = offsetAt(since, timezone);
+  const offset = zoneOffset(since, timezone);
   const ticks: Tick[] = [];
   for (let at = Math.ceil((since + offset) / step) * step - offset; at < until; at += step) {
     // After a change to or from daylight saving time, the tick stays on the round local time.
-    const instant = step > HOUR ? at + offset - offsetAt(at, timezone) : at;
+    const instant = step > HOUR ? at + offset - zoneOffset(at, timezone) : at;
     const cell = Math.floor(axisPosition(scale, instant));
     if (cell < width)
       ticks.push({ at: instant, cell, label: tickLabel(localTime(instant, timezone), step) });
@@ -44,12 +45,6 @@ export function axisTicks(scale: Scale): readonly Tick[] {
 function tickLabel(time: string, step: number): string {
   if (step < MINUTE) return time.slice(11, 19);
   return step >= DAY || time.includes("T00:00") ? time.slice(5, 10) : time.slice(11, 16);
-}
-
-function offsetAt(at: number, timezone: string): number {
-  const [, sign, hours = "0", minutes = "0"] =
-    /([+-])(\d\d):(\d\d)$/.exec(localTime(at, timezone)) ?? [];
-  return (sign === "-" ? -1 : 1) * (Number(hours) * HOUR + Number(minutes) * MINUTE);
 }
 
 /** `2026-12-24 22:00 to 2026-12-25 06:00 (Europe/Paris)`; a short period has seconds. */

@@ -7,8 +7,8 @@ import {
   useRef,
   useState,
 } from "react";
+import { shellWord } from "../../../model/script-file.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
-import { quoted } from "../job-draft.ts";
 
 export type Parameter = ScheduleRecord["parameters"][number];
 export type Values = Readonly<Record<string, string>>;
@@ -36,7 +36,7 @@ export function ParameterForm({ title, parameters, command, onRun, onClose }: Fo
     const value = typed.get(name) ?? initial;
     return value === initial ? [] : [[name, value] as const];
   });
-  const flags = changed.map(([name, value]) => ` -p ${quoted(`${name}=${value}`)}`);
+  const flags = changed.map(([name, value]) => ` -p ${shellWord(`${name}=${value}`)}`);
   const values = Object.fromEntries(changed);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();

@@ -1,8 +1,8 @@
+import { shellWord } from "../../../model/script-file.ts";
 import { backfillNotes } from "../../../records/backfill-notes.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { BackfillTimeRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
 import { runChangeFacts, startFlow } from "../actions.ts";
-import { quoted } from "../job-draft.ts";
 import { problemMessage, request } from "../request.ts";
 import { toasts } from "../toasts.ts";
 import { useRequest } from "../use-request.ts";
@@ -15,7 +15,7 @@ const commandLine = (start: string, options: readonly Option[]): string =>
     start,
     ...options.flatMap(([flag, value]) => {
       if (!value) return [];
-      return value === true ? `--${flag}` : `--${flag} ${quoted(value)}`;
+      return value === true ? `--${flag}` : `--${flag} ${shellWord(value)}`;
     }),
   ].join(" ");
 

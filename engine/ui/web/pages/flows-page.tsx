@@ -66,7 +66,19 @@ export function FlowsPage({ model, filter, now }: FlowsPageProps) {
           No flows yet. <Link to={{ view: "help", topic: "flows" }}>Learn how to run one</Link>
         </p>
       ) : null}
-      {flows.length === 0 ? null : <FlowTable flows={flows.slice(0, limit)} now={now} />}
+      {flows.length === 0 ? null : (
+        <div className="wide card">
+          <table className="named">
+            <caption className="hidden">Flows</caption>
+            <TableHead titles={TITLES} />
+            <tbody>
+              {flows.slice(0, limit).map((flow) => (
+                <FlowLine key={flow.id} flow={flow} now={now} />
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
       {flows.length <= limit ? null : (
         <p>
           <button type="button" onClick={() => setLimit(limit + PAGE_ROWS)}>
@@ -75,28 +87,6 @@ export function FlowsPage({ model, filter, now }: FlowsPageProps) {
         </p>
       )}
     </>
-  );
-}
-
-function FlowTable({
-  flows,
-  now,
-}: {
-  readonly flows: readonly FlowRecord[];
-  readonly now: number;
-}) {
-  return (
-    <div className="wide card">
-      <table className="named">
-        <caption className="hidden">Flows</caption>
-        <TableHead titles={TITLES} />
-        <tbody>
-          {flows.map((flow) => (
-            <FlowLine key={flow.id} flow={flow} now={now} />
-          ))}
-        </tbody>
-      </table>
-    </div>
   );
 }
 

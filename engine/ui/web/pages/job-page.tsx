@@ -4,6 +4,7 @@ import { formatDuration } from "../../../lib/format-duration.ts";
 import { toYaml } from "../../../lib/to-yaml.ts";
 import { awaitsApproval } from "../../../model/approval.ts";
 import { enforcedLimit } from "../../../model/here.ts";
+import { shellWord } from "../../../model/script-file.ts";
 import type { JobDetail } from "../../../records/job-schema.ts";
 import { formatClock } from "../../view/format.ts";
 import { formatLabels } from "../../view/job-columns.ts";
@@ -16,7 +17,7 @@ import { cancelJob, hold, release, rerun } from "../actions.ts";
 import { Allowed } from "../allowed.tsx";
 import { copy } from "../copy.ts";
 import { withoutOverrides } from "../for-display.ts";
-import { type JobDocument, quoted } from "../job-draft.ts";
+import type { JobDocument } from "../job-draft.ts";
 import { ApprovalRequest } from "../parts/approval-request.tsx";
 import { Changes } from "../parts/changes.tsx";
 import { openQuestion } from "../parts/confirm.tsx";
@@ -111,7 +112,7 @@ function ScheduledTime({ job: { scheduledAt, origin } }: { readonly job: Job }) 
 const commandText = ({ spec }: Job, definition: JobDocument | null): string =>
   typeof definition?.["run"] === "string"
     ? withoutOverrides(definition["run"])
-    : (spec?.command ?? []).map(quoted).join(" ");
+    : (spec?.command ?? []).map(shellWord).join(" ");
 
 type RunProps = { readonly job: Job; readonly now: number };
 
