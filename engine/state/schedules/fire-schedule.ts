@@ -232,14 +232,9 @@ function decide(applying: Applying, schedule: Schedule, request: FireRequest): S
   const { instant } = command;
   const backfilled = afterBackfill(applying, schedule, command);
   if (backfilled !== null) return backfilled;
-  const due = {
-    instant,
-    now: applying.at,
-    hasWaitedForNeeds: command.cause === "needs",
-    unfinished: running,
-  };
+  const due = { instant, now: applying.at, cause: command.cause, unfinished: running };
   const overlap = overlapPolicy(applying.state, schedule, due);
-  const delay = deferral(applying.state, schedule, { ...due, overlap, cause: command.cause });
+  const delay = deferral(applying.state, schedule, { ...due, overlap });
   if (delay !== null) return defer(applying, schedule, { command, delay });
   const isBehindOthers = overlap === "queue" && command.cause !== "waiting" && waiting.length > 0;
   if (overlap === "allow" || (running.length === 0 && !isBehindOthers)) {

@@ -13,7 +13,7 @@ import { SCHEDULE, type Schedule } from "./schedule.ts";
 export type DueRun = {
   readonly instant: UnixMillis;
   readonly now: UnixMillis;
-  readonly hasWaitedForNeeds: boolean;
+  readonly cause: FireSchedule["cause"];
   /** Includes the jobs of a backfill, which `Schedule.running` does not. */
   readonly unfinished: readonly JobId[];
 };
@@ -28,7 +28,7 @@ export type Delay = "deferred" | "queued";
 export function deferral(
   view: ClusterView,
   schedule: Schedule,
-  { overlap, cause, ...due }: DueRun & Pick<FireSchedule, "cause"> & Pick<Schedule, "overlap">,
+  { overlap, cause, ...due }: DueRun & Pick<Schedule, "overlap">,
 ): Delay | null {
   if (overlap === "allow" || cause === "waiting") return null;
   const isIdle = due.unfinished.length === 0;
@@ -55,9 +55,17 @@ export function overlapPolicy(view: ClusterView, schedule: Schedule, due: DueRun
     overlap === "skip" && running.length > 0 && jobs.every((job) => job?.hasOwnValues);
   if ((isBehindBackfill || isBehindOtherValues) && waiting.length === 0) return "queue";
   const submittedAt = jobs[0]?.submittedAt ?? 0;
-  const isCatchingUp = (catchUpMax > 1 || due.hasWaitedForNeeds) && due.instant < submittedAt;
-  return isCatchingUp || isBehindDelay(view, schedule, due) ? "queue" : overlap;
+  const isCatchingUp = (catchUpMax > 1 || due.cause === "needs") && due.instant < submittedAt;
+  if (isCatchingUp || isBetweenQueuedRuns(view, schedule, due)) return "queue";
+  return isBehindDelay(view, schedule, due) ? "queue" : overlap;
 }
+
+/** A run can end between the proposal of a firing and its commit, which must not pass the queue. */
+const isBetweenQueuedRuns = (view: ClusterView, { waiting }: Schedule, due: DueRun): boolean =>
+  view.featureLevel >= DEFERRAL_LEVEL &&
+  due.cause !== "asked" &&
+  due.unfinished.length === 0 &&
+  waiting.length > 0;
 
 /** Whether only repairs are the reason for the unfinished runs. Below `DEFERRAL_LEVEL`, pauses count too. */
 function isBehindDelay(view: ClusterView, schedule: Schedule, due: DueRun): boolean {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { NEEDS_LEVEL } from "../../model/feature-level.ts";
+import { DEFERRAL_LEVEL, NEEDS_LEVEL } from "../../model/feature-level.ts";
 import { CATCH_UP_ALL, type Overlap } from "../../model/schedule.ts";
 import { elementId } from "../arrays/element-id.ts";
 import { job } from "../testing/test-cluster.ts";
@@ -72,6 +72,21 @@ test.each(["skip", "replace"] as const)("missed runs are queued despite overlap 
   expect(cluster.job(1).state).toBe("pending");
   expect(cluster.schedule.waiting).toEqual([minute(2), minute(3)]);
 });
+
+test.each(["skip", "replace"] as const)(
+  "with overlap %s, a time that is due between two missed runs does not pass the second",
+  (overlap) => {
+    const cluster = new TestSchedule({ overlap, catchUpMax: CATCH_UP_ALL }, DEFERRAL_LEVEL);
+    cluster.now = minute(2.5);
+    for (const number of [1, 2]) cluster.fire(number);
+    cluster.exit(1);
+    cluster.now = minute(3);
+
+    cluster.fire(3);
+
+    expect(cluster.schedule.waiting).toEqual([minute(2), minute(3)]);
+  },
+);
 
 test("a regular time waits for a run with other parameter values, so that needs can follow it", () => {
   const cluster = new TestSchedule({ overlap: "skip" }, NEEDS_LEVEL);
