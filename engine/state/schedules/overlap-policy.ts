@@ -56,8 +56,9 @@ export function overlapPolicy(view: ClusterView, schedule: Schedule, due: DueRun
   if ((isBehindBackfill || isBehindOtherValues) && waiting.length === 0) return "queue";
   const submittedAt = jobs[0]?.submittedAt ?? 0;
   const isCatchingUp = (catchUpMax > 1 || due.cause === "needs") && due.instant < submittedAt;
-  if (isCatchingUp || isBetweenQueuedRuns(view, schedule, due)) return "queue";
-  return isBehindDelay(view, schedule, due) ? "queue" : overlap;
+  const mustWait =
+    isCatchingUp || isBetweenQueuedRuns(view, schedule, due) || isBehindDelay(view, schedule, due);
+  return mustWait ? "queue" : overlap;
 }
 
 /** A run can end between the proposal of a firing and its commit, which must not pass the queue. */
