@@ -33,6 +33,8 @@ export class ObjectsStayRecorded {
   #locations: readonly string[] = [];
   #recorded: ReadonlySet<BlobId> = new Set();
   readonly #onNodeAtMillis = new Map<BlobId, number>();
+  /** A server that joins while the leader decides is like one that joins just afterwards. */
+  readonly #countsFromMillis = new Map<NodeId, number>();
 
   constructor(world: World) {
     this.#world = world;
@@ -42,6 +44,8 @@ export class ObjectsStayRecorded {
   onApplied(view: ClusterView): void {
     const blobs = [...view.records(BLOB).values()];
     const locations = readableLocations(view);
+    const countsFrom = this.#locations.length === 0 ? 0 : this.#world.nowMillis() + DECISION_MILLIS;
+    for (const id of view.nodes.keys()) this.#countsFromMillis.getOrInsert(id, countsFrom);
     if (objectStoreOf(view) === undefined) this.#mustBeOff(view);
     else for (const blob of blobs) this.#check(blob, locations);
     this.#locations = locations;
@@ -61,7 +65,8 @@ export class ObjectsStayRecorded {
 
   #mustBeOff(view: ClusterView): void {
     const servers = [...view.nodes.values()].filter(({ roles }) => roles.includes("server"));
-    const other = servers.find(({ id }) => !this.#world.isOff(id));
+    const counts = (id: NodeId) => (this.#countsFromMillis.get(id) ?? 0) <= this.#world.nowMillis();
+    const other = servers.find(({ id }) => counts(id) && !this.#world.isOff(id));
     must(this.#locations.length === 0 || other === undefined, NAME, () => {
       return `object storage is turned off, but not on ${other?.id}`;
     });
