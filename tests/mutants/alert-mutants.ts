@@ -47,4 +47,9 @@ export const ALERT_MUTANTS: readonly Mutant[] = [
     find: "doneFrom === undefined ?",
     replace: "true ?",
   }),
+  mutant("AL8", "an active alert begins again at every review", {
+    file: DUE_ALERTS,
+    find: "health.alerts.some((one) => one.kind === kind) ? undefined : find(watched)",
+    replace: "find(watched)",
+  }),
 ];

@@ -167,11 +167,6 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     find: "this.#plan(this.#probe.index)",
     replace: "this.#plan()",
   }),
-  node("N50", "an active alert begins again at every review", {
-    file: "engine/leader/schedules/due-alerts.ts",
-    find: "health.alerts.some((one) => one.kind === kind) ? undefined : find(watched)",
-    replace: "find(watched)",
-  }),
   node("N51", "the alerts of a removed schedule never end", {
     file: "engine/state/alerts/watch-schedule.ts",
     find: "of healthOf(state, name, at).alerts)",
