@@ -22,6 +22,8 @@ export type Figures = {
   >;
 };
 
+type ScalarFigure = Exclude<keyof Figures, "certificateEnds" | "latencies">;
+
 /** A gauge without labels, which is read at each scrape. */
 export function scalarGauge(
   register: Registry,
@@ -41,30 +43,20 @@ export function scalarGauge(
 
 /** Raft and disk gauges, specific to each node. */
 export function nodeGauges(register: Registry, figures: () => Figures): void {
-  const gauge = (name: string, help: string, value: (now: Figures) => number): void =>
-    scalarGauge(register, name, help, () => value(figures()));
-  gauge("nl_raft_is_leader", "1 if this node is the leader", (now) => Number(now.isLeader));
-  gauge("nl_ready", "1 while this node serves reads and writes", (now) => Number(now.isReady));
-  gauge("nl_raft_term", "Current Raft term", ({ term }) => term);
-  gauge(
-    "nl_raft_commit_index",
-    "Index of the last committed entry",
-    ({ commitIndex }) => commitIndex,
-  );
-  gauge("nl_raft_last_index", "Index of the last log entry", ({ lastIndex }) => lastIndex);
+  const gauge = (name: string, help: string, figure: ScalarFigure): void =>
+    scalarGauge(register, name, help, () => Number(figures()[figure]));
+  gauge("nl_raft_is_leader", "1 if this node is the leader", "isLeader");
+  gauge("nl_ready", "1 while this node serves reads and writes", "isReady");
+  gauge("nl_raft_term", "Current Raft term", "term");
+  gauge("nl_raft_commit_index", "Index of the last committed entry", "commitIndex");
+  gauge("nl_raft_last_index", "Index of the last log entry", "lastIndex");
   gauge(
     "nl_raft_snapshot_index",
     "Index of the last entry in the latest snapshot",
-    (now) => now.snapshotIndex,
+    "snapshotIndex",
   );
-  gauge(
-    "nl_raft_uncommitted_bytes",
-    "Bytes of entries not yet committed",
-    (now) => now.uncommittedBytes,
-  );
-  gauge("nl_disk_ok", "0 if the disk is low on space or a write is stalled", (now) =>
-    Number(now.isDiskWell),
-  );
+  gauge("nl_raft_uncommitted_bytes", "Bytes of entries not yet committed", "uncommittedBytes");
+  gauge("nl_disk_ok", "0 if the disk is low on space or a write is stalled", "isDiskWell");
   new Gauge({
     name: "nl_certificate_ends_seconds",
     registers: [register],

@@ -2,7 +2,7 @@ import { Counter, Registry } from "prom-client";
 import type { UnixMillis } from "../model/ids.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
-import { CallMeters } from "./call-meters.ts";
+import { callMeters } from "./call-meters.ts";
 import {
   type Figures,
   nodeGauges,
@@ -30,7 +30,7 @@ type Sources = {
 
 /** All metrics of one node. */
 export class Metrics {
-  readonly calls: CallMeters;
+  readonly calls: ReturnType<typeof callMeters>;
   readonly raft: RaftMeters;
   readonly jobs: JobMeters;
   readonly onDelivery: CountDeliveries;
@@ -46,7 +46,7 @@ export class Metrics {
   readonly #startedAt: UnixMillis;
 
   constructor({ startedAt, now, isLeader, view, figures, liveUsage, statuses }: Sources) {
-    this.calls = new CallMeters(this.#registry);
+    this.calls = callMeters(this.#registry);
     this.raft = new RaftMeters(this.#registry);
     this.#startedAt = startedAt;
     this.jobs = new JobMeters(this.#registry);
