@@ -1,5 +1,4 @@
 import { dirname } from "node:path";
-import { credentials } from "@grpc/grpc-js";
 import { type CallServer, createHostLink } from "../api/nodes/control-link.ts";
 import { failWith } from "../model/error-code.ts";
 import type { HostLink } from "../platform/host-link.ts";
@@ -10,6 +9,7 @@ import {
 } from "../security/certificates/certificate-files.ts";
 import { directoryInstance } from "../task-host/lease/machine-labels.ts";
 import { AnyServer } from "../transport/grpc/any-server.ts";
+import { channelOf } from "../transport/grpc/node-channels.ts";
 import { bunClock } from "./bun-platform.ts";
 
 /** Short, because the lease is running out: a frozen server costs one heartbeat. */
@@ -25,13 +25,7 @@ export function linkOfHost(hostDirectory: string, servers: () => readonly Linked
     const directory = certificateDirectory(dirname(hostDirectory));
     const tls = await loadNodeIdentity(directory, bunClock().now());
     if (!tls.ok) return null;
-    const { caPem, keyPem, certificatePem } = tls.value;
-    const files = [caPem, keyPem, certificatePem].map((pem) => Buffer.from(pem));
-    return new AnyServer({
-      credentials: credentials.createSsl(...files),
-      servers,
-      callMillis: CALL_MILLIS,
-    });
+    return new AnyServer({ credentials: channelOf(tls.value), servers, callMillis: CALL_MILLIS });
   };
   const call: CallServer = async (path, request) => {
     known ??= await connect();

@@ -162,12 +162,8 @@ function loadAssets(): Promise<Assets> {
 /** Loads on the first request, so that a node without HTTP traffic loads no router or schemas. */
 function once(deps: WebDeps): () => Promise<WebApp> {
   let app: Promise<WebApp> | null = null;
-  const load = async (): Promise<WebApp> => {
-    const { createWebApp } = await import("../api/http/web-app.ts");
-    return createWebApp(deps);
-  };
   return () => {
-    app ??= load();
+    app ??= import("../api/http/web-app.ts").then(({ createWebApp }) => createWebApp(deps));
     return app;
   };
 }

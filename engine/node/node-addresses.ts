@@ -69,11 +69,7 @@ export function readNodeAddresses(nodeDirectory: string): Result<NodeAddresses, 
 
 function parse(path: string): Result<Readonly<Record<string, unknown>>, NlError> {
   try {
-    const parsed: unknown = JSON.parse(readFileSync(path, "utf8"));
-    if (typeof parsed === "object" && parsed !== null) {
-      return ok(parsed as Readonly<Record<string, unknown>>);
-    }
-    return err(rejection(`${path} does not contain the node's addresses`));
+    return ok(Object(JSON.parse(readFileSync(path, "utf8"))));
   } catch (cause) {
     return err(rejection(`cannot read ${path}: ${String(cause)}`));
   }

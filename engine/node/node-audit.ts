@@ -131,7 +131,8 @@ class SeenIndex {
   constructor(path: string, written: number, timers: Timers) {
     this.#path = path;
     this.#timers = timers;
-    this.#index = Math.max(BOOTSTRAP_INDEX, written, readNumber(path));
+    // The file is missing if the node is new, or predates the audit log.
+    this.#index = Math.max(BOOTSTRAP_INDEX, written, Number(tryReadFile(path)) || 0);
   }
 
   get index(): number {
@@ -150,9 +151,4 @@ class SeenIndex {
     // The audit file reports disk errors. At worst, a gap is reported that does not exist.
     await writeFile(this.#path, `${this.#index}\n`, { mode: 0o600 }).catch(() => {});
   }
-}
-
-function readNumber(path: string): number {
-  // The file is missing if the node is new, or predates the audit log.
-  return Number(tryReadFile(path)) || 0;
 }

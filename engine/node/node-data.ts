@@ -8,6 +8,7 @@ import { LegacyCopies } from "../blobs/legacy/legacy-copies.ts";
 import type { LocalData } from "../blobs/local-data.ts";
 import { NodeBlobStore } from "../blobs/node-blob-store.ts";
 import { BLOB_DEFAULTS } from "../blobs/settings.ts";
+import { addCount } from "../lib/add-count.ts";
 import { type BlobId, blobHash, type Holder, uploadBlob } from "../model/blobs/blob-id.ts";
 import type { BlobSource } from "../model/blobs/manifest.ts";
 import { defaultSizeLimit } from "../model/blobs/store-limits.ts";
@@ -133,13 +134,11 @@ function countReaders(tasks: OutputReader) {
   const outputReader: OutputReader = {
     async *read(request) {
       const { attemptId } = request;
-      readers.set(attemptId, (readers.get(attemptId) ?? 0) + 1);
+      addCount(readers, attemptId, 1);
       try {
         yield* tasks.read(request);
       } finally {
-        const left = (readers.get(attemptId) ?? 1) - 1;
-        if (left === 0) readers.delete(attemptId);
-        else readers.set(attemptId, left);
+        addCount(readers, attemptId, -1);
       }
     },
   };

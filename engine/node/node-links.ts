@@ -1,4 +1,3 @@
-import { type ChannelCredentials, credentials } from "@grpc/grpc-js";
 import { splitAddress } from "../lib/host-of.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
@@ -14,6 +13,7 @@ import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
 import { GrpcLeaderLink } from "../transport/grpc/grpc-leader-link.ts";
 import { GrpcOutputLink } from "../transport/grpc/grpc-output-link.ts";
 import { GrpcServer } from "../transport/grpc/grpc-server.ts";
+import { channelOf } from "../transport/grpc/node-channels.ts";
 import { Tunnels } from "../transport/grpc/tunnels.ts";
 import type { TlsSnapshotLink } from "../transport/snapshots/tls-snapshot-link.ts";
 import type { TlsTransport } from "../transport/tls-transport.ts";
@@ -51,7 +51,7 @@ export function linksOf({ identity, tls, replica, server, clock, timers }: Linki
   };
   tls.listen(() => {
     const renewed = channelOf(tls);
-    for (const link of Object.values(links)) link.renew(renewed);
+    for (const link of Object.values(links)) link.channels.renew(renewed);
   });
   const unreachableWorkers = new UnreachableWorkers({
     nodeId,
@@ -62,9 +62,6 @@ export function linksOf({ identity, tls, replica, server, clock, timers }: Linki
   });
   return { ...links, tunnels, unreachableWorkers };
 }
-
-export const channelOf = ({ caPem, keyPem, certificatePem }: TlsIdentity): ChannelCredentials =>
-  credentials.createSsl(Buffer.from(caPem), Buffer.from(keyPem), Buffer.from(certificatePem));
 
 type Peers = { readonly transport: TlsTransport; readonly snapshotLink: TlsSnapshotLink };
 

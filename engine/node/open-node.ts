@@ -122,12 +122,7 @@ const foreignData = (directory: string, owner: { clusterId: string; nodeId: Node
   );
 
 /** Reads which node a directory belongs to, without changing anything. */
-export function directoryOwner(
-  directory: string,
-): Result<
-  { readonly clusterId: string; readonly nodeId: NodeId; readonly storeId: string },
-  NlError
-> {
+export function directoryOwner(directory: string): Result<Opened["identity"], NlError> {
   const identity = readIdentity(directory);
   return identity.ok ? identity : failWith("refused", identity.error.detail);
 }

@@ -16,8 +16,10 @@ import type { NodeLabels } from "../model/constraints.ts";
 import type { NlError } from "../model/error-code.ts";
 import { supportedLevel, ZONE_RULES_LEVEL } from "../model/feature-level.ts";
 import { NOBODY } from "../model/ids.ts";
+import { ownDashboard } from "../model/node/dashboard-address.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { nodeLabels } from "../model/node/node-labels.ts";
+import { NotificationSender } from "../notifications/notification-sender.ts";
 import type { ControlLink } from "../platform/control-link.ts";
 import type { DiskSpace } from "../platform/disk-space.ts";
 import type { LogStore, StorageError } from "../platform/log-store.ts";
@@ -55,7 +57,6 @@ import { createNodeData, type NodeData } from "./node-data.ts";
 import { createDiagnosis, type DiagnosisParts } from "./node-diagnosis.ts";
 import { listenError, type NodeFailure } from "./node-failure.ts";
 import { holdCertificates, type Links, linksOf, serverFor } from "./node-links.ts";
-import { createNotifier } from "./node-notifier.ts";
 import { startMetrics, startTraces } from "./node-telemetry.ts";
 import { NULL_TASK_HOST } from "./null-task-host.ts";
 import { NodeObjectStore } from "./object-store/node-object-store.ts";
@@ -168,7 +169,8 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
       duties.stop();
       links.tunnels.close();
       await server.stop(DRAIN_CALLS_MILLIS);
-      for (const link of Object.values(links)) link.close();
+      for (const { channels } of [links.leader, links.output, links.blobs]) channels.close();
+      for (const one of [links.tunnels, links.unreachableWorkers]) one.close();
       parts.worker?.stop();
       await audit.stop();
     },
@@ -242,6 +244,20 @@ function storeOf({ parts, platform, replica, links }: Omit<Leading, "metrics">, 
   return { store, objects };
 }
 
+/** `api` is a function, because the API is created after the notifier. */
+function notifierOf({ parts, platform, listeners }: Serving, api: () => Api): Notifier {
+  const { config, httpAddress } = parts;
+  return new NotificationSender({
+    settings: () => config.notifications,
+    ownDashboard: () =>
+      ownDashboard({ proxyUrl: config.proxyUrl, httpAddress, webAddress: listeners.webAddress }),
+    open: ({ name, ...sealed }) => listeners.vault.open(name, sealed),
+    readExcerpt: (request) => api().readExcerpt(request),
+    readChanges: (owner, ids) => api().readChanges(owner, ids),
+    now: () => platform.clock.now(),
+  });
+}
+
 /** Serves the API on the node's gRPC port, and runs the leader's duties. */
 function serve(serving: Serving, transport: TlsTransport) {
   const { parts, platform, replica, links, server, listeners, metrics, audit } = serving;
@@ -252,7 +268,7 @@ function serve(serving: Serving, transport: TlsTransport) {
     read: (request, done) => void bare.readResult(request).then(done),
     readBlob: (request, done) => void bare.readBlob(request).then(done),
   };
-  const notifier = createNotifier({ ...parts, ...platform, listeners, api: () => bare });
+  const notifier = notifierOf(serving, () => bare);
   const duties = dutiesOf({ parts, platform, replica, links, metrics }, results, notifier);
   const working = parts.worker ?? NULL_TASK_HOST;
   const { store, objects } = storeOf({ parts, platform, replica, links }, () => bare);
@@ -338,10 +354,7 @@ function diskWarnings({ disk }: NodeParts, replica: Replica): readonly string[] 
   return shortage === null ? found : [...found, shortage];
 }
 
-type Executing = {
-  readonly parts: NodeParts;
-  readonly platform: Platform;
-  readonly replica: Replica;
+type Executing = Pick<Serving, "parts" | "platform" | "replica"> & {
   readonly link: ControlLink;
   readonly warnings: string[];
   readonly onOutvoted: () => void;

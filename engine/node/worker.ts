@@ -37,6 +37,7 @@ import {
 import { AnyServer } from "../transport/grpc/any-server.ts";
 import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
 import { GrpcServer } from "../transport/grpc/grpc-server.ts";
+import { channelOf } from "../transport/grpc/node-channels.ts";
 import { TunnelDialler } from "../transport/grpc/tunnel-dialler.ts";
 import { bunClock, bunRandom, bunTimers } from "./bun-platform.ts";
 import { executorSettings, machineLoad } from "./executor-config.ts";
@@ -48,7 +49,7 @@ import { listeningEndpoint } from "./node-addresses.ts";
 import { createNodeData, type NodeData } from "./node-data.ts";
 import { createDiagnosis } from "./node-diagnosis.ts";
 import { listenError } from "./node-failure.ts";
-import { channelOf, holdCertificates } from "./node-links.ts";
+import { holdCertificates } from "./node-links.ts";
 import type { NodeParts, RunningNode } from "./server.ts";
 
 /** Wires a worker node together: a task host and a link to any reachable server. */
@@ -123,7 +124,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     callServer: call,
   });
   tls.listen(() => {
-    for (const client of [anyServer, link]) client.renew(channelOf(tls));
+    for (const client of [anyServer, link.channels]) client.renew(channelOf(tls));
     server.renew();
     tunnels.renew();
   });
@@ -146,7 +147,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
       tunnels.stop();
       await Promise.all([announceStop(executor, platform), server.stop(DRAIN_CALLS_MILLIS)]);
       anyServer.close();
-      link.close();
+      link.channels.close();
     },
   };
 }

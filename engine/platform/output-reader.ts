@@ -8,10 +8,6 @@ import type { AttemptId } from "../model/ids.ts";
 const SKIP_CAUSES = ["", "limit", "disk-full", "quota", "damaged", "cut-off"] as const;
 export type SkipCause = (typeof SKIP_CAUSES)[number];
 
-/** A value from another version is treated as unknown. */
-export const skipCauseOf = (word: string): SkipCause =>
-  SKIP_CAUSES.find((cause) => cause === word) ?? "";
-
 /** The bytes from `offset` on were written `at` this Unix millisecond. */
 export type WrittenAt = { readonly offset: number; readonly at: number };
 
@@ -29,6 +25,11 @@ export type OutputChunk = {
   readonly written?: readonly WrittenAt[];
 };
 
+type WireChunk = Required<Omit<OutputChunk, "stream" | "skippedCause">> & {
+  readonly stream: number;
+  readonly skippedCause: string;
+};
+
 export type OutputRead = {
   readonly offset: number;
   readonly tailBytes: number;
@@ -43,4 +44,15 @@ export type OutputRequest = OutputRead & { readonly attemptId: AttemptId };
 /** Reads the output of a task on this machine, optionally following it until the task ends. */
 export interface OutputReader {
   read(request: OutputRequest): AsyncIterable<OutputChunk>;
+}
+
+/** The streams by their numbers in a gRPC message. */
+export const WIRE_STREAMS = ["none", "stdout", "stderr"] as const;
+
+/** A stream or a cause from another version is treated as unknown. */
+export function decodeChunk(wire: WireChunk): OutputChunk {
+  const { offset, data, skippedBytes, complete, written } = wire;
+  const skippedCause = SKIP_CAUSES.find((cause) => cause === wire.skippedCause) ?? "";
+  const stream = WIRE_STREAMS[wire.stream] ?? "none";
+  return { offset, data, skippedBytes, skippedCause, complete, stream, written };
 }

@@ -13,7 +13,7 @@ import { fileReportToWire } from "../model/file-report.ts";
 import { type AttemptId, type NodeId, parseAttemptId, type UnixMillis } from "../model/ids.ts";
 import type { TaskUsage } from "../model/usage/local-usage.ts";
 import { specFromMessage, specToMessage } from "../model/wire/spec-message.ts";
-import { type OutputChunk, skipCauseOf } from "../platform/output-reader.ts";
+import { type OutputChunk, WIRE_STREAMS } from "../platform/output-reader.ts";
 import type { ExecCall, ExecUpdate } from "../platform/task-access.ts";
 import type {
   DriverStatus,
@@ -146,19 +146,10 @@ export const decodeDriver = ({ lacks, ...wire }: WireDriver): DriverStatus => ({
   name: wire.name as DriverStatus["name"],
 });
 
-const STREAMS = ["none", "stdout", "stderr"] as const;
-
 export function encodeChunk(chunk: OutputChunk, attempt: number): WireChunk {
-  const stream = STREAMS.indexOf(chunk.stream);
+  const stream = WIRE_STREAMS.indexOf(chunk.stream);
   const written = [...(chunk.written ?? [])];
   return { ...chunk, stream, attempt, at: Date.now(), nodeId: "", written };
-}
-
-export function decodeChunk(wire: WireChunk): OutputChunk {
-  const { offset, data, skippedBytes, complete, written } = wire;
-  const skippedCause = skipCauseOf(wire.skippedCause);
-  const stream = STREAMS[wire.stream] ?? "none";
-  return { offset, data, skippedBytes, skippedCause, complete, stream, written };
 }
 
 export function encodeCall({ attemptId, ...call }: ExecCall): ExchangeRequest {

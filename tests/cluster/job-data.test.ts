@@ -3,13 +3,13 @@ import { closeSync, mkdirSync, openSync, writeFileSync, writeSync } from "node:f
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
-import { channelOf } from "../../engine/node/node-links.ts";
 import {
   certificateDirectory,
   loadNodeIdentity,
 } from "../../engine/security/certificates/certificate-files.ts";
 import { storedPacks } from "../../engine/storage/testing/stored-packs.ts";
 import { AnyServer } from "../../engine/transport/grpc/any-server.ts";
+import { channelOf } from "../../engine/transport/grpc/node-channels.ts";
 import { BlobsService, ReadBlobsRequest } from "../../proto/gen/nl/v1/blobs.ts";
 import { processDriver } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";

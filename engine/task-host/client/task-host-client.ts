@@ -24,6 +24,7 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { backoffMillis } from "../../lib/backoff.ts";
 import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import { WIDE_WINDOW } from "../../lib/direct-channel.ts";
+import { type Trigger, whenAborted } from "../../lib/first-of.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type AttemptId, parseAttemptId } from "../../model/ids.ts";
 import type { Permissions } from "../../model/permissions.ts";
@@ -31,7 +32,12 @@ import type { TaskSignal } from "../../model/task-signals.ts";
 import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { Logger } from "../../platform/logger.ts";
-import type { OutputChunk, OutputReader, OutputRequest } from "../../platform/output-reader.ts";
+import {
+  decodeChunk,
+  type OutputChunk,
+  type OutputReader,
+  type OutputRequest,
+} from "../../platform/output-reader.ts";
 import type {
   ExecCall,
   ExecUpdate,
@@ -49,17 +55,12 @@ import type {
   TaskSecret,
   Turn,
 } from "../../platform/task-host.ts";
+import { afterMillis } from "../after-millis.ts";
 import { type HostSettings, writeSettings } from "../server/host-settings.ts";
 import { writePermissions } from "../server/permissions-file.ts";
 import { type SocketAddress, socketAddress } from "../socket-path.ts";
-import {
-  decodeChunk,
-  decodeDriver,
-  decodeStatus,
-  decodeUsage,
-  encodeCall,
-  encodeRequest,
-} from "../wire.ts";
+import { Changes } from "../tasks/changes.ts";
+import { decodeDriver, decodeStatus, decodeUsage, encodeCall, encodeRequest } from "../wire.ts";
 import { hello, watchDrivers } from "./hello.ts";
 import { HostLog } from "./host-log.ts";
 import { SESSION_START_BYTES_MAX, SessionCalls } from "./session-calls.ts";
@@ -122,7 +123,7 @@ type Connection = { readonly wire: WireClient; readonly address: SocketAddress }
 export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
   readonly #options: TaskHostClientOptions;
   readonly #stopped = new AbortController();
-  readonly #awaiting = new Set<(wire: WireClient) => void>();
+  readonly #connections = new Changes();
   #connection: Connection | null = null;
   /** Null if the host is disconnected, or too old for sessions. */
   #session: SessionCalls | null = null;
@@ -325,21 +326,12 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
   }
 
   /** Waits briefly for the connection, because the agent may have only just started. */
-  #connected(signal: AbortSignal): Promise<WireClient | null> {
-    const known = this.#connection?.wire;
-    if (known !== undefined || this.#stopped.signal.aborted) return Promise.resolve(known ?? null);
-    const { promise, resolve } = Promise.withResolvers<WireClient | null>();
-    const give = (wire: WireClient | null): void => {
-      clearTimeout(limit);
-      signal.removeEventListener("abort", giveUp);
-      this.#awaiting.delete(give);
-      resolve(wire);
-    };
-    const giveUp = (): void => give(null);
-    const limit = setTimeout(giveUp, READ_TIMEOUT_MILLIS);
-    signal.addEventListener("abort", giveUp, { once: true });
-    this.#awaiting.add(give);
-    return promise;
+  async #connected(signal: AbortSignal): Promise<WireClient | null> {
+    if (this.#connection === null && !this.#stopped.signal.aborted) {
+      const timeout: Trigger = (fire) => afterMillis(READ_TIMEOUT_MILLIS, fire);
+      await this.#connections.next(whenAborted(signal), timeout);
+    }
+    return this.#connection?.wire ?? null;
   }
 
   async #stayConnected(): Promise<void> {
@@ -378,7 +370,7 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
       return null;
     }
     this.#connection = connection;
-    for (const give of [...this.#awaiting]) give(connection.wire);
+    this.#connections.notify();
     return answer.value;
   }
 

@@ -1,14 +1,14 @@
-import { type ChannelCredentials, type Client, type ServiceError, status } from "@grpc/grpc-js";
+import { type Client, type ServiceError, status } from "@grpc/grpc-js";
 import { BlobsService } from "../../../proto/gen/nl/v1/blobs.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { blobHash, isUpload } from "../../model/blobs/blob-id.ts";
 import type { BlobSource } from "../../model/blobs/manifest.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { Rpc } from "../../model/wire/rpc.ts";
 import type { BlobLink, BlobRead, BlobSlice } from "../../platform/blob-store.ts";
 import { errorOfCall, slowNode } from "./grpc-failure.ts";
+import { readUploads } from "./legacy/read-uploads.ts";
 import {
   type ChannelOptions,
   type ConnectFailure,
@@ -35,11 +35,11 @@ type Slices = Result<readonly (BlobSlice | null)[], NlError>;
 
 /** Reads blobs from other nodes. A call ends if it stalls, so that another holder gets its turn. */
 export class GrpcBlobLink implements BlobLink {
-  readonly #channels: NodeChannels;
+  readonly channels: NodeChannels;
 
   constructor(options: ChannelOptions) {
     const timeouts = { idleMillis: IDLE_MILLIS, pingTimeoutMillis: READ_PING_TIMEOUT_MILLIS };
-    this.#channels = new NodeChannels({ ...options, ...timeouts });
+    this.channels = new NodeChannels({ ...options, ...timeouts });
   }
 
   async read(source: BlobSource, read: BlobRead): Promise<Slices> {
@@ -50,33 +50,12 @@ export class GrpcBlobLink implements BlobLink {
     const request = { ranges: [...ranges], recentOutputs, attemptId, mayRelay, reader: "" };
     const answer = await this.#call(source, BlobsService.readBlobs, { request, callMillis });
     if (answer.ok) return ok(answer.value.slices.map((one) => (one.sizeBytes > 0 ? one : null)));
-    if (hasStatus(answer.error, status.UNIMPLEMENTED)) return this.#readUploads(source, ranges);
-    return err(toBlobError(source, answer.error));
-  }
-
-  renew(credentials: ChannelCredentials): void {
-    this.#channels.renew(credentials);
-  }
-
-  close(): void {
-    this.#channels.close();
-  }
-
-  /** A server below feature level 6 has only uploads. */
-  async #readUploads(source: BlobSource, ranges: BlobRead["ranges"]): Promise<Slices> {
-    const slices: (BlobSlice | null)[] = [];
-    for (const { id, offset, length } of ranges) {
-      const request = { hash: blobHash(id), offset };
-      const read = isUpload(id)
-        ? await this.#call(source, WorkerService.readUpload, { request, callMillis: CALL_MILLIS })
-        : null;
-      if (read?.ok === false && !hasStatus(read.error, status.NOT_FOUND)) {
-        return err(toBlobError(source, read.error));
-      }
-      const { totalBytes: sizeBytes = 0, data = null } = read?.ok ? read.value : {};
-      slices.push(data && { sizeBytes, data: data.subarray(0, length) });
-    }
-    return ok(slices);
+    const isOlder = typeof answer.error !== "string" && answer.error.code === status.UNIMPLEMENTED;
+    if (!isOlder) return err(toBlobError(source, answer.error));
+    const uploads = await readUploads(ranges, (request) =>
+      this.#call(source, WorkerService.readUpload, { request, callMillis: CALL_MILLIS }),
+    );
+    return uploads.ok ? uploads : err(toBlobError(source, uploads.error));
   }
 
   #call<Req, Res>(
@@ -87,7 +66,7 @@ export class GrpcBlobLink implements BlobLink {
     const node = { nodeId: source.nodeId as NodeId, address: source.address };
     return new Promise<Result<Res, Failure>>((resolve) => {
       if (node.address === "") return resolve(err("unreachable"));
-      this.#channels.connected(node, CONNECT_MILLIS, (client) => {
+      this.channels.connected(node, CONNECT_MILLIS, (client) => {
         if (!client.ok) return resolve(client);
         const { path, requestSerialize, responseDeserialize } = rpc;
         const stopWatching = whenStalled(client.value, callMillis, () => {
@@ -121,9 +100,6 @@ function whenStalled(client: Client, millis: number, onStalled: () => void): () 
   }, millis);
   return () => clearInterval(timer);
 }
-
-const hasStatus = (failure: Failure, code: status): boolean =>
-  typeof failure !== "string" && failure.code === code;
 
 /** After a broken call, only the next connection shows whether the node is down. */
 function toBlobError({ nodeId }: BlobSource, failure: Failure): NlError {

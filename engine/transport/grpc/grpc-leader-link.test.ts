@@ -22,7 +22,7 @@ test("a warm-up call ends even when the leader is absent or silent", async () =>
   const bySilent = await greet(`127.0.0.1:${port}`);
   silent.close();
   const byNobody = await greet(`127.0.0.1:${port}`);
-  link.close();
+  link.channels.close();
 
   expect([bySilent, byNobody]).toEqual([`127.0.0.1:${port}`, `127.0.0.1:${port}`]);
 });

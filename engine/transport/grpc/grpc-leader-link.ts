@@ -1,4 +1,4 @@
-import type { ChannelCredentials, Client } from "@grpc/grpc-js";
+import type { Client } from "@grpc/grpc-js";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { ForwardRequest, ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
 import { bulkEncoder } from "../../lib/bulk-encoder.ts";
@@ -22,7 +22,7 @@ const GREETING_MILLIS = 500;
  * `no_leader`, since it had no effect. One whose response was lost fails with `indefinite`.
  */
 export class GrpcLeaderLink implements LeaderLink {
-  readonly #channels: NodeChannels;
+  readonly channels: NodeChannels;
   readonly #clock: Clock;
   readonly #nodeId: NodeId;
 
@@ -33,7 +33,7 @@ export class GrpcLeaderLink implements LeaderLink {
     },
   ) {
     this.#nodeId = options.nodeId;
-    this.#channels = new NodeChannels(options);
+    this.channels = new NodeChannels(options);
     this.#clock = options.clock;
   }
 
@@ -43,7 +43,7 @@ export class GrpcLeaderLink implements LeaderLink {
     const connectMillis = isForOneNode
       ? timeoutMillis
       : Math.min(timeoutMillis, CONNECT_MILLIS_MAX);
-    this.#channels.connected(leader, connectMillis, (client) => {
+    this.channels.connected(leader, connectMillis, (client) => {
       if (client.ok) return send(client.value, { leader, call, deadline }, done);
       const isSlow = isForOneNode && client.error === "slow";
       queueMicrotask(() => done(err(isSlow ? slowNode(leader.nodeId) : notReached(leader))));
@@ -61,14 +61,6 @@ export class GrpcLeaderLink implements LeaderLink {
       timeoutMillis: GREETING_MILLIS,
     };
     this.call(node, call, () => done());
-  }
-
-  renew(credentials: ChannelCredentials): void {
-    this.#channels.renew(credentials);
-  }
-
-  close(): void {
-    this.#channels.close();
   }
 }
 

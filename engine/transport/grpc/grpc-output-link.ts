@@ -1,5 +1,4 @@
-import type { ChannelCredentials, ServiceError } from "@grpc/grpc-js";
-import type { OutputChunk as ChunkMessage } from "../../../proto/gen/nl/v1/jobs.ts";
+import type { ServiceError } from "@grpc/grpc-js";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { whenAborted } from "../../lib/first-of.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
@@ -9,7 +8,7 @@ import type { Rpc } from "../../model/wire/rpc.ts";
 import type { ArtifactChunk } from "../../platform/artifact-reader.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import type { OutputLink } from "../../platform/output-link.ts";
-import { type OutputChunk, skipCauseOf } from "../../platform/output-reader.ts";
+import { decodeChunk, type OutputChunk } from "../../platform/output-reader.ts";
 import { errorOfCall, slowNode } from "./grpc-failure.ts";
 import { type ChannelOptions, NodeChannels, READ_PING_TIMEOUT_MILLIS } from "./node-channels.ts";
 import { openStream } from "./open-stream.ts";
@@ -17,19 +16,17 @@ import { openStream } from "./open-stream.ts";
 /** A frozen node accepts the connection and then says nothing. */
 const CONNECT_MILLIS = 5_000;
 
-const STREAMS = ["none", "stdout", "stderr"] as const;
-
 /** Reads output from the node that holds it, at the reader's pace. */
 export class GrpcOutputLink implements OutputLink {
-  readonly #channels: NodeChannels;
+  readonly channels: NodeChannels;
 
   constructor(options: ChannelOptions) {
-    this.#channels = new NodeChannels({ ...options, pingTimeoutMillis: READ_PING_TIMEOUT_MILLIS });
+    this.channels = new NodeChannels({ ...options, pingTimeoutMillis: READ_PING_TIMEOUT_MILLIS });
   }
 
   /** Connects to the node, unless it is connected. False for a node that is only slow. */
   async isUnreachable(node: LinkedNode): Promise<boolean> {
-    const client = await this.#channels.connect(node, CONNECT_MILLIS);
+    const client = await this.channels.connect(node, CONNECT_MILLIS);
     return !client.ok && client.error === "unreachable";
   }
 
@@ -42,7 +39,7 @@ export class GrpcOutputLink implements OutputLink {
     const rpc = WorkerService.readLocalOutput;
     const message = { jobId, attempt: number, ...position };
     for await (const chunk of this.#stream(rpc, message, request)) {
-      yield chunk.ok ? ok(decode(chunk.value)) : chunk;
+      yield chunk.ok ? ok(decodeChunk(chunk.value)) : chunk;
     }
   }
 
@@ -65,7 +62,7 @@ export class GrpcOutputLink implements OutputLink {
   ): AsyncGenerator<Result<Res, NlError>> {
     const { nodeId, address } = source;
     const node = { nodeId: nodeId as NodeId, address };
-    const client = await this.#channels.connect(node, CONNECT_MILLIS);
+    const client = await this.channels.connect(node, CONNECT_MILLIS);
     if (!client.ok)
       return yield err(client.error === "slow" ? slowNode(nodeId) : unreachable(nodeId));
     const call = openStream(client.value, rpc, message);
@@ -79,21 +76,6 @@ export class GrpcOutputLink implements OutputLink {
       call.cancel();
     }
   }
-
-  renew(credentials: ChannelCredentials): void {
-    this.#channels.renew(credentials);
-  }
-
-  close(): void {
-    this.#channels.close();
-  }
-}
-
-function decode(chunk: ChunkMessage): OutputChunk {
-  const { offset, data, skippedBytes, complete, written } = chunk;
-  const stream = STREAMS[chunk.stream] ?? "none";
-  const skippedCause = skipCauseOf(chunk.skippedCause);
-  return { offset, stream, data, skippedBytes, skippedCause, complete, written };
 }
 
 /** After a broken stream, only the next connection shows whether the node is down. */

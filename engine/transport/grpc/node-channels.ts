@@ -1,6 +1,7 @@
-import type { ChannelCredentials, Client } from "@grpc/grpc-js";
+import { type ChannelCredentials, type Client, credentials } from "@grpc/grpc-js";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
+import type { TlsIdentity } from "../../security/certificates/certificate-files.ts";
 import { connectOnce } from "./connect-once.ts";
 import { observingSockets } from "./socket-credentials.ts";
 import type { Tunnels } from "./tunnels.ts";
@@ -31,6 +32,9 @@ const PING_TIMEOUT_MILLIS = 2_000;
 /** The time for TCP to connect, or for a tunnel to arrive. A busy node's kernel accepts at once. */
 const ACCEPT_MILLIS = 4_000;
 const HANDSHAKE_MILLIS = 20_000;
+
+export const channelOf = ({ caPem, keyPem, certificatePem }: TlsIdentity): ChannelCredentials =>
+  credentials.createSsl(Buffer.from(caPem), Buffer.from(keyPem), Buffer.from(certificatePem));
 
 /** At most one connection per other node, for calls from node to node. An ended one is forgotten. */
 export class NodeChannels {

@@ -12,14 +12,13 @@ import {
 } from "../../../tests/contracts/loopback-lab.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
-import { channelOf } from "../../node/node-links.ts";
 import type { Timers } from "../../platform/timers.ts";
 import { identifyCaller } from "../../security/identity.ts";
 import { dialPeer } from "../dial-peer.ts";
 import { TUNNEL_PROTOCOL } from "../frame-socket.ts";
 import { secureOptions } from "../secure-options.ts";
 import { GrpcServer } from "./grpc-server.ts";
-import { NodeChannels } from "./node-channels.ts";
+import { channelOf, NodeChannels } from "./node-channels.ts";
 import { TunnelDialler } from "./tunnel-dialler.ts";
 import { TUNNEL_PING_MILLIS, Tunnels } from "./tunnels.ts";
 
