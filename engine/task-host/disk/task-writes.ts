@@ -1,7 +1,5 @@
 import type { JobSpec } from "../../model/job-spec.ts";
 import { workDirectories } from "../artifacts/artifact-directories.ts";
-import type { RunningTask } from "../drivers/task-driver.ts";
-import { treeOf } from "../usage/tree-usage.ts";
 import type { WritablePaths } from "./task-meter.ts";
 
 /** Whether the guard watches a task. One with `here` writes like any other program of its owner. */
@@ -10,6 +8,3 @@ export function mayFillDisk(spec: JobSpec, driver: string, files: WritablePaths)
   const hasWorkDirectory = (): boolean => workDirectories(spec, files.directory).length > 0;
   return driver === "plain" || files.cacheDirectory !== undefined || hasWorkDirectory();
 }
-
-export const processesOf = (running: RunningTask): readonly number[] =>
-  running.processes?.() ?? treeOf(running.pid);

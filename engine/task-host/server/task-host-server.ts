@@ -17,9 +17,7 @@ import {
   StartTaskRequest,
   type TaskHostServer as TaskHostHandlers,
   TaskHostService,
-  type WatchTasksRequest,
   type SessionEvents as WireEvents,
-  type TaskStatus as WireStatus,
 } from "../../../proto/gen/nl/v1/task_host.ts";
 import { bulkEncoder } from "../../lib/bulk-encoder.ts";
 import { firstOf, whenAborted, whenEmitted } from "../../lib/first-of.ts";
@@ -36,14 +34,10 @@ import {
   encodeChunk,
   encodeDriver,
   encodeExecUpdate,
-  encodeStatus,
   isStopReason,
-  SNAPSHOT_DONE,
 } from "../wire.ts";
+import { watchTasks } from "./legacy/watch-tasks.ts";
 import { SessionEvents } from "./session-events.ts";
-
-/** An agent with more unread statuses than this is disconnected and lists all tasks again. */
-const UNREAD_STATUSES_MAX = 10_000;
 
 /** A chunk of input is up to 1 MiB, the secrets of a job are up to 4. */
 const RECEIVE_BYTES_MAX = 5 * 1024 * 1024;
@@ -142,7 +136,7 @@ export class TaskHostServer {
         return update.ok ? ok(encodeExecUpdate(update.value, attempt)) : update;
       }),
       readUsage: unary(async () => ok({ tasks: tasks.usage() })),
-      watchTasks: (call) => this.#watch(call),
+      watchTasks: (call) => watchTasks(call, tasks, (...rest) => this.#attach(call, ...rest)),
       session: (call) => this.#session(call),
       // A read error must not crash the host and its tasks.
       readOutput: (call) => {
@@ -169,23 +163,6 @@ export class TaskHostServer {
     await tasks.stopAll(graceMillis);
     setTimeout(onShutdown, EXIT_DELAY_MILLIS);
     return ok({});
-  }
-
-  #watch(call: ServerWritableStream<WatchTasksRequest, WireStatus>): void {
-    const { tasks } = this.#options;
-    let unread = 0;
-    const send = (status: WireStatus): void => {
-      unread += 1;
-      call.write(status, () => {
-        unread -= 1;
-      });
-      if (unread > UNREAD_STATUSES_MAX) call.destroy();
-    };
-    const cancel = tasks.listen((status) => send(encodeStatus(status)));
-    this.#attach(call, cancel, () => {
-      for (const status of tasks.list()) call.write(encodeStatus(status));
-      send(SNAPSHOT_DONE);
-    });
   }
 
   #session(call: ServerDuplexStream<SessionCalls, WireEvents>): void {

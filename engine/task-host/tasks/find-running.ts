@@ -2,11 +2,10 @@ import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { DriverLadder } from "../drivers/driver-ladder.ts";
 import type { RunningTask } from "../drivers/task-driver.ts";
+import { withRetries } from "../drivers/with-retries.ts";
 import { bootId } from "../lease/boot-clock.ts";
-import type { Began } from "./journal.ts";
+import type { Began } from "./began.ts";
 import type { Task } from "./task.ts";
-
-const RETRY_MILLIS = 1_000;
 
 /**
  * Looks for a task of the previous host. Without a recorded driver, the crash came before or during
@@ -31,17 +30,6 @@ export async function findRunning(
     if (running !== null) return { running, driver: driver.name };
   }
   return { running: null, driver: started?.driver ?? "" };
-}
-
-/** Retries an operation that fails only while a daemon is unavailable. */
-async function withRetries<T>(action: () => Promise<T>): Promise<T> {
-  for (;;) {
-    try {
-      return await action();
-    } catch {
-      await Bun.sleep(RETRY_MILLIS);
-    }
-  }
 }
 
 async function newestWrite(directory: string): Promise<number> {

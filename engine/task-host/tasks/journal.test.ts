@@ -16,7 +16,8 @@ import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
-import { beganNow, Journal } from "./journal.ts";
+import { beganNow } from "./began.ts";
+import { Journal } from "./journal.ts";
 
 let directory = "";
 let path = "";

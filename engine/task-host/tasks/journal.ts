@@ -6,14 +6,12 @@ import { assert, unreachable } from "../../lib/assert.ts";
 import { ignoreMissing } from "../../lib/missing-file.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
-import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
-import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { notingFailure } from "../../storage/disk/failed-writes.ts";
 import { syncDirectory } from "../../storage/small-files/sync-directory.ts";
-import { bootId, bootMillis } from "../lease/boot-clock.ts";
 import type { InlineFiles } from "../output/durable-output.ts";
-import type { Ending } from "./task-end.ts";
+import type { Began } from "./began.ts";
+import { completeRecord } from "./legacy/complete-record.ts";
 
 /** What the host must know about each accepted attempt after a crash. */
 export type JournalRecord =
@@ -35,23 +33,6 @@ type StartedRecord = {
   readonly attemptId: AttemptId;
   readonly driver: TaskStatus["driver"];
 } & Began;
-
-export type Began = {
-  /** Wall-clock time, for display. */
-  readonly at: UnixMillis;
-  /** Boot-clock time, which cannot be set and so measures how long a task has run. */
-  readonly atBootMillis: number;
-  readonly bootId: string;
-  /** Why nl has since asked the task to stop, or null. */
-  readonly ending: Ending | null;
-};
-
-export const beganNow = (at: UnixMillis): Began => ({
-  at,
-  atBootMillis: bootMillis(),
-  bootId: bootId(),
-  ending: null,
-});
 
 /** One attempt as recorded in the journal. A finished attempt no longer needs its spec. */
 export type JournalledTask =
@@ -143,7 +124,7 @@ export class Journal {
       // A line without a newline may be intact, with only the newline corrupted.
       const isEnd = number === lines.length - 1;
       const records = parseLine(line) ?? (isEnd ? parseLine(line.slice(0, -1)) : null);
-      if (records !== null) for (const record of records) note(tasks, completed(record));
+      if (records !== null) for (const record of records) note(tasks, completeRecord(record));
       else if (!isTorn(lines, number)) return err(damagedAt(path, number + 1));
     }
     return ok(new Journal(path, tasks));
@@ -297,26 +278,6 @@ function note(tasks: Map<AttemptId, JournalledTask>, record: JournalRecord): voi
       break;
     default:
       unreachable(record);
-  }
-}
-
-/** Fills in the fields that an older host did not write. */
-function completed(record: JournalRecord): JournalRecord {
-  switch (record.kind) {
-    case "intent": {
-      const { request } = record;
-      const spec = { ...SPEC_DEFAULTS, ...request.spec };
-      return { ...record, request: { ...request, principal: request.principal ?? "", spec } };
-    }
-    case "started":
-      // A task without a boot time is timed from now instead of being ended.
-      return { ...beganNow(record.at), ...record };
-    case "exit":
-      return { ...record, status: { ...NOT_MEASURED, ...record.status } };
-    case "removed":
-      return record;
-    default:
-      return unreachable(record);
   }
 }
 

@@ -17,7 +17,7 @@ import {
   type TaskLaunch,
 } from "../drivers/task-driver.ts";
 import { TaskOutput } from "../output/task-output.ts";
-import { beganNow } from "./journal.ts";
+import { beganNow } from "./began.ts";
 import { Task, type TaskWorld } from "./task.ts";
 
 /** Tests the races of one task, with a driver that the test controls. */

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
+import { firstOf, whenAborted } from "../../lib/first-of.ts";
 import { formatBytes } from "../../lib/format-bytes.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { enforcedLimit } from "../../model/here.ts";
@@ -17,7 +18,7 @@ import { type ArtifactLimits, collectArtifacts } from "../artifacts/collect-arti
 import { stdoutResult } from "../artifacts/stdout-result.ts";
 import { diskEnding } from "../disk/disk-endings.ts";
 import type { GuardedTask } from "../disk/disk-guard.ts";
-import { mayFillDisk, processesOf } from "../disk/task-writes.ts";
+import { mayFillDisk } from "../disk/task-writes.ts";
 import type { DriverLadder } from "../drivers/driver-ladder.ts";
 import { NODE_MARK } from "../drivers/process/sandbox.ts";
 import {
@@ -39,7 +40,8 @@ import { failureHint } from "../hints/failure-hint.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import { type InlineFiles, makeDurable } from "../output/durable-output.ts";
 import type { TaskOutput } from "../output/task-output.ts";
-import { type Began, beganNow } from "./journal.ts";
+import { treeOf } from "../usage/tree-usage.ts";
+import { type Began, beganNow } from "./began.ts";
 import { withInterpreter } from "./script-command.ts";
 import { StartDeadline } from "./start-deadline.ts";
 import { startWith } from "./start-with.ts";
@@ -130,8 +132,9 @@ export class Task {
   readonly output: TaskOutput;
   /** Null if the input is not streamed. */
   readonly input: TaskInput | null;
+  readonly #whenEnded = Promise.withResolvers<void>();
   /** Resolves when the end is durable. */
-  readonly ended: Promise<void>;
+  readonly ended: Promise<void> = this.#whenEnded.promise;
   readonly #world: TaskWorld;
   readonly #directory: string;
   readonly #abort = new AbortController();
@@ -151,7 +154,6 @@ export class Task {
   #firstSignal: Promise<boolean> | null = null;
   #killAt = Number.POSITIVE_INFINITY;
   #cancelKill: () => void = () => undefined;
-  #resolveEnded: () => void = () => undefined;
 
   constructor({ request, directory, output, world }: Parts) {
     this.request = request;
@@ -159,10 +161,8 @@ export class Task {
     this.input = request.spec.interactive ? new TaskInput() : null;
     this.#directory = directory;
     this.#world = world;
-    this.#status = firstStatus(request);
-    this.ended = new Promise((resolve) => {
-      this.#resolveEnded = resolve;
-    });
+    const { attemptId, fence } = request;
+    this.#status = { attemptId, fence, phase: "preparing", ...NOTHING_RAN };
   }
 
   get status(): TaskStatus {
@@ -296,11 +296,7 @@ export class Task {
   /** A task that is being stopped does not pause. */
   async #pause(millis: number): Promise<void> {
     if (this.#ending !== null) return;
-    const { signal } = this.#abort;
-    const stopped = new Promise<void>((resolve) => {
-      signal.addEventListener("abort", () => resolve(), { once: true });
-    });
-    await Promise.race([Bun.sleep(millis), stopped]);
+    await Promise.race([Bun.sleep(millis), firstOf(whenAborted(this.#abort.signal))]);
   }
 
   /** The host handles a signal later than an exit that it learns of in the same turn. */
@@ -391,7 +387,7 @@ export class Task {
       externalDirectory: this.#externalFiles?.directory,
       cacheDirectory: this.#world.userCache(),
       startedAt: this.#preparedAt ?? began.at,
-      processes: () => processesOf(running),
+      processes: () => running.processes?.() ?? treeOf(running.pid),
       stop: (cause) => {
         this.#stop(diskEnding(cause), 0);
         return this.ended;
@@ -485,10 +481,6 @@ export class Task {
     this.#status = status;
     this.#world.onChange();
     await this.#removeFiles();
-    this.#resolveEnded();
+    this.#whenEnded.resolve();
   }
-}
-
-function firstStatus({ attemptId, fence }: TaskRequest): TaskStatus {
-  return { attemptId, fence, phase: "preparing", ...NOTHING_RAN };
 }

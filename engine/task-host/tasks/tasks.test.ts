@@ -18,7 +18,8 @@ import type { RunningTask, TaskDriver, TaskExit } from "../drivers/task-driver.t
 import { bootMillis } from "../lease/boot-clock.ts";
 import { LeaseFile } from "../lease/lease-file.ts";
 import { OutputRetention } from "../output/output-retention.ts";
-import { beganNow, Journal } from "./journal.ts";
+import { beganNow } from "./began.ts";
+import { Journal } from "./journal.ts";
 import { Tasks } from "./tasks.ts";
 
 /** A driver whose tasks outlive their host, and whose daemon is not on this machine. */

@@ -44,8 +44,9 @@ import { TaskOutput } from "../output/task-output.ts";
 import { nodeKeyOf } from "../server/host-key.ts";
 import { beginsOnlyHere } from "../server/other-hosts.ts";
 import { readPermissions } from "../server/permissions-file.ts";
+import { beganNow } from "./began.ts";
 import { findRunning } from "./find-running.ts";
-import { beganNow, type Journal, type JournalledTask, type JournalRecord } from "./journal.ts";
+import type { Journal, JournalledTask, JournalRecord } from "./journal.ts";
 import { Leftovers } from "./leftovers.ts";
 import { removeTaskFiles } from "./remove-task-files.ts";
 import { Task, type TaskWorld } from "./task.ts";
@@ -236,9 +237,8 @@ export class Tasks {
   }
 
   async signal(attemptId: AttemptId, signal: TaskSignal): Promise<Result<void, TaskHostError>> {
-    const entry = this.#entries.get(attemptId);
     try {
-      const isSignalled = entry?.kind === "live" && (await entry.task.signal(signal));
+      const isSignalled = await this.#liveTasks.get(attemptId)?.signal(signal);
       return isSignalled ? ok(undefined) : err(rejected("its process is not running"));
     } catch (error) {
       return err(rejected(`cannot send ${signal}: ${String(error)}`));
@@ -250,8 +250,7 @@ export class Tasks {
   }
 
   exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {
-    const entry = this.#entries.get(call.attemptId);
-    return this.#programs.exchange(call, entry?.kind === "live" ? entry.task.open : null);
+    return this.#programs.exchange(call, this.#liveTasks.get(call.attemptId)?.open ?? null);
   }
 
   async remove(attemptId: AttemptId): Promise<Result<void, TaskHostError>> {
@@ -283,8 +282,7 @@ export class Tasks {
 
   /** Null: the attempt does not run here, or its input is not streamed. */
   input(attemptId: AttemptId): TaskInput | null {
-    const entry = this.#entries.get(attemptId);
-    return entry?.kind === "live" ? entry.task.input : null;
+    return this.#liveTasks.get(attemptId)?.input ?? null;
   }
 
   /**
@@ -345,7 +343,7 @@ export class Tasks {
   }
 
   #create(request: TaskRequest): Task {
-    const directory = this.#directoryOf(request.attemptId);
+    const directory = attemptDirectory(this.#options.directory, request.attemptId);
     const { outputKeepBytes: keepBytes, held } = request.spec;
     const hold = held ? new ReaderHold() : null;
     const { hasFreeSpace } = this.#options.outputRetention;
@@ -467,10 +465,6 @@ export class Tasks {
 
   #outputOf(attemptId: AttemptId): string {
     return outputDirectory(this.#options.directory, attemptId);
-  }
-
-  #directoryOf(attemptId: AttemptId): string {
-    return attemptDirectory(this.#options.directory, attemptId);
   }
 }
 

@@ -1,9 +1,9 @@
 import type Dockerode from "dockerode";
 import type { ContainerCreateOptions } from "dockerode";
 import { unlessAborted } from "../unless-aborted.ts";
+import { withRetries } from "../with-retries.ts";
 import { CONFLICT, httpStatus, isAlreadySo, isNotFound } from "./failure.ts";
 
-const CLEANUP_PAUSE_MILLIS = 1000;
 const DISCARD_MILLIS = 1000;
 
 /** The removals in progress, which the exit of the process would abandon. */
@@ -73,12 +73,5 @@ export async function discardQuietly(container: Dockerode.Container): Promise<vo
 }
 
 /** Retries until the daemon confirms the removal, because our start request may be in flight. */
-export async function discardForSure(container: Dockerode.Container): Promise<void> {
-  for (;;) {
-    try {
-      return await killAndDiscard(container);
-    } catch {
-      await Bun.sleep(CLEANUP_PAUSE_MILLIS);
-    }
-  }
-}
+export const discardForSure = (container: Dockerode.Container): Promise<void> =>
+  withRetries(() => killAndDiscard(container));
