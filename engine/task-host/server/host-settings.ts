@@ -32,32 +32,7 @@ export function currentSettings(
   directory: string,
   started: Omit<HostSettings, "defaultImage">,
 ): HostSettings {
-  const now = (): HostSettings => ({
-    defaultImage: DEFAULT_IMAGE,
-    ...started,
-    ...readHandoff<HostSettings>(directory, FILE),
-  });
-  return {
-    get choice() {
-      return now().choice;
-    },
-    get plainFor() {
-      return now().plainFor;
-    },
-    get defaultImage() {
-      return now().defaultImage;
-    },
-    get reusesContainers() {
-      return now().reusesContainers;
-    },
-    get sandboxReuse() {
-      return now().sandboxReuse;
-    },
-    get artifactLimitBytes() {
-      return now().artifactLimitBytes;
-    },
-    get minFreeBytes() {
-      return now().minFreeBytes;
-    },
-  };
+  const initial = { defaultImage: DEFAULT_IMAGE, ...started };
+  const now = (): HostSettings => ({ ...initial, ...readHandoff<HostSettings>(directory, FILE) });
+  return new Proxy(initial, { get: (_, name) => Reflect.get(now(), name) });
 }
