@@ -1,3 +1,4 @@
+import { joinBytes } from "../../lib/as-buffer.ts";
 import type { OutputChunk, SkipCause, WrittenAt } from "../../platform/output-reader.ts";
 import type { Frame } from "./frame-file.ts";
 import { frameEnd, type StreamFiles } from "./stream-files.ts";
@@ -44,7 +45,8 @@ export class FrameReader {
     const skippedBytes = offset - from;
     const cause = this.causeOfGap(frame.followsLoss);
     const skippedCause = skippedBytes === 0 ? "" : cause;
-    return toChunk({ offset, stream: frame.stream, skippedBytes, skippedCause }, chunk);
+    const head = { offset, stream: frame.stream, skippedBytes, skippedCause } as const;
+    return { ...head, data: joinBytes(chunk.parts), complete: false, written: chunk.written };
   }
 }
 
@@ -65,15 +67,6 @@ function gather(cursor: StreamCursor, { parts, written }: Chunk, from: number): 
     position = frameEnd(frame);
     cursor.skip();
   }
-}
-
-function toChunk(
-  position: Omit<OutputChunk, "data" | "complete" | "written">,
-  { parts, written }: Chunk,
-): OutputChunk {
-  const [only] = parts;
-  const data = parts.length === 1 && only !== undefined ? only : Buffer.concat(parts);
-  return { ...position, data, complete: false, written };
 }
 
 function earliest(cursors: readonly StreamCursor[], from: number): StreamCursor | null {

@@ -119,7 +119,8 @@ export class TaskOutput {
     let held: HeldPosition | null = null;
     try {
       const { stdout, stderr } = this.#streams;
-      const from = Math.max(request.offset, this.#firstOfTail(request.tailBytes));
+      const tailFrom = request.tailBytes > 0 ? this.#totalBytes - request.tailBytes : 0;
+      const from = Math.max(0, request.offset, tailFrom);
       const frames = new FrameReader([stdout, stderr], from, this.#usualCause);
       if (request.holds) held = this.#hold?.enter(from) ?? null;
       while (!request.signal.aborted) {
@@ -135,10 +136,6 @@ export class TaskOutput {
       this.#readers -= 1;
       this.#closeWhenUnused();
     }
-  }
-
-  #firstOfTail(tailBytes: number): number {
-    return tailBytes > 0 ? Math.max(0, this.#totalBytes - tailBytes) : 0;
   }
 
   #closeWhenUnused(): void {

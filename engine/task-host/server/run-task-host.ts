@@ -112,8 +112,16 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
   tasks.recover();
   const { promise: ended, resolve: end } = Promise.withResolvers<void>();
   const idle = new IdleEnd(options.idleMillis ?? IDLE_MILLIS, () => tasks.liveCount === 0, end);
-  const hasAgent = (): boolean => idle.hasAgent;
-  const leaseProxy = leaseProxyOf(options, { directory, tasks, leaseFile, hasAgent });
+  const leaseProxy: LeaseProxy = new LeaseProxy({
+    nodeId: options.nodeId as NodeId,
+    link: options.link(() => leaseProxy.servers),
+    tasks,
+    lease: leaseFile.read(),
+    hasAgent: () => idle.hasAgent,
+    mayProxy: () => !olderHostLives(directory),
+    bootMillis,
+    after: afterMillis,
+  });
   const server = new TaskHostServer({
     version: options.version,
     nodeId: options.nodeId,
@@ -205,30 +213,6 @@ function ladderOf(
   );
   const docker = new DockerDriver({ hostKey, directory, settings });
   return new DriverLadder([docker, ...processDrivers], settings);
-}
-
-type LeaseProxyOptions = {
-  readonly directory: string;
-  readonly tasks: Tasks;
-  readonly leaseFile: LeaseFile;
-  readonly hasAgent: () => boolean;
-};
-
-function leaseProxyOf(
-  { nodeId, link }: TaskHostOptions,
-  { directory, tasks, leaseFile, hasAgent }: LeaseProxyOptions,
-): LeaseProxy {
-  const leaseProxy: LeaseProxy = new LeaseProxy({
-    nodeId: nodeId as NodeId,
-    link: link(() => leaseProxy.servers),
-    tasks,
-    lease: leaseFile.read(),
-    hasAgent,
-    mayProxy: () => !olderHostLives(directory),
-    bootMillis,
-    after: afterMillis,
-  });
-  return leaseProxy;
 }
 
 /**

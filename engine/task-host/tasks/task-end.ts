@@ -170,12 +170,10 @@ function describeMemory({ peakMemoryBytes }: TaskExit, { resources }: JobSpec): 
 
 const mebibytes = (bytes: number): string => `${Math.round(bytes / 1024 / 1024)} MiB`;
 
+const NOTHING_RAN = { exitCode: null, signal: "", ...NOT_MEASURED } as const;
+
 export const HOST_DIED: Outcome = {
-  exitCode: null,
-  signal: "",
-  ...NOT_MEASURED,
+  ...NOTHING_RAN,
   end: "agent-fault",
   detail: "the task was terminated because the task host died",
 };
-
-const NOTHING_RAN = { exitCode: null, signal: "", ...NOT_MEASURED } as const;

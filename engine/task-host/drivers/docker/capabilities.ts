@@ -43,9 +43,6 @@ export type DaemonInfo = {
 
 const LOG_BYTES = "1m";
 
-export const hasSecurityOption = (info: DaemonInfo, name: string): boolean =>
-  (info.SecurityOptions ?? []).some((option) => option.includes(`name=${name}`));
-
 /** The capabilities of Docker Engine. */
 export function dockerCapabilities(hostsFile: string | null): DaemonCapabilities {
   return {

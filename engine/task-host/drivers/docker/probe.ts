@@ -12,7 +12,6 @@ import {
   type DaemonCapabilities,
   type DaemonInfo,
   dockerCapabilities,
-  hasSecurityOption,
   podmanCapabilities,
 } from "./capabilities.ts";
 import { containerOptions } from "./container.ts";
@@ -110,9 +109,12 @@ const withoutCpu = ({ limits }: DaemonCapabilities): DaemonCapabilities["limits"
 
 async function bestCapabilities(docker: Dockerode, directory: string): Promise<DaemonCapabilities> {
   const [best, info] = await Promise.all([engineCapabilities(docker, directory), docker.info()]);
+  const { CgroupDriver: cgroupDriver, SecurityOptions: security }: DaemonInfo = info;
   // A rootless daemon without cgroups accepts every limit, and ignores it.
-  const limits = (info as DaemonInfo).CgroupDriver === "none" ? [] : best.limits;
-  return withSecurityOptions({ ...best, limits }, info);
+  const limits = cgroupDriver === "none" ? [] : best.limits;
+  const hasSelinux = security?.some((option) => option.includes("name=selinux")) ?? false;
+  // A confined container could not read our hosts file, so the daemon has to make its own.
+  return { ...best, limits, hasSelinux, hostsFile: hasSelinux ? null : best.hostsFile };
 }
 
 async function engineCapabilities(
@@ -131,13 +133,6 @@ async function engineCapabilities(
   writeFileSync(seccomp, dockerSeccompProfile());
   writeFileSync(seccompWithoutSetUid, dockerSeccompProfile(SET_UID_RULES));
   return podmanCapabilities({ seccomp, seccompWithoutSetUid }, hostsFile);
-}
-
-/** A confined container could not read our hosts file, so the daemon has to make its own. */
-function withSecurityOptions(best: DaemonCapabilities, info: DaemonInfo): DaemonCapabilities {
-  const hasSelinux = hasSecurityOption(info, "selinux");
-  const hostsFile = hasSelinux ? null : best.hostsFile;
-  return { ...best, hasSelinux, hostsFile };
 }
 
 /** Any image works, because nothing in it is run. A daemon without images gets an empty one. */

@@ -10,6 +10,7 @@ import type {
   ExecLaunch,
   RunningTask,
   StartFailure,
+  StartGate,
   TaskDriver,
   TaskLaunch,
 } from "../task-driver.ts";
@@ -75,10 +76,7 @@ export class ProcessDriver implements TaskDriver {
     return [...(hasBridge ? [] : (["bridge"] as const)), ...(isRoot() ? (["root"] as const) : [])];
   }
 
-  async start(
-    requested: TaskLaunch,
-    gate: { readonly mayStart: () => boolean; readonly signal: AbortSignal },
-  ): Promise<Result<RunningTask, StartFailure>> {
+  async start(requested: TaskLaunch, gate: StartGate): Promise<Result<RunningTask, StartFailure>> {
     const completed = await this.#complete(requested, gate.signal);
     if (gate.signal.aborted) return err({ kind: "aborted", detail: "" });
     if (!completed.ok) return err({ kind: "not-started", detail: completed.error });
