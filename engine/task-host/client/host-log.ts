@@ -1,6 +1,7 @@
-import { closeSync, openSync, readSync } from "node:fs";
+import { openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import type { Logger } from "../../platform/logger.ts";
+import { closing } from "../../storage/small-files/closing.ts";
 import { tryStat } from "../executable.ts";
 import { readHandoff, writeHandoff } from "../server/agent-handoff.ts";
 
@@ -42,13 +43,10 @@ export class HostLog {
 
 function readText(path: string, start: number, end: number): string {
   const bytes = Buffer.alloc(end - start);
-  let fd: number | null = null;
   try {
-    fd = openSync(path, "r");
-    return bytes.toString("utf8", 0, readSync(fd, bytes, 0, bytes.length, start));
+    using file = closing(openSync(path, "r"));
+    return bytes.toString("utf8", 0, readSync(file.fd, bytes, 0, bytes.length, start));
   } catch (error) {
     return `cannot read its log: ${String(error)}`;
-  } finally {
-    if (fd !== null) closeSync(fd);
   }
 }

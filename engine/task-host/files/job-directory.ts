@@ -390,16 +390,13 @@ async function moveFile(entry: Buffer, target: string, { uid }: Stats): Promise<
   let isCopy = false;
   const fd = orNull(() => openSync(entry, OPEN_ENTRY));
   if (fd === null) return false;
-  try {
-    if (!isAsFound(fstatSync(fd))) return false;
-    // Renaming fails if a container created the directory as another user.
-    await rename(entry, target).catch(() => {
-      isCopy = true;
-      return copyFile(`/proc/self/fd/${fd}`, target);
-    });
-  } finally {
-    closeSync(fd);
-  }
+  using _file = closing(fd);
+  if (!isAsFound(fstatSync(fd))) return false;
+  // Renaming fails if a container created the directory as another user.
+  await rename(entry, target).catch(() => {
+    isCopy = true;
+    return copyFile(`/proc/self/fd/${fd}`, target);
+  });
   const moved = lstatSync(target);
   if (!isCopy && !isAsFound(moved)) {
     await JobDirectory.remove(target);

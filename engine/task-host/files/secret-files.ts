@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { TaskSecret } from "../../platform/task-host.ts";
@@ -106,13 +106,8 @@ export class SecretFiles {
 /** The value as `$(cat FILE)` returns it, or null if a variable cannot hold it. */
 function secretText(value: Uint8Array): string | null {
   if (value.includes(0)) return null;
-  try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
-      .decode(value)
-      .replace(/(?<!\n)\n+$/, "");
-  } catch {
-    return null;
-  }
+  const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+  return orNull(() => decoder.decode(value).replace(/(?<!\n)\n+$/, ""));
 }
 
 /** The error names the spec field, like a schema validation error. */

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import { isGpuIndex } from "../../model/node/gpus.ts";
 import { SYSTEM_PATH } from "../drivers/process/system-path.ts";
 import type { TaskLaunch } from "../drivers/task-driver.ts";
@@ -65,16 +65,11 @@ type Card = { readonly uuid: string; readonly device: string };
 /** In PCI bus order, like the indexes of nvidia-smi. The number in a device's name can differ. */
 function cardsOf(root: string): readonly Card[] {
   const directory = join(root, DRIVER_DIRECTORY);
-  try {
-    return readdirSync(directory)
-      .sort()
-      .map((bus) => {
-        const text = readFileSync(join(directory, bus, "information"), "utf8");
-        const minor = /^Device Minor:\s*(\d+)/m.exec(text)?.[1];
-        return { uuid: /^GPU UUID:\s*(\S+)/m.exec(text)?.[1] ?? "", device: `/dev/nvidia${minor}` };
-      })
-      .filter(({ device }) => existsSync(join(root, device)));
-  } catch (_unreadable) {
-    return [];
-  }
+  const cardAt = (bus: string): Card => {
+    const text = readFileSync(join(directory, bus, "information"), "utf8");
+    const minor = /^Device Minor:\s*(\d+)/m.exec(text)?.[1];
+    return { uuid: /^GPU UUID:\s*(\S+)/m.exec(text)?.[1] ?? "", device: `/dev/nvidia${minor}` };
+  };
+  const cards = orNull(() => readdirSync(directory).sort().map(cardAt)) ?? [];
+  return cards.filter(({ device }) => existsSync(join(root, device)));
 }

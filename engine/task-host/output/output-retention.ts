@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { orNull } from "../../lib/result.ts";
 import { type HostReading, isAlmostFull, isLow } from "../../model/disk/plan-host.ts";
 import { measureFreeBytes } from "../../storage/disk/free-space.ts";
 import { hasArtifacts } from "../artifacts/artifact-index.ts";
@@ -143,12 +144,8 @@ function remove(directory: string): void {
   }
 }
 
+/** 0 if the task wrote no output. */
 function directoryBytes(directory: string): number {
-  try {
-    const names = readdirSync(directory);
-    return names.reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);
-  } catch {
-    // The task wrote no output.
-    return 0;
-  }
+  const addSize = (sum: number, name: string): number => sum + statSync(join(directory, name)).size;
+  return orNull(() => readdirSync(directory).reduce(addSize, 0)) ?? 0;
 }

@@ -1,4 +1,5 @@
 import { existsSync, readdirSync } from "node:fs";
+import { orNull } from "../../lib/result.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { descendantsOf } from "../drivers/process/process-table.ts";
@@ -93,16 +94,13 @@ export function treeOf(rootPid: number): readonly number[] {
   return pids.slice(0, PROCESSES_MAX);
 }
 
+/** Empty if the process has exited. */
 function childrenOf(pid: number): readonly number[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`)
-      .flatMap((thread) => readKernelFile(`/proc/${pid}/task/${thread}/children`).split(" "))
-      .filter((word) => word !== "")
-      .map(Number);
-  } catch {
-    // The process has exited.
-    return [];
-  }
+  const threads = orNull(() => readdirSync(`/proc/${pid}/task`)) ?? [];
+  return threads
+    .flatMap((thread) => readKernelFile(`/proc/${pid}/task/${thread}/children`).split(" "))
+    .filter((word) => word !== "")
+    .map(Number);
 }
 
 /** User and system time of the process and of the children that it has waited for: proc(5). */

@@ -1,5 +1,6 @@
 import { mkdirSync, readdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { orNull } from "../../../lib/result.ts";
 import { HOST_CGROUP } from "./cgroups.ts";
 
 /**
@@ -36,12 +37,8 @@ export function removeOwnCgroup(hostKey: string, root: string): void {
 
 /** cgroup v2 has a single hierarchy; v1 has one for each controller. */
 function hierarchies(root: string): readonly string[] {
-  try {
-    const names = readdirSync(root);
-    if (names.includes("cgroup.controllers")) return [root];
-    // `cpuset` accepts no process until its CPUs are configured.
-    return names.filter((name) => name !== "cpuset").map((name) => join(root, name));
-  } catch {
-    return [];
-  }
+  const names = orNull(() => readdirSync(root)) ?? [];
+  if (names.includes("cgroup.controllers")) return [root];
+  // `cpuset` accepts no process until its CPUs are configured.
+  return names.filter((name) => name !== "cpuset").map((name) => join(root, name));
 }
