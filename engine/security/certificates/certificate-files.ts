@@ -251,10 +251,8 @@ const PROBE = new TextEncoder().encode("does this key belong to its certificate?
 
 /** Tests a signature, because a key with a corrupt private part still has its public part. */
 function belongs(certificate: X509Certificate, keyPem: string): boolean | null {
-  try {
+  return orNull(() => {
     const signature = sign("sha256", PROBE, createPrivateKey(keyPem));
     return verify("sha256", PROBE, certificate.publicKey, signature);
-  } catch {
-    return null;
-  }
+  });
 }

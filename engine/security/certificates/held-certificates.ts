@@ -28,7 +28,6 @@ import {
 /** Loads a server's CAs. The first one signs; the others are only trusted. */
 export type LoadAuthorities = () => Promise<Result<readonly Authority[], CertificateFileError>>;
 
-const NEVER = 0 as UnixMillis;
 const DAY_MILLIS = 24 * 3_600_000;
 /** Enough time for every user and node to get a new certificate. */
 const AUTHORITY_WARNING_DAYS = 90;
@@ -85,10 +84,8 @@ export class HeldCertificates implements TlsIdentity {
 
   /** The expiry times of the node's certificate and of its CA. */
   ends(): { readonly node: UnixMillis; readonly authority: UnixMillis } {
-    const [node, authority] = [this.certificatePem, this.caPem].map(
-      (pem) => datesOf(new X509Certificate(pem)).expiresAt,
-    );
-    return { node: node ?? NEVER, authority: authority ?? NEVER };
+    const endOf = (pem: string): UnixMillis => datesOf(new X509Certificate(pem)).expiresAt;
+    return { node: endOf(this.certificatePem), authority: endOf(this.caPem) };
   }
 
   /** Warnings about certificates that expire soon. */

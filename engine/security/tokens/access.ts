@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
@@ -12,6 +13,7 @@ import {
   deriveTokenKeys,
   signLoginState,
   signToken,
+  type TokenClaims,
   type TokenKeys,
   type TokenUse,
   type User,
@@ -107,13 +109,7 @@ export class Access {
 
   async #issue(
     { name, role }: User,
-    token: {
-      readonly id: string;
-      readonly use: TokenUse;
-      readonly until: UnixMillis;
-      readonly parent: string | null;
-      readonly maxRole?: Role | undefined;
-    },
+    token: Omit<TokenClaims, "user" | "role" | "from">,
   ): Promise<Result<IssuedToken, NlError>> {
     const keys = await this.#loadKeys();
     if (!keys.ok) return keys;
@@ -250,5 +246,4 @@ export class Access {
 const noAuthority = ({ kind }: Pick<CertificateFileError, "kind">): NlError =>
   nlError("refused", `this node cannot read the cluster's CA: ${kind}`, "try another server");
 
-const randomWord = (bytes: number): string =>
-  Buffer.from(crypto.getRandomValues(new Uint8Array(bytes))).toString("base64url");
+const randomWord = (bytes: number): string => randomBytes(bytes).toString("base64url");

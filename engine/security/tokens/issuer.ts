@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { JWTVerifyGetKey } from "jose";
 import { cleanLine } from "../../lib/clean-text.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { IssuerSettings } from "../../model/node/issuer-settings.ts";
@@ -37,46 +37,39 @@ export async function issuerOf(
 ): Promise<Issuer | undefined> {
   if (issuers.length === 0) return undefined;
   const { decodeJwt } = await import("jose");
-  try {
-    const { iss = "" } = decodeJwt(token);
-    return issuers.find(({ names }) => names.includes(iss));
-  } catch {
-    return undefined; // Not a token at all. The cluster's own check reports that.
-  }
+  // If it is not a token at all, the cluster's own check reports that.
+  const claims = orNull(() => decodeJwt(token));
+  return issuers.find(({ names }) => claims !== null && names.includes(claims.iss ?? ""));
 }
 
 /** An external OpenID Connect provider, such as a company directory or a CI system. */
 export class Issuer {
-  readonly #settings: IssuerSettings;
+  readonly settings: IssuerSettings;
   readonly #clock: Clock;
   #keys: JWTVerifyGetKey | null = null;
 
   constructor(settings: IssuerSettings, clock: Clock) {
-    this.#settings = settings;
+    this.settings = settings;
     this.#clock = clock;
   }
 
-  get settings(): IssuerSettings {
-    return this.#settings;
-  }
-
   get prefix(): string {
-    return this.#settings.prefix;
+    return this.settings.prefix;
   }
 
   /** The accepted values of `iss`. Google documents that it may leave out the scheme. */
   get names(): readonly string[] {
-    const { url } = this.#settings;
+    const { url } = this.settings;
     return url === GOOGLE ? [url, new URL(url).host] : [url];
   }
 
   /** Only the dashboard's own login passes another audience. */
   async verify(
     token: string,
-    audience = this.#settings.audience,
+    audience = this.settings.audience,
   ): Promise<Result<VerifiedToken, NlError>> {
     const { errors, jwtVerify } = await import("jose");
-    const { maxRole } = this.#settings;
+    const { maxRole } = this.settings;
     const keys = await this.#loadKeys();
     if (!keys.ok) return keys;
     try {
@@ -88,7 +81,7 @@ export class Issuer {
         requiredClaims: ["exp"],
         currentDate: new Date(this.#clock.now()),
       });
-      const admitted = admitClaims(this.#settings, payload);
+      const admitted = admitClaims(this.settings, payload);
       if (!admitted.ok) return admitted;
       const { user, needsRecord } = admitted.value;
       const expiresAt = (((payload.exp ?? 0) + CLOCK_TOLERANCE_SECONDS) * 1_000) as UnixMillis;
@@ -107,7 +100,7 @@ export class Issuer {
   async #loadKeys(): Promise<Result<JWTVerifyGetKey, NlError>> {
     if (this.#keys !== null) return ok(this.#keys);
     const { createRemoteJWKSet } = await import("jose");
-    const { url } = this.#settings;
+    const { url } = this.settings;
     try {
       const signal = AbortSignal.timeout(TIMEOUT_MILLIS);
       const where = `${url.replace(/\/$/, "")}/.well-known/openid-configuration`;
@@ -148,7 +141,7 @@ export class Issuer {
   }
 
   #silent(why: string): NlError {
-    const { url } = this.#settings;
+    const { url } = this.settings;
     const sentence = `this node cannot fetch the keys of ${url}: ${cleanLine(why)}`;
     return nlError("unreachable", sentence, "try again, or use a token issued by the cluster");
   }

@@ -17,6 +17,18 @@ export type TokenUse = "api" | "session" | "invitation";
 
 export type User = Extract<Principal, { kind: "user" }>;
 
+export type TokenClaims = {
+  readonly id: string;
+  readonly use: TokenUse;
+  readonly user: string;
+  readonly role: Role;
+  readonly maxRole?: Role | undefined;
+  readonly from: UnixMillis;
+  readonly until: UnixMillis;
+  /** The credential whose revocation invalidates this token. */
+  readonly parent?: string | null;
+};
+
 /** The key pair that signs a cluster's tokens. It is the same on every server. */
 export type TokenKeys = {
   /** The CA's fingerprint, which is the key ID in every token. */
@@ -47,20 +59,7 @@ export function deriveTokenKeys(authority: Authority): TokenKeys {
   return { id, clusterId: authority.clusterId, privateKey, publicKey };
 }
 
-export async function signToken(
-  keys: TokenKeys,
-  token: {
-    readonly id: string;
-    readonly use: TokenUse;
-    readonly user: string;
-    readonly role: Role;
-    readonly maxRole?: Role | undefined;
-    readonly from: UnixMillis;
-    readonly until: UnixMillis;
-    /** The credential whose revocation invalidates this token. */
-    readonly parent?: string | null;
-  },
-): Promise<string> {
+export async function signToken(keys: TokenKeys, token: TokenClaims): Promise<string> {
   const { SignJWT } = await import("jose");
   // Sessions of one certificate share its ID, and must differ to be revoked individually.
   const nonce = token.use === "session" ? randomUUID() : undefined;
