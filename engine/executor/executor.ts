@@ -3,17 +3,13 @@ import { type AttemptId, type NodeId, parseAttemptId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { SteadyTime } from "../model/steady-time.ts";
 import { traceIdOf } from "../model/trace-ids.ts";
-import type { Clock } from "../platform/clock.ts";
 import type { ControlLink } from "../platform/control-link.ts";
-import type { Logger } from "../platform/logger.ts";
-import type { Random } from "../platform/random.ts";
+import type { Ports } from "../platform/ports.ts";
 import type { TaskHost, TaskHostEvent, TaskRequest } from "../platform/task-host.ts";
-import type { Timers } from "../platform/timers.ts";
-import type { Attempt, SpecRecord } from "../state/cluster-state.ts";
+import type { Attempt, ClusterView, SpecRecord } from "../state/cluster-state.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
 import { changesExemption } from "../state/nodes/lease-exemption.ts";
-import type { ClusterFeed } from "./cluster-feed.ts";
 import { EarlyStarts } from "./early-starts.ts";
 import { HeartbeatSender } from "./heartbeat-sender.ts";
 import { Lease } from "./lease.ts";
@@ -29,7 +25,21 @@ import { taskRequest } from "./task-request.ts";
 import { TaskTable } from "./task-table.ts";
 import { wantedAttempts } from "./wanted-attempts.ts";
 
-export type ExecutorOptions = {
+/** The replicated state as this node has applied it. On a server, that is its own replica. */
+type ClusterFeed = {
+  /** The current view. Installing a snapshot replaces it. */
+  readonly view: ClusterView;
+  /** Returns a function that unsubscribes. */
+  subscribe(listener: {
+    /** Called after every applied batch, even one without facts. */
+    readonly onFacts: (facts: readonly Fact[]) => void;
+    /** Called after a snapshot is installed, when anything may have changed. */
+    readonly onRestored: () => void;
+  }): () => void;
+};
+
+/** The monotonic clock must be the task host's: milliseconds since boot, including suspend. */
+export type ExecutorOptions = Ports & {
   readonly nodeId: NodeId;
   readonly clusterId: string;
   /** This node's registration, without its drivers, which the task host reports. */
@@ -39,11 +49,6 @@ export type ExecutorOptions = {
   readonly specOf: (record: SpecRecord) => JobSpec;
   readonly taskHost: TaskHost;
   readonly controlLink: ControlLink;
-  /** Its monotonic clock must be the task host's: milliseconds since boot, including suspend. */
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly random: Random;
-  readonly logger: Logger;
   /** The machine's current resource usage, sent with heartbeats. */
   readonly stats: () => { readonly memoryUsedBytes: number; readonly cpuUsedMillis: number };
   /** Called if this node's state differs from the majority's and can no longer be trusted. */

@@ -72,11 +72,12 @@ export class HeartbeatSender {
   #send(): void {
     const { clock, controlLink, feed, registration, stats } = this.#options;
     const sentAtMillis = clock.monotonicMillis();
-    const attemptIds = this.#tasks.attemptIds().slice(0, ATTEMPT_IDS_MAX);
+    const { open } = this.#tasks;
+    const attemptIds = [...open.keys().take(ATTEMPT_IDS_MAX)];
     const beat = {
       nodeId: this.#options.nodeId,
       attemptIds,
-      running: this.#tasks.runningCount(),
+      running: [...open.values()].filter(({ phase }) => phase === "running").length,
       stateMark: feed.view.newestMark,
       version: registration.version,
       leaseBoundIndex: this.#hostLease.boundIndex,

@@ -2,13 +2,11 @@ import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { AttemptId, NodeId } from "../model/ids.ts";
 import { INSTANCE_IS_COPY, instanceOf } from "../model/node/instance.ts";
-import type { Clock } from "../platform/clock.ts";
 import type { ControlLink } from "../platform/control-link.ts";
 import type { HostLink, HostOrders, TaskStart, WorkerBeat } from "../platform/host-link.ts";
 import type { LinkedNode } from "../platform/leader-link.ts";
-import type { Logger } from "../platform/logger.ts";
+import type { Ports } from "../platform/ports.ts";
 import type { TaskHost, TaskHostEvent, TaskStatus } from "../platform/task-host.ts";
-import type { Timers } from "../platform/timers.ts";
 import type { RegisterNode } from "../state/command.ts";
 import type { Departure } from "./departure.ts";
 import { EarlyStarts } from "./early-starts.ts";
@@ -21,17 +19,14 @@ import { reportRejected } from "./report-rejected.ts";
 import type { ExecutorSettings } from "./settings.ts";
 import { TaskTable } from "./task-table.ts";
 
-export type RemoteExecutorOptions = {
+/** The monotonic clock must be the task host's: milliseconds since boot, including suspend. */
+export type RemoteExecutorOptions = Omit<Ports, "random"> & {
   readonly nodeId: NodeId;
   /** This node's registration, without its drivers, which the task host reports. */
   readonly registration: Omit<RegisterNode, "nodeId" | "drivers">;
   readonly taskHost: TaskHost;
   readonly link: HostLink;
   readonly controlLink: Pick<ControlLink, "register">;
-  /** Its monotonic clock must be the task host's: milliseconds since boot, including suspend. */
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
   readonly stats: () => Pick<
     WorkerBeat,
     "memoryUsedBytes" | "cpuUsedMillis" | "lowDisk" | "lowDiskCause"

@@ -60,14 +60,6 @@ export class TaskTable {
     return this.open.get(attemptId)?.phase === "exited" || this.settled.has(attemptId);
   }
 
-  attemptIds(): readonly AttemptId[] {
-    return [...this.open.keys()];
-  }
-
-  runningCount(): number {
-    return [...this.open.values()].filter(({ phase }) => phase === "running").length;
-  }
-
   take(event: TaskHostEvent): void {
     switch (event.kind) {
       case "connected":

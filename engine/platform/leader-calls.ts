@@ -1,11 +1,10 @@
 import type { BlobOrders, BlobReport } from "../model/blobs/blob-sync.ts";
 import type { NlError } from "../model/error-code.ts";
-import type { Index, NodeId } from "../model/ids.ts";
+import type { NodeId } from "../model/ids.ts";
 import type { Impairments, Losses } from "../model/node/losses.ts";
 import type { FailureReport } from "../model/node/node-status.ts";
-import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Done } from "./completion.ts";
-import type { Heartbeat, HeartbeatAnswer } from "./control-link.ts";
+import type { ControlLink } from "./control-link.ts";
 import type { HostBeat, HostOrders } from "./host-link.ts";
 import type { TaskRequest } from "./task-host.ts";
 
@@ -32,13 +31,9 @@ export type NodeContact = {
  * The leader functions that API calls use. While this node is not the leader, every call fails
  * with `no_leader` and every query is empty.
  */
-export interface LeaderCalls {
-  heartbeat(beat: Heartbeat, done: Done<HeartbeatAnswer, NlError>): void;
+export interface LeaderCalls extends ControlLink {
   /** Renews a worker node's lease, reports its finished tasks and returns orders without secrets. */
   holdTasks(beat: HostBeat, done: Done<Orders, NlError>): void;
-  /** Succeeds once the reports are committed and applied on this node. */
-  report(reports: readonly AttemptReport[], done: Done<Index, NlError>): void;
-  register(node: RegisterNode, done: Done<Index, NlError>): void;
   /** Records the changes of a holder's store, and returns what it should copy and delete. */
   syncBlobs(report: BlobReport, done: Done<BlobOrders, NlError>): void;
   /** Empty while this node does not lead. */
