@@ -52,11 +52,7 @@ export async function* fileChunks(path: string): AsyncGenerator<Uint8Array> {
 
 async function readChunk(path: string, offset: number): Promise<Uint8Array> {
   await using file = await open(path, "r");
-  const { buffer, bytesRead } = await file.read(
-    new Uint8Array(CHUNK_BYTES),
-    0,
-    CHUNK_BYTES,
-    offset,
-  );
+  const buffer = new Uint8Array(CHUNK_BYTES);
+  const { bytesRead } = await file.read(buffer, 0, CHUNK_BYTES, offset);
   return buffer.subarray(0, bytesRead);
 }

@@ -73,7 +73,8 @@ export function examineNode(directory: string): Examination {
     opened.value.log.close();
     const isWhole = !isRebuilt && (damage === null || damage === "no-mark");
     const state = isWhole ? "whole" : "damaged";
-    const found = damage === null && isRebuilt ? CORRUPT_FILE : what(damage);
+    const undamaged = isRebuilt ? CORRUPT_FILE : "nothing is missing";
+    const found = damage === null ? undamaged : DAMAGE_TEXTS[damage];
     const detail = `${found}; intact up to entry ${node.lastIndex} of term ${node.lastTerm}`;
     const log: FileFinding = { file: "log.sqlite", state, detail };
     const verdict = damage === null ? "starts-whole" : "starts-damaged";
@@ -177,28 +178,15 @@ function describe({ boot, state, conf, self, snapshot }: StoppedNode): ExaminedN
 const CORRUPT_FILE =
   "its entries are intact, but the file structure is damaged: the next start rebuilds it";
 
-/** A description of the damage for users. */
-function what(damage: Damage | null): string {
-  switch (damage) {
-    case null:
-      return "nothing is missing";
-    case "no-mark":
-      return "no sign of missing data, but this cannot be verified without the mark file";
-    case "not-yet-repaired":
-      return "it was found damaged earlier and has not been repaired yet";
-    case "wal-cut-short":
-      return "its write-ahead log has lost durable transactions";
-    case "chain-broken":
-      return "an entry is corrupt";
-    case "mark-not-in-log":
-      return "it lacks the entry that the mark file records";
-    case "vote-behind-mark":
-      return "it lacks a vote that the mark file records";
-    case "hard-state-unreadable":
-      return "its record of term and vote is corrupt";
-    case "commit-beyond-log":
-      return "it ends before the known commit index";
-    case "snapshot-lost":
-      return "the snapshot that it starts from is corrupt";
-  }
-}
+/** A description of each damage for users. */
+const DAMAGE_TEXTS: Readonly<Record<Damage, string>> = {
+  "no-mark": "no sign of missing data, but this cannot be verified without the mark file",
+  "not-yet-repaired": "it was found damaged earlier and has not been repaired yet",
+  "wal-cut-short": "its write-ahead log has lost durable transactions",
+  "chain-broken": "an entry is corrupt",
+  "mark-not-in-log": "it lacks the entry that the mark file records",
+  "vote-behind-mark": "it lacks a vote that the mark file records",
+  "hard-state-unreadable": "its record of term and vote is corrupt",
+  "commit-beyond-log": "it ends before the known commit index",
+  "snapshot-lost": "the snapshot that it starts from is corrupt",
+};
