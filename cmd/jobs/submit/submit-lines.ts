@@ -15,8 +15,6 @@ import type { SpecChange } from "./spec-values.ts";
 import { warnOfMemory } from "./warn-of-memory.ts";
 
 const BATCH = 512;
-/** Concurrent batches could be reordered, and jobs must queue in line order. */
-const BATCHES_IN_FLIGHT = 1;
 
 type Line = { readonly number: number; readonly submission: Submission };
 
@@ -59,9 +57,6 @@ class Submitting {
   readonly #progress: ProgressLine;
   readonly #startedAt = performance.now();
   readonly #rejections: RejectedLines;
-  readonly #inFlight = new Set<Promise<unknown>>();
-  /** Results are printed in batch order, whichever response arrives first. */
-  #reported: Promise<void> = Promise.resolve();
   #submitted = 0;
   #rejected = 0;
   #memoryWarning: string | undefined;
@@ -93,17 +88,12 @@ class Submitting {
     return null;
   }
 
-  /** Resolves when another batch may be sent. */
+  /** Await this before the next batch: concurrent ones could be reordered in the queue. */
   async send(lines: readonly Line[]): Promise<void> {
-    const answer = this.#client.submitJobs(lines.map(({ submission }) => submission));
-    const settled = answer.finally(() => this.#inFlight.delete(settled));
-    this.#inFlight.add(settled);
-    this.#reported = this.#reported.then(async () => this.#report(lines, await answer));
-    if (this.#inFlight.size >= BATCHES_IN_FLIGHT) await Promise.race(this.#inFlight);
+    this.#report(lines, await this.#client.submitJobs(lines.map(({ submission }) => submission)));
   }
 
   async finish(): Promise<number> {
-    await this.#reported;
     this.#progress.clear();
     const { world, format } = this.#options;
     this.#rejections.print();
