@@ -22,7 +22,7 @@ type Descent = {
   readonly names: Set<number>;
 };
 
-const GLOBAL_SPELLINGS = spellingsOf(GLOBAL_ARGS);
+export const GLOBAL_SPELLINGS = spellingsOf(GLOBAL_ARGS);
 
 /** Has citty resolve the words to a command or a group, loading only what is on the path. */
 export async function findCommand(root: CommandDef, words: readonly string[]): Promise<Found> {

@@ -1,5 +1,5 @@
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { ERROR_CODES, type NlError } from "../../engine/model/error-code.ts";
+import { ERROR_CODES } from "../../engine/model/error-code.ts";
 import { isJsonFormat } from "../print/print.ts";
 import { fsFailure } from "./fs-failure.ts";
 import { Interrupted } from "./interrupted.ts";
@@ -33,7 +33,7 @@ export type Reporting = {
 export function report(error: unknown, world: World, reporting: Reporting): number {
   const { exitsAsJob, format } = reporting;
   if (error instanceof UsageError) {
-    printError({ code: "usage", message: error.message, hint: error.hint }, world, format);
+    reportError({ code: "usage", message: error.message, hint: error.hint }, world, format);
     return exitsAsJob ? EXIT_NL_ERROR : EXIT_USAGE;
   }
   if (error instanceof Interrupted) {
@@ -49,11 +49,6 @@ export function report(error: unknown, world: World, reporting: Reporting): numb
   return exitsAsJob ? EXIT_NL_ERROR : ERROR_CODES[failure.error.code].exit;
 }
 
-/** Prints the message, the hint and the stable code on stderr; with `-o json`, one object. */
-export function reportError(error: NlError, world: World, format: string | null): void {
-  printError(error, world, format);
-}
-
 function reportAll(failure: NlFailure, world: World, format: string | null): void {
   reportError(failure.error, world, format);
   // Programs parse one object.
@@ -62,7 +57,8 @@ function reportAll(failure: NlFailure, world: World, format: string | null): voi
 
 type ErrorText = { readonly code: string; readonly message: string; readonly hint: string };
 
-function printError(
+/** Prints the message, the hint and the stable code on stderr; with `-o json`, one object. */
+export function reportError(
   { code, message, ...rest }: ErrorText,
   world: World,
   format: string | null,
