@@ -14,6 +14,7 @@ import { afterControl, CLEAR_SCREEN } from "../print/terminal-controls.ts";
 import { DATE_ARGS } from "../schedules/named-run.ts";
 import { noteOneTimeSchedules } from "../schedules/note-one-time.ts";
 import { withFailedItems } from "../schedules/run-failures.ts";
+import { LIMIT_ARG, LIMIT_DEFAULT, listLimit } from "./list-limit.ts";
 import { OwnedList } from "./owned-list.ts";
 import { jobPrinting, pastJobPrinting } from "./print-jobs.ts";
 import { type JobPage, jobPages } from "./select/job-pages.ts";
@@ -24,9 +25,6 @@ import { hasFilter, jobsOfRun, type RunFinder, selectRun } from "./select/run-se
 import { SELECT_ARGS, SELECT_REPEAT, SOME_JOBS, selectionOf } from "./select/selection.ts";
 import { readSortOrder } from "./select/sort-jobs.ts";
 import { RunningUsage } from "./usage/running-usage.ts";
-
-const LIMIT_DEFAULT = 100;
-const LIMIT_MAX = 1_000_000;
 
 export const ps = command({
   name: "ps",
@@ -45,10 +43,7 @@ export const ps = command({
     ...DATE_ARGS,
     all: switchFlag("Include finished jobs (also -a)"),
     at: timeArg("List the jobs that ran or waited at this time"),
-    limit: valueFlag(
-      "N",
-      `Maximum number of jobs (default ${LIMIT_DEFAULT} in a table on a terminal, otherwise all)`,
-    ),
+    limit: LIMIT_ARG,
     sort: valueFlag("KEY", "Sort by id, name, state, node, age or took; -KEY reverses the order"),
     watch: switchFlag("Refresh the list every 2 seconds"),
     stale: switchFlag("Read from the contacted node without a quorum; results may be stale"),
@@ -93,7 +88,7 @@ export async function listJobs(
   world: World,
   pageLength = LIMIT_DEFAULT,
 ): Promise<number> {
-  const limit = limitOf({ invocation, world }, pageLength);
+  const limit = listLimit({ invocation, world }, pageLength);
   const order = readSortOrder(invocation, world.now());
   const activeAt = pastTimeOf(invocation, world);
   const missing = new Missing({ invocation, world });
@@ -131,12 +126,6 @@ const isPlainTable = (invocation: Invocation): boolean =>
   isForPeople(outputFormat(invocation)) &&
   !hasFilter(invocation.without("all")) &&
   !["flow", "at", "stale", "watch"].some((flag) => invocation.isGiven(flag));
-
-/** Output for programs is not truncated: one page would be mistaken for the full list. */
-function limitOf({ invocation, world }: CommandContext, pageLength: number): number {
-  const isPaged = isForPeople(outputFormat(invocation)) && world.outIsTerminal;
-  return invocation.integer("limit", 1, LIMIT_MAX) ?? (isPaged ? pageLength : Infinity);
-}
 
 const selected = (invocation: Invocation, world: World): JobSelection => ({
   ...selectionOf(

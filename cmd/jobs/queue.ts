@@ -1,15 +1,14 @@
 import type { Client, QueuedJob } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { isForPeople, numeric, outputFormat, type Printing } from "../print/print.ts";
+import { LIMIT_ARG, LIMIT_DEFAULT, listLimit } from "./list-limit.ts";
 import { OwnedList } from "./owned-list.ts";
 
-const LIMIT_DEFAULT = 100;
-const LIMIT_MAX = 1_000_000;
 const PAGE = 1_000;
 
 export const queue = command({
@@ -17,12 +16,7 @@ export const queue = command({
   summary: "List pending jobs in start order, with the reason each is waiting",
   operation: "Queue.ListQueue",
   examples: ["nl queue", "nl queue --limit 10 -o json"],
-  args: {
-    limit: valueFlag(
-      "N",
-      `Maximum number of jobs (default ${LIMIT_DEFAULT} in a table on a terminal, otherwise all)`,
-    ),
-  },
+  args: { limit: LIMIT_ARG },
   run: usingClient((client, { invocation, world }) => listQueue(client, invocation, world)),
 });
 
@@ -33,9 +27,7 @@ export async function listQueue(
   world: World,
 ): Promise<void> {
   const format = outputFormat(invocation);
-  const isPaged = isForPeople(format) && world.outIsTerminal;
-  const limit =
-    invocation.integer("limit", 1, LIMIT_MAX) ?? (isPaged ? LIMIT_DEFAULT : Number.MAX_VALUE);
+  const limit = listLimit({ invocation, world }, LIMIT_DEFAULT);
   const list = new OwnedList(queuePrinting(world.now()), { format, world, client });
   let printedCount = 0;
   for (let cursor = ""; ; ) {

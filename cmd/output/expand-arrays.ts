@@ -1,12 +1,10 @@
-import type { Client, Job, JobSelection } from "../../engine/client/client.ts";
-import { jobPages } from "../jobs/select/job-pages.ts";
+import type { Job, JobSelection } from "../../engine/client/client.ts";
+import { collectJobs, type JobFinder } from "../jobs/select/job-pages.ts";
 import type { Selected } from "../jobs/select/selection.ts";
-
-type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 
 /** Expands an array, which has no output of its own, to its elements in index order. */
 export async function expandArrays(
-  client: Finder,
+  client: JobFinder,
   one: Selected,
   selection: JobSelection,
   onJob: (job: Job, elementCount: number) => void = () => {},
@@ -19,10 +17,8 @@ export async function expandArrays(
     if (job) onJob(job, 0);
     return [one];
   }
-  const elements: Selected[] = [];
-  for await (const { jobs } of jobPages(client, { ...selection, array: job.id })) {
-    elements.push(...jobs.map((element) => ({ id: element.id, job: element })));
-  }
+  const elements = await collectJobs(client, { ...selection, array: job.id });
   onJob(job, elements.length);
-  return elements.sort((a, b) => (a.job?.arrayIndex ?? 0) - (b.job?.arrayIndex ?? 0));
+  elements.sort((a, b) => a.arrayIndex - b.arrayIndex);
+  return elements.map((element) => ({ id: element.id, job: element }));
 }

@@ -14,6 +14,7 @@ import {
   SELECT_ARGS,
   SELECT_REPEAT,
   type Selected,
+  SOME_JOBS,
   selectedJobs,
   selectionOf,
 } from "../jobs/select/selection.ts";
@@ -62,12 +63,7 @@ export const logs = command({
   foreign: {
     "--grep": "nl logs SCHEDULE --all --attempt all 2>&1 | grep TEXT; for all jobs, omit SCHEDULE",
   },
-  positionals: {
-    name: "ID",
-    min: 1,
-    max: Number.POSITIVE_INFINITY,
-    orFlags: Object.keys(WHICH_ARGS),
-  },
+  positionals: { ...SOME_JOBS.positionals, orFlags: Object.keys(WHICH_ARGS) },
   run: usingClient(async (client, { invocation, world }) => {
     const options = readLogOptions(invocation, world);
     const given = { invocation: invocation.without("since"), world };

@@ -6,14 +6,13 @@ import { runDate } from "../../engine/ui/view/runs/run-text.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
-import { jobPages } from "../jobs/select/job-pages.ts";
+import { type JobFinder, jobPages } from "../jobs/select/job-pages.ts";
 import { readHistory } from "../schedules/read-history.ts";
 import { expandArrays } from "./expand-arrays.ts";
 import type { NamedJob } from "./log-labels.ts";
 
 /** The selection of `nl logs SCHEDULE --all --attempt all`. Scripts rely on `--all` alone for one run. */
 
-type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 type Selection = JobSelection & { readonly schedule: string };
 
 /** The times of lines come from the clock of the job's node. */
@@ -59,7 +58,7 @@ async function isPresent(client: Client, name: string): Promise<boolean> {
 
 /** The stored jobs that can have output since a time, by scheduled time and then by submission. */
 export async function jobsOfSchedule(
-  client: Finder,
+  client: JobFinder,
   selection: Selection,
   since: number,
 ): Promise<readonly NamedJob[]> {

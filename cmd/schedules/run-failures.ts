@@ -11,7 +11,7 @@ import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { runDate } from "../../engine/ui/view/runs/run-text.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
-import { jobPages, type Lister } from "../jobs/select/job-pages.ts";
+import { collectJobs, type Lister } from "../jobs/select/job-pages.ts";
 import { describeFailure } from "../map/array-report.ts";
 import { displayLine } from "../print/display-line.ts";
 
@@ -42,8 +42,8 @@ export async function failedJobs(
   const found = failed.map(async (job) => {
     if (job.spec?.array === undefined) return job;
     const selection = { array: job.id, states: ["failed"], latestRuns: true };
-    const pages = await Array.fromAsync(jobPages(client, selection, ELEMENTS_MAX));
-    const elements = pages.flatMap(({ jobs }) => jobs).sort((a, b) => a.arrayIndex - b.arrayIndex);
+    const elements = await collectJobs(client, selection, ELEMENTS_MAX);
+    elements.sort((a, b) => a.arrayIndex - b.arrayIndex);
     // The array's own line has the number of failures.
     const isComplete = elements.length > 0 && elements.length < ELEMENTS_MAX;
     return isComplete ? elements : [job, ...elements];
@@ -60,8 +60,8 @@ export function withFailedItems(client: Lister, jobs: readonly Job[]): Promise<r
   const named = jobs.map(async (job) => {
     if (!examined.has(job)) return job;
     const selection = { array: job.id, states: ["failed"] };
-    const pages = await Array.fromAsync(jobPages(client, selection, ELEMENTS_MAX));
-    const elements = pages.flatMap((page) => page.jobs).sort((a, b) => a.arrayIndex - b.arrayIndex);
+    const elements = await collectJobs(client, selection, ELEMENTS_MAX);
+    elements.sort((a, b) => a.arrayIndex - b.arrayIndex);
     const items = elements.map(({ arrayItem, arrayIndex }) => arrayItem || `element ${arrayIndex}`);
     if (items.length === 0) return job;
     const more = items.length < (job.elements?.failed ?? 0) ? ", …" : "";

@@ -3,7 +3,7 @@ import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { noteLastRun } from "../../schedules/named-run.ts";
-import { jobPages } from "../select/job-pages.ts";
+import { collectJobs } from "../select/job-pages.ts";
 import { resolveSelection } from "../select/resolve-selection.ts";
 import { checkStepName } from "../select/resolve-step.ts";
 import { type RunFinder, selectRun } from "../select/run-selection.ts";
@@ -57,10 +57,8 @@ const distinctNames = (jobs: readonly Job[]): readonly string[] => [
   ...new Set(jobs.map(({ id, array, spec }) => spec?.name || array || id)),
 ];
 
-async function newestJobs(client: RunFinder, selection: JobSelection): Promise<readonly Job[]> {
-  const pages = jobPages(client, { ...selection, latestRuns: true }, CANDIDATES_MAX);
-  return (await Array.fromAsync(pages)).flatMap(({ jobs }) => jobs);
-}
+const newestJobs = (client: RunFinder, selection: JobSelection): Promise<readonly Job[]> =>
+  collectJobs(client, { ...selection, latestRuns: true }, CANDIDATES_MAX);
 
 async function wholeJob(client: RunFinder, id: string): Promise<Job> {
   const { job } = orFail(await client.getJob(id));

@@ -5,6 +5,7 @@ import { orFail } from "../../cli/nl-failure.ts";
 const PAGE = 1_000;
 
 export type Lister = Pick<Client, "listJobs" | "getFlow">;
+export type JobFinder = Lister & Pick<Client, "getJob">;
 
 export type JobPage = {
   readonly jobs: readonly Job[];
@@ -29,17 +30,22 @@ export async function* jobPages(
   const flow = await flowId(client, selection.flow ?? "");
   let left = limit;
   for (let cursor = ""; ; ) {
-    const page = await nextPage(client, {
-      ...selection,
-      flow,
-      cursor,
-      limit: Math.min(PAGE, left),
-    });
+    const request = { ...selection, flow, cursor, limit: Math.min(PAGE, left) };
+    const page = orFail(await client.listJobs(request));
     yield page;
     left -= page.jobs.length;
     cursor = page.nextCursor;
     if (cursor === "" || left <= 0) return;
   }
+}
+
+/** The jobs of all those pages. */
+export async function collectJobs(
+  client: Lister,
+  selection: JobSelection,
+  limit?: number,
+): Promise<Job[]> {
+  return (await Array.fromAsync(jobPages(client, selection, limit))).flatMap(({ jobs }) => jobs);
 }
 
 /** Resolved once, because another flow may take the name while pages are read. */
@@ -48,6 +54,3 @@ async function flowId(client: Lister, word: string): Promise<string> {
     ? word
     : (orFail(await client.getFlow(word)).flow?.id ?? word);
 }
-
-const nextPage = async (client: Lister, request: JobSelection): Promise<JobPage> =>
-  orFail(await client.listJobs(request));

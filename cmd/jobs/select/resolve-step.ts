@@ -1,5 +1,5 @@
 import type { ArgsDef } from "citty";
-import type { Client, FlowStep, Job } from "../../../engine/client/client.ts";
+import type { FlowStep, Job } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { valueFlag } from "../../cli/command.ts";
 import type { Invocation } from "../../cli/invocation.ts";
@@ -14,10 +14,8 @@ import {
   runOfFlowWord,
 } from "../../schedules/named-run.ts";
 import { type ResolvedJob, resolveLatestRun } from "../submit/resolve-job-id.ts";
-import { jobPages } from "./job-pages.ts";
+import { type JobFinder, jobPages } from "./job-pages.ts";
 import { type RunFinder, runOfWord } from "./run-selection.ts";
-
-type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 
 export const STEP_ARGS = {
   flow: valueFlag("FLOW", "Use the latest run of the step with that name in this flow"),
@@ -55,7 +53,7 @@ export async function resolveStep(
 }
 
 /** For an empty selection: rejects a `--name` that can never match, as `--flow` has no such step. */
-export async function checkStepName(client: Finder, invocation: Invocation): Promise<void> {
+export async function checkStepName(client: JobFinder, invocation: Invocation): Promise<void> {
   const flow = invocation.text("flow") ?? "";
   const word = invocation.text("name") ?? "";
   if (flow === "" || word === "" || word.includes("*")) return;
@@ -74,7 +72,7 @@ type Steps = {
   readonly words: string;
 };
 
-async function flowSteps(client: Finder, flow: string): Promise<Steps> {
+async function flowSteps(client: JobFinder, flow: string): Promise<Steps> {
   return { steps: orFail(await client.getFlow(flow)).steps, subject: `flow ${flow}`, words: flow };
 }
 
@@ -96,7 +94,7 @@ function onlyStep({ steps, subject, words }: Steps, { fits, stepForm }: Wanted):
 }
 
 async function findStep(
-  client: Finder,
+  client: JobFinder,
   { steps, subject, words }: Steps,
   word: string,
 ): Promise<{ readonly id: string; readonly isElement: boolean }> {
@@ -111,7 +109,7 @@ async function findStep(
 }
 
 /** The latest run of an array may have only some of its elements. */
-async function latestElement(client: Finder, array: string, index: string): Promise<string> {
+async function latestElement(client: JobFinder, array: string, index: string): Promise<string> {
   const selection = { array, latestRuns: true };
   for await (const { jobs } of jobPages(client, selection)) {
     const element = jobs.find(({ arrayIndex }) => arrayIndex === Number(index));

@@ -17,7 +17,7 @@ import {
   runName,
 } from "../../schedules/named-run.ts";
 import { resolveJobId, resolveLatestRun } from "../submit/resolve-job-id.ts";
-import { jobPages } from "./job-pages.ts";
+import { collectJobs } from "./job-pages.ts";
 import { resolveSelection } from "./resolve-selection.ts";
 import { SELECT_ARGS, type Selected, selectionOf } from "./selection.ts";
 
@@ -69,10 +69,8 @@ export async function jobsOfRun(
 ): Promise<readonly Selected[]> {
   if (jobs !== undefined) return jobs;
   const given = { ...selectionOf(invocation, world, states), latestRuns: true, withElements };
-  const pages = jobPages(client, await resolveSelection(client, given, world));
-  return (await Array.fromAsync(pages)).flatMap((page) =>
-    page.jobs.map((job) => ({ id: job.id, job })),
-  );
+  const found = await collectJobs(client, await resolveSelection(client, given, world));
+  return found.map((job) => ({ id: job.id, job }));
 }
 
 /** Whether flags select among the jobs of a run. */

@@ -1,12 +1,11 @@
-import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { isJobId } from "../../../engine/model/ids.ts";
+import { renameItemsSource } from "../../../engine/model/job-fields/items-from.ts";
+import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-import { jobPages } from "../select/job-pages.ts";
+import { collectJobs, type JobFinder, type Lister } from "../select/job-pages.ts";
 import { LIVE_STATES } from "../select/job-states.ts";
-
-type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 
 export type ResolvedJob = { readonly id: string; readonly isByName: boolean };
 
@@ -15,14 +14,24 @@ export type ResolvedJob = { readonly id: string; readonly isByName: boolean };
  * unambiguous if only one job, or only one unfinished job, has it. An unmatched word that looks
  * like an id is returned unchanged for the cluster to report.
  */
-export const resolveJobId = async (client: Finder, word: string): Promise<string> =>
+export const resolveJobId = async (client: JobFinder, word: string): Promise<string> =>
   (await resolve(client, word, false)).id;
 
 /** For commands that read: a job and its reruns count as one, and a name means the latest run. */
-export const resolveLatestRun = (client: Finder, word: string): Promise<ResolvedJob> =>
+export const resolveLatestRun = (client: JobFinder, word: string): Promise<ResolvedJob> =>
   resolve(client, word, true);
 
-async function resolve(client: Finder, word: string, latestRuns: boolean): Promise<ResolvedJob> {
+/** Resolves the names and id prefixes in `after`: the cluster accepts only full ids. */
+export async function withFullIds(spec: JobSpec, client: JobFinder): Promise<JobSpec> {
+  if (spec.after.length === 0) return spec;
+  const pairs = spec.after.map(async ({ job }) => [job, await resolveJobId(client, job)] as const);
+  const ids = new Map(await Promise.all(pairs));
+  const fullId = (job: string): string => ids.get(job) ?? job;
+  const after = spec.after.map(({ job, when }) => ({ job: fullId(job), when }));
+  return renameItemsSource({ ...spec, after }, fullId);
+}
+
+async function resolve(client: JobFinder, word: string, latestRuns: boolean): Promise<ResolvedJob> {
   // An empty word comes from an unset variable; as a name filter it would match every job.
   if (isJobId(word) || word === "") return { id: word, isByName: false };
   if (word.includes("*")) {
@@ -49,11 +58,11 @@ async function resolve(client: Finder, word: string, latestRuns: boolean): Promi
 
 /** Null: no job has this name. */
 async function idOfName(
-  client: Pick<Client, "listJobs" | "getFlow">,
+  client: Lister,
   { name, latestRuns }: { readonly name: string; readonly latestRuns: boolean },
 ): Promise<string | null> {
-  const live = await firstTwo(client, { name, latestRuns, states: [...LIVE_STATES] });
-  const [one, other] = live.length > 0 ? live : await firstTwo(client, { name, latestRuns });
+  const live = await collectJobs(client, { name, latestRuns, states: [...LIVE_STATES] }, 2);
+  const [one, other] = live.length > 0 ? live : await collectJobs(client, { name, latestRuns }, 2);
   if (one === undefined || other === undefined) return one?.id ?? null;
   const hint = one.schedule
     ? `use a full id; for those of a run: nl ps ${one.schedule} --date last`
@@ -74,14 +83,3 @@ const noSuchName = (word: string): NlFailure => {
     "for the steps of a flow or schedule, use --flow NAME; to list all jobs: nl ps --all",
   );
 };
-
-async function firstTwo(
-  client: Pick<Client, "listJobs" | "getFlow">,
-  selection: JobSelection,
-): Promise<readonly Job[]> {
-  const found: Job[] = [];
-  for await (const { jobs } of jobPages(client, selection, 2)) {
-    found.push(...jobs);
-  }
-  return found;
-}
