@@ -1,4 +1,5 @@
 import { type FileHandle, open } from "node:fs/promises";
+import { ignoreMissing } from "../../engine/lib/missing-file.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
 
@@ -57,11 +58,4 @@ export class GrowingLines {
   }
 }
 
-async function openedOrNull(path: string): Promise<FileHandle | null> {
-  try {
-    return await open(path);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-    return null;
-  }
-}
+const openedOrNull = (path: string): Promise<FileHandle | null> => open(path).catch(ignoreMissing);

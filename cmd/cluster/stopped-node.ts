@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import type { Credentials } from "../../engine/client/diagnose-dial.ts";
 import { connect } from "../../engine/client/grpc-client.ts";
+import { splitAddress } from "../../engine/lib/host-of.ts";
 import type { OtherMember } from "../../engine/offline/examine-node.ts";
 import { certificateDirectory } from "../../engine/security/certificates/certificate-files.ts";
 import { nodeServerName } from "../../engine/security/certificates/server-name.ts";
@@ -117,13 +118,8 @@ async function listens(
   { nodeId, address }: OtherMember,
   credentials: Credentials,
 ): Promise<boolean> {
-  const colon = address.lastIndexOf(":");
-  const socket = connectTls({
-    ...credentials,
-    host: address.slice(0, colon).replace(/^\[|\]$/g, ""),
-    port: Number(address.slice(colon + 1)),
-    servername: nodeServerName(nodeId),
-  });
+  const servername = nodeServerName(nodeId);
+  const socket = connectTls({ ...credentials, ...splitAddress(address), servername });
   const { promise, resolve } = Promise.withResolvers<boolean>();
   let hasConnected = false;
   socket.once("connect", () => {

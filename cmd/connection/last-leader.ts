@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { succeeds } from "../../engine/lib/result.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { clientDirectory } from "../data-root/cluster-file.ts";
@@ -7,11 +8,8 @@ const leaderPath = (root: string): string => join(clientDirectory(root), "leader
 
 /** Best effort: the next command tries the leader first, saving a hop and a second connection. */
 export function rememberLeader(root: string, address: string): void {
-  try {
-    replaceFile(leaderPath(root), address, `${process.pid}`);
-  } catch {
-    // The disk is full or not writable: the next command starts with any node.
-  }
+  // If the disk is full or not writable, the next command starts with any node.
+  succeeds(() => replaceFile(leaderPath(root), address, `${process.pid}`));
 }
 
 /** The addresses, with the last known leader first. */

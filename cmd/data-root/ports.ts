@@ -1,6 +1,7 @@
 import { readdirSync, readlinkSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { networkInterfaces } from "node:os";
+import { orNull } from "../../engine/lib/result.ts";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { processIds } from "./process-scan.ts";
 
@@ -131,14 +132,10 @@ function readLines(path: string): readonly string[] {
   return tryReadFile(path)?.split("\n") ?? [];
 }
 
+/** False if the process exited or belongs to another user. */
 function holdsSocket(pid: number, inode: string): boolean {
-  try {
-    return readdirSync(`/proc/${pid}/fd`).some(
-      (fd) => readlinkSync(`/proc/${pid}/fd/${fd}`) === `socket:[${inode}]`,
-    );
-  } catch {
-    return false; // The process exited or belongs to another user.
-  }
+  const isSocket = (fd: string) => readlinkSync(`/proc/${pid}/fd/${fd}`) === `socket:[${inode}]`;
+  return orNull(() => readdirSync(`/proc/${pid}/fd`).some(isSocket)) === true;
 }
 
 function processCommand(pid: number): string {

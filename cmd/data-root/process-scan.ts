@@ -1,5 +1,6 @@
 import { readdirSync, readlinkSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
+import { orNull } from "../../engine/lib/result.ts";
 import { isHostDirectory } from "../../engine/model/node/host-directories.ts";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { withoutLinks } from "./data-root.ts";
@@ -74,33 +75,20 @@ function servedDirectory(
 const isProgram = (words: readonly string[], index: number): boolean =>
   index === 0 || basename(words[index] ?? "") === "nl.ts";
 
+/** Empty without /proc. */
 export function processIds(): readonly number[] {
-  try {
-    return readdirSync("/proc")
-      .filter((name) => /^\d+$/.test(name))
-      .map(Number);
-  } catch {
-    return []; // No /proc here.
-  }
+  const names = orNull(() => readdirSync("/proc")) ?? [];
+  return names.filter((name) => /^\d+$/.test(name)).map(Number);
 }
 
 function commandLineOf(pid: number): readonly string[] {
   return tryReadFile(`/proc/${pid}/cmdline`)?.split("\0") ?? [];
 }
 
-function workingDirectoryOf(pid: number): string {
-  try {
-    return readlinkSync(`/proc/${pid}/cwd`);
-  } catch {
-    return "/"; // The process exited or belongs to another user.
-  }
-}
+/** The root if the process exited or belongs to another user. */
+const workingDirectoryOf = (pid: number): string =>
+  orNull(() => readlinkSync(`/proc/${pid}/cwd`)) ?? "/";
 
-/** In a container the same path refers to a different directory. */
-function isContained(pid: number): boolean {
-  try {
-    return readlinkSync(`/proc/${pid}/ns/pid`) !== readlinkSync("/proc/self/ns/pid");
-  } catch {
-    return false; // The process exited or belongs to another user.
-  }
-}
+/** In a container the same path refers to a different directory. False if that is unknown. */
+const isContained = (pid: number): boolean =>
+  orNull(() => readlinkSync(`/proc/${pid}/ns/pid`) !== readlinkSync("/proc/self/ns/pid")) === true;

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { orNull } from "../../engine/lib/result.ts";
 import {
   runningExecutable,
   runsAnotherExecutable,
@@ -23,11 +24,7 @@ export const outdatedAgents = ({ root, cluster }: Local): readonly Agent[] =>
 /** Whether a process runs this build from another file. */
 function isCopy(pid: number): boolean {
   const [own, other] = [runningExecutable(), runningExecutable(pid)];
-  try {
-    return (
-      tryStat(own)?.size === tryStat(other)?.size && readFileSync(own).equals(readFileSync(other))
-    );
-  } catch {
-    return false; // The process has exited.
-  }
+  if (tryStat(own)?.size !== tryStat(other)?.size) return false;
+  // The process may have exited.
+  return orNull(() => readFileSync(own).equals(readFileSync(other))) === true;
 }

@@ -78,9 +78,7 @@ function describeSandbox(
 export function mergedWarnings(nodes: Warned): readonly string[] {
   const holders = new Map<string, string[]>();
   for (const { nodeId, warnings } of nodes) {
-    for (const warning of warnings) {
-      holders.set(warning, [...(holders.get(warning) ?? []), nodeId]);
-    }
+    for (const warning of warnings) holders.getOrInsert(warning, []).push(nodeId);
   }
   return [...holders].map(([warning, ids]) =>
     ids.length === nodes.length ? warning : `${ids.join(", ")}: ${warning}`,

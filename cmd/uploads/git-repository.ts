@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { orNull } from "../../engine/lib/result.ts";
 import type { World } from "../cli/world.ts";
 import { type IgnoreRule, parseIgnoreRules } from "./ignore-rules.ts";
 import { readSmallFile } from "./read-small-file.ts";
@@ -52,10 +53,7 @@ function trackedPaths(root: string, env: World["env"]): ReadonlySet<string> {
 function git(directory: string, words: readonly string[], inherited: World["env"]): string | null {
   // In a git hook these describe the repository of the hook.
   const { GIT_DIR: _, GIT_WORK_TREE: __, GIT_INDEX_FILE: ___, ...env } = inherited;
-  try {
-    const done = Bun.spawnSync(["git", ...words], { cwd: directory, env, stderr: "ignore" });
-    return done.success ? done.stdout.toString() : null;
-  } catch {
-    return null; // Not installed.
-  }
+  const options = { cwd: directory, env, stderr: "ignore" } as const;
+  const done = orNull(() => Bun.spawnSync(["git", ...words], options)); // Null if not installed.
+  return done?.success ? done.stdout.toString() : null;
 }

@@ -1,11 +1,11 @@
-import { existsSync, type Stats, statSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob, mapping } from "../../engine/documents/flows/each-job.ts";
 import { specError } from "../../engine/documents/jobs/spec-error.ts";
 import type { FieldWarning } from "../../engine/documents/value-warnings.ts";
-import { orNull } from "../../engine/lib/result.ts";
+import { tryStat } from "../../engine/task-host/executable.ts";
 import { inputName, locateError } from "../jobs/submit/locate-error.ts";
 
 /** The paths of a file that refer to the caller's machine. */
@@ -43,13 +43,11 @@ export function withHomePaths(document: SpecDocument, options: Options): Promise
 
 const isElsewhere = ({ machine }: Fields): boolean => (machine ?? hostname()) !== hostname();
 
-const statOf = (path: string): Stats | null => orNull(() => statSync(path));
-
 /** `here` has been resolved. The directory may still be created before the first run. */
 export function hereWarnings(job: Fields): readonly FieldWarning[] {
   const { here } = job;
   if (typeof here !== "string" || here.includes("$") || isElsewhere(job)) return [];
-  const found = statOf(here);
+  const found = tryStat(here);
   const sentence = `${here} ${found === null ? "does not exist" : "is not a directory"}`;
   return found?.isDirectory() ? [] : [{ name: "missing-path", field: ["here"], sentence }];
 }
@@ -89,8 +87,8 @@ function programProblem(job: Fields, program: Program): string | null {
 }
 
 function fileProblem(directory: string, { path, isRun }: Program): string | null {
-  if (!statOf(directory)?.isDirectory()) return null;
-  const found = statOf(resolve(directory, path));
+  if (!tryStat(directory)?.isDirectory()) return null;
+  const found = tryStat(resolve(directory, path));
   if (found === null)
     return `${path} does not exist${path.startsWith("/") ? "" : ` in ${directory}`}`;
   const isExecutable = !isRun || (found.mode & 0o111) !== 0;

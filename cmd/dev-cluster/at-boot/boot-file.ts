@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
 import { replaceFile } from "../../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import type { World } from "../../cli/world.ts";
@@ -18,12 +19,9 @@ export const bootFilePath = (root: string): string => join(root, "at-boot.json")
 
 /** Null if the cluster is not set up to start at boot. */
 export function readBootFile(root: string): BootFile | null {
-  try {
-    const file = JSON.parse(tryReadFile(bootFilePath(root)) ?? "null") as BootFile | null;
-    return file?.method === "systemd" || file?.method === "cron" ? file : null;
-  } catch {
-    return null; // `nl up --at-boot` writes it again.
-  }
+  // `nl up --at-boot` writes a damaged file again.
+  const file = tryParseJson(tryReadFile(bootFilePath(root)) ?? "") as BootFile | null | undefined;
+  return file?.method === "systemd" || file?.method === "cron" ? file : null;
 }
 
 export const writeBootFile = (root: string, file: BootFile): void =>

@@ -1,4 +1,4 @@
-import { open } from "node:fs/promises";
+import { createReadStream } from "node:fs";
 import {
   describeDocumentError,
   type SpecDocument,
@@ -12,6 +12,7 @@ import { JOB_FIELDS } from "../../../engine/model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
 import { decodeLossless } from "../../cli/input/decode-text.ts";
+import { readUpTo } from "../../cli/input/read-up-to.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import type { CommandContext, World } from "../../cli/world.ts";
@@ -166,23 +167,10 @@ export const readText = (file: string, world: World, bytesMax = FILE_BYTES_MAX):
 
 /** Counts bytes while reading, because a device or pipe has no size. */
 async function readBounded(file: string, bytesMax: number): Promise<string> {
-  try {
-    const handle = await open(file, "r");
-    try {
-      const buffer = Buffer.allocUnsafe(bytesMax + 1);
-      let size = 0;
-      for (;;) {
-        const { bytesRead } = await handle.read(buffer, size, buffer.length - size);
-        size += bytesRead;
-        if (bytesRead === 0) return decodeLossless(buffer.subarray(0, size));
-        if (size > bytesMax) break;
-      }
-    } finally {
-      await handle.close();
-    }
-  } catch (cause) {
+  const bytes = await readUpTo(createReadStream(file), bytesMax).catch((cause: unknown) => {
     throw unreadableInput(file, describeSystemError(cause));
-  }
+  });
+  if (bytes.length <= bytesMax) return decodeLossless(bytes);
   throw nlFailure(
     "too_large",
     `${file} is larger than ${bytesMax} bytes`,

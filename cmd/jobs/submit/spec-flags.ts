@@ -15,7 +15,7 @@ import {
   withValue,
 } from "../../../engine/model/job-fields/field-list.ts";
 import { describeField } from "../../../engine/model/job-fields/format-value.ts";
-import { valueFlag } from "../../cli/command.ts";
+import { switchFlag, valueFlag } from "../../cli/command.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { type Caller, customFlags } from "./custom-flags.ts";
 import { oneOf, orReject, pairs, rejection, type SpecChange } from "./spec-values.ts";
@@ -97,14 +97,8 @@ function parseValue({ field, path }: FieldEntry, name: string, invocation: Invoc
 
 function flagDefinition(field: Field, flag: Flag, repeats: boolean): ArgsDef[string] {
   const description = flagHelp(field, flag) + (repeats ? "; may be repeated" : "");
-  const alias = flag.alias === undefined ? [] : [flag.alias];
-  if (field.type === "boolean" || flag.isSwitch) return { type: "boolean", description, alias };
-  return {
-    type: "string",
-    description,
-    alias,
-    valueHint: flag.value ?? VALUE_HINTS[field.type] ?? "TEXT",
-  };
+  if (field.type === "boolean" || flag.isSwitch) return switchFlag(description, flag.alias);
+  return valueFlag(flag.value ?? VALUE_HINTS[field.type] ?? "TEXT", description, flag.alias);
 }
 
 function flagHelp(field: Field, flag: Flag): string {
