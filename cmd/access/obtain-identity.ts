@@ -1,4 +1,6 @@
+import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
 import type { Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -19,4 +21,10 @@ export async function obtainIdentity<T extends Issued>(
   const saved = await saveIdentity(directory, "client", { ...issued, keyPem });
   if (!saved.ok) throw nlFailure("refused", `cannot write ${saved.error.path}`, hint);
   return issued;
+}
+
+export function rejectExistingIdentity(directory: string): void {
+  if (!existsSync(join(directory, "client.pem"))) return;
+  const hint = "specify another directory: --out DIR";
+  throw nlFailure("wrong_state", `${directory} already contains a certificate`, hint);
 }

@@ -15,7 +15,7 @@ import { programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { rememberChoices } from "../data-root/cluster-file.ts";
-import { checkNewDirectory, createLocalCluster } from "../dev-cluster/create-cluster.ts";
+import { checkNewDirectory, createLocalCluster, nodeCount } from "../dev-cluster/create-cluster.ts";
 import { Steps } from "../print/steps.ts";
 import { DECRYPT_ARGS } from "./backup-key.ts";
 import { addressNote, oldAddress, serverHosts } from "./old-address.ts";
@@ -51,8 +51,6 @@ export const snapshotRestore = command({
   positionals: { name: "FILE", min: 1, max: 1 },
   run: runRestore,
 });
-
-const COUNTS = ["1", "3", "5"];
 
 async function runRestore(invocation: Invocation, world: World): Promise<void> {
   const root = resolve(invocation.required("dir", "specify a directory for the new cluster"));
@@ -103,8 +101,7 @@ type RestoredNode = NewCluster["nodes"][number];
 /** Returns null for a cluster on this machine. */
 function readNodeFlags(invocation: Invocation): readonly RestoredNode[] | null {
   const given = invocation.list("node");
-  const count = invocation.text("nodes") ?? "3";
-  if (!COUNTS.includes(count)) throw new UsageError(`--nodes takes 1, 3 or 5, not "${count}"`);
+  nodeCount(invocation);
   if (given.length === 0) return null;
   if (invocation.isGiven("nodes") || invocation.isGiven("port-base")) {
     throw new UsageError("--node cannot be used with --nodes or --port-base");
@@ -147,12 +144,11 @@ async function restoreHere(options: {
   readonly steps: Steps;
   readonly world: World;
 }): Promise<void> {
-  const count = Number(options.invocation.text("nodes") ?? "3");
   const { root, saved, world } = options;
   const old = await oldAddress(saved.state.nodes.values());
   const cluster = await createLocalCluster({
     ...options,
-    count,
+    count: nodeCount(options.invocation),
     ...(old?.isOwn && { preferredPort: old.port }),
   });
   if (old?.isOwn) rememberChoices(root, cluster, { host: old.host, hasMoved: true });

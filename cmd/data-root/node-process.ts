@@ -7,6 +7,8 @@ import { selfCommand } from "../cli/process/self-command.ts";
 import { agentFile, nodeDirectory, nodeLog } from "./cluster-file.ts";
 import { livingProcess, waitForExit, writeProcessFile } from "./process-file.ts";
 
+const STOP_LIMIT_MILLIS = 8_000;
+
 /** The agent process of a local node. Its task hosts are separate processes. */
 
 export const agentPid = (root: string, id: string): number | null =>
@@ -62,7 +64,7 @@ export function startAgent(
 }
 
 /** Returns true once the agent has exited; it transfers leadership first. */
-export async function stopAgent(pid: number, millis: number): Promise<boolean> {
+export async function stopAgent(pid: number, millis = STOP_LIMIT_MILLIS): Promise<boolean> {
   signal(pid, "SIGTERM");
   if (await waitForExit(pid, millis)) return true;
   signal(pid, "SIGKILL");

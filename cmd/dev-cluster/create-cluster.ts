@@ -9,6 +9,7 @@ import { certificateUser } from "../access/user-name.ts";
 import { HTTP_OFFSET } from "../agent/settings/listen-addresses.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import {
   advertisedAddresses,
@@ -22,8 +23,7 @@ import type { Steps } from "../print/steps.ts";
 
 export const DEFAULT_PORT = 7171;
 
-/** Chooses ports and atomically creates the directories of a new local cluster. */
-export async function createLocalCluster(options: {
+type Creation = {
   readonly root: string;
   readonly count: number;
   readonly invocation: Invocation;
@@ -33,23 +33,21 @@ export async function createLocalCluster(options: {
   readonly saved?: RestoreSource;
   /** The first port, if it is free and `--port-base` is not given. */
   readonly preferredPort?: number;
-}): Promise<LocalCluster> {
-  const { root, count, invocation, steps, world, saved, preferredPort = DEFAULT_PORT } = options;
+};
+
+/** Chooses ports and atomically creates the directories of a new local cluster. */
+export async function createLocalCluster(options: Creation): Promise<LocalCluster> {
+  const { root, count, steps } = options;
   checkNewDirectory(root);
-  const first = await choosePorts(
-    count,
-    { requestedBase: portBase(invocation), preferredPort },
-    steps,
-  );
+  const first = await choosePorts(options);
   const nodes = Array.from({ length: count }, (_, at) => ({
     id: `n${at + 1}`,
     rpcPort: first + at,
     httpPort: first + HTTP_OFFSET + at,
   }));
-  const user = certificateUser(world.env);
   return steps.step(
     "creating certificates and data directories",
-    () => create({ root, nodes, driver: invocation.text("driver"), user, saved: saved ?? null }),
+    () => create(options, nodes),
     () => "created certificates and data directories, mutual TLS on",
   );
 }
@@ -68,14 +66,9 @@ export function checkNewDirectory(root: string): void {
   throw nlFailure("refused", `${root} ${what}`, "use a new or empty directory");
 }
 
-async function create(plan: {
-  readonly root: string;
-  readonly nodes: readonly LocalNode[];
-  readonly driver: string | null;
-  readonly user: string;
-  readonly saved: RestoreSource | null;
-}): Promise<LocalCluster> {
-  const { root, nodes, driver, user, saved } = plan;
+async function create(options: Creation, nodes: readonly LocalNode[]): Promise<LocalCluster> {
+  const { root, invocation, world, saved } = options;
+  const driver = invocation.text("driver");
   const name = saved?.state.clusterName ?? "dev";
   const describe = (clusterId: string): LocalCluster => ({
     format: 1,
@@ -91,26 +84,27 @@ async function create(plan: {
       directory: root,
       name,
       nodes: nodes.map((node) => ({ id: node.id as NodeId, ...advertisedAddresses({}, node) })),
-      user,
-      ...(saved === null ? {} : { saved }),
+      user: certificateUser(world.env),
+      ...(saved && { saved }),
       files: (id) => ({ "cluster.json": clusterText(describe(id)) }),
     }),
   );
   return describe(clusterId);
 }
 
+export function nodeCount(invocation: Invocation): number {
+  const text = invocation.text("nodes") ?? "3";
+  if (["1", "3", "5"].includes(text)) return Number(text);
+  throw new UsageError(`--nodes takes 1, 3 or 5, not "${text}"`);
+}
+
 /** The value of `--port-base`, or null. */
 export const portBase = (invocation: Invocation): number | null =>
   invocation.integer("port-base", 1024, 32_700);
 
-async function choosePorts(
-  count: number,
-  {
-    requestedBase,
-    preferredPort,
-  }: { readonly requestedBase: number | null; readonly preferredPort: number },
-  steps: Steps,
-): Promise<number> {
+async function choosePorts(options: Creation): Promise<number> {
+  const { count, invocation, steps, preferredPort = DEFAULT_PORT } = options;
+  const requestedBase = portBase(invocation);
   const first = requestedBase ?? preferredPort;
   const obstacle = await reservePorts(first, count);
   if (obstacle === null) return first;

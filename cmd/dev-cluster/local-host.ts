@@ -20,8 +20,6 @@ import { NodeUnits } from "./at-boot/node-units.ts";
 import { type BringUp, bringUp } from "./bring-up.ts";
 import { agentOptions, startMissing } from "./start-nodes.ts";
 
-const STOP_LIMIT_MILLIS = 8_000;
-
 /** A node of `nl up`, which restarts with the binary of this command. */
 export class LocalHost implements RollingHost {
   readonly name = "local";
@@ -126,7 +124,7 @@ export async function stopLocalAgent(root: string, id: string, steps: Steps): Pr
   if (pid === null) return;
   const agent = `the agent of ${id}`;
   const stop = async (): Promise<void> => {
-    if (await stopAgent(pid, STOP_LIMIT_MILLIS)) return;
+    if (await stopAgent(pid)) return;
     throw nlFailure("refused", `${agent} (pid ${pid}) did not exit`, "see: nl status");
   };
   await steps.step(`stopping ${agent}`, stop, () => `stopped ${agent}; its jobs keep running`);

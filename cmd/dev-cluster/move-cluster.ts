@@ -19,8 +19,6 @@ import { NodeUnits } from "./at-boot/node-units.ts";
 import { otherBuilds } from "./other-builds.ts";
 import type { Starting } from "./start-nodes.ts";
 
-const STOP_LIMIT_MILLIS = 8_000;
-
 /**
  * The nodes on another range of ports, which is then reserved for them. Agents of another build
  * keep their ports, because their restart would be an upgrade.
@@ -65,7 +63,7 @@ export async function moveCluster(
     if (!isManaged(units, id)) rejectRestartFromJob(agentPid(root, id));
   }
   const pids = cluster.nodes.flatMap(({ id }) => agentPid(root, id) ?? []);
-  await Promise.all(pids.map((pid) => stopAgent(pid, STOP_LIMIT_MILLIS)));
+  await Promise.all(pids.map((pid) => stopAgent(pid)));
   if (pids.length > 0) steps.line("  ✓ stopped the agents for the new address; jobs keep running");
   if (before !== LOOPBACK_HOST) {
     const old = host === before ? `${before}:${port}` : before;

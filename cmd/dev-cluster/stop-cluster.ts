@@ -6,7 +6,6 @@ import { type NodeProcess, processesUnder } from "../data-root/process-scan.ts";
 import { stopUnits } from "./at-boot/managed-nodes.ts";
 import { NodeUnits } from "./at-boot/node-units.ts";
 
-const AGENT_LIMIT_MILLIS = 8_000;
 /** After a second SIGTERM, a task host kills its tasks and exits within this time. */
 const HOST_LIMIT_MILLIS = 3_000;
 
@@ -34,9 +33,7 @@ export type Stopping = {
  */
 export async function stopCluster(root: string, options: Stopping): Promise<Stopped> {
   // The task hosts come second: an agent that is about to stop may still be starting one.
-  const agents = await stopAll(running(root, "agent", options), (pid) =>
-    stopAgent(pid, AGENT_LIMIT_MILLIS),
-  );
+  const agents = await stopAll(running(root, "agent", options), stopAgent);
   stopUnits(new NodeUnits(root, process.env), options.only);
   const living = running(root, "task-host", options);
   const jobs = await runningJobs(root, living);

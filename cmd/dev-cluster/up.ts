@@ -6,6 +6,7 @@ import { mergeSettings } from "../agent/settings/merge-settings.ts";
 import { nodeSettings } from "../agent/settings/node-settings.ts";
 import { allowFlag } from "../agent/settings/permission-flags.ts";
 import { settingArgs } from "../agent/settings/settings.ts";
+import { choiceFlag } from "../agent/settings/typed-settings.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { Interrupted, ignoringClosedPipe } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -34,7 +35,7 @@ import { NodeUnits } from "./at-boot/node-units.ts";
 import { disableAtBoot, enableAtBoot } from "./at-boot/set-at-boot.ts";
 import { awaitSavedHost } from "./await-saved-host.ts";
 import type { BringUp } from "./bring-up.ts";
-import { createLocalCluster, portBase } from "./create-cluster.ts";
+import { createLocalCluster, nodeCount, portBase } from "./create-cluster.ts";
 import { checkHost, splitListenFlag } from "./listen-host.ts";
 import { moveAside } from "./move-aside.ts";
 import { moveCluster, nodesOnPorts } from "./move-cluster.ts";
@@ -91,7 +92,6 @@ export const up = command({
   run: runUp,
 });
 
-const NODE_COUNTS = ["1", "3", "5"];
 const MOVED_AWAY =
   "nothing to start: the servers of this cluster run on other machines; see nl status\n";
 
@@ -134,12 +134,8 @@ function reportMovedAway(invocation: Invocation, world: World): void {
 }
 
 function checkFlags(invocation: Invocation): void {
-  const nodes = invocation.text("nodes") ?? "3";
-  if (!NODE_COUNTS.includes(nodes)) throw new UsageError(`--nodes takes 1, 3 or 5, not "${nodes}"`);
-  const driver = invocation.text("driver") ?? "auto";
-  if (!DRIVERS.some((known) => known === driver)) {
-    throw new UsageError(`unknown driver "${driver}"`, `one of: ${DRIVERS.join(", ")}`);
-  }
+  nodeCount(invocation);
+  choiceFlag(invocation, "driver", { values: DRIVERS });
   if (invocation.isSet("upgrade") && invocation.isSet("fresh")) {
     throw new UsageError("--upgrade cannot be used with --fresh", "remove one of the two flags");
   }
@@ -168,7 +164,7 @@ async function start(options: {
   const flags = await readChoices(invocation, configured);
   const host = invocation.text("listen") ?? known?.host ?? LOOPBACK_HOST;
   await checkHost(host, settings);
-  const count = known?.nodes.length ?? Number(invocation.text("nodes") ?? "3");
+  const count = known?.nodes.length ?? nodeCount(invocation);
   const running = ifRunning(root, known);
   if (running === null) printHeading(known, count, { root, steps, world });
   requireSameSize(known, invocation);

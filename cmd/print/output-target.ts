@@ -1,5 +1,6 @@
-import { dlopen, FFIType } from "bun:ffi";
+import { FFIType } from "bun:ffi";
 import { fstatSync, ftruncateSync, readFileSync } from "node:fs";
+import { openLibc } from "../cli/process/open-libc.ts";
 
 /** The destination of a job's output: stdout or stderr of this process. */
 export type OutputTarget = {
@@ -46,12 +47,6 @@ function seek(fd: number, position: number): boolean {
   const symbols = {
     lseek: { args: [FFIType.i32, FFIType.i64, FFIType.i32], returns: FFIType.i64 },
   } as const;
-  for (const name of ["libc.so.6", "libc.musl-x86_64.so.1", "libc.musl-aarch64.so.1"]) {
-    try {
-      return Number(dlopen(name, symbols).symbols.lseek(fd, position, SEEK_SET)) === position;
-    } catch {
-      // A different C library: try the next name.
-    }
-  }
-  return false;
+  const libc = openLibc(symbols);
+  return libc !== null && Number(libc.lseek(fd, position, SEEK_SET)) === position;
 }

@@ -21,12 +21,5 @@ export function withLargePayload({ payload, target, spec }: Payload, uploads: Up
       "for larger payloads, set payload: /work/input in the template",
     );
   }
-  const tar = payloadTar(carried, payload);
-  const hash = new Bun.CryptoHasher("sha256").update(tar).digest("hex");
-  const bytes = async function* () {
-    yield tar;
-  };
-  const content = { kind: "stream", bytes } as const;
-  uploads.add({ path: "of the payload", hash, totalBytes: tar.length, listing: null, content });
-  return { ...carried.spec, upload: hash };
+  return { ...carried.spec, upload: uploads.add("of the payload", payloadTar(carried, payload)) };
 }

@@ -98,7 +98,7 @@ export class Uploads {
     const packed = await packUpload(path, { ...options, observer, shouldDivide });
     this.#hashes.set(path, packed.hash);
     this.#directories.set(packed.hash, { path, names: [], ignored: [], ...packed.listing });
-    this.add(packed);
+    this.#unsent.set(packed.hash, packed);
     return packed.hash;
   }
 
@@ -129,8 +129,15 @@ export class Uploads {
     this.#print("hint", found, accept);
   }
 
-  add(packed: PackedUpload): void {
-    this.#unsent.set(packed.hash, packed);
+  /** Adds an upload that is in memory, and returns its hash. `path` names it in messages. */
+  add(path: string, bytes: Uint8Array): string {
+    const hash = Bun.SHA256.hash(bytes, "hex");
+    const whole = async function* () {
+      yield bytes;
+    };
+    const content = { kind: "stream", bytes: whole } as const;
+    this.#unsent.set(hash, { path, hash, totalBytes: bytes.length, listing: null, content });
+    return hash;
   }
 
   /** The fields of an array with these items. */
@@ -141,10 +148,7 @@ export class Uploads {
 
   /** Like `storeItems`, but keeps even a short list out of the spec. */
   storeItemsBlob({ bytes, count }: ItemList): StoredItems {
-    const hash = Bun.SHA256.hash(bytes, "hex");
-    const content = { kind: "stream", bytes: () => new Blob([bytes]).stream() } as const;
-    this.add({ path: "items", hash, totalBytes: bytes.length, listing: null, content });
-    return { count, items: [], itemsHash: hash };
+    return { count, items: [], itemsHash: this.add("items", bytes) };
   }
 
   /**

@@ -1,14 +1,13 @@
-import { existsSync, rmdirSync } from "node:fs";
+import { rmdirSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { orNull } from "../../../engine/lib/result.ts";
 import { ROLES } from "../../../engine/security/identity.ts";
 import { command, valueFlag } from "../../cli/command.ts";
 import { knownUsers, newNameNote } from "../../cli/name-notes.ts";
-import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import { programName } from "../../cli/program-name.ts";
 import { shortTime } from "../../print/short-time.ts";
-import { obtainIdentity } from "../obtain-identity.ts";
+import { obtainIdentity, rejectExistingIdentity } from "../obtain-identity.ts";
 import { certificateUser } from "../user-name.ts";
 import { reportPromotion } from "../worker-effects.ts";
 import { withCredentialsOrServerKey } from "./server-owner.ts";
@@ -36,7 +35,7 @@ export const certsIssue = command({
     const user = invocation.required("user", "see: nl certs issue --help");
     const role = invocation.required("role", "see: nl help roles");
     const directory = resolve(invocation.text("out") ?? user);
-    if (existsSync(join(directory, "client.pem"))) throw taken(directory);
+    rejectExistingIdentity(directory);
     // Create the directory first, so that no certificate is issued that cannot be saved.
     const created = await mkdir(directory, { recursive: true, mode: 0o700 });
     return withCredentialsOrServerKey({ invocation, world }, async (client, server) => {
@@ -64,10 +63,3 @@ export const certsIssue = command({
     });
   },
 });
-
-const taken = (directory: string): NlFailure =>
-  nlFailure(
-    "wrong_state",
-    `${directory} already contains a certificate`,
-    "specify another directory: --out DIR",
-  );

@@ -1,16 +1,15 @@
-import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Client } from "../../../engine/client/client.ts";
 import { isTeamName, teamUser } from "../../../engine/model/users/team-name.ts";
 import { command, valueFlag } from "../../cli/command.ts";
-import { nlFailure, orFail } from "../../cli/nl-failure.ts";
+import { orFail } from "../../cli/nl-failure.ts";
 import { asTyped } from "../../cli/program-name.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { hidingVariable } from "../../connection/contexts.ts";
 import { withClient } from "../../connection/with-client.ts";
-import { obtainIdentity } from "../obtain-identity.ts";
+import { obtainIdentity, rejectExistingIdentity } from "../obtain-identity.ts";
 import {
   certificateIn,
   type Origin,
@@ -36,10 +35,7 @@ export const teamUse = command({
     const out = given.text("out");
     await withClient({ invocation, world }, async (client) => {
       if (out === null) return select(client, personal, { invocation, world });
-      if (existsSync(certificateIn(out).cert)) {
-        const hint = "specify another directory: --out DIR";
-        throw nlFailure("wrong_state", `${out} already contains a certificate`, hint);
-      }
+      rejectExistingIdentity(out);
       await obtainTeamCertificate(client, team, out);
       world.out(`${resolve(out)}\n`);
     });

@@ -1,12 +1,7 @@
-import { dlopen, FFIType, ptr } from "bun:ffi";
+import { FFIType, ptr } from "bun:ffi";
 import { constants } from "node:os";
+import { openLibc } from "./open-libc.ts";
 
-const LIBRARIES = [
-  "libc.so.6",
-  "libc.musl-x86_64.so.1",
-  "libc.musl-aarch64.so.1",
-  "libSystem.dylib",
-];
 const SIG_DFL = 0;
 
 const SYMBOLS = {
@@ -26,7 +21,7 @@ export function execProgram(
   argv: readonly Buffer[],
   env: Readonly<Record<string, string | undefined>>,
 ): void {
-  const libc = openLibc();
+  const libc = openLibc(SYMBOLS);
   if (libc === null) return;
   for (const word of argv) {
     const [, descriptor] = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(word.toString()) ?? [];
@@ -37,17 +32,6 @@ export function execProgram(
   libc.signal(constants.signals.SIGXFSZ, SIG_DFL);
   const variables = Object.entries(env).map(([name, value]) => Buffer.from(`${name}=${value}`));
   libc.execve(Buffer.from(`${path}\0`), stringArray(argv), stringArray(variables));
-}
-
-function openLibc() {
-  for (const name of LIBRARIES) {
-    try {
-      return dlopen(name, SYMBOLS).symbols;
-    } catch {
-      // Another platform: try the next name.
-    }
-  }
-  return null;
 }
 
 /** A `char *[]` followed by its strings in one buffer, so that they stay alive together. */

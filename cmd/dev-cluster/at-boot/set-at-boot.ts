@@ -21,7 +21,6 @@ import { readCronLines, setCronLine } from "./cron-line.ts";
 import { enableLingering, hasLoginManager, isLingering, releaseLingering } from "./lingering.ts";
 import type { NodeUnits } from "./node-units.ts";
 
-const STOP_LIMIT_MILLIS = 8_000;
 /** A user's manager that lingering has just started takes a moment to listen. */
 const MANAGER_LIMIT_MILLIS = 20_000;
 const POLL_MILLIS = 200;
@@ -147,7 +146,7 @@ async function enableUnits(
     const pid = agentPid(units.root, id);
     return pid === null || pid === units.mainPid(id) ? [] : [pid];
   });
-  await Promise.all(outside.map((pid) => stopAgent(pid, STOP_LIMIT_MILLIS)));
+  await Promise.all(outside.map((pid) => stopAgent(pid)));
   if (outside.length > 0)
     steps.line("  ✓ stopped the agents for systemd to run them; jobs keep running");
 }
