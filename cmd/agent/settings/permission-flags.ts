@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { unreachable } from "../../../engine/lib/assert.ts";
 import { OWN_ETC_FILES } from "../../../engine/model/node/etc-paths.ts";
 import {
   NO_PERMISSIONS,
@@ -57,7 +56,14 @@ function withUserCache(
   return [...given, { name: USER_CACHE, path: join(root, USER_CACHE), isPerUser: true }];
 }
 
-const ALLOWED = ["root-user", "host-network", "gpus", "plain", "plain-as-root", "none"] as const;
+const GRANTS = new Map<string, Partial<Permissions>>([
+  ["root-user", { rootUser: true }],
+  ["host-network", { hostNetwork: true }],
+  ["gpus", { gpus: true }],
+  ["plain", { plain: true }],
+  ["plain-as-root", { plainAsRoot: true }],
+  ["none", {}],
+]);
 
 function allow(permissions: Permissions, text: string): Permissions {
   if (text.startsWith("device=/dev/")) {
@@ -67,28 +73,12 @@ function allow(permissions: Permissions, text: string): Permissions {
     return { ...permissions, uids: [...permissions.uids, parseId(text)] };
   if (text.startsWith("gid="))
     return { ...permissions, gids: [...permissions.gids, parseId(text)] };
-  const known = ALLOWED.find((word) => word === text);
-  switch (known) {
-    case "root-user":
-      return { ...permissions, rootUser: true };
-    case "host-network":
-      return { ...permissions, hostNetwork: true };
-    case "gpus":
-      return { ...permissions, gpus: true };
-    case "plain":
-      return { ...permissions, plain: true };
-    case "plain-as-root":
-      return { ...permissions, plainAsRoot: true };
-    case "none":
-      return permissions;
-    case undefined:
-      throw new UsageError(
-        `--allow: unknown privilege "${text}"`,
-        `one or more of: ${ALLOWED.join(", ")}, uid=ID, gid=ID, device=/dev/NAME`,
-      );
-    default:
-      return unreachable(known);
-  }
+  const granted = GRANTS.get(text);
+  if (granted !== undefined) return { ...permissions, ...granted };
+  throw new UsageError(
+    `--allow: unknown privilege "${text}"`,
+    `one or more of: ${[...GRANTS.keys()].join(", ")}, uid=ID, gid=ID, device=/dev/NAME`,
+  );
 }
 
 function parseId(text: string): number {
