@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { unlessMissing } from "../../engine/lib/missing-file.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import type { JoinPlan } from "../../engine/node/join-node.ts";
@@ -108,7 +109,8 @@ async function requireSameCluster(directory: string, text: string): Promise<void
   if (token === null || !owner.ok || !tls.ok) return;
   if (token.caFingerprint === caFingerprint(tls.value.caPem)) return;
   // The CA may have been rotated since the join, while the command line still has the old token.
-  if (joinedBy(directory) === token.id) return;
+  const joinedBy = unlessMissing(() => readFileSync(join(directory, JOINED_BY), "utf8"));
+  if (joinedBy?.trim() === token.id) return;
   const { clusterId, nodeId } = owner.value;
   throw nlFailure(
     "refused",
@@ -120,11 +122,6 @@ async function requireSameCluster(directory: string, text: string): Promise<void
 
 /** File with the id of the token that this node joined with. The id alone grants no access. */
 const JOINED_BY = "joined-by";
-
-function joinedBy(directory: string): string | null {
-  const path = join(directory, JOINED_BY);
-  return existsSync(path) ? readFileSync(path, "utf8").trim() : null;
-}
 
 async function move(directory: string, invocation: Invocation): Promise<void> {
   const addresses = listenAddresses(invocation);

@@ -9,7 +9,6 @@ import {
   saveIdentity,
 } from "../../engine/security/certificates/certificate-files.ts";
 import {
-  type Authority,
   createAuthority,
   issueClientCertificate,
   issueNodeCertificate,
@@ -46,18 +45,10 @@ export async function certificateSet(options: {
   const client = await issueClientCertificate(authority.value, { user, role: "admin", now });
   if (!client.ok) return badName(client.error.name);
   leaves.push({ ...client.value, holder: "client", name: "client" });
-  return write(directory, authority.value, leaves);
-}
-
-async function write(
-  directory: string,
-  authority: Authority,
-  leaves: readonly Leaf[],
-): Promise<Result<void, NlError>> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
-  const kept = await saveAuthority(directory, authority);
+  const kept = await saveAuthority(directory, authority.value);
   if (!kept.ok) return unwritten(kept.error);
-  const caPem = authority.certificatePem;
+  const caPem = authority.value.certificatePem;
   for (const { holder, name, ...pair } of leaves) {
     const leafDirectory = join(directory, name);
     await mkdir(leafDirectory, { mode: 0o700 });

@@ -85,12 +85,11 @@ export function changeContexts(
   change: (known: Contexts) => Contexts | Promise<Contexts>,
 ): Promise<void> {
   const path = requireContextsPath(world.env);
-  return withRootLock(path, world, async () => write(path, await change(readContexts(world.env))));
-}
-
-function write(path: string, contexts: Contexts): void {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-  replaceFile(path, `${JSON.stringify(contexts, null, 2)}\n`);
+  return withRootLock(path, world, async () => {
+    const contexts = await change(readContexts(world.env));
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    replaceFile(path, `${JSON.stringify(contexts, null, 2)}\n`);
+  });
 }
 
 export const unknownContext = (name: string): NlFailure =>

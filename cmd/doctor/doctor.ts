@@ -11,7 +11,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import type { CommandContext } from "../cli/world.ts";
+import type { CommandContext, World } from "../cli/world.ts";
 import { readLosses } from "../cluster/report-losses.ts";
 import { addressesNamed, knownAddresses } from "../connection/connect.ts";
 import { withClient } from "../connection/with-client.ts";
@@ -189,29 +189,21 @@ function report(
   losses: Losses | null = null,
 ): number {
   const canRunJobs = findings.every(({ state }) => state !== "failure");
-  print({ canRunJobs, findings, losses }, context);
+  if (isForPeople(outputFormat(context.invocation))) print(findings, losses, context.world);
+  else {
+    const name = canRunJobs ? "ready" : "not-ready";
+    printRecord({ fields: [], data: { canRunJobs, findings, losses }, name }, context);
+  }
   return canRunJobs ? 0 : EXIT_FAILED;
 }
 
-type Report = {
-  readonly canRunJobs: boolean;
-  readonly findings: readonly Finding[];
-  /** Null if the cluster was not queried, or could not answer. */
-  readonly losses: Losses | null;
-};
-
 const MARKS = { ok: "✓", warning: "!", failure: "✗" } as const;
 
-function print(report: Report, { invocation, world }: CommandContext): void {
-  if (!isForPeople(outputFormat(invocation))) {
-    const name = report.canRunJobs ? "ready" : "not-ready";
-    printRecord({ fields: [], data: report, name }, { invocation, world });
-    return;
-  }
-  const width = Math.max(...report.findings.map(({ check }) => check.length));
-  for (const { state, check, detail, fix } of report.findings) {
+function print(findings: readonly Finding[], losses: Losses | null, world: World): void {
+  const width = Math.max(...findings.map(({ check }) => check.length));
+  for (const { state, check, detail, fix } of findings) {
     world.out(`${MARKS[state]} ${cleanLine(check).padEnd(width)}  ${cleanLine(detail)}\n`);
     if (fix !== "") world.out(`${" ".repeat(width + 4)}→ ${asTyped(fix, world.env)}\n`);
   }
-  if (report.losses !== null) world.out(lossTable(report.losses));
+  if (losses !== null) world.out(lossTable(losses));
 }

@@ -15,16 +15,11 @@ const LEFT_OUT = "…";
 export function safeLogLine(line: string): string {
   // Keep stack frames: they show where a crash happened, but none of its data.
   if (/^\s+at [\w.<>$# ]*\(?[\w/.$-]+:\d+(:\d+)?\)?$/.test(line)) return line;
-  const fields = parseLogFields(line);
-  if (fields === null) return LEFT_OUT;
+  const fields = tryParseJson(line);
+  if (typeof fields !== "object" || fields === null) return LEFT_OUT;
   const safe = Object.entries(fields).map(([name, value]) => [
     name,
     FIELDS.has(name) || typeof value === "number" ? value : LEFT_OUT,
   ]);
   return JSON.stringify(Object.fromEntries(safe));
-}
-
-function parseLogFields(line: string): Readonly<Record<string, unknown>> | null {
-  const parsed = tryParseJson(line);
-  return typeof parsed === "object" && parsed !== null ? { ...parsed } : null;
 }

@@ -2,7 +2,7 @@ import type { FlowInfo, FlowStep, GetRunResponse } from "../../engine/client/cli
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { localTime } from "../../engine/lib/local-time.ts";
 import { runParameters } from "../../engine/model/run-parameters.ts";
-import { flowCounts, stepRows, stepTexts } from "../../engine/ui/view/flow-steps.ts";
+import { flowCounts } from "../../engine/ui/view/flow-steps.ts";
 
 /** `nightly 01j9xk5a2b3c: running, 3 completed, 1 running`. */
 export const flowLine = (flow: FlowInfo): string =>
@@ -36,7 +36,3 @@ export function parameterLines(steps: readonly FlowStep[]): readonly string[] {
     .map(([name, value]) => `${name}=${value}`);
   return shared.length === 0 ? [] : [cleanLine(`parameters: ${shared.join(" ")}`)];
 }
-
-/** One line per job, with each job below its dependencies. */
-export const flowLines = (steps: readonly FlowStep[], now: number): readonly string[] =>
-  stepTexts(stepRows(steps, now));

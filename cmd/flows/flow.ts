@@ -3,7 +3,7 @@ import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { flowRecord, stepRecord } from "../../engine/records/flow-record.ts";
 import { changesRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
-import { flowCounts } from "../../engine/ui/view/flow-steps.ts";
+import { flowCounts, stepRows, stepTexts } from "../../engine/ui/view/flow-steps.ts";
 import { runDate, runDuration } from "../../engine/ui/view/runs/run-text.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
@@ -24,7 +24,6 @@ import { finishedRun } from "../schedules/wait-for-run.ts";
 import {
   descriptionLines,
   flowLine,
-  flowLines,
   parameterLines,
   scheduleLines,
   stateSuffix,
@@ -79,7 +78,7 @@ export const flowShow = command({
         ...parameterLines(steps),
         ...waitingLines(run?.waiting),
       ];
-      const lines = [flowLine(flow), ...about, ...flowLines(steps, world.now())];
+      const lines = [flowLine(flow), ...about, ...stepTexts(stepRows(steps, world.now()))];
       world.out(`${lines.join("\n")}\n`);
       printRemarks(flow, world);
       printChanges(changes, world);

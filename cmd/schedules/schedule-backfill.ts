@@ -163,6 +163,5 @@ const printing = (timezone: string): Printing<BackfillTimeRecord> => ({
     { title: "TIME", value: ({ at }) => zonedTime(Date.parse(at), timezone) },
     { title: "ACTION", value: actionText },
   ],
-  data: (time) => time,
   name: ({ at }) => at,
 });

@@ -93,7 +93,7 @@ export class HostNode {
 
   /** The node in the directory. Throws if that belongs to another machine, or is a copy. */
   find(): FoundNode | null {
-    const installed = this.#installation();
+    const installed = readInstallation(this.directory);
     if (installed !== null && !isOfThisMachine(this.directory)) {
       throw nlFailure(
         "wrong_state",
@@ -120,7 +120,7 @@ export class HostNode {
   }
 
   isCurrent(servers?: Requests["start"]["servers"]): boolean {
-    const installed = this.#installation();
+    const installed = readInstallation(this.directory);
     return (
       installed !== null &&
       !this.#previous.exists &&
@@ -137,7 +137,7 @@ export class HostNode {
 
   /** Adds the default of `--account` to the flags of a first installation. */
   async offerAccount(caller: AddingUser): Promise<DefaultAccount> {
-    if ("account" in this.#given || this.#installation() !== null) return {};
+    if ("account" in this.#given || readInstallation(this.directory) !== null) return {};
     const { config } = await nodeSettings(beforeCopy(this.#flags()), this.#world);
     const login = findUser(`${process.getuid?.()}`);
     const labels = machineLabels(nearestExisting(this.directory));
@@ -175,7 +175,7 @@ export class HostNode {
     };
     const invocation = beforeCopy({ ...flags, ...this.#identity, ...joining });
     await joinOrMove(this.directory, invocation, { ...this.#world, err: () => {} });
-    this.#save({ machine: machineName(), flags, how: "", warning: "" });
+    saveInstallation(this.directory, { machine: machineName(), flags, how: "", warning: "" });
     return orFail(directoryOwner(this.directory)).nodeId;
   }
 
@@ -188,7 +188,7 @@ export class HostNode {
   /** Starts the node with this binary. If an upgraded node does not start, the old one returns. */
   async start(request: Requests["start"]): Promise<Replies["started"]> {
     await this.checkSettings();
-    const before = this.#installation();
+    const before = readInstallation(this.directory);
     if (before !== null && this.isCurrent(request.servers)) {
       return { how: before.how, warning: before.warning, isChanged: false };
     }
@@ -207,14 +207,14 @@ export class HostNode {
     const flags = this.#flags();
     if (this.#hasLost(servers)) new KnownServers(this.directory).learn(servers);
     const installation = { machine: machineName(), flags, ...(await this.#service.start(flags)) };
-    this.#save(installation);
+    saveInstallation(this.directory, installation);
     return installation;
   }
 
   /** The reverse of `startProgram`. */
   async stop(stopping: Stopping): Promise<void> {
     await this.#service.remove(stopping);
-    if (this.#installation()?.how === WITH_CRON) this.#service.requireNoRebootLine();
+    if (readInstallation(this.directory)?.how === WITH_CRON) this.#service.requireNoRebootLine();
   }
 
   /** Restarts the node with this binary and the given flags, until `keep` or `restore`. */
@@ -222,8 +222,8 @@ export class HostNode {
     const flags = this.#flags();
     if (this.#hasLost(servers)) new KnownServers(this.directory).learn(servers);
     // From here on, a restoration starts the node as a service, with the settings that it had.
-    if (this.#installation() === null)
-      this.#save({
+    if (readInstallation(this.directory) === null)
+      saveInstallation(this.directory, {
         machine: machineName(),
         flags: this.#savedFlags(),
         how: UNSUPERVISED,
@@ -238,14 +238,14 @@ export class HostNode {
 
   keep(): void {
     if (this.#trial === null) return;
-    this.#save(this.#trial);
+    saveInstallation(this.directory, this.#trial);
     this.#previous.remove();
   }
 
   /** Does nothing unless a change is unfinished. */
   async restore(): Promise<void> {
     if (!this.#previous.exists) return;
-    const before = this.#installation();
+    const before = readInstallation(this.directory);
     this.#trial = null;
     this.#previous.reinstall();
     if (before !== null && before.how !== "") await this.#service.start(before.flags);
@@ -253,7 +253,7 @@ export class HostNode {
   }
 
   reboot(request: Requests["reboot"]): void {
-    if (this.#installation()?.how === UNSUPERVISED) {
+    if (readInstallation(this.directory)?.how === UNSUPERVISED) {
       const hint = "install systemd or cron, then repeat nl cluster add";
       throw nlFailure("wrong_state", "nothing would start the node after a reboot", hint);
     }
@@ -292,7 +292,7 @@ export class HostNode {
   }
 
   #savedFlags(): NodeFlags {
-    return this.#installation()?.flags ?? this.#adopted ?? {};
+    return readInstallation(this.directory)?.flags ?? this.#adopted ?? {};
   }
 
   #planAdoption(found: FoundNode): FoundNode {
@@ -324,14 +324,6 @@ export class HostNode {
     // A restored cluster can assign a name again.
     for (let number = 2; existsSync(aside); number++) aside = `${first}.${number}`;
     renameSync(this.directory, aside);
-  }
-
-  #installation(): Installation | null {
-    return readInstallation(this.directory);
-  }
-
-  #save(installation: Installation): void {
-    saveInstallation(this.directory, installation);
   }
 }
 
