@@ -11,11 +11,12 @@ import type { World } from "../cli/world.ts";
 import { connectTo } from "../connection/connect.ts";
 import { rememberLeader } from "../connection/last-leader.ts";
 import { clientDirectory, localRpcAddress } from "../data-root/cluster-file.ts";
-import { agentPid } from "../data-root/node-process.ts";
+import { agentPid, signal } from "../data-root/node-process.ts";
 import { releasePorts } from "../data-root/ports.ts";
+import { processesUnder } from "../data-root/process-scan.ts";
 import { type Starting, startMissing } from "./start-nodes.ts";
 import { printNodes } from "./start-report.ts";
-import { stopStartedNodes } from "./stop-started-nodes.ts";
+import { stopCluster } from "./stop-cluster.ts";
 import { type Ready, START_LIMIT_MILLIS, Waiting } from "./waiting.ts";
 
 export type BringUp = Starting & {
@@ -132,4 +133,23 @@ async function printResumed({ options, client }: Waiting): Promise<void> {
   const open = counts.pending + counts.assigned + counts.running;
   const rest = open === 0 ? "" : `, ${open} unfinished`;
   options.steps.line(`  ✓ resumed: ${counted(jobs, "job")}${rest}`);
+}
+
+/**
+ * Handles Ctrl-C during startup: stops the newly started nodes and their task hosts, and leaves
+ * the others running. A second Ctrl-C kills them immediately.
+ */
+function stopStartedNodes(root: string, world: World) {
+  const before = new Set(processesUnder(root).map(({ pid }) => pid));
+  const forget = world.onForcedExit(() => {
+    for (const { pid } of processesUnder(root)) if (!before.has(pid)) signal(pid, "SIGKILL");
+  });
+  return {
+    forget,
+    async now(only: readonly string[]): Promise<void> {
+      world.err("stopping the started nodes… (press Ctrl-C again to kill them) ");
+      await stopCluster(root, { graceMillis: 0, only, except: before, report: world.err });
+      world.err(`done; to resume: ${programName(world.env)} up\n`);
+    },
+  };
 }

@@ -1,4 +1,5 @@
 import type { Client, Job } from "../../engine/client/client.ts";
+import { killedInNote } from "../../engine/model/notes/background-note.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -6,6 +7,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
+import { NotePrinter } from "../jobs/notes/note-printer.ts";
 import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
 import { resolveSelection } from "../jobs/select/resolve-selection.ts";
 import { checkStepName } from "../jobs/select/resolve-step.ts";
@@ -24,7 +26,6 @@ import { deletedElementsNote, deletedStepNotes } from "./deleted-notes.ts";
 import { eachAttempt } from "./each-attempt.ts";
 import { expandArrays } from "./expand-arrays.ts";
 import { type NamedJob, noteFailures, withLabels, withNames } from "./log-labels.ts";
-import { noteKilled } from "./note-killed.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
 import { type LogOptions, readLogs } from "./read-logs.ts";
 import { deletedRunsNote, jobsOfSchedule, wholeSchedule } from "./schedule-logs.ts";
@@ -174,4 +175,18 @@ function readLogOptions(invocation: Invocation, world: World): LogOptions {
     showsTimes: invocation.isSet("times"),
     since: timeFlag("since", invocation, world),
   };
+}
+
+/** The output of a script that has started a service does not show that the service was killed. */
+async function noteKilled(
+  client: Pick<Client, "getJob">,
+  jobs: readonly Selected[],
+  { world, follow }: { readonly world: World; readonly follow: boolean },
+): Promise<void> {
+  using notes = new NotePrinter(world);
+  for (const { id, job: before } of jobs) {
+    const found = follow && before?.finishedAt === 0 ? await client.getJob(id) : null;
+    const job = found?.ok ? found.value.job : before;
+    if (job?.finishedAt && killedInNote(job.detail)) notes.add(job, { except: "restart" });
+  }
 }

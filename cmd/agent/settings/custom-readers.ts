@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { imageError } from "../../../engine/documents/jobs/image-reference.ts";
+import { nodeLabelError } from "../../../engine/documents/jobs/sandbox-rules.ts";
 import { parseSize } from "../../../engine/documents/sizes.ts";
 import { DRIVERS } from "../../../engine/model/job-spec.ts";
 import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
@@ -10,7 +11,6 @@ import { UsageError } from "../../cli/usage-error.ts";
 import { accountFlags } from "./account-flags.ts";
 import { compatFlags } from "./compat-flags.ts";
 import { issuerFlags } from "./issuer-flags.ts";
-import { labelFlags } from "./label-flags.ts";
 import { notificationFlags } from "./notification-flags.ts";
 import { objectStoreFlags } from "./object-store-flags.ts";
 import { permissionFlags } from "./permission-flags.ts";
@@ -121,4 +121,22 @@ function readRecord(given: Invocation): NodeConfig["record"] {
     throw new UsageError(`--record-bytes must be a size of at least 1Mi, not "${size}"`);
   }
   return { path: resolve(path), maxBytes: maxBytes.value };
+}
+
+/** Labels that nl sets itself: `node` on every node, and `nl.*` for what jobs may use there. */
+const RESERVED = /^(?:node$|nl\.)/;
+
+/** `KEY=VALUE`, or `KEY` alone. */
+function labelFlags(invocation: Invocation): Readonly<Record<string, string>> {
+  const labels = invocation.list("label").map((text) => {
+    const [name = "", ...value] = text.split("=");
+    if (nodeLabelError("label", [text]) !== null) {
+      throw new UsageError(`--label: "${text}" is not KEY=VALUE`, "--label gpu=a100");
+    }
+    if (RESERVED.test(name)) {
+      throw new UsageError(`--label: ${name} is reserved`, "choose another name");
+    }
+    return [name, value.join("=")] as const;
+  });
+  return Object.fromEntries(labels);
 }
