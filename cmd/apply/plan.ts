@@ -1,8 +1,9 @@
 import type { Client } from "../../engine/client/client.ts";
-import { EDITS_LEVEL, PROJECTS_LEVEL } from "../../engine/model/feature-level.ts";
+import { EDITS_LEVEL } from "../../engine/model/feature-level.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { failureAt } from "../jobs/submit/locate-error.ts";
+import { requireProjects } from "../legacy/require-projects.ts";
 import {
   type ApplyOptions,
   type Change,
@@ -114,13 +115,6 @@ async function planPart(part: Part, planning: Planning): Promise<Step[]> {
   const steps = [...(await planChanges(part, planning)), ...(await planRemovals(part, planning))];
   const byName = new Map(steps.map((step) => [step.name, step]));
   return afterFormerHeirs([...byName.keys()], part).flatMap((name) => byName.get(name) ?? []);
-}
-
-/** An older server would drop the name, and a later prune without one would remove the resources. */
-function requireProjects(featureLevel: number): void {
-  if (featureLevel >= PROJECTS_LEVEL) return;
-  const message = `a project requires feature level ${PROJECTS_LEVEL}, but the cluster is at level ${featureLevel}`;
-  throw nlFailure("refused", message, "upgrade every node: nl help upgrades");
 }
 
 /** The cluster checks each addition alone, so it would reject one of many only halfway. */

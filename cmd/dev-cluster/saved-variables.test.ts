@@ -2,13 +2,9 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { adoptBootVariables, updateBootVariables } from "../legacy/boot-variables.ts";
 import { readBootFile, writeBootFile } from "./at-boot/boot-file.ts";
-import {
-  adoptBootVariables,
-  mergeVariables,
-  neededVariables,
-  updateBootVariables,
-} from "./saved-variables.ts";
+import { mergeVariables, neededVariables } from "./saved-variables.ts";
 
 test("a variable stays saved until a shell changes or empties it", () => {
   const first = mergeVariables({ https_proxy: "p", NO_PROXY: "n", PATH: "/bin", TZ: "UTC" }, {});

@@ -1,13 +1,9 @@
 import { resolve } from "node:path";
 import { readEnvironment } from "../../engine/task-host/executable.ts";
 import type { World } from "../cli/world.ts";
-import {
-  type LocalCluster,
-  rememberChoices,
-  type SavedSettings,
-} from "../data-root/cluster-file.ts";
+import type { LocalCluster, SavedSettings } from "../data-root/cluster-file.ts";
 import { agentPid } from "../data-root/node-process.ts";
-import { bootVariables, readBootFile, writeBootFile } from "./at-boot/boot-file.ts";
+import { readBootFile } from "./at-boot/boot-file.ts";
 import { changedSettings } from "./saved-settings.ts";
 
 /** The variables that a node reads, apart from its settings, `PATH` and `TZ`. */
@@ -43,21 +39,6 @@ export const neededVariables = (variables: SavedSettings, hasStore: boolean): Sa
 /** Up to 1.2.0, only `nl up --at-boot` saved them, in its own file. */
 export const savedVariables = (root: string, cluster: LocalCluster): SavedSettings =>
   cluster.variables ?? mergeVariables(readBootFile(root)?.env ?? {}, {});
-
-/** Copies the variables of such a file to the cluster file. */
-export function adoptBootVariables(root: string, cluster: LocalCluster): LocalCluster {
-  const variables = savedVariables(root, cluster);
-  return Object.keys(variables).length === 0
-    ? cluster
-    : rememberChoices(root, cluster, { variables });
-}
-
-/** Such a file keeps a current copy, because 1.2.0 reads no other after a rollback. */
-export function updateBootVariables(root: string, variables: SavedSettings | undefined): void {
-  const file = readBootFile(root);
-  if (file === null || !Object.keys(file.env).some(isNodeVariable)) return;
-  writeBootFile(root, { ...file, env: { ...bootVariables(file.env), ...variables } });
-}
 
 /** The saved variables that a running agent lacks, and those that it has in excess. */
 export function unappliedVariables(

@@ -5,8 +5,8 @@ import {
   rememberChoices,
 } from "../data-root/cluster-file.ts";
 import { agentPid } from "../data-root/node-process.ts";
+import { updateBootVariables } from "../legacy/boot-variables.ts";
 import { changedSettings, savedChoices } from "./saved-settings.ts";
-import { updateBootVariables } from "./saved-variables.ts";
 
 /**
  * Saves the options of `nl up`, and tracks the agents that do not run with them yet. Every step is

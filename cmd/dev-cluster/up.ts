@@ -28,6 +28,7 @@ import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
+import { adoptBootVariables } from "../legacy/boot-variables.ts";
 import { Steps } from "../print/steps.ts";
 import { applySettings } from "./apply-settings.ts";
 import { readBootFile } from "./at-boot/boot-file.ts";
@@ -48,12 +49,7 @@ import {
   SETTING_HINTS,
   savedSettings,
 } from "./saved-settings.ts";
-import {
-  adoptBootVariables,
-  mergeVariables,
-  neededVariables,
-  unappliedVariables,
-} from "./saved-variables.ts";
+import { mergeVariables, neededVariables, unappliedVariables } from "./saved-variables.ts";
 import { SettingsChange } from "./settings-change.ts";
 import { reportOtherBuilds, reportUpgradeByStart } from "./upgrade-nodes.ts";
 

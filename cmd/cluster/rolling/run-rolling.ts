@@ -13,6 +13,7 @@ import { dataRoot } from "../../data-root/data-root.ts";
 import { rejectClusterElsewhere } from "../../data-root/other-machine.ts";
 import { withRootLock } from "../../data-root/root-lock.ts";
 import type { BringUp } from "../../dev-cluster/bring-up.ts";
+import { upgradeWarnings } from "../../legacy/upgrade-warnings.ts";
 import { findNode } from "../../nodes/drain.ts";
 import { outputFormat } from "../../print/print.ts";
 import { Steps } from "../../print/steps.ts";
@@ -32,7 +33,6 @@ import { listServers } from "./open-node.ts";
 import { reportResults } from "./report-results.ts";
 import { type HostResult, previewRoll, type Rolling, roll } from "./roll.ts";
 import { RollingLock } from "./rolling-lock.ts";
-import { upgradeWarnings } from "./upgrade-warnings.ts";
 
 type Request = Pick<Connection, "deadline"> & {
   readonly goal: Rolling["goal"];

@@ -4,7 +4,7 @@ import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { Schedule, ScheduleDefinition } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec } from "../../../proto/gen/nl/v1/spec.ts";
 import { Repository } from "../../apply/testing/repository.ts";
-import { unrestoredWarning } from "./schedule-undo.ts";
+import { unrestoredWarning } from "../../legacy/unrestored-warning.ts";
 
 let repository: Repository;
 beforeAll(async () => {

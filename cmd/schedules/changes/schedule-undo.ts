@@ -1,4 +1,3 @@
-import type { Schedule } from "../../../engine/client/client.ts";
 import { counted, formatAge } from "../../../engine/ui/view/format.ts";
 import type { Change } from "../../apply/desired-resource.ts";
 import { fieldChanges } from "../../apply/field-changes.ts";
@@ -7,6 +6,7 @@ import { fieldsOf } from "../../apply/schedules.ts";
 import { command, switchFlag, valueFlag } from "../../cli/command.ts";
 import { orFail } from "../../cli/nl-failure.ts";
 import { usingScheduleClient } from "../../connection/with-schedule-client.ts";
+import { unrestoredWarning } from "../../legacy/unrestored-warning.ts";
 import { outputFormat } from "../../print/print.ts";
 import { zonedTime } from "../../print/zoned-time.ts";
 import { changeNumber, planUndo, type Undo, userOf } from "./earlier-definition.ts";
@@ -71,13 +71,4 @@ function projectWarning(name: string, project: string, change: Change["change"])
   if (change === "same") return "";
   const apply = change === "created" ? "nl apply --prune" : "nl apply";
   return `warning: schedule ${name} belongs to the project ${project}; if its files differ, the next ${apply} reverts this\n`;
-}
-
-/** A server up to 1.4.0 adds the present job defaults to the restored jobs. */
-export function unrestoredWarning(earlier: Schedule, restored = earlier): string {
-  const fields = fieldChanges(fieldsOf(earlier), fieldsOf(restored))
-    .map(({ field }) => field)
-    .filter((field) => /^(?:jobs|finally)\./.test(field));
-  if (fields.length === 0) return "";
-  return `warning: the server does not restore ${fields.join(", ")}; to restore them, upgrade it and undo with --before\n`;
 }

@@ -7,12 +7,12 @@ import { failWith } from "../../../../engine/model/error-code.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import { Invocation } from "../../../cli/invocation.ts";
 import type { World } from "../../../cli/world.ts";
+import { submitOrRepeat } from "../../../legacy/repeat-earlier.ts";
 import { planStep, readSrunOptions } from "../../../slurm/plan-step.ts";
 import { Uploads } from "../../../uploads/uploads.ts";
 import { parseSpec, readSpecFile } from "../spec-file.ts";
 import { specFlags } from "../spec-flags.ts";
 import { completeBatchJob } from "./batch-job.ts";
-import { submitOrRepeat } from "./repeat-earlier.ts";
 import { slurmId } from "./slurm-id.ts";
 
 type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;

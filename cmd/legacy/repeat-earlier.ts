@@ -1,9 +1,9 @@
-import type { Result } from "../../../../engine/lib/result.ts";
-import type { NlError } from "../../../../engine/model/error-code.ts";
-import type { JobSpec } from "../../../../engine/model/job-spec.ts";
-import { SET_TMPDIR } from "../here.ts";
-import { isBatchJob, isSandboxedBatchJob } from "./batch-job.ts";
-import { IGNORED_TASKS, REDUCED_COUNTS } from "./task-counts.ts";
+import type { Result } from "../../engine/lib/result.ts";
+import type { NlError } from "../../engine/model/error-code.ts";
+import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { isBatchJob, isSandboxedBatchJob } from "../jobs/submit/batch/batch-job.ts";
+import { IGNORED_TASKS, REDUCED_COUNTS } from "../jobs/submit/batch/task-counts.ts";
+import { SET_TMPDIR } from "../jobs/submit/here.ts";
 
 const COUNT = /^SLURM_(?:NTASKS|NPROCS|N?TASKS_PER_NODE|NNODES|JOB_NUM_NODES)$/;
 

@@ -1,7 +1,7 @@
-import type { Client } from "../../../engine/client/client.ts";
-import { MACHINES_LEVEL, OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
-import { affectedSchedules } from "../../legacy/affected-schedules.ts";
-import { lostVotes } from "../../legacy/lost-votes.ts";
+import type { Client } from "../../engine/client/client.ts";
+import { MACHINES_LEVEL, OUTCOMES_LEVEL } from "../../engine/model/feature-level.ts";
+import { affectedSchedules } from "./affected-schedules.ts";
+import { lostVotes } from "./lost-votes.ts";
 
 /** Lines about the schedules and votes that change once `level` has risen. */
 export async function upgradeWarnings(client: Client, level: number): Promise<readonly string[]> {
