@@ -40,8 +40,7 @@ export const contextLs = command({
       { title: "CERTIFICATE", value: (row: Row) => forPeople(row.cert, world.env), isWide: true },
     ];
     type Row = (typeof rows)[number];
-    const printing = { columns, data: (row: Row) => row, name: (row: Row) => row.name };
-    printRows(rows, printing, { invocation, world });
+    printRows(rows, { columns, name: (row) => row.name }, { invocation, world });
   },
 });
 

@@ -1,6 +1,8 @@
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
@@ -66,12 +68,8 @@ export const hidingVariable = (env: Env): string | undefined =>
 export function readContexts(env: Env): Contexts {
   const path = contextsPath(env);
   if (path === null || !existsSync(path)) return NONE;
-  try {
-    const read = Object(JSON.parse(readFileSync(path, "utf8"))) as Partial<Contexts>;
-    if (read.format === 1 && Object(read.contexts) === read.contexts) return { ...NONE, ...read };
-  } catch {
-    // Invalid JSON gets the same error as an invalid structure.
-  }
+  const read = Object(tryParseJson(tryReadFile(path) ?? "")) as Partial<Contexts>;
+  if (read.format === 1 && Object(read.contexts) === read.contexts) return { ...NONE, ...read };
   throw nlFailure(
     "refused",
     `${path} is not a valid contexts file`,

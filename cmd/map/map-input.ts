@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import type { ArgsDef } from "citty";
+import { orNull } from "../../engine/lib/result.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
 import { switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -118,12 +119,8 @@ function parseSeparator(text: string | null): string | RegExp | null {
   if (/\[:\w+:\]/.test(text)) throw rejected("has a POSIX character class");
   const [perlEscape] = PERL_ESCAPE.exec(text.replaceAll("\\\\", "")) ?? [];
   if (perlEscape !== undefined) throw rejected(`has the unsupported escape ${perlEscape}`);
-  let pattern: RegExp;
-  try {
-    pattern = new RegExp(text, "g");
-  } catch (_invalid) {
-    throw rejected("is not a valid regular expression");
-  }
+  const pattern = orNull(() => new RegExp(text, "g"));
+  if (pattern === null) throw rejected("is not a valid regular expression");
   if ("".search(pattern) === 0) throw rejected("matches between any two characters");
   return pattern;
 }

@@ -1,4 +1,5 @@
 import { X509Certificate } from "node:crypto";
+import { orNull } from "../../../engine/lib/result.ts";
 import { identify } from "../../../engine/security/identity.ts";
 import { datesOf } from "../../../engine/security/presented-credential.ts";
 import { caFingerprint } from "../../../engine/security/tokens/join-token.ts";
@@ -14,12 +15,12 @@ export const certsShow = command({
   operation: "local",
   examples: ["nl certs show", "nl certs show --cert alice/client.pem"],
   run: async (invocation, world) => {
-    const { cert: file, ca } = credentialPaths(
-      invocation,
-      world,
-      dataRoot(invocation.text("data"), world.env),
-    );
-    const { certificate, clusterId } = parse(file, await readPem(file));
+    const root = dataRoot(invocation.text("data"), world.env);
+    const { cert: file, ca } = credentialPaths(invocation, world, root);
+    const pem = await readPem(file);
+    const certificate = orNull(() => new X509Certificate(pem));
+    if (certificate === null) throw notAUser(file);
+    const clusterId = /^O=(.+)$/m.exec(certificate.subject)?.[1] ?? "";
     const named = identify(certificate.raw, clusterId);
     if (!named.ok || named.value.kind !== "user") throw notAUser(file);
     const { name: user, role } = named.value;
@@ -36,16 +37,6 @@ export const certsShow = command({
     printRecord({ fields, data, name: serial }, { invocation, world });
   },
 });
-
-function parse(file: string, pem: string) {
-  try {
-    const certificate = new X509Certificate(pem);
-    const clusterId = /^O=(.+)$/m.exec(certificate.subject)?.[1] ?? "";
-    return { certificate, clusterId };
-  } catch {
-    throw notAUser(file);
-  }
-}
 
 const notAUser = (file: string): NlFailure =>
   nlFailure(
