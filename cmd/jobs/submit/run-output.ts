@@ -9,6 +9,14 @@ import type { OutputTarget } from "../../print/output-target.ts";
 
 const STDERR_STREAM = 2;
 
+type Options = {
+  readonly client: Pick<Client, "getJob">;
+  readonly jobId: string;
+  readonly world: World;
+  /** The user asked for retries, and so expects the output of every attempt. */
+  readonly mayRepeat: boolean;
+};
+
 type Passed = { readonly target: OutputTarget; hasBytes: boolean };
 
 /**
@@ -16,11 +24,7 @@ type Passed = { readonly target: OutputTarget; hasBytes: boolean };
  * previous attempt is discarded where possible.
  */
 export class RunOutput {
-  readonly #client: Pick<Client, "getJob">;
-  readonly #jobId: string;
-  readonly #world: World;
-  /** The user asked for retries, and so expects the output of every attempt. */
-  readonly #mayRepeat: boolean;
+  readonly #options: Options;
   readonly #stdout: Passed;
   readonly #stderr: Passed;
   #attempt = 1;
@@ -28,17 +32,9 @@ export class RunOutput {
   #gap: string | null = null;
   #skippedBytes = 0;
 
-  constructor(options: {
-    readonly client: Pick<Client, "getJob">;
-    readonly jobId: string;
-    readonly world: World;
-    readonly mayRepeat: boolean;
-  }) {
-    const { client, jobId, world, mayRepeat } = options;
-    this.#client = client;
-    this.#jobId = jobId;
-    this.#world = world;
-    this.#mayRepeat = mayRepeat;
+  constructor(options: Options) {
+    const { world } = options;
+    this.#options = options;
     this.#stdout = { target: world.target("stdout"), hasBytes: false };
     this.#stderr = { target: world.target("stderr"), hasBytes: false };
   }
@@ -66,8 +62,9 @@ export class RunOutput {
   async beginAttempt(attempt: number): Promise<void> {
     if (attempt <= this.#attempt) return;
     this.#attempt = attempt;
-    const id = cleanLine(this.#jobId);
-    if (!this.#mayRepeat) {
+    const { client, jobId, world, mayRepeat } = this.#options;
+    const id = cleanLine(jobId);
+    if (!mayRepeat) {
       for (const passed of [this.#stdout, this.#stderr]) {
         if (passed.hasBytes && !passed.target.truncate()) throw tornOutput(id);
         passed.hasBytes = false;
@@ -76,14 +73,14 @@ export class RunOutput {
     // The new attempt writes all output again.
     this.#gap = null;
     this.#skippedBytes = 0;
-    if ((await previousAttempt(this.#client, this.#jobId, attempt)) === 0) return;
-    this.#world.err(`nl: ${id} was restarted: this is attempt ${attempt}\n`);
+    if ((await previousAttempt(client, jobId, attempt)) === 0) return;
+    world.err(`nl: ${id} was restarted: this is attempt ${attempt}\n`);
   }
 
   /** Throws if any output is missing. */
   end(): void {
     if (this.#gap === null) return;
-    const hint = `to read the stored output: nl logs ${cleanLine(this.#jobId)}`;
+    const hint = `to read the stored output: nl logs ${cleanLine(this.#options.jobId)}`;
     throw nlFailure("output_incomplete", this.#gap, hint);
   }
 }
