@@ -1,12 +1,9 @@
-import { Server, ServerCredentials, type ServerWritableStream } from "@grpc/grpc-js";
-import {
-  SchedulerServiceService,
-  StreamJobsRequest,
-} from "../../../proto/gen/compat/nomad_lite.ts";
+import { Server, ServerCredentials } from "@grpc/grpc-js";
+import { SchedulerServiceService } from "../../../proto/gen/compat/nomad_lite.ts";
 import type { CompatSettings } from "../../model/node/node-config.ts";
 import type { Principal } from "../../security/identity.ts";
 import { inBytes } from "../grpc/register-api.ts";
-import { serve } from "../grpc/streams.ts";
+import { handleStream } from "../grpc/streams.ts";
 import { registerConductor } from "./conductor/grpc.ts";
 import {
   drainNomadNode,
@@ -26,12 +23,9 @@ function registerNomadLite(server: Server, options: CompatOptions): void {
     cancelJob: compatHandler(options, rpc.cancelJob, cancelNomadJob),
     getJobStatus: compatHandler(options, rpc.getJobStatus, getNomadJobStatus),
     listJobs: compatHandler(options, rpc.listJobs, listNomadJobs),
-    streamJobs: (call: ServerWritableStream<Buffer, Uint8Array>) =>
-      serve(options, call, {
-        codec: StreamJobsRequest,
-        open: (caller, request) => streamJobs(compatCall(options, caller), request),
-        serialize: rpc.streamJobs.responseSerialize,
-      }),
+    streamJobs: handleStream(options, rpc.streamJobs, (caller, request) =>
+      streamJobs(compatCall(options, caller), request),
+    ),
     getClusterStatus: compatHandler(options, rpc.getClusterStatus, getClusterStatus),
     getRaftLogEntries: compatHandler(options, rpc.getRaftLogEntries, getRaftLogEntries),
     transferLeadership: compatHandler(options, rpc.transferLeadership, transferLeadership),

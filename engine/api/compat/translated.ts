@@ -39,7 +39,7 @@ export const compatHandler = <Req, Res>(
   handleUnary(options, async (call, caller) => {
     const named = await byToken(options, call.metadata, caller);
     if (!named.ok) return denyCall(call, options, named.error);
-    const request = decode({ decode: rpc.requestDeserialize }, call.request, Infinity);
+    const request = decode(rpc.requestDeserialize, call.request, Infinity);
     if (!request.ok) return request;
     const traceParent = call.metadata.get(TRACE_HEADER)[0]?.toString();
     const answer = await operation(

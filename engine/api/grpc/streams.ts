@@ -22,37 +22,22 @@ type Both = ServerDuplexStream<Buffer, Uint8Array>;
 
 /** Serves an RPC that answers one request with a stream, at the pace of its reader. */
 export const handleStream =
-  <Req, Res>(options: GrpcApiOptions, rpc: ServedRpc<Req, Res>, open: Served<Req, Res>["open"]) =>
-  (call: Outgoing): void =>
-    serve(options, call, {
-      codec: { decode: rpc.requestDeserialize },
-      open,
-      serialize: rpc.responseSerialize,
-    });
-
-type Served<Req, Res> = {
-  readonly codec: Codec<Req>;
-  readonly open: (caller: Reader, request: Req) => AsyncIterable<Result<Res, NlError>>;
-  readonly serialize: (item: Res) => Uint8Array;
-};
-
-/** Sends the items in order, with backpressure. */
-export function serve<Req, Res>(
-  options: GrpcApiOptions,
-  call: Outgoing,
-  served: Served<Req, Res>,
-): void {
-  const opened = open(options, call, served.codec);
-  if (!opened.ok) {
-    fail(call, opened.error);
-    return;
-  }
-  const { caller, request } = opened.value;
-  send(call, served.open(caller, request), served.serialize).catch((bug: unknown) => {
-    fail(call, internalError());
-    options.onBug(bug);
-  });
-}
+  <Req, Res>(
+    options: GrpcApiOptions,
+    rpc: ServedRpc<Req, Res>,
+    items: (caller: Reader, request: Req) => AsyncIterable<Result<Res, NlError>>,
+  ) =>
+  (call: Outgoing): void => {
+    const opened = open(options, call, rpc.requestDeserialize);
+    if (!opened.ok) {
+      fail(call, opened.error);
+      return;
+    }
+    const { caller, request } = opened.value;
+    send(call, items(caller, request), rpc.responseSerialize).catch((bug) =>
+      failOnBug(options, call, bug),
+    );
+  };
 
 async function send<Res>(
   call: Outgoing,
@@ -72,7 +57,7 @@ async function send<Res>(
 export const handleWatch =
   (options: GrpcApiOptions) =>
   (call: Outgoing): void => {
-    const opened = open(options, call, WatchRequest);
+    const opened = open(options, call, WatchRequest.decode);
     if (!opened.ok) {
       fail(call, opened.error);
       return;
@@ -93,10 +78,7 @@ export const handleWatch =
         // The reader may have drained before the session was assigned.
         else if (!call.writableNeedDrain) session.drained();
       },
-      (bug: unknown) => {
-        fail(call, internalError());
-        options.onBug(bug);
-      },
+      (bug) => failOnBug(options, call, bug),
     );
   };
 
@@ -119,9 +101,13 @@ export const handleSubmitStream =
 
 function connect(options: GrpcApiOptions, call: Both, pipe: SubmitPipe): void {
   call.on("data", (bytes: Buffer) => {
-    const request = decode({ decode: readStreamRequest }, bytes, DEFAULT_REQUEST_BYTES);
+    const request = decode(readStreamRequest, bytes, DEFAULT_REQUEST_BYTES);
     if (request.ok) {
-      guard(options, call, () => pipe.receive(request.value));
+      try {
+        pipe.receive(request.value);
+      } catch (bug) {
+        failOnBug(options, call, bug);
+      }
     } else {
       pipe.stop();
       fail(call, request.error);
@@ -132,39 +118,32 @@ function connect(options: GrpcApiOptions, call: Both, pipe: SubmitPipe): void {
   call.on("cancelled", () => pipe.stop());
 }
 
-function guard(options: GrpcApiOptions, call: Both, work: () => void): void {
-  try {
-    work();
-  } catch (bug) {
-    fail(call, internalError());
-    options.onBug(bug);
-  }
-}
-
 /** The caller and the decoded request of a new stream. */
 function open<T>(
   options: GrpcApiOptions,
   call: Outgoing,
-  codec: Codec<T>,
+  read: (bytes: Buffer) => T,
 ): Result<{ readonly caller: Reader; readonly request: T }, NlError> {
   call.on("error", ignoreReset);
   const caller = callerOf(call, options);
   if (!caller.ok) return caller;
-  const request = decode(codec, call.request, OPENING_BYTES_MAX);
+  const request = decode(read, call.request, OPENING_BYTES_MAX);
   if (!request.ok) return request;
   const disconnected = new AbortController();
   call.on("cancelled", () => disconnected.abort());
   return ok({ caller: { ...caller.value, signal: disconnected.signal }, request: request.value });
 }
 
-type Codec<T> = { readonly decode: (bytes: Buffer) => T };
-
-export function decode<T>(codec: Codec<T>, bytes: Buffer, limitBytes: number): Result<T, NlError> {
+export function decode<T>(
+  read: (bytes: Buffer) => T,
+  bytes: Buffer,
+  limitBytes: number,
+): Result<T, NlError> {
   if (bytes.length > limitBytes) {
     return failWith("too_large", `the request exceeds the limit of ${limitBytes} bytes`);
   }
   try {
-    return ok(codec.decode(bytes));
+    return ok(read(bytes));
   } catch (error) {
     return failWith("invalid_argument", `cannot decode the request: ${String(error)}`);
   }
@@ -173,6 +152,11 @@ export function decode<T>(codec: Codec<T>, bytes: Buffer, limitBytes: number): R
 /** grpc-js ends a stream with the status of an emitted error. */
 function fail(call: Outgoing | Both, error: NlError): void {
   if (!call.cancelled) call.emit("error", toGrpcStatus(error));
+}
+
+function failOnBug(options: GrpcApiOptions, call: Outgoing | Both, bug: unknown): void {
+  fail(call, internalError());
+  options.onBug(bug);
 }
 
 /** A client's reset is reported by `cancelled`, so the error event can be ignored. */
