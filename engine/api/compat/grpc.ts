@@ -1,10 +1,21 @@
 import { Server, ServerCredentials } from "@grpc/grpc-js";
+import { MasterServiceService } from "../../../proto/gen/compat/conductor.ts";
 import { SchedulerServiceService } from "../../../proto/gen/compat/nomad_lite.ts";
+import { err } from "../../lib/result.ts";
+import { nlError } from "../../model/error-code.ts";
 import type { CompatSettings } from "../../model/node/node-config.ts";
 import type { Principal } from "../../security/identity.ts";
-import { inBytes } from "../grpc/register-api.ts";
+import { handleUnary, inBytes } from "../grpc/register-api.ts";
 import { handleStream } from "../grpc/streams.ts";
-import { registerConductor } from "./conductor/grpc.ts";
+import { getClusterHealth, listWorkers } from "./conductor/cluster.ts";
+import {
+  cancelConductorJob,
+  getConductorJobStatus,
+  listConductorJobs,
+  listDlq,
+  retryFromDlq,
+  submitConductorJob,
+} from "./conductor/jobs.ts";
 import {
   drainNomadNode,
   getClusterStatus,
@@ -32,6 +43,32 @@ function registerNomadLite(server: Server, options: CompatOptions): void {
     drainNode: compatHandler(options, rpc.drainNode, drainNomadNode),
   });
 }
+
+/** Serves Conductor clients by translating each call into one or more nl calls. */
+function registerConductor(server: Server, options: CompatOptions): void {
+  const rpc = MasterServiceService;
+  const rejectWorkerCall = handleUnary(options, () => Promise.resolve(err(NO_WORKERS)));
+  server.addService(inBytes(rpc), {
+    submitJob: compatHandler(options, rpc.submitJob, submitConductorJob),
+    getJobStatus: compatHandler(options, rpc.getJobStatus, getConductorJobStatus),
+    listJobs: compatHandler(options, rpc.listJobs, listConductorJobs),
+    cancelJob: compatHandler(options, rpc.cancelJob, cancelConductorJob),
+    listDlq: compatHandler(options, rpc.listDlq, listDlq),
+    retryFromDlq: compatHandler(options, rpc.retryFromDlq, retryFromDlq),
+    getClusterHealth: compatHandler(options, rpc.getClusterHealth, getClusterHealth),
+    listWorkers: compatHandler(options, rpc.listWorkers, listWorkers),
+    joinCluster: rejectWorkerCall,
+    registerWorker: rejectWorkerCall,
+    heartbeat: rejectWorkerCall,
+    reportResult: rejectWorkerCall,
+  });
+}
+
+const NO_WORKERS = nlError(
+  "not_served",
+  "Conductor workers cannot join an nl cluster: run nl agent --roles worker instead",
+  "nl help conductor",
+);
 
 /** Registers the compatibility services that the settings enable. */
 export function registerCompat(

@@ -14,19 +14,8 @@ type Chunks = {
   /** Standard error, followed by the reason of a failure. */
   readonly error: string;
 };
-type Both = { readonly output: string; readonly error: string };
 
 /** The job's output so far (the tail, if it is long) and, for a failed job, the reason. */
-export async function readBoth(
-  compatCall: CompatCall,
-  job: Job,
-  tailBytes = OUTPUT_BYTES_MAX,
-): Promise<Both> {
-  const { output, error } = await readOutputBytes(compatCall, job, tailBytes);
-  return { output: output.toString("utf8"), error };
-}
-
-/** The raw standard output. */
 export async function readOutputBytes(
   { api, caller }: CompatCall,
   job: Job,

@@ -17,7 +17,7 @@ import { plainCaller } from "./grpc.ts";
 import { getClusterStatus } from "./nomad-lite/cluster.ts";
 import { jobInfo } from "./nomad-lite/job-info.ts";
 import { cancelNomadJob, submitNomadJob } from "./nomad-lite/jobs.ts";
-import { readBoth } from "./output.ts";
+import { readOutputBytes } from "./output.ts";
 
 export type Bound = { Bindings: Arrival };
 type CompatHandler = (compatCall: CompatCall, context: Context<Bound>) => Promise<Response>;
@@ -97,13 +97,13 @@ async function showJobs(compatCall: CompatCall): Promise<Response> {
   if (!numbers.ok) return problemResponse(numbers.error);
   const jobs = listed.value.jobs.map(async (job) => {
     const info = jobInfo(job, numbers.value);
-    const { output, error } = await readBoth(compatCall, job, OUTPUT_TAIL_BYTES);
+    const { output, error } = await readOutputBytes(compatCall, job, OUTPUT_TAIL_BYTES);
     return {
       id: info.jobId,
       command: info.command,
       status: job.state === "assigned" ? "running" : job.state,
       executed_by: job.startedAt === 0 ? null : info.assignedWorker,
-      output: output || null,
+      output: output.toString() || null,
       error: error || null,
       created_at: new Date(job.submittedAt).toISOString(),
       completed_at: job.finishedAt === 0 ? null : new Date(job.finishedAt).toISOString(),

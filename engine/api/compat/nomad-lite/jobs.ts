@@ -13,7 +13,7 @@ import {
   submissionError,
 } from "../job-calls.ts";
 import { jobIdOf, uuidOf } from "../job-uuid.ts";
-import { readBoth } from "../output.ts";
+import { readOutputBytes } from "../output.ts";
 import { jobInfo } from "./job-info.ts";
 
 const COMMAND_BYTES_MAX = 1_024;
@@ -64,9 +64,11 @@ export const getNomadJobStatus: NomadHandler<"getJobStatus"> = async (
   if (!numbers.ok) return numbers;
   const job = found.value;
   const { command, ...info } = jobInfo(job, numbers.value);
+  const { output, error } = await readOutputBytes(compatCall, job);
   return ok({
     ...info,
-    ...(await readBoth(compatCall, job)),
+    output: output.toString(),
+    error,
     executedBy: job.startedAt === 0 ? 0 : info.assignedWorker,
     exitCode: job.exitCode,
   });
