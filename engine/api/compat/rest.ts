@@ -6,7 +6,7 @@ import { ok, type Result } from "../../lib/result.ts";
 import { ERROR_CODES, type NlError } from "../../model/error-code.ts";
 import type { CompatSettings } from "../../model/node/node-config.ts";
 import { DEADLINE_MILLIS, identify, requestTraceId } from "../http/identify.ts";
-import { readDocument, validate } from "../http/input.ts";
+import { readSpecDocument, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import type { Arrival } from "../http/web-app.ts";
 import type { WebDeps } from "../http/web-deps.ts";
@@ -116,8 +116,8 @@ const BODY_BYTES_MAX = 16 * 1024;
 const SUBMISSION = z.looseObject({ command: z.string(), image: z.string().nullish() });
 
 async function submit(compatCall: CompatCall, { req }: Context<Bound>): Promise<Response> {
-  const document = await readDocument(req.raw, BODY_BYTES_MAX);
-  const submission = document.ok ? validate(SUBMISSION, document.value) : document;
+  const document = await readSpecDocument(req.raw, BODY_BYTES_MAX);
+  const submission = document.ok ? validate(SUBMISSION, document.value.value) : document;
   if (!submission.ok) return errorResponse(submission.error);
   const { command, image } = submission.value;
   const submitted = await submitNomadJob(compatCall, { command, image: image ?? undefined });

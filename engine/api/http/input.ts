@@ -118,15 +118,6 @@ export function queryOf(url: string): Readonly<Record<string, string>> {
   return query;
 }
 
-/** Returns only the values of a document. */
-export async function readDocument(
-  request: Request,
-  maxBytes: number,
-): Promise<Result<unknown, NlError>> {
-  const document = await readSpecDocument(request, maxBytes);
-  return document.ok ? ok(document.value.value) : document;
-}
-
 /** Reads JSON or YAML regardless of Content-Type, because `curl -d` labels everything as a form. */
 export async function readSpecDocument(
   request: Request,

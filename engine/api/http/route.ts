@@ -145,17 +145,14 @@ export function translated<
 >(rpc: Rpc<Req, Res>, row: Translation<Req, Res, Query, Body>): RouteDeclaration {
   const { route, operationId, summary, header, toJson = (response) => response as object } = row;
   const [, path] = route.split(" ");
-  const querySchema = row.query ?? NOTHING;
-  const handle = async (call: Call): Promise<Response> => {
+  // Both type parameters default to `NOTHING`, the schema used when the row has none.
+  const querySchema = row.query ?? (NOTHING as z.ZodObject as Query);
+  const handle = withQuery(querySchema, async (call, query) => {
     const { id, request } = call;
-    const parts = validate(querySchema, queryOf(request.url));
-    if (!parts.ok) return problemResponse(parts.error);
     const body = await readBody(request, row.body);
     if (!body.ok) return problemResponse(body.error);
     const newId = chosenId(call, `${path}/${id}`);
     if (!newId.ok) return problemResponse(newId.error);
-    // Both type parameters default to `NOTHING`, the schema used when the row has none.
-    const query = parts.value as z.output<Query>;
     const fields = body.value.value as z.output<Body>;
     const message =
       row.request?.({ id, newId: newId.value, query, body: fields }) ??
@@ -164,7 +161,7 @@ export function translated<
     if (tooOld !== null) return problemResponse(tooOld);
     const response = await callApi(call, rpc, message);
     return response.ok ? json(toJson(response.value)) : problemResponse(response.error);
-  };
+  });
   return {
     route,
     summary,
@@ -176,6 +173,17 @@ export function translated<
     response: { "application/json": row.response },
   };
 }
+
+/** A `handle` that first validates the query string. */
+export const withQuery =
+  <Query extends z.ZodObject>(
+    schema: Query,
+    handle: (call: Call, query: z.output<Query>) => Promise<Response>,
+  ) =>
+  async (call: Call): Promise<Response> => {
+    const query = validate(schema, queryOf(call.request.url));
+    return query.ok ? handle(call, query.value) : problemResponse(query.error);
+  };
 
 /** A missing body is treated as an empty object. */
 export async function readBody(

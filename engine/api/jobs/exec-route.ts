@@ -8,7 +8,7 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { EMPTY_EXEC_REQUEST } from "../../model/wire/empty-exec-request.ts";
-import { readDocument, validate } from "../http/input.ts";
+import { readSpecDocument, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import { type Call, callApi, json, type RouteDeclaration } from "../http/route.ts";
 
@@ -39,9 +39,9 @@ export const execRoute: RouteDeclaration = {
 };
 
 async function run(call: Call): Promise<Response> {
-  const document = await readDocument(call.request, BODY_BYTES_MAX);
+  const document = await readSpecDocument(call.request, BODY_BYTES_MAX);
   if (!document.ok) return problemResponse(document.error);
-  const wanted = validate(body, document.value);
+  const wanted = validate(body, document.value.value);
   if (!wanted.ok) return problemResponse(wanted.error);
   call.lastsLong();
   const { command, input } = wanted.value;

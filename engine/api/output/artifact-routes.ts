@@ -7,7 +7,7 @@ import { chunksFrom } from "../../platform/artifact-reader.ts";
 import { begin } from "../http/begin.ts";
 import { count, flag, invalid, queryOf, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
-import { type Call, json, type RouteDeclaration } from "../http/route.ts";
+import { type Call, json, type RouteDeclaration, withQuery } from "../http/route.ts";
 import { streamOf } from "../http/stream-of.ts";
 import { collectElements, type Element, findJob, isWholeArray } from "./array-elements.ts";
 import { downloadHeaders } from "./download-headers.ts";
@@ -45,7 +45,7 @@ export const ARTIFACT_ROUTES: readonly RouteDeclaration[] = [
     query: LIST_QUERY,
     summary: "List a job's artifacts",
     response: { "application/json": listing },
-    handle: list,
+    handle: withQuery(LIST_QUERY, list),
   },
   {
     route: "GET /v1/jobs/{id}/artifacts/{path}",
@@ -60,10 +60,10 @@ export const ARTIFACT_ROUTES: readonly RouteDeclaration[] = [
 
 type Artifact = z.output<typeof artifact>;
 
-async function list(call: Call): Promise<Response> {
-  const query = validate(LIST_QUERY, queryOf(call.request.url));
-  if (!query.ok) return problemResponse(query.error);
-  const { attempt, partial } = query.value;
+async function list(
+  call: Call,
+  { attempt, partial }: z.output<typeof LIST_QUERY>,
+): Promise<Response> {
   const job = await findJob(call);
   if (!job.ok) return problemResponse(job.error);
   if (!isWholeArray(job.value)) {

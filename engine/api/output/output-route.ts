@@ -4,9 +4,15 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { begin } from "../http/begin.ts";
-import { count, flag, invalid, queryOf, validate } from "../http/input.ts";
+import { count, flag, invalid } from "../http/input.ts";
 import { problemResponse, toProblem } from "../http/problem.ts";
-import { type Call, callApi, LAST_EVENT_ID, type RouteDeclaration } from "../http/route.ts";
+import {
+  type Call,
+  callApi,
+  LAST_EVENT_ID,
+  type RouteDeclaration,
+  withQuery,
+} from "../http/route.ts";
 import { EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
 import { streamOf } from "../http/stream-of.ts";
 import { withBeats } from "../http/with-beats.ts";
@@ -49,12 +55,10 @@ export const outputRoute: RouteDeclaration = {
           "with data in base64 and, for an array, element; end; or broken with a Problem",
       ),
   },
-  async handle(call) {
-    const query = validate(QUERY, queryOf(call.request.url));
-    if (!query.ok) return problemResponse(query.error);
+  handle: withQuery(QUERY, (call, query) => {
     const isForEvents = call.request.headers.get("accept")?.includes(EVENTS_TYPE) === true;
-    return isForEvents ? events(call, query.value) : bytes(call, query.value);
-  },
+    return isForEvents ? events(call, query) : bytes(call, query);
+  }),
 };
 
 /** A position in a job's output: an attempt, and an offset in it. An array has one per element. */

@@ -3,9 +3,10 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { resultName } from "../../model/artifact-paths.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { NO_RESULT, resultText } from "../../records/result-text.ts";
-import { flag, queryOf, validate } from "../http/input.ts";
+import { flag } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import type { Call, RouteDeclaration } from "../http/route.ts";
+import { withQuery } from "../http/route.ts";
 import { collectElements, findJob, isWholeArray, rejectReader } from "./array-elements.ts";
 import { downloadHeaders } from "./download-headers.ts";
 
@@ -19,17 +20,15 @@ export const resultRoute: RouteDeclaration = {
   query: QUERY,
   summary: "Get a job's result, or the list of the results of an array's elements",
   response: { "application/json": z.unknown().describe("the JSON value that the job wrote") },
-  async handle(call) {
-    const text = await read(call);
+  handle: withQuery(QUERY, async (call, { partial }) => {
+    const text = await read(call, partial);
     if (!text.ok) return problemResponse(text.error);
     const headers = { ...downloadHeaders(`${call.id}.json`), "content-type": "application/json" };
     return new Response(text.value, { headers });
-  },
+  }),
 };
 
-async function read(call: Call): Promise<Result<string, NlError>> {
-  const query = validate(QUERY, queryOf(call.request.url));
-  if (!query.ok) return query;
+async function read(call: Call, partial: boolean): Promise<Result<string, NlError>> {
   const found = await findJob(call);
   if (!found.ok) return found;
   const job = found.value;
@@ -40,7 +39,7 @@ async function read(call: Call): Promise<Result<string, NlError>> {
     return resultText(call.deps.api.readArtifacts(call.caller, request), request);
   };
   if (!isWholeArray(job)) return readOne(job);
-  const all = await collectElements(call, job, { ...query.value, read: readOne });
+  const all = await collectElements(call, job, { partial, read: readOne });
   if (!all.ok) return all;
   return ok(`[${all.value.values.map((text) => text?.trim() ?? "null").join(",")}]\n`);
 }

@@ -30,7 +30,7 @@ import {
 } from "../../records/schedule-schema.ts";
 import { time } from "../../records/schema-parts.ts";
 import { chosenId } from "../http/chosen-id.ts";
-import { count, flag, queryOf, readSpecDocument, since, validate } from "../http/input.ts";
+import { count, flag, readSpecDocument, since } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import {
   type Call,
@@ -42,6 +42,7 @@ import {
   readBody,
   requireLevel,
   translated,
+  withQuery,
 } from "../http/route.ts";
 import { idempotentWrite, type Operation, read, write } from "../operations/declare.ts";
 import { OWNERS, OWNERS_OR_ADMINS, USERS } from "../operations/grants.ts";
@@ -112,7 +113,7 @@ const putRoute: RouteDeclaration = {
     "application/json": scheduleDocument,
   },
   response: { "application/json": put },
-  handle: handlePut,
+  handle: withQuery(putQuery, handlePut),
 };
 
 const runRoute: RouteDeclaration = {
@@ -122,7 +123,7 @@ const runRoute: RouteDeclaration = {
   header: IDEMPOTENCY_KEY,
   body: { "application/json": runBody },
   response: { "application/json": done.extend({ jobIds: z.array(z.string()) }) },
-  handle: handleRun,
+  handle: withQuery(NOTHING, handleRun),
 };
 
 const pauseRoute = (action: "pause" | "resume", summary: string): RouteDeclaration =>
@@ -225,9 +226,7 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
   }),
 ];
 
-async function handlePut(call: Call): Promise<Response> {
-  const query = validate(putQuery, queryOf(call.request.url));
-  if (!query.ok) return problemResponse(query.error);
+async function handlePut(call: Call, query: z.output<typeof putQuery>): Promise<Response> {
   const document = await readSpecDocument(call.request, DOCUMENT_BYTES_MAX);
   if (!document.ok) return problemResponse(document.error);
   const { value, written } = canonicalDocument(document.value);
@@ -238,7 +237,7 @@ async function handlePut(call: Call): Promise<Response> {
   const request = {
     schedule: scheduleToMessage(parsed.value),
     clientLevel: FEATURE_LEVEL,
-    ...query.value,
+    ...query,
   };
   const answer = await callApi(call, SchedulesService.putSchedule, request);
   if (!answer.ok) return problemResponse(answer.error);
@@ -248,8 +247,6 @@ async function handlePut(call: Call): Promise<Response> {
 }
 
 async function handleRun(call: Call): Promise<Response> {
-  const query = validate(NOTHING, queryOf(call.request.url));
-  if (!query.ok) return problemResponse(query.error);
   const values = await valuesInBody(call);
   if (!values.ok) return problemResponse(values.error);
   const level = values.value.previousResult === undefined ? 0 : CARRY_LEVEL;

@@ -2,9 +2,9 @@ import { z } from "zod";
 import { SecretsService } from "../../../proto/gen/nl/v1/secrets.ts";
 import { SECRET_BYTES_MAX } from "../../model/job-spec.ts";
 import { done } from "../../records/cluster-schema.ts";
-import { queryOf, readBytes, validate } from "../http/input.ts";
+import { readBytes } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
-import { type Call, callApi, json, type RouteDeclaration } from "../http/route.ts";
+import { type Call, callApi, json, type RouteDeclaration, withQuery } from "../http/route.ts";
 import { idempotentWrite, type Operation, read, write } from "../operations/declare.ts";
 import { OWNERS_OR_ADMINS } from "../operations/grants.ts";
 import { listSecrets, removeSecret, setSecret } from "./secrets.ts";
@@ -32,7 +32,7 @@ const setRoute: RouteDeclaration = {
   query: setQuery,
   body: { "application/octet-stream": z.string().describe("the raw value") },
   response: { "application/json": done.extend({ existed: z.boolean() }) },
-  handle: set,
+  handle: withQuery(setQuery, set),
 };
 
 export const SECRET_OPERATIONS: readonly Operation[] = [
@@ -56,12 +56,10 @@ export const SECRET_OPERATIONS: readonly Operation[] = [
   }),
 ];
 
-async function set(call: Call): Promise<Response> {
-  const query = validate(setQuery, queryOf(call.request.url));
-  if (!query.ok) return problemResponse(query.error);
+async function set(call: Call, query: z.output<typeof setQuery>): Promise<Response> {
   const value = await readBytes(call.request, SECRET_BYTES_MAX);
   if (!value.ok) return problemResponse(value.error);
-  const names = query.value.users.split(",").filter((name) => name !== "");
+  const names = query.users.split(",").filter((name) => name !== "");
   const request = { name: call.id, value: value.value, users: names };
   const answer = await callApi(call, SecretsService.setSecret, request);
   return answer.ok ? json(answer.value) : problemResponse(answer.error);

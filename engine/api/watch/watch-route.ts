@@ -2,9 +2,9 @@ import { z } from "zod";
 import type { Job } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { jobDetail, jobRecord } from "../../records/job-record.ts";
-import { count, flag, queryOf, validate } from "../http/input.ts";
+import { count, flag } from "../http/input.ts";
 import { problemResponse, toProblem } from "../http/problem.ts";
-import { type Call, LAST_EVENT_ID, type RouteDeclaration } from "../http/route.ts";
+import { type Call, LAST_EVENT_ID, type RouteDeclaration, withQuery } from "../http/route.ts";
 import { EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
 import type { SharedFrame } from "./frames.ts";
 import type { WatchSink } from "./subscriber.ts";
@@ -43,10 +43,7 @@ export const watchRoute: RouteDeclaration = {
           "all state, a new snapshot follows); end with a Problem",
       ),
   },
-  handle: async (call) => {
-    const query = validate(QUERY, queryOf(call.request.url));
-    return query.ok ? watch(call, query.value) : problemResponse(query.error);
-  },
+  handle: withQuery(QUERY, watch),
 };
 
 async function watch(call: Call, query: z.output<typeof QUERY>): Promise<Response> {

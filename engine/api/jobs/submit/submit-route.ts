@@ -2,9 +2,15 @@ import { z } from "zod";
 import { JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { jobDocument } from "../../../documents/published-schemas.ts";
 import { fromFailure, nlError } from "../../../model/error-code.ts";
-import { flag, invalid, queryOf, readText, validate } from "../../http/input.ts";
+import { flag, invalid, readText } from "../../http/input.ts";
 import { problemResponse } from "../../http/problem.ts";
-import { type Call, IDEMPOTENCY_KEY, json, type RouteDeclaration } from "../../http/route.ts";
+import {
+  type Call,
+  IDEMPOTENCY_KEY,
+  json,
+  type RouteDeclaration,
+  withQuery,
+} from "../../http/route.ts";
 import { readSubmission, submitAll } from "./read-submission.ts";
 import { isLines, submitLines } from "./submit-lines.ts";
 
@@ -33,13 +39,10 @@ export const submitRoute: RouteDeclaration = {
       .string()
       .describe("one result per line, in the order of the specs; read them while sending"),
   },
-  async handle(call) {
-    const query = validate(QUERY, queryOf(call.request.url));
-    if (!query.ok) return problemResponse(query.error);
-    const { interactive } = query.value;
+  handle: withQuery(QUERY, async (call, { interactive }) => {
     if (!isLines(call.request)) return submitOne(call, interactive);
     return interactive ? problemResponse(ONE_READS) : submitLines(call);
-  },
+  }),
 };
 
 const ONE_READS = invalid(
