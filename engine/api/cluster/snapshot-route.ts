@@ -6,7 +6,7 @@ import { encodeSnapshotHead } from "../../model/wire/snapshot-head.ts";
 import { begin } from "../http/begin.ts";
 import { problemResponse } from "../http/problem.ts";
 import type { RouteDeclaration } from "../http/route.ts";
-import { streamOf } from "../http/stream-of.ts";
+import { orAbort, streamOf } from "../http/stream-of.ts";
 
 export const snapshotRoute: RouteDeclaration = {
   route: "GET /v1/snapshot",
@@ -30,9 +30,7 @@ async function* fileOf(
   chunks: AsyncIterable<Result<SavedPiece, NlError>>,
 ): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
-    // Abort the connection, so that the client cannot mistake a partial file for a complete one.
-    if (!chunk.ok) throw new Error(chunk.error.message);
-    const { kind } = chunk.value;
+    const { kind } = orAbort(chunk);
     if (kind?.$case === "snapshot") yield encodeSnapshotHead(kind.value);
     if (kind?.$case === "data") yield kind.value;
   }

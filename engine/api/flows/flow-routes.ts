@@ -1,10 +1,12 @@
 import { z } from "zod";
+import type { FlowStep } from "../../../proto/gen/nl/v1/flows.ts";
 import {
   FlowsService,
   type NamedSpec,
   type RerunOptions,
   type SubmitFlowResponse,
 } from "../../../proto/gen/nl/v1/flows.ts";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { canonicalDocument } from "../../documents/canonical-document.ts";
 import type { SpecDocument } from "../../documents/document-error.ts";
@@ -42,7 +44,7 @@ import { documentError, templatesFor } from "../templates/typed-document.ts";
 
 const FLOW_BYTES_MAX = 1024 * 1024;
 
-export const made = z.looseObject({
+const made = z.looseObject({
   id: z.string(),
   jobs: z.array(z.looseObject({ name: z.string(), jobId: z.string() })),
 });
@@ -111,6 +113,15 @@ export const rerunRoute: RouteDeclaration = {
   body: { "application/json": rerunBody },
   response: { "application/json": planned },
   handle: (call) => respond(rerun(call), 200),
+};
+
+export const cancelRoute: RouteDeclaration = {
+  route: "POST /v1/flows/{id}/cancel",
+  alsoCalls: [JobsService.cancelJob],
+  operationId: "cancelFlow",
+  summary: "Cancel a flow's unfinished jobs; its finally steps still run",
+  response: { "application/json": made.describe("the jobs that were still unfinished") },
+  handle: cancel,
 };
 
 type Responding = Promise<Result<object, NlError>>;
@@ -232,3 +243,27 @@ const stepMessages = ({ jobs }: RunDocument): NamedSpec[] =>
   jobs.map(({ name, spec }) => ({ name, spec: specToMessage(spec) }));
 
 const responseRecord = ({ flowId: id, ...rest }: SubmitFlowResponse): object => ({ id, ...rest });
+
+async function cancel(call: Call): Promise<Response> {
+  const found = await callApi(call, FlowsService.getFlow, { flow: call.id, stale: false });
+  if (!found.ok) return problemResponse(found.error);
+  // Cancel in reverse order, or cancelling one job could start its dependents.
+  const steps = found.value.steps.filter(({ job, isFinally }) => job && !isFinally).toReversed();
+  return cancelSteps(call, found.value.flow?.id ?? call.id, steps);
+}
+
+/** Responds with the steps of the run `id` that were still unfinished. */
+export async function cancelSteps(
+  call: Call,
+  id: string,
+  steps: readonly FlowStep[],
+): Promise<Response> {
+  const jobs: object[] = [];
+  for (const { name, job } of steps) {
+    const jobId = job?.id ?? "";
+    const cancelled = await callApi(call, JobsService.cancelJob, { jobId });
+    if (cancelled.ok) jobs.push({ name, jobId });
+    else if (cancelled.error.code !== "already_over") return problemResponse(cancelled.error);
+  }
+  return json({ id, jobs });
+}

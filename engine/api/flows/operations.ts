@@ -1,26 +1,14 @@
 import { z } from "zod";
 import { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
-import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { flowRecord, stepRecord } from "../../records/flow-record.ts";
 import { type FlowDetail, flow, flowWithSteps } from "../../records/flow-schema.ts";
-import { problemResponse } from "../http/problem.ts";
-import { type Call, callApi, json, type RouteDeclaration } from "../http/route.ts";
 import { BATCH_BYTES, idempotentWrite, type Operation, read } from "../operations/declare.ts";
 import { OWNERS, SUBMITTERS, USERS } from "../operations/grants.ts";
-import { made, rerunRoute, submitRoute } from "./flow-routes.ts";
+import { cancelRoute, rerunRoute, submitRoute } from "./flow-routes.ts";
 import { getFlow } from "./flows.ts";
 import { listFlows } from "./list-flows.ts";
 import { rerunFlow } from "./rerun-flow.ts";
 import { submitFlow } from "./submit-flow.ts";
-
-const cancelRoute: RouteDeclaration = {
-  route: "POST /v1/flows/{id}/cancel",
-  alsoCalls: [JobsService.cancelJob],
-  operationId: "cancelFlow",
-  summary: "Cancel a flow's unfinished jobs; its finally steps still run",
-  response: { "application/json": made.describe("the jobs that were still unfinished") },
-  handle: cancel,
-};
 
 export const FLOW_OPERATIONS: readonly Operation[] = [
   idempotentWrite(FlowsService.submitFlow, submitFlow, {
@@ -64,18 +52,3 @@ export const FLOW_OPERATIONS: readonly Operation[] = [
     routes: [rerunRoute],
   }),
 ];
-
-async function cancel(call: Call): Promise<Response> {
-  const found = await callApi(call, FlowsService.getFlow, { flow: call.id, stale: false });
-  if (!found.ok) return problemResponse(found.error);
-  const jobs: object[] = [];
-  // Cancel in reverse order, or cancelling one job could start its dependents.
-  for (const { name, job, isFinally } of found.value.steps.toReversed()) {
-    if (job === undefined || isFinally) continue;
-    const { id: jobId } = job;
-    const cancelled = await callApi(call, JobsService.cancelJob, { jobId });
-    if (cancelled.ok) jobs.push({ name, jobId });
-    else if (cancelled.error.code !== "already_over") return problemResponse(cancelled.error);
-  }
-  return json({ id: found.value.flow?.id ?? call.id, jobs });
-}

@@ -1,3 +1,6 @@
+import type { Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+
 /**
  * A response body that is produced as fast as it is read, with up to `waitingBytes` buffered. A
  * stream of type "direct" would be faster, but would buffer without limit for a slow reader.
@@ -20,4 +23,10 @@ export function streamOf(
     },
     new ByteLengthQueuingStrategy({ highWaterMark: waitingBytes }),
   );
+}
+
+/** Aborts the connection, so that the client cannot mistake a part of a body for all of it. */
+export function orAbort<T>(item: Result<T, NlError>): T {
+  if (!item.ok) throw new Error(item.error.message);
+  return item.value;
 }

@@ -8,7 +8,7 @@ import { begin } from "../http/begin.ts";
 import { count, flag, invalid, queryOf, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import { type Call, json, type RouteDeclaration, withQuery } from "../http/route.ts";
-import { streamOf } from "../http/stream-of.ts";
+import { orAbort, streamOf } from "../http/stream-of.ts";
 import { collectElements, type Element, findJob, isWholeArray } from "./array-elements.ts";
 import { downloadHeaders } from "./download-headers.ts";
 import { storedPath } from "./read-artifacts.ts";
@@ -127,9 +127,8 @@ async function file(call: Call): Promise<Response> {
   call.lastsLong();
   const bytes = async function* (): AsyncGenerator<Uint8Array> {
     for await (const chunk of chunks.value) {
-      // Abort the connection, so that the client cannot mistake a partial file for a complete one.
-      if (!chunk.ok) throw new Error(chunk.error.message);
-      if (chunk.value.data.length > 0) yield asBuffer(chunk.value.data);
+      const { data } = orAbort(chunk);
+      if (data.length > 0) yield asBuffer(data);
     }
   };
   const range = resumeAt && { "content-range": `bytes ${offset}-${sizeBytes - 1}/${sizeBytes}` };

@@ -14,7 +14,7 @@ import {
   withQuery,
 } from "../http/route.ts";
 import { EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
-import { streamOf } from "../http/stream-of.ts";
+import { orAbort, streamOf } from "../http/stream-of.ts";
 import { withBeats } from "../http/with-beats.ts";
 import {
   arrayElements,
@@ -147,12 +147,6 @@ async function bytes(call: Call, query: Query): Promise<Response> {
   };
   const headers = downloadHeaders(`${call.id}.log`);
   return new Response(streamOf(wanted()), { headers });
-}
-
-/** Aborts the connection, so that the client cannot mistake partial output for all of it. */
-function orAbort<T>(item: Result<T, NlError>): T {
-  if (!item.ok) throw new Error(item.error.message);
-  return item.value;
 }
 
 type Sent = {

@@ -1,9 +1,9 @@
 import { z } from "zod";
-import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { type GetRunResponse, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { cleanLine, clip } from "../../lib/clean-text.ts";
 import { nlError } from "../../model/error-code.ts";
 import { flowRecord, stepRecord } from "../../records/flow-record.ts";
+import { cancelSteps } from "../flows/flow-routes.ts";
 import { invalid } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import { type Call, callApi, json, type Route } from "../http/route.ts";
@@ -73,15 +73,7 @@ async function cancelRun({ call, run, forward }: Dated): Promise<Response> {
   const request = { name: call.id, instant };
   const skipped = run.waiting && (await callApi(call, SchedulesService.cancelWaitingRun, request));
   if (skipped?.ok === false) return problemResponse(skipped.error);
-  if (run.hasFlow) return forward(id);
-  const jobs: object[] = [];
-  for (const { name, job } of run.steps) {
-    const jobId = job?.id ?? "";
-    const cancelled = await callApi(call, JobsService.cancelJob, { jobId });
-    if (cancelled.ok) jobs.push({ name, jobId });
-    else if (cancelled.error.code !== "already_over") return problemResponse(cancelled.error);
-  }
-  return json({ id, jobs });
+  return run.hasFlow ? forward(id) : cancelSteps(call, id, run.steps);
 }
 
 function rerunFlow({ call, run, forward }: Dated): ReturnType<Handle> {
