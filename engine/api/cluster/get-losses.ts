@@ -2,13 +2,10 @@ import { ok } from "../../lib/result.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
-import type { Handler } from "../operations/handler.ts";
-import { readView } from "../pipeline/read.ts";
+import { withView } from "../operations/handler.ts";
 
 /** Every user can list the names of schedules, but a reason quotes from the definition. */
-export const getLosses: Handler<"getLosses"> = async (context, caller, { stale }) => {
-  const reading = await readView(context, caller, stale);
-  if (!reading.ok) return reading;
+export const getLosses = withView<"getLosses">(({ context, caller, view }) => {
   const contacts = [...context.digests.contacts()];
   const nodesThat = (matches: (contact: NodeContact) => boolean) =>
     new Set(contacts.filter(([, contact]) => matches(contact)).map(([nodeId]) => nodeId));
@@ -18,8 +15,8 @@ export const getLosses: Handler<"getLosses"> = async (context, caller, { stale }
     unreachable: context.digests.unreachable(),
   });
   const stopped = losses.stopped.map(({ name, reason }) => {
-    const schedule = reading.value.view.records(SCHEDULE).get(name);
+    const schedule = view.records(SCHEDULE).get(name);
     return { name, reason: schedule && maySeeValues(caller, schedule) ? reason : "" };
   });
   return ok({ ...losses, stopped });
-};
+});

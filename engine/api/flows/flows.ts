@@ -30,18 +30,14 @@ import { isOwner } from "../access/as-owner.ts";
 import { jobMessage } from "../jobs/job-message.ts";
 import { maySeeValues, redactJob } from "../jobs/redact-job.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
-import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { readView } from "../pipeline/read.ts";
 import { outOfDateOf } from "../reruns/job-standing.ts";
 import { mergedProgress } from "../reruns/latest-row.ts";
 import { remarksOfFlow } from "../schedules/remark-messages.ts";
 
-export const getFlow: Handler<"getFlow"> = async (context, caller, request) => {
-  const reading = await readView(context, caller, request.stale);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const getFlow = withView<"getFlow">(({ context, caller, view, request }) => {
   const found = findFlowOrTombstone(view, caller, request.flow);
   if (!found.ok) return found;
   const flow = found.value;
@@ -50,7 +46,7 @@ export const getFlow: Handler<"getFlow"> = async (context, caller, request) => {
   const runChanges = changesOfFlow(view, flow);
   const info = infoOf(view, flow, maySeeValues(caller, flow));
   return ok({ flow: { ...info, runChanges }, steps, index: view.appliedIndex });
-};
+});
 
 function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep[] {
   const { view } = context.replica;

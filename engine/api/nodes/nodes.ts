@@ -8,10 +8,10 @@ import { Ledger } from "../../state/resources/ledger.ts";
 import { needsLevel } from "../access/errors.ts";
 import { probeNodes } from "../diagnosis/probe-node.ts";
 import type { Handler } from "../operations/handler.ts";
+import { withView } from "../operations/handler.ts";
 import { type Caller, rejectNode } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { readView } from "../pipeline/read.ts";
 import { nodePools } from "../resources/pool-messages.ts";
 import { nodeMessage } from "./node-message.ts";
 
@@ -20,10 +20,7 @@ const DRAIN_DEADLINE_MILLIS = 3_600_000;
 const DRAIN_DEADLINE_MILLIS_MAX = 30 * 24 * 3_600_000;
 const REASON_LENGTH_MAX = 1_024;
 
-export const listNodes: Handler<"listNodes"> = async (context, caller, request) => {
-  const reading = await readView(context, caller, request.stale);
-  if (!reading.ok) return reading;
-  const { view } = reading.value;
+export const listNodes = withView<"listNodes">(async ({ context, caller, view, request }) => {
   const probed = (request.probe && !context.leadership.leaderNode()) || undefined;
   const probes = probed && (await probeNodes(context, caller));
   const contacts = context.digests.contacts();
@@ -36,7 +33,7 @@ export const listNodes: Handler<"listNodes"> = async (context, caller, request) 
       unreachable: context.describeUnreachable(node),
     }));
   return ok({ nodes, index: view.appliedIndex, probed });
-};
+});
 
 export const drainNode: Handler<"drainNode"> = async (context, caller, request) => {
   const nodeId = permittedNode({ context, caller }, NodesService.drainNode.path, request.nodeId);

@@ -60,12 +60,12 @@ type ViewHandler<Req, Res> = (call: {
   readonly request: Req;
 }) => Result<Res, NlError> | Promise<Result<Res, NlError>>;
 
-/** A handler that starts with a linearizable read: its `view` has all that was acknowledged. */
+/** A handler that starts with a read, which is linearizable unless the request sets `stale`. */
 export function withView<Name extends keyof Rpcs>(
   handle: ViewHandler<RequestOf<Name>, ResponseOf<Name>>,
 ): Handler<Name> {
   return async (context, caller, request) => {
-    const reading = await readView(context, caller, false);
+    const reading = await readView(context, caller, "stale" in request && request.stale === true);
     return reading.ok ? handle({ context, caller, view: reading.value.view, request }) : reading;
   };
 }
