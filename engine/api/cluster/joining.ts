@@ -15,7 +15,7 @@ import {
   mintJoinToken,
 } from "../../security/tokens/join-token.ts";
 import { rejectTokenRole } from "../../security/tokens/token-role.ts";
-import type { NodeRecord, NodeRole } from "../../state/cluster-state.ts";
+import type { NodeRole } from "../../state/cluster-state.ts";
 import type { JoiningNode } from "../../state/command.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { grantCredential } from "../access/credential-grant.ts";
@@ -142,16 +142,17 @@ export const join: Handler<"join"> = async (context, caller, request) => {
     subject: "joining",
   });
   if (!redeemed.ok) return redeemed;
-  const joined = findStore(context, node.value.storeId);
+  const { view } = context.replica;
+  const joined = view.nodes.values().find(({ storeId }) => storeId === request.storeId);
   if (joined === undefined) {
     return failWith("refused", "this node has been removed from the cluster", "join again");
   }
   // The node has already joined. Store ids are not secret, so a second certificate would let
   // another machine impersonate it.
   if (joined.registered) return err(USED_HERE);
-  const { clusterId, clusterName } = context.replica.view;
+  const { clusterId, clusterName } = view;
   const { id: nodeId, peerId } = joined;
-  const servers = serversOf(context.replica.view).map(({ nodeId: id, address }) => ({
+  const servers = serversOf(view).map(({ nodeId: id, address }) => ({
     nodeId: id,
     rpcAddress: address,
   }));
@@ -177,13 +178,6 @@ const USED_HERE = nlError(
   "this join token has already been used",
   "create a new token: nl cluster join",
 );
-
-function findStore(context: ApiContext, storeId: string): NodeRecord | undefined {
-  for (const node of context.replica.view.nodes.values()) {
-    if (node.storeId === storeId) return node;
-  }
-  return undefined;
-}
 
 const STORE_ID = /^[0-9a-z]{16,64}$/;
 const ADDRESS = /^(\[[0-9a-fA-F:]{2,45}\]|[A-Za-z0-9.-]{1,253}):\d{1,5}$/;

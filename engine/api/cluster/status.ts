@@ -31,9 +31,8 @@ const REGISTERED_MILLIS = 10_000;
 const RECENT_EVENTS = 20;
 
 /** Returns this node's local view immediately, even without a leader or with a damaged log. */
-export const getStatus: Handler<"getStatus"> = (context, caller) => {
-  return Promise.resolve(ok(statusMessage(context, caller)));
-};
+export const getStatus: Handler<"getStatus"> = async (context, caller) =>
+  ok(statusMessage(context, caller));
 
 /**
  * Runs on the leader. Other servers call it once a second and measure the staleness of their own

@@ -46,9 +46,6 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
     span.from < until && span.to >= since && (nodeId === "" || span.nodeId === nodeId);
   const foldedInto = ({ links }: Job): JobId | "" => (request.foldArrays && links?.array) || "";
   const arrays = new Map<JobId, ArrayRow>();
-  const rowFor = (array: JobId): ArrayRow => {
-    return arrays.getOrInsertComputed(array, () => new ArrayRow());
-  };
   // A job of any age may have run in the period, so the scan cannot stop early.
   yield* scanJobs(view, (job) => {
     if (!overlaps(job, request) || isArray(job) || (name !== "" && !fits(jobName(job))))
@@ -59,7 +56,7 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
     total.add(job, spans);
     const array = foldedInto(job);
     if (array === "") longest.add(job, millisWithin(request, spans));
-    else rowFor(array).add(job, spans, now);
+    else arrays.getOrInsertComputed(array, () => new ArrayRow()).add(job, spans, now);
     return true;
   });
   yield* mapInSlices(

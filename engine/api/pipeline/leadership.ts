@@ -50,12 +50,8 @@ export class Leadership {
     const nodes = this.#replica.view.nodes;
     const known = this.#leaderNode && nodes.get(this.#leaderNode.id);
     if (known?.peerId === this.#leader) return known;
-    for (const node of nodes.values()) {
-      if (node.peerId !== this.#leader) continue;
-      this.#leaderNode = node;
-      return node;
-    }
-    return undefined;
+    this.#leaderNode = nodes.values().find(({ peerId }) => peerId === this.#leader);
+    return this.#leaderNode;
   }
 
   route(): LeaderRoute {

@@ -1,3 +1,4 @@
+import { addCount } from "../../lib/add-count.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { isPersonalCaller } from "../../security/personal-binding.ts";
@@ -33,14 +34,11 @@ export class UserGate {
         RETRY_MILLIS,
       );
     }
-    this.#open.set(user, open + 1);
+    addCount(this.#open, user, 1);
     let isInside = true;
     return ok(() => {
-      if (!isInside) return;
+      if (isInside) addCount(this.#open, user, -1);
       isInside = false;
-      const left = (this.#open.get(user) ?? 1) - 1;
-      if (left === 0) this.#open.delete(user);
-      else this.#open.set(user, left);
     });
   }
 

@@ -3,10 +3,9 @@ import type {
   TemplateParameter,
 } from "../../../proto/gen/nl/v1/templates.ts";
 import type { Parameter } from "../../documents/templates/template.ts";
+import { isMapping } from "../../lib/is-mapping.ts";
 import { REDACTED } from "../../model/redacted.ts";
 import { hideAddress } from "../jobs/job-message.ts";
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /**
  * Hides what `specWithoutSecrets` hides of a job, and the defaults of parameters, which become
@@ -67,7 +66,7 @@ const HIDE = new Map<string, (value: unknown) => unknown>([
 
 /** Anything but a mapping is hidden whole. */
 function mapFields(fields: unknown, change: (name: string, value: unknown) => unknown): unknown {
-  if (typeof fields !== "object" || fields === null || Array.isArray(fields)) return REDACTED;
-  const entries = Object.entries(fields as Fields);
+  if (!isMapping(fields)) return REDACTED;
+  const entries = Object.entries(fields);
   return Object.fromEntries(entries.map(([name, value]) => [name, change(name, value)]));
 }

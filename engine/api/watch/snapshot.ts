@@ -52,12 +52,8 @@ export class SnapshotWalk {
       done: false,
       totalJobs: this.#total,
     };
-    for (
-      let remaining = FRAME_ROWS_MAX;
-      remaining > 0 && this.#sentNodes < this.#nodes.length;
-      remaining--
-    ) {
-      const row = nodeRow(source, this.#nodes[this.#sentNodes] as NodeId);
+    for (const nodeId of this.#nodes.slice(this.#sentNodes, this.#sentNodes + FRAME_ROWS_MAX)) {
+      const row = nodeRow(source, nodeId);
       if (row !== undefined) value.nodes.push(row);
       this.#sentNodes += 1;
     }
@@ -103,7 +99,7 @@ function chooseJobs(
     choose(job);
   }
   const full = chosen.size + limit;
-  for (const job of newestFinished(view)) {
+  for (const job of Iterator.from(view.newestFirst()).take(SCAN_MAX).filter(isJobFinished)) {
     if (chosen.size >= full) break;
     choose(job);
   }
@@ -115,15 +111,6 @@ function* unfinished(view: ClusterView): Iterable<Job | undefined> {
     for (const attempt of view.liveAttempts(nodeId)) yield view.jobs.get(attempt.jobId);
   }
   yield* view.pending();
-}
-
-function* newestFinished(view: ClusterView): Iterable<Job> {
-  let scanned = 0;
-  for (const job of view.newestFirst()) {
-    if (scanned === SCAN_MAX) return;
-    scanned += 1;
-    if (isJobFinished(job)) yield job;
-  }
 }
 
 /** The newest element of each index. If there are too many, failed and unfinished ones are kept. */

@@ -1,4 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
+import { addToSet, removeFromSet } from "../../lib/set-map.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId, NodeId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
@@ -205,10 +206,7 @@ export class WatchHub {
       const subscribers = new Set<Subscriber>();
       group = { filter, subscribers, window: new PendingChanges(), isFlushDue: false };
       this.#groups.set(key, group);
-      if (filter.jobId !== null) {
-        const groups = this.#byJob.get(filter.jobId) ?? new Set();
-        this.#byJob.set(filter.jobId, groups.add(group));
-      }
+      if (filter.jobId !== null) addToSet(this.#byJob, filter.jobId, group);
     }
     // What the group has gathered so far is in the snapshot, or among the changes since.
     this.#flush(group);
@@ -224,10 +222,7 @@ export class WatchHub {
     if (this.#count === 0) this.#cancelBeat?.();
     if (group.subscribers.size > 0) return;
     for (const [key, value] of this.#groups) if (value === group) this.#groups.delete(key);
-    const { jobId } = group.filter;
-    const groups = jobId === null ? undefined : this.#byJob.get(jobId);
-    groups?.delete(group);
-    if (jobId !== null && groups?.size === 0) this.#byJob.delete(jobId);
+    if (group.filter.jobId !== null) removeFromSet(this.#byJob, group.filter.jobId, group);
   }
 
   #scheduleBeat(check = 1): void {

@@ -4,6 +4,7 @@ import type { UnixMillis } from "../../../model/ids.ts";
 import { pickTriggers } from "../../../model/triggers/triggers.ts";
 import { unenforcedMemory } from "../../../scheduler/unenforced-memory.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
+import { unfinishedTimes } from "../../../state/retention/last-runs.ts";
 import { definitionVersion } from "../../../state/runs/definition-version.ts";
 import { BACKFILL } from "../../../state/schedules/backfill.ts";
 import { allHeirs, outdatedHeirs } from "../../../state/schedules/needs-graph.ts";
@@ -163,11 +164,10 @@ function leftRunning({ view, before, after }: Edit): readonly RunEffect[] {
   return how ? effectOn(unfinishedRuns(view, before), "running", `will keep running ${how}`) : [];
 }
 
-function unfinishedRuns(view: ClusterView, of: Schedule) {
-  const jobIds = [...view.scheduledJobs(of).unfinished];
-  const times = new Set(jobIds.flatMap((jobId) => view.jobs.get(jobId)?.scheduled?.at ?? []));
-  return { of, instants: [...times] };
-}
+const unfinishedRuns = (view: ClusterView, of: Schedule) => ({
+  of,
+  instants: [...unfinishedTimes(view, of)],
+});
 
 const staysPaused = ({ id }: Schedule): RunEffect => ({
   kind: "paused",
