@@ -98,11 +98,10 @@ export const removeMember: Handler<"removeMember"> = async (context, caller, req
   try {
     const rejection = await rejectionOnceHeard(context, node);
     if (rejection !== null) return err(rejection);
-    const left = await proposeOne(context, caller, {
+    return await proposeOne(context, caller, {
       body: { kind: "leave-node", nodeId: node.id, deadlineMillis },
       subject: `removing node ${node.id}`,
     });
-    return left.ok ? ok({ index: left.value.index }) : left;
   } finally {
     finish();
   }

@@ -5,6 +5,7 @@ import type { StorageError } from "../../platform/log-store.ts";
 import type { HeldSnapshot, HoldFailure } from "../../replica/snapshots/snapshot-holds.ts";
 import type { Caller, Reader } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
+import { raftStopped } from "../pipeline/errors.ts";
 import { readView } from "../pipeline/read.ts";
 
 const CHUNK_BYTES = 256 * 1024;
@@ -68,9 +69,7 @@ export function headOf({ snapshot }: HeldSnapshot) {
 }
 
 function notMade(failure: HoldFailure): NlError {
-  if (failure.kind === "stopped") {
-    return nlError("unreachable", "Raft has stopped on this node", "try another node");
-  }
+  if (failure.kind === "stopped") return raftStopped();
   const code = failure.kind === "full" ? "low_disk" : "refused";
   return nlError(code, `cannot create a snapshot: ${failure.detail}`, "try another node");
 }

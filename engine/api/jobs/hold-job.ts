@@ -70,10 +70,9 @@ export const dropDeadLetters = withView<"dropDeadLetters">(
       if (rejection !== null) return err(rejection);
       jobIds.push(found.value.id);
     }
-    const dropped = await proposeOne(context, caller, {
+    return proposeOne(context, caller, {
       body: { kind: "drop-dead-letters", jobIds },
       subject: "updating the dead-letter queue",
     });
-    return dropped.ok ? ok({ index: dropped.value.index }) : dropped;
   },
 );

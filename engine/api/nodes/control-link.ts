@@ -48,17 +48,18 @@ export function createControlLink(call: CallServer): ControlLink {
     },
     report: (reports, done) => {
       const request = report.requestSerialize({ reports: reports.map(reportToWire) });
-      answer(call(report.path, request), done, (bytes) => {
-        return report.responseDeserialize(bytes).index as Index;
-      });
+      answer(
+        call(report.path, request),
+        done,
+        (bytes) => report.responseDeserialize(bytes).index as Index,
+      );
     },
     register: (node, done) => {
+      const request = register.requestSerialize(registerToWire(node));
       answer(
-        call(register.path, register.requestSerialize(registerToWire(node))),
+        call(register.path, request),
         done,
-        (bytes) => {
-          return register.responseDeserialize(bytes).index as Index;
-        },
+        (bytes) => register.responseDeserialize(bytes).index as Index,
       );
     },
   };

@@ -12,7 +12,7 @@ import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
 /** Runs on the leader. A node may send heartbeats only for itself. */
-export const heartbeat: Handler<"heartbeat"> = (context, caller, request) => {
+export const heartbeat: Handler<"heartbeat"> = async (context, caller, request) => {
   if (!isSelf(caller, request.nodeId)) return rejectOther(caller);
   const { stateIndex, stateHash, ...fields } = request;
   const beat: Heartbeat = {
@@ -28,10 +28,10 @@ export const heartbeat: Handler<"heartbeat"> = (context, caller, request) => {
   );
 };
 
-export const report: Handler<"report"> = (context, caller, request) => {
+export const report: Handler<"report"> = async (context, caller, request) => {
   if (!request.reports.every((one) => isSelf(caller, one.nodeId))) return rejectOther(caller);
   const reports = readWire(() => request.reports.map(reportFromWire));
-  if (!reports.ok) return Promise.resolve(reports);
+  if (!reports.ok) return reports;
   return new Promise((resolve) =>
     context.duties.report(reports.value, (done) =>
       resolve(done.ok ? ok({ index: done.value }) : done),
@@ -39,14 +39,14 @@ export const report: Handler<"report"> = (context, caller, request) => {
   );
 };
 
-export const register: Handler<"register"> = (context, caller, request) => {
+export const register: Handler<"register"> = async (context, caller, request) => {
   if (!isSelf(caller, request.nodeId)) return rejectOther(caller);
   const labels = isPersonalCaller(caller.principal) ? provenLabels(request.labels) : request.labels;
   const node = readWire(() => registerFromWire({ ...request, labels }));
-  if (!node.ok) return Promise.resolve(node);
+  if (!node.ok) return node;
   if (isPersonalCaller(caller.principal) && !isPlausible(node.value)) {
     const sentence = `node ${request.nodeId} has too many labels, or invalid ones`;
-    return Promise.resolve(failWith("refused", sentence, "remove labels, and start it again"));
+    return failWith("refused", sentence, "remove labels, and start it again");
   }
   if (!mayHaveRoles(context, node.value)) return rejectServer(node.value.nodeId);
   return new Promise((resolve) =>
@@ -70,13 +70,11 @@ function mayHaveRoles({ replica }: ApiContext, { nodeId, roles }: RegisterNode):
   return replica.view.nodes.get(nodeId)?.roles.includes("server") ?? false;
 }
 
-const rejectServer = (nodeId: NodeId): Promise<Result<never, NlError>> =>
-  Promise.resolve(
-    failWith(
-      "forbidden",
-      `node ${nodeId} is not a server of this cluster`,
-      "add a server with nl cluster join",
-    ),
+const rejectServer = (nodeId: NodeId): Result<never, NlError> =>
+  failWith(
+    "forbidden",
+    `node ${nodeId} is not a server of this cluster`,
+    "add a server with nl cluster join",
   );
 
 /** The codec throws on an unknown enum value, which here means a node of another version. */
@@ -95,11 +93,9 @@ export function readWire<T>(read: () => T): Result<T, NlError> {
 export const isSelf = (caller: Caller, nodeId: string): boolean =>
   caller.principal.kind === "node" && caller.principal.nodeId === nodeId;
 
-export const rejectOther = (caller: Caller): Promise<Result<never, NlError>> =>
-  Promise.resolve(
-    failWith(
-      "forbidden",
-      `${authorOf(caller.principal)} cannot act on behalf of another node`,
-      "each node must use the certificate that was issued for it",
-    ),
+export const rejectOther = (caller: Caller): Result<never, NlError> =>
+  failWith(
+    "forbidden",
+    `${authorOf(caller.principal)} cannot act on behalf of another node`,
+    "each node must use the certificate that was issued for it",
   );

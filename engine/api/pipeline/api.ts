@@ -210,8 +210,8 @@ function operations(
     const early = authorize(context, original, path);
     const admitted = early.ok ? early : await admitAfterAll(context, original, path);
     if (!admitted.ok) return admitted;
-    const rejection = rejectCall(path, method, request.length);
-    if (method === undefined || rejection !== null) return err(rejection ?? unknownMethod(path));
+    if (method === undefined) return err(unknownMethod(path));
+    if (request.length > method.limitBytes) return err(tooLarge(request.length, method));
     const caller = admitted.value;
     const answering = { context, longLived, original, personalCalls, unlisted };
     return answered(answering, method, { caller, request });
@@ -358,15 +358,12 @@ const noted = (method: Method): Method => ({
   },
 });
 
-function rejectCall(path: string, method: Method | undefined, bytes: number): NlError | null {
-  if (method === undefined) return unknownMethod(path);
-  if (bytes <= method.limitBytes) return null;
-  return nlError(
+const tooLarge = (bytes: number, { limitBytes }: Method): NlError =>
+  nlError(
     "too_large",
-    `the request has ${bytes} bytes; the limit for this call is ${method.limitBytes}`,
+    `the request has ${bytes} bytes; the limit for this call is ${limitBytes}`,
     "send a smaller request",
   );
-}
 
 const unknownMethod = (path: string): NlError =>
   nlError("invalid_argument", `unknown method ${path.slice(0, 100)}`, "see proto/nl/v1");

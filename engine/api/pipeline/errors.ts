@@ -18,6 +18,9 @@ export const noLeader = (): NlError =>
 export const draining = (nodeId: string): NlError =>
   nlError("draining", `node ${nodeId} is stopping`, "try another node", RETRY_SOON_MILLIS);
 
+export const raftStopped = (): NlError =>
+  nlError("unreachable", "Raft has stopped on this node", "try another node");
+
 export const catchingUp = (nodeId: string): NlError =>
   nlError(
     "unreachable",
@@ -87,7 +90,7 @@ export function proposeError(failure: Unproposed, subject: string): NlError {
     case "indefinite":
       return indefinite(subject);
     case "stopped":
-      return nlError("unreachable", "Raft has stopped on this node", "try another node");
+      return raftStopped();
     default:
       return unreachable(failure);
   }

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
+import type { NlError } from "../../model/error-code.ts";
 import { UNKNOWN_AGE_MILLIS } from "../../model/unknown-age.ts";
 import { within } from "../../platform/within.ts";
 import { outranks } from "../../security/identity.ts";
@@ -7,7 +7,7 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import { authorizeCaller } from "./authorize-caller.ts";
 import type { Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
-import { catchingUp, noLeader } from "./errors.ts";
+import { catchingUp, noLeader, raftStopped } from "./errors.ts";
 
 /** How long a call waits for a leader before it fails. */
 export const LEADER_WAIT_MILLIS = 2_000;
@@ -49,7 +49,7 @@ export async function readView(
       const rejection = rejectOutdated(context, caller);
       return rejection === null ? ok({ view: replica.view, ageMillis: 0 }) : err(rejection);
     }
-    if (failure === "stopped") return err(stoppedHere());
+    if (failure === "stopped") return err(raftStopped());
     const left = giveUpAt - clock.monotonicMillis();
     if (left <= 0) return err(noLeaderAt(context));
     await context.leadership.changed(version, Math.min(left, LEADER_POLL_MILLIS));
@@ -96,6 +96,3 @@ export function barrier(
     });
   });
 }
-
-const stoppedHere = (): NlError =>
-  nlError("unreachable", "Raft has stopped on this node", "try another node");

@@ -34,11 +34,10 @@ export const removeSchedule: Handler<"removeSchedule"> = async (context, caller,
   // A cluster at a lower feature level has no schedules and does not know the command.
   if (!context.replica.view.records(SCHEDULE).has(name)) return err(unknownSchedule(name));
   const mayChangeAny = actorOf(caller, SchedulesService.removeSchedule.path).anyOwner;
-  const removed = await proposeOne(context, caller, {
+  return proposeOne(context, caller, {
     body: { kind: "remove-schedule", name, mayChangeAny },
     subject: `removing schedule ${name}`,
   });
-  return removed.ok ? ok({ index: removed.value.index }) : removed;
 };
 
 export const pauseSchedule: Handler<"pauseSchedule"> = async (

@@ -6,8 +6,8 @@ import type {
   ReadUsageResponse,
   TaskUsage,
 } from "../../../proto/gen/nl/v1/usage.ts";
-import { ok, orNull, type Result } from "../../lib/result.ts";
-import type { NlError } from "../../model/error-code.ts";
+import type { Ok } from "../../lib/result.ts";
+import { ok, orNull } from "../../lib/result.ts";
 import { formatPrincipal } from "../../security/identity.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
@@ -64,7 +64,7 @@ export class LiveUsage {
   /** A node of an older version rejects the call, which also leaves its usage unknown. */
   async #query(node: NodeRecord): Promise<ReadUsageResponse> {
     const { nodeId, leaderLink } = this.#deps;
-    if (node.id === nodeId) return localUsage(this.#deps);
+    if (node.id === nodeId) return (await readLocalUsage(this.#deps)).value;
     if (!node.registered || node.liveness === "lost") return UNKNOWN;
     const { path, requestSerialize } = NodesService.readLocalUsage;
     const call = {
@@ -82,13 +82,11 @@ export class LiveUsage {
   }
 }
 
-export const readLocalUsage = async (
+export async function readLocalUsage(
   deps: Pick<Deps, "readLocalUsage">,
-): Promise<Result<ReadUsageResponse, NlError>> => ok(await localUsage(deps));
-
-async function localUsage(deps: Pick<Deps, "readLocalUsage">): Promise<ReadUsageResponse> {
+): Promise<Ok<ReadUsageResponse>> {
   const local = await deps.readLocalUsage();
-  return { ...local, tasks: [...local.tasks] };
+  return ok({ ...local, tasks: [...local.tasks] });
 }
 
 /** An invalid response from a worker node must not stop a server. */
