@@ -5,7 +5,7 @@ import type { ForwardedCall } from "../../platform/leader-link.ts";
 import type { Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 import { indefinite } from "./errors.ts";
-import { forwardedAs } from "./forwarded-as.ts";
+import { forwardedAs } from "./forwarded.ts";
 import type { LeaderRoute } from "./leadership.ts";
 import type { Method } from "./method.ts";
 import { LEADER_POLL_MILLIS, LEADER_WAIT_MILLIS, noLeaderAt } from "./read.ts";

@@ -6,7 +6,7 @@ import type { NodeRecord } from "../../state/cluster-state.ts";
 import { unknownNode } from "../../state/nodes/rejection.ts";
 import type { Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
-import { forwardedAs } from "./forwarded-as.ts";
+import { forwardedAs } from "./forwarded.ts";
 
 type NodeCall<Req, Res> = { readonly rpc: Rpc<Req, Res>; readonly request: Req };
 

@@ -3,9 +3,33 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { ok, orNull, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { parsePrincipal } from "../../security/identity.ts";
-import { parseMaxRole, parsePresented } from "../../security/presented-credential.ts";
+import type { ForwardedCall } from "../../platform/leader-link.ts";
+import { formatPrincipal, parsePrincipal } from "../../security/identity.ts";
+import {
+  formatPresented,
+  parseMaxRole,
+  parsePresented,
+} from "../../security/presented-credential.ts";
 import type { Caller } from "./caller.ts";
+
+/** The caller as presented to this node. The target node authorizes them from its own state. */
+export function forwardedAs({
+  principal,
+  credential,
+}: Caller): Pick<ForwardedCall, "principal" | "credential"> {
+  if (principal.kind === "node" || credential === null) {
+    return { principal: formatPrincipal(principal), credential: null };
+  }
+  return {
+    principal: formatPrincipal({ ...principal, role: credential.role }),
+    credential: {
+      text: formatPresented(credential),
+      until: credential.expiresAt,
+      endsWith: credential.endsWith ?? "",
+      maxRole: credential.maxRole,
+    },
+  };
+}
 
 /** Runs a forwarded call as its original principal. It is authorized again, but not forwarded. */
 export async function answerForwarded(

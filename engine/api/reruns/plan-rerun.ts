@@ -2,7 +2,7 @@ import type { PlannedStep } from "../../../proto/gen/nl/v1/flows.ts";
 import type { Remainder } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { PIPELINES_LEVEL, SUCCESS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { lacksItems, OLDER_ITEMS_REASON } from "../../model/job-fields/items-from.ts";
 import type { Dependency } from "../../model/job-spec.ts";
@@ -18,15 +18,16 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { oldApprovalAt } from "../../state/lineage/approvals.ts";
 import { rerunDependencies } from "../../state/lineage/dependency-runs.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
-import { continuedFlows } from "../../state/lineage/flow-chain.ts";
+import { continuedFlows, lastFlow } from "../../state/lineage/flow-chain.ts";
 import { flowOutcome, isInProgress } from "../../state/lineage/flow-outcome.ts";
 import { remainingSteps } from "../../state/lineage/remaining-steps.ts";
 import { changesOfFlow } from "../../state/lineage/run-changes.ts";
 import { rejectSecondRerun } from "../../state/lineage/second-rerun.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { canStoreResult } from "../../state/runs/carry.ts";
-import { runAt } from "../../state/runs/read-runs.ts";
+import { runAt, runForJob } from "../../state/runs/read-runs.ts";
 import { historyKey } from "../../state/runs/run-history.ts";
+import { hasDoneWork } from "../../state/runs/run-state.ts";
 import type { FlowRun } from "../../state/schedules/schedule-link.ts";
 import { needsSuccess } from "../approvals/missing-approval.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
@@ -53,7 +54,6 @@ import {
   unmetCondition,
 } from "./rerun-errors.ts";
 import { rerunJobs, unmetOutside } from "./rerun-jobs.ts";
-import { standingFlow } from "./standing-flow.ts";
 import { stepChanges } from "./step-changes.ts";
 
 export type RerunRequest = StepSelection & {
@@ -393,6 +393,15 @@ function caveat(step: WantedStep, { definition }: RerunRequest): string {
   return definition !== null && earlier.settled.job === undefined
     ? "deleted, so changes are not detected"
     : "";
+}
+
+/** The newest flow of a run, unless that had nothing to do, so that an earlier success stands. */
+function standingFlow(view: ClusterView, flow: Flow): Flow {
+  const last = lastFlow(view, flow);
+  const [job] = last.jobs.flatMap(({ jobId }) => view.jobs.get(jobId) ?? []);
+  const run = job && view.featureLevel >= SUCCESS_LEVEL ? runForJob(view, job) : undefined;
+  if (!hasDoneWork(run) || run?.flowId === last.id) return last;
+  return continuedFlows(view, last).find(({ id }) => id === run?.flowId) ?? last;
 }
 
 /** The specs of a partial rerun may cover only part of an array. */

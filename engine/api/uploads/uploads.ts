@@ -21,7 +21,7 @@ import { membersAfter } from "../cluster/members-after.ts";
 import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { forwardedAs } from "../pipeline/forwarded-as.ts";
+import { forwardedAs } from "../pipeline/forwarded.ts";
 import { hasLimits } from "../quotas/record-limits.ts";
 
 /** A chunk that was passed to this server and to one other. */

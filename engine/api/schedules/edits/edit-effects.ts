@@ -18,8 +18,12 @@ import { outcomeEffects } from "./outcome-effects.ts";
 import { ownerEffects } from "./owner-effects.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 import { type Effects, timeEffects, timesOfRemoval } from "./time-effects.ts";
-import { strandedRun, strandedRunOfRemoved, unplaceableJobs } from "./unplaceable-jobs.ts";
-import { unusableMachines } from "./unusable-machines.ts";
+import {
+  strandedRun,
+  strandedRunOfRemoved,
+  unplaceableJobs,
+  unusableMachines,
+} from "./unplaceable-jobs.ts";
 import { waitingEffects } from "./waiting-effects.ts";
 
 type Request = {

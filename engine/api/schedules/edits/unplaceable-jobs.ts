@@ -1,7 +1,9 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { warningTexts } from "../../../documents/warnings.ts";
+import { machineName } from "../../../model/here.ts";
 import { missingWorker } from "../../../scheduler/missing-worker.ts";
 import { strandedJobs, strandedText } from "../../../scheduler/stranded-jobs.ts";
+import type { IdleNodes } from "../../../scheduler/unmet-demands.ts";
 import { idleNodes } from "../../../scheduler/unmet-demands.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { workersOf } from "../../../state/nodes/personal-workers.ts";
@@ -40,6 +42,35 @@ export function unplaceableJobs(
       claim,
     }));
   });
+}
+
+/** The listed machines that could not run a job. Otherwise only a failover would reveal them. */
+export function unusableMachines(
+  view: ClusterView,
+  { name: schedule, order }: PutSchedule,
+  principal: string,
+): readonly RunEffect[] {
+  const known = new Map<string, IdleNodes>();
+  const sentences = order.jobs.flatMap(({ spec }) => {
+    const demand = readDemand(spec, principal);
+    return (demand.requirements.machines?.names ?? []).flatMap((machine) => {
+      const nodes = known.getOrInsertComputed(machine, () =>
+        idleNodes(view, ({ labels }) => machineName(labels) === machine),
+      );
+      if (nodes.suitableFor(demand).length > 0) return [];
+      const reason = nodes.unmet(demand) || "no node for your jobs has that host name";
+      return `schedule ${schedule} cannot run on ${machine}: ${reason}; see nl help machines`;
+    });
+  });
+  const warnings = [...new Set(sentences)].map(
+    (sentence) => ({ name: "no-failover", sentence }) as const,
+  );
+  return warningTexts(warnings, order).map((message) => ({
+    kind: "machine",
+    schedule,
+    instants: [],
+    message,
+  }));
 }
 
 export function strandedRun({ view, after }: Pick<Edit, "view" | "after">): readonly RunEffect[] {
