@@ -28,7 +28,7 @@ const sources = [...new Bun.Glob("{cmd,engine,tui}/**/*.{ts,tsx}").scanSync(root
 const EXPRESSION = /\s*(\d+\b|[A-Z][A-Z\d_]*\b(?![.(])(?: \+ \d+)?)/;
 /** What precedes the level of a row, a constant, a stored field, or a gate of the API or client. */
 const DECLARES =
-  /\b(?:level|belowLevel):|_LEVEL =|\b(?:later|omittable)(?:<.*>)?\(|\brequireLevel\(\w+,/;
+  /\b(?:level|belowLevel):|_LEVEL =|\b(?:later|omittable)(?:<.*>)?\(|\b(?:requireLevel|atLevel)\(\w+,/;
 const COMPARES = /[lL]evel (?:[<>]=?|[!=]==)/;
 const NAMES_PROTOCOL = /_SINCE =|\b[pP]rotocol (?:[<>]=?|[!=]==)/;
 const VERSIONS = /(?<=[fF]eature )level (\d+) and task host protocol (\d+)/;

@@ -4,14 +4,13 @@ import {
   type SubmitFlowRequest,
 } from "../../../proto/gen/nl/v1/flows.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
-import { err } from "../../lib/result.ts";
 import { CURRENT_JOB_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import { rerunLevel } from "../../model/wire/rerun-level.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
-import { levelOfJobs, requireLevel } from "./require-level.ts";
+import { atLevel, levelOfJobs } from "./require-level.ts";
 
 export type FlowCalls = ReturnType<typeof flowCalls>;
 
@@ -50,9 +49,7 @@ export const flowCalls = (calls: UnaryCalls) => ({
     readonly current?: boolean | undefined;
   }) => {
     // An older server would ignore the field, and run the earlier definition.
-    const tooOld = await requireLevel(calls, request.current ? CURRENT_JOB_LEVEL : 0);
-    if (tooOld !== null) return err(tooOld);
-    return calls.call(
+    return atLevel(calls, request.current ? CURRENT_JOB_LEVEL : 0)(
       JobsService.rerunJob,
       { ...request, spec: spec === null ? undefined : defaultedSpecMessage(spec) },
       { isOneOfMany: true },
@@ -70,9 +67,7 @@ export const flowCalls = (calls: UnaryCalls) => ({
   }) => {
     const { description, scheduled, onlyStep } = request;
     const level = description || scheduled || onlyStep ? V1_LEVEL : levelOfJobs(jobs);
-    const tooOld = await requireLevel(calls, level);
-    if (tooOld !== null) return err(tooOld);
-    return calls.call(FlowsService.submitFlow, { ...request, jobs: stepMessages(jobs) });
+    return atLevel(calls, level)(FlowsService.submitFlow, { ...request, jobs: stepMessages(jobs) });
   },
   listFlows: (name: string, cursor?: string) =>
     calls.call(FlowsService.listFlows, { name, cursor, stale: false }),
@@ -83,9 +78,8 @@ export const flowCalls = (calls: UnaryCalls) => ({
     const { fromSteps = [], onlyStep = "", jobs = [], current = false, dryRun = false } = rest;
     const steps = { fromSteps: [...fromSteps], onlyStep, jobs: stepMessages(jobs) };
     const options = { ...steps, description: rest.description, current, dryRun };
-    const tooOld = await requireLevel(calls, rerunLevel(options));
-    if (tooOld !== null) return err(tooOld);
-    return calls.call(FlowsService.rerunFlow, { flow, newFlowId, onlyFailed, options });
+    const request = { flow, newFlowId, onlyFailed, options };
+    return atLevel(calls, rerunLevel(options))(FlowsService.rerunFlow, request);
   },
 });
 

@@ -4,10 +4,9 @@ import {
   type SetNodeReceiverRequest,
   type TestNotificationRequest,
 } from "../../../proto/gen/nl/v1/notifications.ts";
-import { err } from "../../lib/result.ts";
 import { EVENTS_LEVEL, RECEIVERS_LEVEL } from "../../model/feature-level.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
-import { requireLevel } from "./require-level.ts";
+import { atLevel } from "./require-level.ts";
 
 /** A mail server may scan a message first. A server waits no longer for a forwarded call. */
 const TEST_MILLIS = 15_000;
@@ -18,15 +17,11 @@ export const notificationCalls = (calls: UnaryCalls) => ({
   /** Fails if the receiver does not accept the message. */
   testNotification: (request: TestNotificationRequest) =>
     calls.call(NotificationsService.testNotification, request, { tryMillis: TEST_MILLIS }),
-  async setNodeReceiver(request: SetNodeReceiverRequest) {
-    const error = await requireLevel(calls, EVENTS_LEVEL);
-    return error ? err(error) : calls.call(NotificationsService.setNodeReceiver, request);
-  },
+  setNodeReceiver: (request: SetNodeReceiverRequest) =>
+    atLevel(calls, EVENTS_LEVEL)(NotificationsService.setNodeReceiver, request),
   getNodeReceiver: () => calls.call(NotificationsService.getNodeReceiver, {}),
-  async setDefaultReceivers(request: SetDefaultReceiversRequest) {
-    const error = await requireLevel(calls, RECEIVERS_LEVEL);
-    return error ? err(error) : calls.call(NotificationsService.setDefaultReceivers, request);
-  },
+  setDefaultReceivers: (request: SetDefaultReceiversRequest) =>
+    atLevel(calls, RECEIVERS_LEVEL)(NotificationsService.setDefaultReceivers, request),
   getDefaultReceivers: () => calls.call(NotificationsService.getDefaultReceivers, {}),
   getMailDomains: () => calls.call(NotificationsService.getMailDomains, {}),
 });

@@ -1,4 +1,5 @@
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
+import { err } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import {
   levelOfSpec,
@@ -16,10 +17,20 @@ const KNOWN_MILLIS = 30_000;
 const known = new WeakMap<UnaryCalls, { readonly level: number; readonly until: number }>();
 
 /**
- * An older server silently drops the fields that it does not know, so the client checks the
- * cluster's feature level before it sends them. Null if the cluster supports `level`.
+ * An older server silently drops the fields that it does not know, so this call is made only if the
+ * cluster has reached the feature level of its request.
  */
-export async function requireLevel(calls: UnaryCalls, level: number): Promise<NlError | null> {
+export const atLevel =
+  (calls: UnaryCalls, level: number): UnaryCalls["call"] =>
+  async (rpc, request, traits) => {
+    const tooOld = await requireLevel(calls, level);
+    return tooOld === null ? calls.call(rpc, request, traits) : err(tooOld);
+  };
+
+export const levelOfJobs = (jobs: readonly { readonly spec: SubmittedSpec }[]): number =>
+  Math.max(0, ...jobs.map(({ spec }) => levelOfSpec(withDefaults(spec))));
+
+async function requireLevel(calls: UnaryCalls, level: number): Promise<NlError | null> {
   if (level <= ALWAYS_KNOWN) return null;
   const last = known.get(calls);
   if (last !== undefined && level <= last.level && performance.now() < last.until) return null;
@@ -35,6 +46,3 @@ export async function requireLevel(calls: UnaryCalls, level: number): Promise<Nl
     "upgrade every node, or remove the newer fields: nl help upgrades",
   );
 }
-
-export const levelOfJobs = (jobs: readonly { readonly spec: SubmittedSpec }[]): number =>
-  Math.max(0, ...jobs.map(({ spec }) => levelOfSpec(withDefaults(spec))));

@@ -3,7 +3,6 @@ import {
   type ScheduleDefinition as DefinitionMessage,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
-import { err } from "../../lib/result.ts";
 import { cronExpressions } from "../../model/cron-list.ts";
 import { failWith } from "../../model/error-code.ts";
 import {
@@ -25,7 +24,7 @@ import { changedOptions } from "../../model/schedule-options.ts";
 import { hasTriggers } from "../../model/triggers/triggers.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
-import { levelOfJobs, requireLevel } from "./require-level.ts";
+import { atLevel, levelOfJobs } from "./require-level.ts";
 
 /** What a client program passes: it may have been written before the newer job fields existed. */
 type SubmittedSchedule = Omit<ScheduleDefinition, "jobs"> & {
@@ -54,8 +53,7 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
   ) => {
     const jobs = submitted.jobs.map((job) => ({ ...job, spec: withDefaults(job.spec) }));
     const schedule = { ...submitted, jobs };
-    const tooOld = await requireLevel(calls, levelOfPut(schedule, takeOver));
-    if (tooOld !== null) return err(tooOld);
+    const call = atLevel(calls, levelOfPut(schedule, takeOver));
     const request = {
       schedule: scheduleToMessage(schedule),
       dryRun,
@@ -64,7 +62,7 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     };
     const others = planned.length > 0 && { planned: { names: [...planned] } };
     const interval = schedule.when.kind === "every" && { together: { names: [...together] } };
-    return calls.call(SchedulesService.putSchedule, { ...request, ...others, ...interval });
+    return call(SchedulesService.putSchedule, { ...request, ...others, ...interval });
   },
   listSchedules: () => calls.call(SchedulesService.listSchedules, {}),
   /** Includes the next `nextCount` run times after `after` (Unix milliseconds; 0 means now). */
@@ -96,19 +94,15 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
   /** Runs a range of past times. `backfillId` makes it idempotent; `getSchedule` has the progress. */
   backfillSchedule: async (request: BackfillScheduleRequest) => {
     const level = request.fromStep || request.onlyStep ? V1_LEVEL : PIPELINES_LEVEL;
-    const tooOld = await requireLevel(calls, level);
-    return tooOld === null ? calls.call(SchedulesService.backfillSchedule, request) : err(tooOld);
+    return atLevel(calls, level)(SchedulesService.backfillSchedule, request);
   },
   /** Stops a backfill and cancels its unfinished runs. */
   cancelBackfill: (name: string) => calls.call(SchedulesService.cancelBackfill, { name }),
   /** Finds a run by a date or time in the schedule's time zone, `yesterday`, `last` or `last-success`. */
   getRun: (name: string, date: string) => calls.call(SchedulesService.getRun, { name, date }),
   /** Skips a run that has no jobs yet. `instant` is its scheduled time. */
-  cancelWaitingRun: async (name: string, instant: number) => {
-    const tooOld = await requireLevel(calls, NEEDS_LEVEL);
-    if (tooOld !== null) return err(tooOld);
-    return calls.call(SchedulesService.cancelWaitingRun, { name, instant });
-  },
+  cancelWaitingRun: (name: string, instant: number) =>
+    atLevel(calls, NEEDS_LEVEL)(SchedulesService.cancelWaitingRun, { name, instant }),
   removeSchedule: (name: string) => calls.call(SchedulesService.removeSchedule, { name }),
   pauseSchedule: (name: string, paused: boolean) =>
     calls.call(SchedulesService.pauseSchedule, { name, paused }),
@@ -119,10 +113,8 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
     parameters: Readonly<Record<string, string>> = {},
     cursor: CursorChange = {},
   ) => {
-    const tooOld = await requireLevel(calls, levelOfRun(parameters, cursor));
-    if (tooOld !== null) return err(tooOld);
     const request = { ...cursor, name, jobId, parameters: { ...parameters } };
-    return calls.call(SchedulesService.runSchedule, request);
+    return atLevel(calls, levelOfRun(parameters, cursor))(SchedulesService.runSchedule, request);
   },
 });
 
