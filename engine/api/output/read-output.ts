@@ -68,39 +68,17 @@ async function* readJob(reading: Reading): Chunks {
   const { attempt, offset, tailBytes } = request;
   const cursor: Cursor = { attempt, orLater: false, offset, tailBytes, failures: 0 };
   while (!signal.aborted) {
-    const next = nextStep(context.replica.view, jobId, { cursor, request });
-    switch (next.kind) {
-      case "wait":
-        await context.jobChanges.next(jobId, signal);
-        break;
-      case "end":
-        return yield next.last;
-      case "read":
-        if ((yield* readAttempt(reading, next.attempt, cursor)) === "ended") return;
-        break;
+    const { view } = context.replica;
+    const next = chooseAttempt(view, jobId, cursor);
+    if (next !== undefined && hasStarted(next)) {
+      if ((yield* readAttempt(reading, next, cursor)) === "ended") return;
+      continue;
     }
+    const job = view.jobs.get(jobId);
+    if (!request.follow || !mayStillStart(job, next, cursor))
+      return yield nothingThere(job, cursor);
+    await context.jobChanges.next(jobId, signal);
   }
-}
-
-type Step =
-  | { readonly kind: "wait" }
-  | { readonly kind: "read"; readonly attempt: Attempt }
-  | { readonly kind: "end"; readonly last: Result<ChunkMessage, NlError> };
-
-/** Decides from the replicated state alone what to do next. */
-function nextStep(
-  view: ClusterView,
-  jobId: JobId,
-  at: { readonly cursor: Cursor; readonly request: ReadOutputRequest },
-): Step {
-  const { cursor, request } = at;
-  const job = view.jobs.get(jobId);
-  const attempt = chooseAttempt(view, jobId, cursor);
-  if (attempt !== undefined && hasStarted(attempt)) return { kind: "read", attempt };
-  const mayCome = job !== undefined && !isJobFinished(job) && request.follow;
-  const isPast = attempt !== undefined && isFinished(attempt) && !cursor.orLater;
-  if (mayCome && !(isPast && cursor.attempt !== 0)) return { kind: "wait" };
-  return { kind: "end", last: nothingThere(job, cursor) };
 }
 
 /** Picks the requested attempt, skipping those that ended without starting and have no output. */
@@ -114,6 +92,15 @@ function chooseAttempt(view: ClusterView, jobId: JobId, cursor: Cursor): Attempt
 
 const hasStarted = (attempt: Attempt): boolean =>
   attempt.state === "running" || (isFinished(attempt) && attempt.startedAt !== null);
+
+function mayStillStart(
+  job: Job | undefined,
+  attempt: Attempt | undefined,
+  cursor: Cursor,
+): boolean {
+  const isPast = attempt !== undefined && isFinished(attempt) && !cursor.orLater;
+  return job !== undefined && !isJobFinished(job) && !(isPast && cursor.attempt !== 0);
+}
 
 function nothingThere(job: Job | undefined, cursor: Cursor): Result<ChunkMessage, NlError> {
   const ran = job?.run?.attempt ?? 0;
