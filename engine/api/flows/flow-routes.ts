@@ -27,12 +27,12 @@ import { V1_LEVEL } from "../../model/feature-level.ts";
 import { flowParameters, parametersUnknown } from "../../model/run-parameters.ts";
 import { rerunLevel } from "../../model/wire/rerun-level.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
-import { chosenId } from "../http/chosen-id.ts";
 import { flag, invalid, ownId, queryOf, readSpecDocument } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import {
   type Call,
   callApi,
+  chosenId,
   IDEMPOTENCY_KEY,
   json,
   type RouteDeclaration,

@@ -1,14 +1,16 @@
 import { z } from "zod";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import type { SpecDocument } from "../../documents/document-error.ts";
+import { idFromKey, KEY_LENGTH_MAX } from "../../documents/jobs/id-from-key.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
+import { mintJobId } from "../../model/ids.ts";
 import type { Rpc } from "../../model/wire/rpc.ts";
 import { versioned } from "../../records/versioned.ts";
 import { needsLevel } from "../access/errors.ts";
-import { chosenId } from "./chosen-id.ts";
+import { authorOf } from "../pipeline/caller.ts";
 import { DEADLINE_MILLIS, type WebCaller } from "./identify.ts";
 import { invalid, knownFields, queryOf, readSpecDocument, validate } from "./input.ts";
 import { problemResponse } from "./problem.ts";
@@ -108,6 +110,22 @@ export async function callApi<Req, Res>(
   const timedCaller = { ...caller, deadlineMillis };
   const answer = await deps.api.call(rpc.path, timedCaller, rpc.requestSerialize(request));
   return answer.ok ? ok(rpc.responseDeserialize(asBuffer(answer.value))) : answer;
+}
+
+/**
+ * The id of the object that a request creates: derived from its `Idempotency-Key`, or random.
+ * `part` distinguishes several objects created with one key.
+ */
+export function chosenId(
+  { request, caller, deps, keyScope }: Call,
+  part: string,
+): Result<JobId, NlError> {
+  const key = request.headers.get("idempotency-key");
+  if (key === null) return ok(mintJobId((n) => deps.platform.random.below(n)));
+  if (key === "" || key.length > KEY_LENGTH_MAX) {
+    return err(invalid(`Idempotency-Key: must be 1 to ${KEY_LENGTH_MAX} characters`));
+  }
+  return ok(idFromKey(authorOf(caller.principal), key + (keyScope ?? part)));
 }
 
 /** The call may be forwarded to an older leader, which drops the fields that it does not know. */

@@ -4,12 +4,12 @@ import type { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { ARRAY_COUNT_MAX } from "../../model/job-spec.ts";
-import { chosenId } from "../http/chosen-id.ts";
 import { flag, invalid, ownId } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import {
   type Call,
   callApi,
+  chosenId,
   IDEMPOTENCY_KEY,
   json,
   type RouteDeclaration,

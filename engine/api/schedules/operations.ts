@@ -29,12 +29,12 @@ import {
   scheduleWithNextRuns,
 } from "../../records/schedule-schema.ts";
 import { time } from "../../records/schema-parts.ts";
-import { chosenId } from "../http/chosen-id.ts";
 import { count, flag, readSpecDocument, since } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import {
   type Call,
   callApi,
+  chosenId,
   IDEMPOTENCY_KEY,
   json,
   NOTHING,

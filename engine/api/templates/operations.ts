@@ -6,10 +6,16 @@ import { templateDocument } from "../../documents/published-schemas.ts";
 import { withWrittenValues } from "../../documents/templates/written-values.ts";
 import { fromFailure } from "../../model/error-code.ts";
 import { done } from "../../records/cluster-schema.ts";
-import { chosenId } from "../http/chosen-id.ts";
 import { queryOf, readBytes, readSpecDocument } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
-import { type Call, callApi, IDEMPOTENCY_KEY, json, type RouteDeclaration } from "../http/route.ts";
+import {
+  type Call,
+  callApi,
+  chosenId,
+  IDEMPOTENCY_KEY,
+  json,
+  type RouteDeclaration,
+} from "../http/route.ts";
 import { submitAll } from "../jobs/submit/read-submission.ts";
 import { idempotentWrite, type Operation, read, write } from "../operations/declare.ts";
 import { OPERATORS, SUBMITTERS, USERS } from "../operations/grants.ts";

@@ -16,9 +16,8 @@ import type { JobId } from "../../../model/ids.ts";
 import { levelOfSpec } from "../../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import { specToMessage } from "../../../model/wire/spec-message.ts";
-import { chosenId } from "../../http/chosen-id.ts";
 import { badDocument, badSpec, ownId, validate } from "../../http/input.ts";
-import { type Call, callApi } from "../../http/route.ts";
+import { type Call, callApi, chosenId } from "../../http/route.ts";
 import { templatesFor, typedDocument } from "../../templates/typed-document.ts";
 
 export type Submission = { readonly jobId: JobId; readonly spec: JobSpec };
