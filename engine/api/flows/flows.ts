@@ -57,7 +57,7 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
   const { steps } = flowOutcome(view, flow);
   return steps.map((step) => {
     const { name, jobId, isFinally, allowFailure } = step;
-    const outOfDate = outOfDateOf(step, steps);
+    const common = { name, isFinally, allowFailure, outOfDate: outOfDateOf(step, steps) };
     const own = view.jobs.get(jobId);
     const runs = stepRuns(view, jobId);
     const job = own !== undefined && !isJobFinished(own) ? own : runs.job;
@@ -68,7 +68,7 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
         detail: "deleted",
         ...deletedStepOutcome(view, jobId, step),
       });
-      return { name, job: deleted, after: inside, isFinally, allowFailure, outOfDate };
+      return { ...common, job: deleted, after: inside };
     }
     // The spec of a rerun step also names earlier runs, which only provide its inputs.
     const after =
@@ -79,14 +79,7 @@ function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep
       ...jobMessage(job, view, whyWaiting(context).inWords(job.id)),
       ...mergedProgress(runs, job),
     };
-    return {
-      name,
-      job: redactJob({ caller, view }, job, message),
-      after,
-      isFinally,
-      allowFailure,
-      outOfDate,
-    };
+    return { ...common, job: redactJob({ caller, view }, job, message), after };
   });
 }
 

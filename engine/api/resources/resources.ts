@@ -16,13 +16,7 @@ import { clusterPools, nodePools } from "./pool-messages.ts";
 export const listResources = withView<"listResources">(({ view }) => {
   const ledger = new Ledger(view);
   const resources = [...view.records(RESOURCE).values()]
-    .map(({ id: name, amounts, principal, project, owner }) => ({
-      name,
-      amounts: [...amounts],
-      principal,
-      project,
-      owner,
-    }))
+    .map(({ id: name, amounts, ...rest }) => ({ ...rest, name, amounts: [...amounts] }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   const pools = [
     ...clusterPools(view, ledger),

@@ -102,11 +102,7 @@ function specMessage({ spec }: ScheduledJob, detail: Detail): SpecMessage | unde
 
 export function backfillMessage(view: ClusterView, name: string): BackfillMessage | undefined {
   const backfill = view.records(BACKFILL).get(name);
-  if (backfill === undefined) return undefined;
-  const { backfillId: id, state, from, to, timezone, maxParallel, detail } = backfill;
-  const { total, completed, failed, skipped, empty, held } = backfill;
-  const counts = { total, running: backfill.running.length, completed, failed, skipped };
-  return { id, state, from, to, timezone, maxParallel, ...counts, empty, held, detail };
+  return backfill && { ...backfill, id: backfill.backfillId, running: backfill.running.length };
 }
 
 /** Fills in the fields that third-party clients omit. */

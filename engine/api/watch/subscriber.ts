@@ -13,6 +13,12 @@ export interface WatchSink {
   end(error: NlError): void;
 }
 
+export type Subscription = {
+  readonly filter: WatchFilter;
+  readonly wantsStatus: boolean;
+  readonly finishedLimit: number;
+};
+
 /** Maximum rows queued for a slow reader; beyond this it gets a new snapshot. */
 const BACKLOG_MAX = 10_000;
 
@@ -28,12 +34,7 @@ export class Subscriber {
   /** When the reader stopped reading; null while it keeps up. */
   #blockedAtMillis: number | null = null;
 
-  constructor(options: {
-    readonly filter: WatchFilter;
-    readonly wantsStatus: boolean;
-    readonly finishedLimit: number;
-    readonly sink: WatchSink;
-  }) {
+  constructor(options: Subscription & { readonly sink: WatchSink }) {
     this.filter = options.filter;
     this.wantsStatus = options.wantsStatus;
     this.#finishedLimit = options.finishedLimit;
@@ -57,12 +58,7 @@ export class Subscriber {
   startSnapshot(view: ClusterView, revision: Revision): void {
     const { filter } = this;
     this.#backlog.clear();
-    this.#walk = new SnapshotWalk({
-      view,
-      filter,
-      finishedLimit: this.#finishedLimit,
-      revision,
-    });
+    this.#walk = new SnapshotWalk({ view, filter, finishedLimit: this.#finishedLimit, revision });
   }
 
   /** The next thing this reader gets is `resync`, then a new snapshot. */

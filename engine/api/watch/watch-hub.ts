@@ -15,6 +15,7 @@ import { deltaFrames, type RowSource, SharedFrame } from "./frames.ts";
 import { PendingChanges, type WatchFilter } from "./pending-changes.ts";
 import { isAfter, lastRevisionAt, type Revision } from "./revision.ts";
 import { SentStatuses } from "./sent-statuses.ts";
+import type { Subscription } from "./subscriber.ts";
 import { Subscriber, type WatchSink } from "./subscriber.ts";
 import { WatchedRuns } from "./watched-runs.ts";
 
@@ -72,12 +73,7 @@ export class WatchHub {
 
   /** `since` null = from a snapshot. Frames may be sent before this returns. */
   subscribe(
-    request: {
-      readonly filter: WatchFilter;
-      readonly wantsStatus: boolean;
-      readonly finishedLimit: number;
-      readonly since: Revision | null;
-    },
+    request: Subscription & { readonly since: Revision | null },
     sink: WatchSink,
   ): Result<WatchSession, NlError> {
     if (this.#count >= SUBSCRIBERS_MAX) return err(tooManyWatchers());
