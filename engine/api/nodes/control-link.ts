@@ -4,6 +4,7 @@ import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { Index, NodeId, Term } from "../../model/ids.ts";
+import type { Rpc } from "../../model/wire/rpc.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { ControlLink } from "../../platform/control-link.ts";
@@ -29,45 +30,28 @@ export const callOwnApi =
 
 /** How the executor of a node reaches the leader. */
 export function createControlLink(call: CallServer): ControlLink {
-  const { heartbeat, report, register } = WorkerService;
+  const send = withCallbacks(call);
+  const indexOf = ({ index }: { readonly index: number }): Index => index as Index;
   return {
     heartbeat: (beat, done) => {
       const { index: stateIndex, hash: stateHash } = beat.stateMark;
       const attemptIds = [...beat.attemptIds];
-      const request = heartbeat.requestSerialize({
-        leaseBoundIndex: 0,
-        ...beat,
-        attemptIds,
-        stateIndex,
-        stateHash,
-      });
-      answer(call(heartbeat.path, request), done, (bytes) => {
-        const { term, commitIndex, ...rest } = heartbeat.responseDeserialize(bytes);
-        return { term: term as Term, commitIndex: commitIndex as Index, ...rest };
-      });
+      const request = { leaseBoundIndex: 0, ...beat, attemptIds, stateIndex, stateHash };
+      send(WorkerService.heartbeat, request, done, ({ term, commitIndex, ...rest }) => ({
+        term: term as Term,
+        commitIndex: commitIndex as Index,
+        ...rest,
+      }));
     },
-    report: (reports, done) => {
-      const request = report.requestSerialize({ reports: reports.map(reportToWire) });
-      answer(
-        call(report.path, request),
-        done,
-        (bytes) => report.responseDeserialize(bytes).index as Index,
-      );
-    },
-    register: (node, done) => {
-      const request = register.requestSerialize(registerToWire(node));
-      answer(
-        call(register.path, request),
-        done,
-        (bytes) => register.responseDeserialize(bytes).index as Index,
-      );
-    },
+    report: (reports, done) =>
+      send(WorkerService.report, { reports: reports.map(reportToWire) }, done, indexOf),
+    register: (node, done) => send(WorkerService.register, registerToWire(node), done, indexOf),
   };
 }
 
 /** How a node without a replica reaches the leader. */
 export function createHostLink(call: CallServer): HostLink {
-  const { path, requestSerialize, responseDeserialize } = HostsService.holdTasks;
+  const send = withCallbacks(call);
   return {
     holdTasks: ({ nodeId, instance, tasks, agent }, done) => {
       const reports = tasks.map((task) => taskToWire(nodeId, task));
@@ -78,9 +62,7 @@ export function createHostLink(call: CallServer): HostLink {
         agent:
           agent === null ? undefined : { leaseBoundIndex: 0, ...agent, queued: [...agent.queued] },
       };
-      answer(call(path, requestSerialize(request)), done, (bytes) =>
-        ordersFromWire(responseDeserialize(bytes)),
-      );
+      send(HostsService.holdTasks, request, done, ordersFromWire);
     },
   };
 }
@@ -101,13 +83,18 @@ function taskToWire(nodeId: NodeId, { phase, fence, ...task }: TaskStatus): Atte
   return reportToWire({ ...task, fence: fence as Index, nodeId, phase: reported });
 }
 
-export function answer<T>(
-  call: Promise<Result<Uint8Array, NlError>>,
-  done: Done<T, NlError>,
-  read: (bytes: Buffer) => T,
-): void {
-  call.then(
-    (result) => done(result.ok ? ok(read(Buffer.from(result.value))) : result),
-    (bug: unknown) => done(failWith("internal", `the call failed: ${String(bug)}`)),
-  );
-}
+/** Turns `call` into typed calls with a callback. `read` converts the response. */
+export const withCallbacks =
+  (call: CallServer) =>
+  <Req, Res, T>(
+    rpc: Rpc<Req, Res>,
+    request: Req,
+    done: Done<T, NlError>,
+    read: (response: Res) => T,
+  ): void => {
+    call(rpc.path, rpc.requestSerialize(request)).then(
+      (result) =>
+        done(result.ok ? ok(read(rpc.responseDeserialize(Buffer.from(result.value)))) : result),
+      (bug: unknown) => done(failWith("internal", `the call failed: ${String(bug)}`)),
+    );
+  };
