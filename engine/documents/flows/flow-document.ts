@@ -10,6 +10,7 @@ import { parseDuration } from "../durations.ts";
 import { parseJobSpec } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { checkCarry } from "../schedules/carry-rules.ts";
+import { mapping } from "./each-job.ts";
 
 /** Jobs by their names, which `after` uses; each is a job spec. */
 export type FlowDocument = {
@@ -112,9 +113,6 @@ function parseSection(
   return ok(jobs);
 }
 
-const hasOwnNotify = (document: unknown): boolean =>
-  isMapping(document) && document["notify"] !== undefined;
-
 function sharedName(main: FlowDocument["jobs"], last: FlowDocument["jobs"]): SpecError | null {
   const twice = last.find(({ name }) => main.some((job) => job.name === name));
   if (twice === undefined) return null;
@@ -148,5 +146,7 @@ function sharedResult(jobs: FlowDocument["jobs"]): SpecError | null {
 /** An error in a field that all jobs share is reported at that field, not at the job. */
 function errorPath(wrong: string, job: string, document: unknown): string {
   if (wrong === "") return job;
-  return /^notify\b/.test(wrong) && !hasOwnNotify(document) ? wrong : `${job}.${wrong}`;
+  return /^notify\b/.test(wrong) && mapping(document)["notify"] === undefined
+    ? wrong
+    : `${job}.${wrong}`;
 }

@@ -15,6 +15,7 @@ import type { CustomKey } from "../../model/job-fields/field-list.ts";
 import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { Written } from "../document-error.ts";
+import { DEPTH_MAX, TOO_DEEP } from "../document-error.ts";
 import { CUSTOM_SYNTAX } from "./custom-syntax.ts";
 import { FIELD_DESCRIPTIONS } from "./field-descriptions.ts";
 import { parseNumberField } from "./field-rules.ts";
@@ -76,18 +77,15 @@ function checkInput(input: unknown): SpecError | null {
   if (!isMapping(input)) {
     return specError("", "a job spec must be a mapping of fields", "run: echo hello");
   }
-  const isPlain = Reflect.get(input, "driver") === "plain";
-  if (isPlain && Reflect.get(input, "network") === "none") return PLAIN_HAS_NETWORK;
-  if (Reflect.get(input, "here") && Reflect.get(input, "network") === "none")
-    return HERE_HAS_NETWORK;
+  const { driver, network, here } = input;
+  if (driver === "plain" && network === "none") return PLAIN_HAS_NETWORK;
+  if (here && network === "none") return HERE_HAS_NETWORK;
   return rejectLossy(input, []);
 }
 
-const DEPTH_MAX = 32;
-
 /** zod silently drops the key `__proto__`, and encoding replaces a lone surrogate with U+FFFD. */
 function rejectLossy(value: object, path: readonly string[]): SpecError | null {
-  if (path.length > DEPTH_MAX) return specError("", `is nested deeper than ${DEPTH_MAX} levels`);
+  if (path.length > DEPTH_MAX) return specError("", TOO_DEEP);
   for (const key of Object.keys(value)) {
     const inner: unknown = Reflect.get(value, key);
     const here = [...path, key];

@@ -94,16 +94,12 @@ export async function renderSource(
   { name, source }: { readonly name: string; readonly source: string },
   given: FlowReading["given"],
 ): Read<Rendered> {
-  const stored = parseSource(source);
-  if (stored === null) return invalid(specError("source", "is not the source of a schedule"));
+  const stored = scheduleSource.safeParse(tryParseJson(source)).data;
+  if (stored === undefined) return invalid(specError("source", "is not the source of a schedule"));
   const { fields, templates, numbers } = stored;
   const find = storedTemplates(templates);
   const written: Written = (path) => numbers[JSON.stringify(path)] ?? null;
   return render(name, { ...pick(fields, RUN_FIELDS), every: "1h" }, { written, find, given });
-}
-
-function parseSource(source: string): Source | null {
-  return scheduleSource.safeParse(tryParseJson(source)).data ?? null;
 }
 
 async function render(

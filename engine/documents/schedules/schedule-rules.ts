@@ -53,8 +53,6 @@ export function rejectTriggers(schedule: Omit<Ruled, "jobs">): SpecError | null 
   );
 }
 
-const isScheduleName = (name: string): boolean => NAME.test(name);
-
 const RULES: readonly Rule[] = [
   checkNames,
   rejectTriggers,
@@ -70,7 +68,7 @@ function checkNames({ name, jobs }: Ruled): SpecError | null {
   if (jobs.length > SCHEDULE_JOBS_MAX) {
     return specError("jobs", `must have at most ${SCHEDULE_JOBS_MAX} entries`);
   }
-  if (isScheduleName(name)) return null;
+  if (NAME.test(name)) return null;
   const message = `"${name}" is not a valid schedule name`;
   return specError("", message, "use 1 to 63 letters, digits, _ . or -");
 }
