@@ -31,7 +31,7 @@ import type {
 import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
 import { isPersonalCaller } from "../../security/personal-binding.ts";
 import { UnlistedCertificates } from "../access/unlisted-certificates.ts";
-import { FollowBlobs } from "../blobs/follow-blobs.ts";
+import { concernsBlobs } from "../blobs/concerns-blobs.ts";
 import { readChanges } from "../changes/get-changes.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";
 import { saveBackup, saveTimedBackup } from "../cluster/save-backup.ts";
@@ -39,6 +39,7 @@ import { saveSnapshot } from "../cluster/save-snapshot.ts";
 import { noteOversized, type OversizedDelivery } from "../hooks/deliver-webhook.ts";
 import { JobChanges } from "../jobs/job-changes.ts";
 import { type SubmitChannel, SubmitPipe } from "../jobs/submit/submit-stream.ts";
+import { CopySweeper } from "../legacy/copy-sweeper.ts";
 import { LegacyImports } from "../legacy/legacy-imports.ts";
 import { OlderWorkers } from "../legacy/older-workers.ts";
 import { nodeMessages } from "../nodes/node-message.ts";
@@ -161,12 +162,13 @@ export function createApi(deps: ApiDeps): Api {
   };
   const hub = new WatchHub(context);
   const longLived = new LongLivedCalls(context);
-  const blobs = new FollowBlobs(context);
+  const copies = new CopySweeper(context);
   deps.replica.listen({
     onFacts: (facts, view) => {
       context.jobChanges.onFacts(facts);
       if (leadership.leads) digests.events.onFacts(facts);
-      blobs.onFacts(facts);
+      if (facts.some(concernsBlobs)) context.data.keeper.syncSoon();
+      copies.onFacts(facts);
       hub.onFacts(facts, view);
       longLived.onFacts(facts);
     },
@@ -184,7 +186,7 @@ export function createApi(deps: ApiDeps): Api {
     stop: () => {
       stopping.abort();
       digests.stop();
-      blobs.stop();
+      copies.stop();
       hub.stop();
     },
     ...operations({ ...context, hub }, longLived),

@@ -4,13 +4,12 @@ import { mayPruneCache } from "../../model/disk/user-cache.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { Index } from "../../model/ids.ts";
 import type { Applied } from "../../replica/replica.ts";
-import { rejectJobIds } from "../../state/access/id-owners.ts";
 import { notYourUpload } from "../../state/access/rejection.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
-import type { Command, CommandBody, Outcome } from "../../state/command.ts";
+import type { CommandBody } from "../../state/command.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { restrictJobs } from "../access/node-account.ts";
+import { withOwnIds } from "../legacy/own-ids.ts";
 import { hasLimits, isAddition, rejectOverLimit } from "../quotas/record-limits.ts";
 import { foreignUploads, newBlobsOf, uploadsNamedBy } from "../uploads/upload-access.ts";
 import { authorOf, type Caller } from "./caller.ts";
@@ -115,25 +114,6 @@ function toLog(
       resolve(applied.ok ? ok(withOwnIds(context.replica.view, command, applied.value)) : applied),
     );
   });
-}
-
-/**
- * Below `ACCESS_LEVEL` the state machine answers "exists" for another user's job id, and changes
- * nothing. Checking the outcome also catches an id that was taken while the entry was in flight.
- */
-function withOwnIds(
-  view: ClusterView,
-  { principal, body }: Pick<Command, "principal" | "body">,
-  applied: Applied,
-): Applied {
-  if (body.kind !== "submit-jobs") return applied;
-  const outcomes = applied.outcomes.map((outcome, i): Outcome => {
-    const job = body.jobs[i];
-    if (job === undefined || outcome.kind !== "ok" || !outcome.existed) return outcome;
-    const rejection = rejectJobIds(view, principal, [job.jobId]);
-    return rejection === null ? outcome : { kind: "refused", rejection };
-  });
-  return { ...applied, outcomes };
 }
 
 /** Proposes a command with one outcome. `subject` names the action in errors. */

@@ -10,14 +10,13 @@ import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { SubmittedFlow } from "../../state/command.ts";
 import { bindFlow, inOrder, type NamedSpec } from "../../state/flows/bind-flow.ts";
-import { type Flow, flowById } from "../../state/flows/flow.ts";
+import type { Flow } from "../../state/flows/flow.ts";
 import type { GraphStep } from "../../state/flows/flow-graph.ts";
 import { isStepFinished, isUnsuccessful } from "../../state/flows/flow-progress.ts";
 import { newStep } from "../../state/flows/flow-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { oldApprovalAt } from "../../state/lineage/approvals.ts";
 import { rerunDependencies } from "../../state/lineage/dependency-runs.ts";
-import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { continuedFlows, lastFlow } from "../../state/lineage/flow-chain.ts";
 import { flowOutcome, isInProgress } from "../../state/lineage/flow-outcome.ts";
 import { remainingSteps } from "../../state/lineage/remaining-steps.ts";
@@ -32,6 +31,7 @@ import type { FlowRun } from "../../state/schedules/schedule-link.ts";
 import { needsSuccess } from "../approvals/missing-approval.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
 import type { Sliced } from "../history/slices.ts";
+import { largerFlow, rejectForeignJob } from "../legacy/earlier-flows.ts";
 import {
   type Choice,
   changeText,
@@ -241,13 +241,6 @@ function withOneStep(
   return [...steps.values()];
 }
 
-/** A flow from below `ACCESS_LEVEL` may list another user's job that took the id of a step. */
-function rejectForeignJob(flow: Flow, { wanted, chosen }: Chosen): NlError | null {
-  const jobs = wanted.flatMap(({ name, earlier }) => (chosen.has(name) && earlier?.job) || []);
-  const foreign = jobs.find((job) => !mayAccess(flow, job));
-  return foreign === undefined ? null : rejectionError({ kind: "id-taken", id: foreign.id });
-}
-
 /** The step, those before it, and the completed steps that a trial of another step may need. */
 function trialSteps(steps: readonly WantedStep[], onlyStep: string): readonly WantedStep[] {
   const names = new Set([onlyStep]);
@@ -408,12 +401,4 @@ function standingFlow(view: ClusterView, flow: Flow): Flow {
 function lastFullRun(view: ClusterView, flow: Flow): Flow {
   const original = continuedFlows(view, flow).slice(1).at(-1) ?? largerFlow(view, flow);
   return original !== undefined && mayAccess(flow, original) ? lastFullRun(view, original) : flow;
-}
-
-/** Below `PIPELINES_LEVEL` a partial rerun contains only the rerun jobs. */
-function largerFlow(view: ClusterView, flow: Flow): Flow | undefined {
-  const [first] = flow.jobs;
-  const before = first && memberOf(view, first.jobId, flow).earlier?.flow;
-  const larger = flowById(view, before ?? "");
-  return larger !== undefined && larger.jobs.length > flow.jobs.length ? larger : undefined;
 }

@@ -1,4 +1,4 @@
-import { concernsBlobs } from "../../../engine/api/blobs/follow-blobs.ts";
+import { concernsBlobs } from "../../../engine/api/blobs/concerns-blobs.ts";
 import { BlobKeeper } from "../../../engine/blobs/blob-keeper.ts";
 import { HostWithJobData } from "../../../engine/blobs/host-with-job-data.ts";
 import { BLOB_DEFAULTS } from "../../../engine/blobs/settings.ts";

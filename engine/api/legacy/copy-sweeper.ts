@@ -1,13 +1,12 @@
 import { parseAttemptId } from "../../model/ids.ts";
-import { BLOB } from "../../state/blobs/blob.ts";
 import type { Fact } from "../../state/fact.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
 /** Removals of many jobs share one pass over the copies of earlier versions. */
 const SWEEP_MILLIS = 2_000;
 
-/** Lets a server's store react to the log at once, instead of at its next poll. */
-export class FollowBlobs {
+/** Deletes the copies of output that earlier versions made, when their jobs are removed. */
+export class CopySweeper {
   readonly #context: ApiContext;
   #mayHaveCopies = true;
   #cancelSweep: (() => void) | null = null;
@@ -22,7 +21,6 @@ export class FollowBlobs {
   }
 
   onFacts(facts: readonly Fact[]): void {
-    if (facts.some(concernsBlobs)) this.#context.data.keeper.syncSoon();
     if (!this.#mayHaveCopies || !facts.some(({ kind }) => kind === "job-removed")) return;
     this.#cancelSweep ??= this.#context.platform.timers.after(
       SWEEP_MILLIS,
@@ -42,9 +40,4 @@ export class FollowBlobs {
       .catch(() => 1);
     if (left === 0) this.#mayHaveCopies = false;
   }
-}
-
-export function concernsBlobs(fact: Fact): boolean {
-  if (fact.kind === "record-changed") return fact.recordKind === BLOB.name;
-  return ["node-changed", "node-removed", "feature-level-raised"].includes(fact.kind);
 }
