@@ -105,11 +105,10 @@ function cookie({ clusterId, proxyUrl }: WebDeps, value: string, more: string): 
 }
 
 const turnTo = ({ proxyUrl }: WebDeps, setCookie?: string): Response =>
-  new Response(null, {
-    status: 303,
-    headers: {
-      location: proxyUrl?.href ?? "/",
-      "cache-control": "no-store",
-      ...(setCookie === undefined ? {} : { "set-cookie": setCookie }),
-    },
-  });
+  redirect(proxyUrl?.href ?? "/", setCookie);
+
+export function redirect(location: string, setCookie?: string): Response {
+  const cookies = setCookie === undefined ? {} : { "set-cookie": setCookie };
+  const headers = { location, "cache-control": "no-store", ...cookies };
+  return new Response(null, { status: 303, headers });
+}

@@ -18,7 +18,7 @@ import { readWebClient } from "../../security/tokens/web-client.ts";
 import { readCookie, sessionCookie, webCaller } from "./identify.ts";
 import { PAGE_HEADERS } from "./pages.ts";
 import { callApi } from "./route.ts";
-import { sessionHeader } from "./session.ts";
+import { redirect, sessionHeader } from "./session.ts";
 import type { WebDeps } from "./web-deps.ts";
 
 /** The dashboard's authorization code flow with PKCE (OpenID Connect Core 1.0 §3.1). */
@@ -201,12 +201,6 @@ function loginCookie(deps: WebDeps, login: Login, value: string | null): string 
   const more = `Max-Age=${value === null ? 0 : LOGIN_SECONDS}${protocol === "https:" ? "; Secure" : ""}`;
   return `${cookieName(deps, login.id)}=${value ?? ""}; Path=${pathname}; HttpOnly; SameSite=Lax; ${more}`;
 }
-
-const redirect = (location: string, cookie: string): Response =>
-  new Response(null, {
-    status: 303,
-    headers: { location, "set-cookie": cookie, "cache-control": "no-store" },
-  });
 
 /** The template escapes every value. */
 async function failurePage(

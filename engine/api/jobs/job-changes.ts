@@ -1,4 +1,5 @@
 import { firstOf, whenAborted } from "../../lib/first-of.ts";
+import { addToSet, removeFromSet } from "../../lib/set-map.ts";
 import { type JobId, parseAttemptId } from "../../model/ids.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -11,16 +12,11 @@ export class JobChanges {
 
   /** Calls back after each batch of facts that affects the job. Returns an unsubscribe function. */
   listen(jobId: JobId, callback: () => void): () => void {
-    const callbacks = this.#waiting.get(jobId) ?? new Set();
-    callbacks.add(callback);
+    addToSet(this.#waiting, jobId, callback);
     this.#count += 1;
-    this.#waiting.set(jobId, callbacks);
     return () => {
-      if (!callbacks.delete(callback)) return;
-      this.#count -= 1;
-      if (callbacks.size === 0 && this.#waiting.get(jobId) === callbacks) {
-        this.#waiting.delete(jobId);
-      }
+      if (this.#waiting.get(jobId)?.has(callback)) this.#count -= 1;
+      removeFromSet(this.#waiting, jobId, callback);
     };
   }
 

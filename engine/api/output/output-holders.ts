@@ -18,6 +18,8 @@ import { barrier } from "../pipeline/read.ts";
 const SLOW_TRIES_MAX = 30;
 const SLOW_PAUSE_MILLIS = 250;
 
+export type Results<T> = Iterable<Result<T, NlError>> | AsyncIterable<Result<T, NlError>>;
+
 /** Null = this node. */
 type Source = { readonly nodeId: string; readonly address: string } | null;
 

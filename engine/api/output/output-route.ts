@@ -25,6 +25,7 @@ import {
   NOT_STARTED,
 } from "./array-elements.ts";
 import { downloadHeaders } from "./download-headers.ts";
+import type { Results } from "./output-holders.ts";
 
 const TAIL_BYTES_MAX = 64 * 1024 * 1024;
 const STREAMS = ["", "stdout", "stderr"] as const;
@@ -70,17 +71,15 @@ const START: Position = { element: 0, attempt: 0, offset: 0 };
 type Source = {
   readonly id: string;
   readonly element: Element | null;
-  readonly chunks: Stream<OutputChunk>;
+  readonly chunks: Results<OutputChunk>;
 };
-
-type Stream<T> = AsyncIterable<Result<T, NlError>> | Iterable<Result<T, NlError>>;
 
 /** Reads from that position on; an early error is returned before the stream starts. */
 async function read(
   call: Call,
   query: Query,
   at: Position,
-): Promise<Result<Stream<Source>, NlError>> {
+): Promise<Result<Results<Source>, NlError>> {
   const job = await findJob(call);
   if (!job.ok) return job;
   if (isWholeArray(job.value)) return begin(call, elementSources(call, job.value, { query, at }));
@@ -122,7 +121,7 @@ async function* elementSources(
 }
 
 async function* withLossAsGap(
-  chunks: Stream<OutputChunk>,
+  chunks: Results<OutputChunk>,
 ): AsyncGenerator<Result<OutputChunk, NlError>> {
   for await (const chunk of chunks) {
     yield !chunk.ok && isPermanent(chunk.error) ? ok(gapChunk("unavailable")) : chunk;
@@ -195,7 +194,7 @@ async function events(call: Call, query: Query): Promise<Response> {
   return new Response(body, { headers: EVENT_HEADERS });
 }
 
-async function* eventStream(sources: Stream<Source>, query: Query): AsyncGenerator<string> {
+async function* eventStream(sources: Results<Source>, query: Query): AsyncGenerator<string> {
   for await (const source of sources) {
     if (!source.ok) return yield brokenEvent(source.error);
     for await (const chunk of source.value.chunks) {

@@ -13,6 +13,7 @@ import { notAnId } from "../jobs/resolve-job.ts";
 import type { Reader } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining } from "../pipeline/errors.ts";
+import type { Results } from "./output-holders.ts";
 import { fromStore, fromTaskHost, isHeld } from "./output-holders.ts";
 
 /** Larger chunks are cut, so that one reader cannot hold the connection for long. */
@@ -52,12 +53,8 @@ export async function* attemptOutput(
   }
 }
 
-type Messages =
-  | Iterable<Result<ChunkMessage, NlError>>
-  | AsyncIterable<Result<ChunkMessage, NlError>>;
-
 /** Null if the state knows nothing about the output yet. Output that is no longer kept is one gap. */
-function storedOutput(context: ApiContext, read: AttemptRead): Messages | null {
+function storedOutput(context: ApiContext, read: AttemptRead): Results<ChunkMessage> | null {
   const { view } = context.replica;
   const attempt = view.attempt(read.attempt.id) ?? read.attempt;
   const totalBytes = attempt.stdoutBytes + attempt.stderrBytes;

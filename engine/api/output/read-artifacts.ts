@@ -21,6 +21,7 @@ import type { Reader } from "../pipeline/caller.ts";
 import { rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
+import type { Results } from "./output-holders.ts";
 import { fromStore, fromTaskHost, isHeld } from "./output-holders.ts";
 import type { HeldHere } from "./output-source.ts";
 
@@ -100,16 +101,12 @@ export async function* artifactsOf(
   }
 }
 
-type Source =
-  | Iterable<Result<ArtifactChunk, NlError>>
-  | AsyncIterable<Result<ArtifactChunk, NlError>>;
-
 /** Null if the state knows nothing about the files yet. */
 function storedArtifacts(
   context: ApiContext,
   attempt: Attempt,
   wanted: Omit<ArtifactRequest, "attemptId">,
-): Source | null {
+): Results<ArtifactChunk> | null {
   const { view } = context.replica;
   const blob = view.blobs.of(attempt.id, "files");
   if (blob === undefined) return null;
