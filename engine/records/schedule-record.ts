@@ -23,7 +23,7 @@ import type {
 
 /** A schedule. Its jobs' specs are included only when a single schedule is requested. */
 export function scheduleRecord(schedule: Schedule): ScheduleRecord {
-  const { definition, carried } = schedule;
+  const { definition, backfill, carried } = schedule;
   const { description, ...options } = optionsRecord(definition);
   const record = {
     name: definition?.name ?? "",
@@ -56,7 +56,7 @@ export function scheduleRecord(schedule: Schedule): ScheduleRecord {
     ...record,
     definition: scheduleDefinition(record),
     history: schedule.history.map(firingRecord),
-    ...backfillOf(schedule),
+    ...(backfill && { backfill: backfillRecord(backfill) }),
     ...(carried && { carried: { value: carried.value, at: new Date(carried.at).toISOString() } }),
   };
 }
@@ -74,9 +74,6 @@ function runFields({
   const source = JSON.parse(definition.source) as SourceRecord;
   return { ...rendered, source: { ...source, digest: renderedDigest(rendered) } };
 }
-
-const backfillOf = ({ backfill }: Schedule) =>
-  backfill === undefined ? {} : { backfill: backfillRecord(backfill) };
 
 export const firingRecord = (firing: ScheduleFiring): FiringRecord => ({
   at: new Date(firing.instant).toISOString(),

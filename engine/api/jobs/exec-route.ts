@@ -45,7 +45,9 @@ async function run(call: Call): Promise<Response> {
   if (!wanted.ok) return problemResponse(wanted.error);
   call.lastsLong();
   const { command, input } = wanted.value;
-  const exec = exchanging(call);
+  const named = { ...EMPTY_EXEC_REQUEST, jobId: call.id, programId: crypto.randomUUID() };
+  const exec: Exchanging = (request) =>
+    callApi(call, ProgramsService.exchange, { ...named, ...request });
   const begun = await exec({ command });
   if (!begun.ok) return problemResponse(begun.error);
   const { attempt } = begun.value;
@@ -75,11 +77,4 @@ async function readToEnd(
     cut ||= outputOffset > OUTPUT_BYTES_MAX;
     if (exitCode !== undefined) return ok({ exitCode, stdout: text(1), stderr: text(2), cut });
   }
-}
-
-function exchanging(call: Call): Exchanging {
-  const programId = crypto.randomUUID();
-  const named = { jobId: call.id, programId };
-  return (request) =>
-    callApi(call, ProgramsService.exchange, { ...EMPTY_EXEC_REQUEST, ...named, ...request });
 }

@@ -43,7 +43,7 @@ export function propose(
     return Promise.resolve(err({ kind: "low-disk", shortage, nodeId: context.nodeId }));
   }
   const key = `uploads ${authorOf(caller.principal)}`;
-  const hashes = uploadsNamedBy(context.replica.view, body);
+  const hashes = new Set(uploadsNamedBy(context.replica.view, body));
   if (hashes.size === 0 && !context.turns.isBusy(key)) return withinLimits(context, caller, body);
   // A later job may depend on an earlier one, so none overtakes a check that is under way.
   const checked = context.turns.run(key, async () => {

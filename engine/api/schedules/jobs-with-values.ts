@@ -40,7 +40,7 @@ export async function jobsWithValues(
   const admitted = admitJobs(context, { name, jobs: rendered.value.jobs });
   if (!admitted.ok) return admitted;
   const jobs = admitted.value;
-  const rejection = rejectJobs(schedule, jobs);
+  const rejection = rejectSize(name, jobs) ?? rejectNewUpload(schedule, jobs);
   if (rejection !== null) return err(rejection);
   const secrets = jobs.flatMap((job) => job.secrets);
   const author = { state: context.replica.view, principal };
@@ -73,9 +73,6 @@ async function hasDefaults({ id: name, source }: Schedule, jobs: unknown): Promi
   const regular = await renderJobs({ name, source }, {});
   return regular.ok && isDeepStrictEqual(regular.value.jobs, jobs);
 }
-
-const rejectJobs = (schedule: Schedule, jobs: readonly ScheduledJob[]): NlError | null =>
-  rejectSize(schedule.id, jobs) ?? rejectNewUpload(schedule, jobs);
 
 function rejectSize(name: string, jobs: readonly ScheduledJob[]): NlError | null {
   const bytes = jobs.reduce((sum, { spec }) => sum + spec.length, 0);

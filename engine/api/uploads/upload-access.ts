@@ -20,11 +20,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { hasUploadAt } from "./uploads.ts";
 
 /** The uploads that a command names for the first time: those it takes over need no permission. */
-export function uploadsNamedBy(view: ClusterView, body: CommandBody): ReadonlySet<string> {
-  return new Set(namedBy(view, body));
-}
-
-function namedBy(view: ClusterView, body: CommandBody): readonly string[] {
+export function uploadsNamedBy(view: ClusterView, body: CommandBody): readonly string[] {
   if (body.kind === "submit-jobs") return body.jobs.flatMap((job) => newBlobsOf(view, job));
   if (body.kind === "submit-flow") return body.flow.jobs.flatMap((job) => newBlobsOf(view, job));
   if (body.kind === "put-template") return uploadsOfTemplate(body.definition);

@@ -9,6 +9,7 @@ import { parseJobSpec } from "../../../documents/jobs/parse-job-spec.ts";
 import { parseSpecDocument } from "../../../documents/jobs/spec-document.ts";
 import { splitJobId } from "../../../documents/returned-records.ts";
 import type { FindTemplate } from "../../../documents/templates/typed-jobs.ts";
+import { withTypes } from "../../../documents/templates/typed-jobs.ts";
 import { isMapping } from "../../../lib/is-mapping.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
@@ -18,7 +19,7 @@ import type { JobSpec } from "../../../model/job-spec.ts";
 import { specToMessage } from "../../../model/wire/spec-message.ts";
 import { badDocument, badSpec, ownId, validate } from "../../http/input.ts";
 import { type Call, callApi, chosenId } from "../../http/route.ts";
-import { templatesFor, typedDocument } from "../../templates/typed-document.ts";
+import { documentError, templatesFor } from "../../templates/typed-document.ts";
 
 export type Submission = { readonly jobId: JobId; readonly spec: JobSpec };
 
@@ -39,8 +40,8 @@ export async function readSubmission(
   const { value } = canonicalDocument(document.value);
   const { id, fields } = splitJobId(isMapping(value) ? value : {});
   const own = { ...document.value, value: isMapping(value) ? fields : value };
-  const typed = await typedDocument(own, find);
-  if (!typed.ok) return typed;
+  const typed = await withTypes(own, find);
+  if (!typed.ok) return err(documentError(typed.error));
   const spec = parseJobSpec(typed.value.value, typed.value.written);
   if (!spec.ok) return err(badSpec(spec.error));
   const named = validate(z.strictObject({ id: ownId.optional() }), { id });
