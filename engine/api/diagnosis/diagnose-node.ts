@@ -1,10 +1,11 @@
 import { DiagnosisService } from "../../../proto/gen/nl/v1/diagnosis.ts";
 import type { Result } from "../../lib/result.ts";
+import { err } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
-import { EVENTS_LEVEL } from "../../model/feature-level.ts";
 import { CHECK_MILLIS_MAX, LOG_LINES, LOG_LINES_MAX } from "../../model/node/diagnosis.ts";
 import { namedNode } from "../../model/node/named-node.ts";
 import type { Rpc } from "../../model/wire/rpc.ts";
+import { rejectOlderNode } from "../legacy/older-diagnosis.ts";
 import type { Handler } from "../operations/handler.ts";
 import { callNode } from "../pipeline/call-node.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -18,8 +19,6 @@ type NodeCall<Req, Res> = {
 };
 
 const RESPONSE_MILLIS = CHECK_MILLIS_MAX + 5_000;
-/** How a worker node and a server reject a method that they do not know. */
-const UNKNOWN_METHOD: readonly string[] = ["refused", "forbidden", "invalid_argument"];
 
 export const readNodeLog: Handler<"readNodeLog"> = async (context, caller, request) => {
   const lines = request.lines || LOG_LINES;
@@ -58,12 +57,7 @@ async function runOnNode<Req extends { readonly nodeId: string }, Res>(
   const call = { node, rpc, request: { ...request, nodeId: node.id } };
   const answer = await callNode(context, caller, { ...call, timeoutMillis: RESPONSE_MILLIS });
   if (answer.ok) return answer;
-  if (node.featureLevel < EVENTS_LEVEL && UNKNOWN_METHOD.includes(answer.error.code)) {
-    return failWith(
-      "refused",
-      `node ${node.id} runs nl ${node.version}, which cannot be diagnosed remotely`,
-      "run nl doctor on its machine, or upgrade it: nl help upgrades",
-    );
-  }
+  const tooOld = rejectOlderNode(node, answer.error);
+  if (tooOld !== null) return err(tooOld);
   return isSilence(answer.error) ? silence : answer;
 }

@@ -2,7 +2,6 @@ import type { PutScheduleResponse } from "../../../proto/gen/nl/v1/schedules.ts"
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { isMapping } from "../../lib/is-mapping.ts";
 import { joinCron } from "../../model/cron-list.ts";
-import { FROM_CALLER_LABEL } from "../../model/here.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { changedOptions } from "../../model/schedule-options.ts";
 import { changedTriggers } from "../../model/triggers/triggers.ts";
@@ -15,6 +14,7 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import { declaredTiming, hasOutdatedTimes } from "../../state/schedules/needs-graph.ts";
 import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedules/schedule.ts";
+import { comparable, onlyLacksLabel } from "../legacy/caller-label.ts";
 
 /** What the command would change. `author` owns the schedule afterwards. */
 export function compareSchedule(
@@ -41,18 +41,13 @@ export function compareSchedule(
 const markIn = (jobs: readonly ScheduledJob[]): Mark =>
   strongestMark(jobs.map(({ spec }) => markOf(spec)));
 
-/** Version 1.0.0 did not store the caller's label, so its absence is not a change. */
 function isSameSource(known = "", wanted = ""): boolean {
   if (known === wanted) return true;
   if (known === "" || wanted === "") return false;
-  const [before, after] = [exportedSource(known), exportedSource(wanted)];
-  if (before === after) return true;
-  if (known.includes(FROM_CALLER_LABEL) || !wanted.includes(FROM_CALLER_LABEL)) return false;
-  const unlabelled = (key: string, value: object): unknown =>
-    key === FROM_CALLER_LABEL || (key === "labels" && Bun.deepEquals(value, {}))
-      ? undefined
-      : value;
-  return before === JSON.stringify(JSON.parse(after, unlabelled));
+  return (
+    exportedSource(known) === exportedSource(wanted) ||
+    onlyLacksLabel(known, wanted, exportedSource)
+  );
 }
 
 /** An export writes 3.10 as a string, which means the same. */
@@ -67,12 +62,6 @@ const withSortedVariables = (key: string, value: unknown): unknown =>
   key === "env" && isMapping(value)
     ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
     : value;
-
-/** The absence of the caller's label is no change to the spec of a job either. */
-function comparable(wanted: SpecMessage, known: SpecMessage): SpecMessage {
-  const { [FROM_CALLER_LABEL]: _, ...labels } = wanted.labels;
-  return FROM_CALLER_LABEL in known.labels ? wanted : { ...wanted, labels };
-}
 
 type Times = Pick<Schedule, "when" | "timezone">;
 
