@@ -1,4 +1,5 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
+import * as fs from "node:fs";
 import {
   appendFileSync,
   closeSync,
@@ -71,5 +72,19 @@ test("a file that has both streams is rewritten for every attempt", () => {
   closeSync(fd);
   expect(cuts).toEqual([true, true, true, true]);
   expect(readFileSync(path, "utf8")).toBe("");
+  rmSync(directory, { recursive: true });
+});
+
+test("a file is left whole on a client without /proc, such as macOS", () => {
+  const directory = mkdtempSync(join(tmpdir(), "nl-target-"));
+  const fd = openSync(join(directory, "out"), "w");
+  using _missing = spyOn(fs, "readFileSync").mockImplementation(() => {
+    throw Object.assign(new Error("no such file"), { code: "ENOENT" });
+  });
+
+  const truncate = positionInFile(fd, { bytes: 0 });
+
+  expect(truncate()).toBe(false);
+  closeSync(fd);
   rmSync(directory, { recursive: true });
 });

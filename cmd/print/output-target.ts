@@ -1,5 +1,6 @@
 import { FFIType } from "bun:ffi";
-import { fstatSync, ftruncateSync, readFileSync } from "node:fs";
+import { fstatSync, ftruncateSync } from "node:fs";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { openLibc } from "../cli/process/open-libc.ts";
 
 /** The destination of a job's output: stdout or stderr of this process. */
@@ -26,8 +27,9 @@ export function positionInFile(fd: number, own: OwnWrites): () => boolean {
   const stats = fstatSync(fd);
   // Output to /dev/null leaves nothing to discard.
   if (stats.isCharacterDevice()) return () => true;
-  if (!stats.isFile()) return () => false;
-  const info = readFileSync(`/proc/self/fdinfo/${fd}`, "utf8");
+  // macOS has no /proc.
+  const info = stats.isFile() ? tryReadFile(`/proc/self/fdinfo/${fd}`) : null;
+  if (info === null) return () => false;
   const isAppending = (Number.parseInt(fdInfoField(info, "flags"), 8) & O_APPEND) !== 0;
   const start = isAppending ? stats.size : Number(fdInfoField(info, "pos"));
   const ownAtStart = own.bytes;
