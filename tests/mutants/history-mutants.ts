@@ -23,7 +23,9 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
   }),
   mutant("H3", "the last success is evicted", {
     file: `${RUNS}/put-run.ts`,
-    find: "if (successes.some((times) => at === times.fromEnd(0))) return true;",
+    // The second rule keeps the last success too, unless it was held.
+    find: `if (successes.some((times) => at === times.fromEnd(0))) return true;
+  if (view.featureLevel >= OUTCOMES_LEVEL && startsRange(view, run)) return true;`,
     replace: "",
   }),
   mutant("H4", "records are evicted without a note", {
