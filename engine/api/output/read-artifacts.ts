@@ -148,7 +148,7 @@ async function* here(
 }
 
 /** Artifacts are collected when an attempt finishes. */
-export function endedAttempt(
+function endedAttempt(
   view: ClusterView,
   job: Job,
   number: number,
