@@ -15,6 +15,7 @@ const DETECTORS: Readonly<Record<string, string>> = {
   C9: "loads/rare-histories",
   C10: "loads/stored-values",
   C11: "loads/stored-values",
+  C15: "remarks/outcomes",
   C17: "loads/rare-histories",
   C18: "loads/rare-histories",
   C26: "remarks/held-work",

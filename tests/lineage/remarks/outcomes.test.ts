@@ -74,6 +74,17 @@ test("held reruns of a completed time do not move NL_PREVIOUS_AT back", async ()
   expect(previousAt(load)).toBe(Date.parse(timeOfHour(2)));
 });
 
+test("a run with other parameter values does not move NL_PREVIOUS_AT", async () => {
+  const parameters = [{ name: "region", default: "eu" }];
+  const load = await ScriptedLoad.create({ parameters, jobs: { load: STEP } });
+  load.passHours(1);
+
+  await load.start({ parameters: { region: "us" } }, {});
+  load.passHours(1);
+
+  expect(previousAt(load)).toBe(Date.parse(timeOfHour(1)));
+});
+
 test.each([
   ["holds NL_PREVIOUS_AT with", CARRY, Number.NaN],
   ["advances NL_PREVIOUS_AT without", STEP, Date.parse(timeOfHour(1))],
