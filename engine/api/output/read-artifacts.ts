@@ -148,11 +148,7 @@ async function* here(
 }
 
 /** Artifacts are collected when an attempt finishes. */
-function endedAttempt(
-  view: ClusterView,
-  job: Job,
-  number: number,
-): Result<Attempt, NlError> {
+function endedAttempt(view: ClusterView, job: Job, number: number): Result<Attempt, NlError> {
   const attempts = view.attemptsOf(job.id);
   const isWanted = (one: Attempt): boolean => number === 0 || one.number === number;
   const found = attempts.findLast((one) => one.state === "exited" && isWanted(one));
