@@ -33,14 +33,16 @@ export type Launch = {
 };
 
 /** The harness has ports for so many clusters. */
-const LANES_MAX = 4;
+const LANES_MAX = 5;
 
 /** Tests also wait, so there are more lanes than cores. */
 export const LANES = Math.min(LANES_MAX, availableParallelism() + 1);
 
-/** One more lane fills the cores. The release tier omits it, because its nodes are under full load. */
+/** They fill the cores. A later tier has fewer, because more of its nodes are under full load. */
+const EXTRA_LANES: Readonly<Record<Tier, number>> = { default: 2, ci: 1, release: 0 };
+
 const lanesOf = ({ tier, isSerial }: FileRun): number =>
-  isSerial ? 1 : Math.min(LANES_MAX, LANES + Number(tier !== "release"));
+  isSerial ? 1 : Math.min(LANES_MAX, LANES + EXTRA_LANES[tier]);
 
 /** Runs the longest files first. The workers keep their modules, which halves the work. */
 export function runFiles(run: FileRun): Promise<FileResults> {

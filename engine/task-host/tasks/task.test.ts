@@ -185,6 +185,7 @@ test.each([
 });
 
 test("a node's failure to prepare the files does not name the driver", async () => {
+  using _pause = spyOn(Bun, "sleep").mockResolvedValue();
   const detail = "the upload on this node is damaged";
   const { task, run } = create(
     { driver: "plain" },

@@ -20,7 +20,7 @@ const PORTS_SPAN = 20_000;
 const PORTS_NEEDED = 30;
 const HTTP_OFFSET = 10;
 /** The maximum number of test files that run concurrently. */
-const LANES_MAX = 4;
+const LANES_MAX = 5;
 const REQUEST_MILLIS = 30_000;
 
 type CliOptions = {
