@@ -105,6 +105,9 @@ describe.skipIf(isMissing("root", "ip", "docker", "rootlesskit"))("Docker", () =
 
       await machine.output("nl flow run flow.yaml");
       const work = await waitingJob();
+      // A task starts before the cluster records that, and `nl exec` requires the record.
+      const running = (): Promise<string> => machine.output("nl ps -q --state running");
+      await until("the job is running", async () => (await running()) !== "");
       const other = await $`setpriv --reuid=4322 --regid=4323 --clear-groups ls ${work}`
         .quiet()
         .nothrow();
