@@ -52,10 +52,12 @@ const storedAfter = group<StoredAfter>({ success: positions, failure: positions,
  */
 const NOT_FAILED_OFFSET = 1 << 16;
 
-const toStored = ({ not_failed, ...after }: Step["after"]): StoredAfter => ({
-  ...after,
-  any: [...after.any, ...not_failed.map((position) => position + NOT_FAILED_OFFSET)],
-});
+/** Each finished step has every step of its flow hashed twice, so the usual case copies nothing. */
+function toStored(after: Step["after"]): StoredAfter {
+  if (after.not_failed.length === 0) return after;
+  const shifted = after.not_failed.map((position) => position + NOT_FAILED_OFFSET);
+  return { ...after, any: [...after.any, ...shifted] };
+}
 
 const fromStored = (stored: StoredAfter): Step["after"] => ({
   ...stored,
