@@ -205,6 +205,18 @@ describe("silent nodes", () => {
 
     expect(cluster.liveness("n1")).toBe("alive");
   });
+
+  test("are lost although the leader stalls again and again", () => {
+    const cluster = new LedCluster(1);
+    cluster.register("n1");
+
+    for (let round = 0; round < 8; round++) {
+      cluster.world.stall(2_500);
+      cluster.world.advance(5_000);
+    }
+
+    expect(cluster.liveness("n1")).toBe("lost");
+  });
 });
 
 describe("reports", () => {

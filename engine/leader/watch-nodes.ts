@@ -148,18 +148,18 @@ export class WatchNodes {
     if (reports) this.#leadership.propose({ kind: "report-attempts", reports }, () => {});
   }
 
-  /** A stalled leader cannot distinguish its own pause from silence of the nodes. */
+  /**
+   * A stalled leader cannot distinguish its own pause from silence of the nodes. The silence before
+   * the stall still counts, or a leader on a busy machine would never notice a dead node.
+   */
   #discountOwnStall(): void {
     const { watchMillis, ownStallMillis } = this.#leadership.options.settings;
     const now = this.#now();
     const lateMillis = now - this.#checkedAtMillis - watchMillis;
     this.#checkedAtMillis = now;
     if (lateMillis < ownStallMillis) return;
-    const { nodes } = this.#leadership.options.replica.view;
-    for (const [nodeId, heard] of this.#heard) {
-      // The wait for a long `lost_after` would never end if each stall restarted it.
-      const isLost = nodes.get(nodeId)?.liveness === "lost";
-      heard.atMillis = isLost ? Math.min(now, heard.atMillis + lateMillis) : now;
+    for (const heard of this.#heard.values()) {
+      heard.atMillis = Math.min(now, heard.atMillis + lateMillis);
     }
   }
 

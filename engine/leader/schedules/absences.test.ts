@@ -33,3 +33,21 @@ test("a time waits for a silent node across a change of leader, and starts at it
   cluster.world.advance(100);
   expect(outcomes()).toEqual(["started"]);
 });
+
+test("a stall of the leader does not end the absence of a silent node", () => {
+  const cluster = new LedCluster(1);
+  cluster.register(node(1), FEATURE_LEVEL);
+  const { replica } = cluster.leader();
+  const at = (replica.time() + 14_000) as UnixMillis;
+  const jobs = [scheduledJob({ driver: "plain" })];
+  const body = { ...putNightly({ when: { kind: "at", at }, jobs }), nextAt: at };
+  replica.propose({ principal: "user/alice", body }, () => {});
+  cluster.world.advance(15_000);
+  const outcomes = () => firingsOf(replica.view, "nightly").map(({ outcome }) => outcome);
+  expect(outcomes()).toEqual(["waiting"]);
+
+  cluster.world.stall(2_500);
+  cluster.world.advance(5_000);
+
+  expect(outcomes()).toEqual(["waiting"]);
+});
