@@ -130,7 +130,7 @@ function firstDay(team: Team): void {
 
     await expectReports(team, "2026-03-01");
 
-    const overview = await run(cy, "nl schedule ls");
+    const overview = await run(cy, "nl schedule ls -o wide");
     for (const name of NAMES) expect(overview).toMatch(new RegExp(`report-${name} .*completed`));
     expect(await run(ann, `cat ${bea.home}/key`, 1)).toContain("Permission denied");
   });
