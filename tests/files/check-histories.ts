@@ -144,7 +144,8 @@ class Case {
 
   /** Without `resumes`, the owner must learn of leftovers that the next step has got or missed. */
   async #checkReport({ sh, nl, failure }: ComparedNight, sentCount: number): Promise<void> {
-    const notes = nl.run.remarks?.items ?? [];
+    // Every trial of a schedule with `carry` has this note, whatever its files.
+    const notes = (nl.run.remarks?.items ?? []).filter(({ kind }) => kind !== "shared-cursor");
     if (!hasLeftovers(sh)) {
       if (!failure && notes[0]) this.#add(4, `night ${this.#nights.length}: ${notes[0].message}`);
       return;

@@ -30,5 +30,6 @@ export const EXAMPLES: readonly History[] = [
     cleanup: "drain",
     nights: [{ failure: "load" }, { isRenamed: true }],
   },
+  { writer: "cp -n", names: "dated", carries: true, nights: [{ isTrial: true }, {}] },
   { writer: "rename", names: "dated", nights: [{}, { failure: "after" }, {}] },
 ];
