@@ -14,7 +14,7 @@ const RELEASE = PARTS.filter(({ tier }) => tier === "release").map((part): Part 
 const AREAS = { ...CLUSTER_AREAS, ...INTEGRATION_AREAS };
 const { sources, importers } = moduleGraph(ROOT);
 
-const SIMULATORS = ["simulator-long", "simulator-sqlite", "mutants"];
+const SIMULATORS = ["simulator-long", "simulator-sqlite", "shell-histories", "mutants"];
 const OF_REAL_NODES = [
   ...["fault-seeds", "fault-upgrades", "systems", "soak", "soak-small"],
   ...["vm-added-nodes", "vm-apparmor", "vm-one-machine", "vm-quotas", "vm-rolling-reboot"],

@@ -141,6 +141,13 @@ export const PARTS: readonly Part[] = [
     ...script("sim.ts --layer sqlite --seeds 40 --from 10000 --shrink"),
   },
   {
+    name: "shell-histories",
+    tier: "release",
+    summary: "Thousands of histories of a schedule, compared with sh",
+    guards: SIMULATED_CORE,
+    ...script("shell-histories.ts 1 20000"),
+  },
+  {
     name: "mutants",
     tier: "release",
     summary: "Every deliberate bug is detected",

@@ -4,7 +4,7 @@ import { runsTier } from "../../support/tier.ts";
 import { compareSeeds, explain } from "./compare.ts";
 
 const SHORT_COUNT = runsTier("ci") ? 250 : 20;
-const HISTORIES = runsTier("release") ? 20_000 : SHORT_COUNT;
+const HISTORIES = runsTier("release") ? 2_000 : SHORT_COUNT;
 const COUNT = Math.min(HISTORIES, 500);
 const FIRST_SEEDS = Array.from({ length: HISTORIES / COUNT }, (_, index) => 1 + index * COUNT);
 

@@ -1,18 +1,24 @@
-import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
-import { compareSeeds, explain, type Failure } from "./compare.ts";
+import { FEATURE_LEVEL } from "../engine/model/feature-level.ts";
+import { compareSeeds, explain, type Failure } from "../tests/lineage/shell/compare.ts";
 
 const SEEDS_LISTED_MAX = 12;
+const PROGRESS_EVERY = 1_000;
 
 const sizeOf = ({ scenario }: Failure): number =>
   scenario.flow.steps.length + scenario.incidents.length;
 
 /**
- * `bun tests/lineage/shell/explore.ts FROM [COUNT [LEVEL]]` runs many histories. For each kind of
+ * `bun scripts/shell-histories.ts FROM [COUNT [LEVEL]]` runs many histories. For each kind of
  * failure, it prints the seeds and a short history.
  */
 if (import.meta.main) {
   const [from = 1, count = 1, level = FEATURE_LEVEL] = process.argv.slice(2).map(Number);
-  const failures = await Array.fromAsync(compareSeeds({ from, count }, level));
+  const failures: Failure[] = [];
+  for (let done = 0; done < count; done += PROGRESS_EVERY) {
+    if (done > 0) console.error(`… ${done} of ${count} histories`);
+    const seeds = { from: from + done, count: Math.min(PROGRESS_EVERY, count - done) };
+    failures.push(...(await Array.fromAsync(compareSeeds(seeds, level))));
+  }
   const explained = new Set<number>();
   for (const [kind, some] of Map.groupBy(failures, (failure) => failure.kind)) {
     const seeds = some.slice(0, SEEDS_LISTED_MAX).map(({ scenario }) => scenario.seed);
@@ -22,6 +28,6 @@ if (import.meta.main) {
     explained.add(smallest.scenario.seed);
   }
   const failed = new Set(failures.map(({ scenario }) => scenario)).size;
-  console.log(`${count - failed} of ${count} histories passed, from seed ${from}`);
+  console.log(`${count - failed} passed, ${failed} failed`);
   process.exitCode = Number(failed > 0);
 }
