@@ -24,8 +24,8 @@ const [RECENT_MAX, RUNS_MAX] = [1_000, 10_000];
 type Work = {
   readonly period: AttemptPeriod;
   readonly isSameTime: boolean;
-  /** It has failed, is held or was a trial. Otherwise it had no use for its files. */
-  readonly isUndelivered: boolean;
+  /** Otherwise it was a trial, or had no use for its files. */
+  readonly hasFailed: boolean;
   readonly foundNothing: boolean;
 };
 
@@ -46,7 +46,7 @@ export function earlierRuns(view: ClusterView, job: Job): EarlierWork {
     if (isOwn || outcomeOf(run) !== undefined) work.push(...workOf(view, run, job));
   }
   const accumulates = !work.some(({ foundNothing }) => foundNothing);
-  const counts = (one: Work): boolean => one.isUndelivered && (one.isSameTime || !accumulates);
+  const counts = (one: Work): boolean => one.hasFailed && (one.isSameTime || !accumulates);
   const periods = (test: (one: Work) => boolean) =>
     withinLimit(work.filter(test).map(({ period }) => period));
   return { failedRuns: periods(counts), ignoredRuns: periods((one) => !counts(one)) };
@@ -92,16 +92,12 @@ function hasDelivered(view: ClusterView, run: ScheduledRun, step: string): boole
 
 function workOf(view: ClusterView, run: ScheduledRun, job: Job): readonly Work[] {
   const isSameTime = run.at === job.scheduled?.at;
-  const isUndelivered =
-    isSameTime ||
-    outcomeOf(run) === "failed" ||
-    run.isCursorHeld === true ||
-    run.hasOwnValues === true;
+  const hasFailed = isSameTime || outcomeOf(run) === "failed" || run.isCursorHeld === true;
   const jobs = jobsOfStep(view, run, specOf(job.spec).name);
   if (jobs.length === 0 && !run.isEmpty && run.startedAt !== null && run.finishedAt !== null) {
     // The step's jobs have been deleted, or had another name.
     const period = { from: run.startedAt - LEAD_MILLIS_MIN, to: run.finishedAt };
-    return [{ period, isSameTime, isUndelivered, foundNothing: foundNothingIn(view, run, job) }];
+    return [{ period, isSameTime, hasFailed, foundNothing: foundNothingIn(view, run, job) }];
   }
   const tasks = jobs.flatMap((one) => continuedTasks(view, one, job)).reverse();
   return tasks.flatMap((one) =>
@@ -109,7 +105,7 @@ function workOf(view: ClusterView, run: ScheduledRun, job: Job): readonly Work[]
       periodOf(attempt, one).map((period) => ({
         period,
         isSameTime,
-        isUndelivered: isUndelivered || attempt.exitCode !== 0,
+        hasFailed: hasFailed || attempt.exitCode !== 0,
         foundNothing: hadNoMatch(attempt),
       })),
     ),

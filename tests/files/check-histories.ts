@@ -93,7 +93,7 @@ class Case {
 
   checkMessages(): void {
     const sent = this.#node.messagesOf(this.schedule.name);
-    if (this.history.nights.every(({ failure, isTrial }) => !failure && !isTrial)) {
+    if (this.history.nights.every(({ failure }) => !failure)) {
       if (sent.length > 0) this.#add(4, `a message without a failure: ${sent[0]}`);
       return;
     }
@@ -168,9 +168,9 @@ class Case {
       this.#addToNight(sh, `no alert names ${names.join(" or ")}: ${alerts}`);
   }
 
-  #reportable({ leftByRun, leftByOthers, isArchive }: ShellNight): readonly string[] {
+  #reportable({ leftByRun, leftByFailures, isArchive }: ShellNight): readonly string[] {
     if (this.history.declares || this.history.isAlone) return [];
-    return isArchive ? leftByRun : [...leftByRun, ...leftByOthers];
+    return isArchive ? leftByRun : [...leftByRun, ...leftByFailures];
   }
 
   #leftoverMessages(): readonly string[] {

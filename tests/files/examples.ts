@@ -31,5 +31,6 @@ export const EXAMPLES: readonly History[] = [
     nights: [{ failure: "load" }, { isRenamed: true }],
   },
   { writer: "cp -n", names: "dated", carries: true, nights: [{ isTrial: true }, {}] },
+  { writer: "redirection", names: "dated", nights: [{ isTrial: true }, {}] },
   { writer: "rename", names: "dated", nights: [{}, { failure: "after" }, {}] },
 ];

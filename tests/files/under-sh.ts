@@ -13,8 +13,17 @@ export type ShellNight = {
   readonly leftByRun: readonly string[];
   /** Only the failed nights and trials since the last success did. */
   readonly leftByOthers: readonly string[];
+  /** Those of `leftByOthers` that a failed night or attempt wrote, unlike those of a trial that succeeded. */
+  readonly leftByFailures: readonly string[];
   /** The first of those nights already found matches. */
   readonly isArchive: boolean;
+};
+
+/** The nights since the last regular success, with the names that they and their failures wrote. */
+type Undelivered = {
+  readonly isArchive: boolean;
+  readonly names: string[];
+  readonly failedNames: string[];
 };
 
 const WRITING_CALLS = "trace=/^(open|creat|rename)";
@@ -24,10 +33,10 @@ export async function runUnderSh(path: string, history: History): Promise<readon
   const directory = new WorkDirectory(path, history);
   const nights: ShellNight[] = [];
   const seenRows = new Set<string>();
-  let unsuccessful: { readonly isArchive: boolean; readonly names: string[] } | undefined;
+  let undelivered: Undelivered | undefined;
   for (const [at, night] of history.nights.entries()) {
     directory.begin(at + 1, night);
-    unsuccessful ??= { isArchive: directory.matches().length > 0, names: [] };
+    undelivered ??= { isArchive: directory.matches().length > 0, names: [], failedNames: [] };
     const { attempts, files, ...ends } = await runNight(path, history, night);
     const [written = [], ...earlier] = attempts.toReversed();
     const present = (names: readonly string[], except: readonly string[] = []) =>
@@ -36,12 +45,14 @@ export async function runUnderSh(path: string, history: History): Promise<readon
       ...ends,
       written: present(written),
       leftByRun: present(earlier.flat(), written),
-      leftByOthers: present(unsuccessful.names, attempts.flat()),
-      isArchive: unsuccessful.isArchive,
+      leftByOthers: present(undelivered.names, attempts.flat()),
+      leftByFailures: present(undelivered.failedNames, attempts.flat()),
+      isArchive: undelivered.isArchive,
     });
-    unsuccessful.names.push(...attempts.flat());
+    undelivered.names.push(...attempts.flat());
+    undelivered.failedNames.push(...(ends.completes ? earlier : attempts).flat());
     if (!ends.completes || night.isTrial) continue;
-    unsuccessful = undefined;
+    undelivered = undefined;
     for (const row of [...files.values()].flat()) seenRows.add(row);
   }
   const lost = directory.rows.filter((row) => !seenRows.has(row));
