@@ -10,7 +10,7 @@ import { flowOutcome } from "../state/lineage/flow-outcome.ts";
 import { notEmptyRunsBefore, runsBefore } from "../state/runs/read-runs.ts";
 import { historyKey } from "../state/runs/run-history.ts";
 import { outcomeOf } from "../state/runs/run-outcome.ts";
-import { hasLeftOutStep, isSuccess } from "../state/runs/run-state.ts";
+import { hasDoneWork, hasLeftOutStep, isSuccess } from "../state/runs/run-state.ts";
 import {
   EARLIER_SUCCESS,
   type HistoryKey,
@@ -24,7 +24,7 @@ const [RECENT_MAX, RUNS_MAX] = [1_000, 10_000];
 type Work = {
   readonly period: AttemptPeriod;
   readonly isSameTime: boolean;
-  /** Otherwise it was a trial, or had no use for its files. */
+  /** Otherwise it was part of a successful trial, or had no use for its files. */
   readonly hasFailed: boolean;
   readonly foundNothing: boolean;
 };
@@ -41,9 +41,13 @@ export function earlierRuns(view: ClusterView, job: Job): EarlierWork {
   const work: Work[] = [];
   for (const run of runsUpTo(view, historyKey(job.scheduled), job.scheduled.at)) {
     const isOwn = run.at === job.scheduled.at;
-    if (hasDelivered(view, view.records(EARLIER_SUCCESS).get(run.id) ?? run, name)) break;
+    const standing = view.records(EARLIER_SUCCESS).get(run.id) ?? run;
+    if (hasDelivered(view, standing, name)) break;
     // A run that is under way passes on its own files.
-    if (isOwn || outcomeOf(run) !== undefined) work.push(...workOf(view, run, job));
+    if (!isOwn && outcomeOf(run) === undefined) continue;
+    const isSuccessfulTrial = standing.hasOwnValues === true && hasDoneWork(standing);
+    for (const one of workOf(view, run, job))
+      work.push(isSuccessfulTrial ? { ...one, hasFailed: false } : one);
   }
   const accumulates = !work.some(({ foundNothing }) => foundNothing);
   const counts = (one: Work): boolean => one.hasFailed && (one.isSameTime || !accumulates);

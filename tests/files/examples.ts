@@ -32,5 +32,11 @@ export const EXAMPLES: readonly History[] = [
   },
   { writer: "cp -n", names: "dated", carries: true, nights: [{ isTrial: true }, {}] },
   { writer: "redirection", names: "dated", nights: [{ isTrial: true }, {}] },
+  {
+    writer: "redirection",
+    names: "dated",
+    hasRetry: true,
+    nights: [{ isTrial: true, failure: "after" }, {}],
+  },
   { writer: "rename", names: "dated", nights: [{}, { failure: "after" }, {}] },
 ];

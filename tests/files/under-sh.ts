@@ -13,7 +13,7 @@ export type ShellNight = {
   readonly leftByRun: readonly string[];
   /** Only the failed nights and trials since the last success did. */
   readonly leftByOthers: readonly string[];
-  /** Those of `leftByOthers` that a failed night or attempt wrote, unlike those of a trial that succeeded. */
+  /** Those of `leftByOthers` that a failed night wrote, unlike those of a trial that succeeded. */
   readonly leftByFailures: readonly string[];
   /** The first of those nights already found matches. */
   readonly isArchive: boolean;
@@ -50,7 +50,7 @@ export async function runUnderSh(path: string, history: History): Promise<readon
       isArchive: undelivered.isArchive,
     });
     undelivered.names.push(...attempts.flat());
-    undelivered.failedNames.push(...(ends.completes ? earlier : attempts).flat());
+    if (!ends.completes) undelivered.failedNames.push(...attempts.flat());
     if (!ends.completes || night.isTrial) continue;
     undelivered = undefined;
     for (const row of [...files.values()].flat()) seenRows.add(row);
