@@ -45,9 +45,8 @@ export function earlierRuns(view: ClusterView, job: Job): EarlierWork {
     if (hasDelivered(view, standing, name)) break;
     // A run that is under way passes on its own files.
     if (!isOwn && outcomeOf(run) === undefined) continue;
-    const isSuccessfulTrial = standing.hasOwnValues === true && hasDoneWork(standing);
     for (const one of workOf(view, run, job))
-      work.push(isSuccessfulTrial ? { ...one, hasFailed: false } : one);
+      work.push({ ...one, hasFailed: one.hasFailed && !isSuccessfulTrial(standing) });
   }
   const accumulates = !work.some(({ foundNothing }) => foundNothing);
   const counts = (one: Work): boolean => one.hasFailed && (one.isSameTime || !accumulates);
@@ -55,6 +54,9 @@ export function earlierRuns(view: ClusterView, job: Job): EarlierWork {
     withinLimit(work.filter(test).map(({ period }) => period));
   return { failedRuns: periods(counts), ignoredRuns: periods((one) => !counts(one)) };
 }
+
+const isSuccessfulTrial = (run: ScheduledRun): boolean =>
+  run.hasOwnValues === true && hasDoneWork(run);
 
 /** The step's jobs in the unsuccessful flows that a full rerun repeats. */
 function earlierFlows(view: ClusterView, job: Job): readonly AttemptPeriod[] {

@@ -117,28 +117,25 @@ test("a backfill has the leftovers of its time's failed run, but not of its succ
   }
 });
 
-test.each<[string, Script, number, number]>([
-  ["succeeded", { fetch: IN_EMPTY_DIRECTORY }, 0, 1],
-  ["succeeded after a retry", { fetch: [{ ...IN_EMPTY_DIRECTORY, exitCode: FAILED }, 0] }, 0, 2],
-  ["failed", DRAINED, 1, 0],
-])(
-  "which files are leftovers in the full rerun of a trial that %s",
-  async (_, script, ...counts) => {
-    const fetch = { ...FETCH, retries: { count: 1, backoff: "1s" } };
-    const jobs = { fetch, write: { ...STEP, after: "fetch" } };
-    const load = await ScriptedLoad.create({
-      parameters: [{ name: "region", default: "eu" }],
-      jobs,
-    });
-    await load.start({ parameters: { region: "us" } }, script);
-    const flow = successOf(await load.find("last")).flow?.id ?? "";
-    const request = RerunFlowRequest.fromPartial({ flow, newFlowId: load.cluster.newId() });
+test.each<[string, Script, number[]]>([
+  ["succeeded", { fetch: IN_EMPTY_DIRECTORY }, [0, 1]],
+  ["succeeded after a retry", { fetch: [{ ...IN_EMPTY_DIRECTORY, exitCode: FAILED }, 0] }, [0, 2]],
+  ["failed", DRAINED, [1, 0]],
+])("which files are leftovers in the full rerun of a trial that %s", async (_, script, counts) => {
+  const fetch = { ...FETCH, retries: { count: 1, backoff: "1s" } };
+  const jobs = { fetch, write: { ...STEP, after: "fetch" } };
+  const load = await ScriptedLoad.create({
+    parameters: [{ name: "region", default: "eu" }],
+    jobs,
+  });
+  await load.start({ parameters: { region: "us" } }, script);
+  const flow = successOf(await load.find("last")).flow?.id ?? "";
+  const request = RerunFlowRequest.fromPartial({ flow, newFlowId: load.cluster.newId() });
 
-    successOf(await rerunFlow(load.cluster.context, ALICE, request));
+  successOf(await rerunFlow(load.cluster.context, ALICE, request));
 
-    expect(periodsOfNext(load).map(({ length }) => length)).toEqual(counts);
-  },
-);
+  expect(periodsOfNext(load).map(({ length }) => length)).toEqual(counts);
+});
 
 test("a failed run has leftovers after its jobs have been deleted", async () => {
   const load = await createLoad();
