@@ -6,7 +6,7 @@ import { memberOf } from "../state/lineage/find-lineage.ts";
 /** Attempts before these count as one. */
 const PERIODS_MAX = 256;
 /** A task runs before its host notes the start, and the clock of a file system lags by a tick. */
-export const LEAD_MILLIS_MIN = 20;
+const LEAD_MILLIS_MIN = 20;
 const LEAD_MILLIS_MAX = 5_000;
 
 /** When the job, and the unsuccessful jobs that it repeats, have run so far. Newest first. */
@@ -49,7 +49,11 @@ export function periodOf(attempt: Attempt, { links }: Job): readonly AttemptPeri
   if (startedAt === null) return attempt.state === "lost" ? [{ from: assignedAt, to }] : [];
   // An element that was assigned ahead has waited for another one, which has the same patterns.
   const followsElement = attempt.ahead !== "" && Boolean(links?.array);
-  const leadMillis = followsElement ? 0 : Math.min(startedAt - assignedAt, LEAD_MILLIS_MAX);
+  const from = earliestWrite(startedAt, followsElement ? startedAt : assignedAt);
   const traces = fileReport && { trace: fileReport.trace, movedIn: fileReport.movedIn };
-  return [{ from: startedAt - Math.max(leadMillis, LEAD_MILLIS_MIN), to, ...traces }];
+  return [{ from, to, ...traces }];
 }
+
+/** The earliest time of a file from work that was requested at `requestedAt`. */
+export const earliestWrite = (startedAt: number, requestedAt: number): number =>
+  startedAt - Math.max(Math.min(startedAt - requestedAt, LEAD_MILLIS_MAX), LEAD_MILLIS_MIN);

@@ -16,7 +16,7 @@ import {
   type HistoryKey,
   type ScheduledRun,
 } from "../state/runs/scheduled-run.ts";
-import { LEAD_MILLIS_MIN, periodOf, withinLimit } from "./earlier-attempts.ts";
+import { earliestWrite, periodOf, withinLimit } from "./earlier-attempts.ts";
 
 /** Runs before these have no leftovers. An empty run is searched only among the last `RECENT_MAX`. */
 const [RECENT_MAX, RUNS_MAX] = [1_000, 10_000];
@@ -102,7 +102,8 @@ function workOf(view: ClusterView, run: ScheduledRun, job: Job): readonly Work[]
   const jobs = jobsOfStep(view, run, specOf(job.spec).name);
   if (jobs.length === 0 && !run.isEmpty && run.startedAt !== null && run.finishedAt !== null) {
     // The step's jobs have been deleted, or had another name.
-    const period = { from: run.startedAt - LEAD_MILLIS_MIN, to: run.finishedAt };
+    const from = earliestWrite(run.startedAt, run.submittedAt ?? run.startedAt);
+    const period = { from, to: run.finishedAt };
     return [{ period, isSameTime, hasFailed, foundNothing: foundNothingIn(view, run, job) }];
   }
   const tasks = jobs.flatMap((one) => continuedTasks(view, one, job)).reverse();

@@ -10,7 +10,7 @@ import type { AttemptPeriod } from "../../../engine/platform/task-host.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { ALICE } from "../api-cluster.ts";
 import { successOf } from "../loads/load-cluster.ts";
-import { CARRY, EMPTY, FAILED, POLL, ScriptedLoad, STEP } from "./scripted-load.ts";
+import { CARRY, EMPTY, FAILED, POLL, ScriptedLoad, STEP, timeOfHour } from "./scripted-load.ts";
 
 type Script = Parameters<ScriptedLoad["settle"]>[0];
 
@@ -25,14 +25,18 @@ const reporting = (report: Partial<FileReport>, exitCode = 0) => ({
 const IN_EMPTY_DIRECTORY = reporting({ hadMatches: false });
 const AMONG_OLD_FILES = reporting({ hadMatches: true });
 
-/** The hours of the periods that the waiting step would get. */
-function periodsOfNext(load: ScriptedLoad) {
+function earlierRunsOfNext(load: ScriptedLoad) {
   const { state, now } = load.cluster.nl;
   const [job] = state.ready(now);
   assert(job !== undefined, "a step is ready");
+  return earlierRuns(state, job);
+}
+
+/** The hours of the periods that the waiting step would get. */
+function periodsOfNext(load: ScriptedLoad) {
   const hours = (periods: readonly AttemptPeriod[] = []) =>
     periods.map(({ to }) => new Date(to).getUTCHours());
-  const { failedRuns, ignoredRuns } = earlierRuns(state, job);
+  const { failedRuns, ignoredRuns } = earlierRunsOfNext(load);
   return [hours(failedRuns), hours(ignoredRuns)];
 }
 
@@ -145,6 +149,23 @@ test("a failed run has leftovers after its jobs have been deleted", async () => 
   for (const jobId of [...nl.state.jobs.keys()]) nl.apply({ kind: "remove-job", jobId });
 
   expect(periodsAfter(load, [])).toEqual([[], [1]]);
+});
+
+test("a renamed step has the leftovers from before a busy node noted the start", async () => {
+  const load = await createLoad();
+  load.cluster.jobsLeft = 0;
+  load.passHours(1);
+  load.cluster.nl.wait(300);
+  load.cluster.jobsLeft = Number.POSITIVE_INFINITY;
+  load.settle(DRAINED);
+  const { startedAt = 0 } = load.run();
+
+  await load.apply({ jobs: { download: FETCH, write: { ...STEP, after: "download" } } });
+  load.cluster.jobsLeft = 0;
+  load.passHours(1);
+
+  const [period] = earlierRunsOfNext(load).failedRuns ?? [];
+  expect(period?.from).toBeWithin(Date.parse(timeOfHour(1)), startedAt - 300);
 });
 
 const withGroup = (kind: string): Script => ({
