@@ -51,12 +51,13 @@ export function containerTask(parts: Parts): RunningTask {
     const reported = await exiting;
     const isUnexplained = reported.signal === "SIGKILL" && !reported.oomKilled && !wasKilled;
     const oomKilled =
-      oomKills() ||
+      oomKills.stop() ||
       reported.oomKilled ||
       (isUnexplained && (await hasOomEvent(parts.docker, container)));
     const ended = { ...reported, oomKilled };
     const filled = scratch(ended.exitCode !== 0);
-    const exit = { ...ended, ...largerUse(ended, meter.stop()), ...filled, hasHitPids: pids() };
+    const hasHitPids = pids.stop();
+    const exit = { ...ended, ...largerUse(ended, meter.stop()), ...filled, hasHitPids };
     await Promise.race([outputEnded, Bun.sleep(STREAM_END_MILLIS)]);
     return exit;
   };
@@ -69,6 +70,7 @@ export function containerTask(parts: Parts): RunningTask {
     terminate: () => terminateContainer(container, parts.launch.spec.command),
     kill: () => {
       wasKilled = true;
+      pids.read();
       return signalInit(container, "SIGKILL");
     },
     signal: (name) => signal(container, name),

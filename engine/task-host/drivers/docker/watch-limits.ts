@@ -1,5 +1,6 @@
 import { watch } from "node:fs";
 import type Dockerode from "dockerode";
+import { orNull } from "../../../lib/result.ts";
 import { containerCgroup } from "../../usage/container-meter.ts";
 import { fieldOf, readKernelFile } from "../../usage/kernel-files.ts";
 import { unlessAborted } from "../unless-aborted.ts";
@@ -7,13 +8,21 @@ import { unlessAborted } from "../unless-aborted.ts";
 /** How long after a container's exit the daemon may still learn of a kill for memory. */
 const LATE_EVENT_MILLIS = 500;
 const EVENTS_TIMEOUT_MILLIS = 3000;
+const POLL_MILLIS = 1000;
 
-/** The returned function stops watching, and returns whether a fork was rejected. */
-export const watchPids = (containerId: string): (() => boolean) =>
+type CounterWatch = {
+  /** Call it before killing the container. */
+  readonly read: () => void;
+  /** Returns whether the counter was above 0. */
+  readonly stop: () => boolean;
+};
+
+/** Whether a fork was rejected. */
+export const watchPids = (containerId: string): CounterWatch =>
   watchCounter(containerCgroup(containerId, "pids"), "pids.events", "max");
 
-/** Likewise, whether a process was killed for memory. Only cgroup version 2 signals that. */
-export const watchOomKills = (containerId: string): (() => boolean) =>
+/** Whether a process was killed for memory. Only cgroup version 2 has that file. */
+export const watchOomKills = (containerId: string): CounterWatch =>
   watchCounter(containerCgroup(containerId, "memory"), "memory.events", "oom_kill");
 
 /**
@@ -39,24 +48,23 @@ export function hasOomEvent(docker: Dockerode, container: Dockerode.Container): 
 
 /**
  * Docker removes a container's cgroup before it reports the exit, so the counter is read when the
- * kernel signals a change.
+ * kernel signals a change. It is also polled, because Linux 6.18 signals none with cgroup version 1.
  */
-function watchCounter(directory: string | null, file: string, field: string): () => boolean {
-  if (directory === null) return () => false;
+function watchCounter(directory: string | null, file: string, field: string): CounterWatch {
+  if (directory === null) return { read: () => undefined, stop: () => false };
   const path = `${directory}/${file}`;
   let hasHit = false;
   const read = (): void => {
     hasHit ||= (fieldOf(readKernelFile(path), field) ?? 0) > 0;
   };
-  try {
-    const watcher = watch(path, read).on("error", () => undefined);
-    read();
-    return () => {
-      watcher.close();
-      return hasHit;
-    };
-  } catch {
-    // The container has exited, the file is missing, or the user has no inotify watches left.
-    return () => false;
-  }
+  // Null if the container has exited, the file is missing, or the user has no inotify watches left.
+  const watcher = orNull(() => watch(path, read).on("error", () => undefined));
+  const timer = setInterval(read, POLL_MILLIS).unref();
+  read();
+  const stop = (): boolean => {
+    watcher?.close();
+    clearInterval(timer);
+    return hasHit;
+  };
+  return { read, stop };
 }
