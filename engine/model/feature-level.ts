@@ -196,7 +196,7 @@ export const DEFAULT_CLIENT_LEVEL = 8;
  * The highest feature level that this version supports, and the open one: no release has it, so new
  * rules may join it. It rises after each release, so a rule needs a constant of its own.
  */
-export const FEATURE_LEVEL = 12;
+export const FEATURE_LEVEL = 13;
 
 /**
  * The level that a node advertises: at most the configured hold level, but at least the cluster's

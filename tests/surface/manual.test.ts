@@ -21,7 +21,7 @@ test.each([
   expect(await dispatch(tree, ["help", released])).toEqual({ kind: "topic", name });
 });
 
-/** The pages of 1.4.0, which had all earlier pages or their names above. */
+/** The pages of 1.5.0, which had all earlier pages or their names above. */
 const RELEASED_PAGES = `alerts arrays audit-log authentication backups
   batch-scripts built-in-templates carry colleagues concepts conductor config
   dashboard diagnosis docker email environment exit-codes files flows
@@ -33,7 +33,7 @@ const RELEASED_PAGES = `alerts arrays audit-log authentication backups
   runbook sandbox schedule-alerts schedule-edits scheduled-runs schedules
   scripting second-machine secrets security security-limits single-sign-on slurm
   standbys systemd teams templates temporary-workers terminal-ui testing tracing
-  triggers troubleshooting typescript upgrades usage worker-security`.split(/\s+/);
+  triggers troubleshooting typescript upgrades usage warnings worker-security`.split(/\s+/);
 
 test("every released page name opens a page", async () => {
   for (const name of RELEASED_PAGES) {

@@ -4,7 +4,7 @@ import { type BlobId, isUpload } from "../blobs/blob-id.ts";
  * Rises after each release, and covers the new fields of a spec or start request that a task host
  * must obey. An earlier host would silently drop them, so each version has its own directory.
  */
-export const HOST_PROTOCOL = 11;
+export const HOST_PROTOCOL = 12;
 
 /** The first protocol version whose hosts renew the lease while their agent is down. */
 export const LEASE_PROXY_SINCE = 3;

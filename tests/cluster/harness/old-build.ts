@@ -69,10 +69,17 @@ export const RELEASES = [
     hostProtocol: 10,
     driverFlags: ["--allow", "plain"],
   },
+  {
+    commit: "c45592d6eb37baf3b994b768dfd1c2e0984a836c",
+    featureLevel: 12,
+    hostProtocol: 11,
+    driverFlags: ["--allow", "plain"],
+  },
 ] as const satisfies readonly Release[];
 
 export const RELEASE_1_1: Release = RELEASES[4];
 export const RELEASE_1_3: Release = RELEASES[6];
+export const RELEASE_1_4: Release = RELEASES[7];
 export const LAST_RELEASE: Release = RELEASES.at(-1) ?? RELEASES[0];
 export const EARLIER_RELEASES: readonly Release[] = RELEASES.slice(0, -1);
 

@@ -3,8 +3,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   CARRY_LEVEL,
+  DEFERRAL_LEVEL,
   DIVIDED_UPLOADS_LEVEL,
   FEATURE_LEVEL,
+  FILE_REPORT_LEVEL,
   LARGE_FILES_LEVEL,
   MACHINES_LEVEL,
   PERSONAL_LEVEL,
@@ -25,11 +27,13 @@ import { Terminal } from "../terminal.ts";
 import { until } from "../until.ts";
 import { ARTIFACT, OldCluster, WITH_ARTIFACT } from "./old-cluster.ts";
 import { OldDeadline } from "./old-deadline.ts";
+import { OldDeferredTime } from "./old-deferred-time.ts";
 import { OldEditedUpload } from "./old-edited-upload.ts";
 import { OldHeldCursor } from "./old-held-cursor.ts";
 import { OldLargeArtifact } from "./old-large-artifact.ts";
 import { OldPersonalWorker } from "./old-personal-worker.ts";
 import { OldPipelines } from "./old-pipelines.ts";
+import { OldResumedStep } from "./old-resumed-step.ts";
 import { OldSharedLoad } from "./old-shared-load.ts";
 import { OldStandby } from "./old-standby.ts";
 import { OldTeamWork } from "./old-team-work.ts";
@@ -62,10 +66,12 @@ const OLD_WORK: readonly OldWorkRow[] = [
   { level: SHARING_LEVEL, create: OldSharedLoad.create },
   { level: CARRY_LEVEL, create: OldDeadline.create },
   { level: CARRY_LEVEL, belowLevel: DIVIDED_UPLOADS_LEVEL, create: OldUpload.create },
-  { level: SUCCESS_LEVEL, create: OldHeldCursor.create },
+  { level: SUCCESS_LEVEL, belowLevel: FILE_REPORT_LEVEL, create: OldHeldCursor.create },
   { level: UNDO_LEVEL, create: OldEditedUpload.create },
   { level: PERSONAL_LEVEL, create: OldPersonalWorker.create },
   { level: MACHINES_LEVEL, create: OldStandby.create },
+  { level: FILE_REPORT_LEVEL, create: OldResumedStep.create },
+  { level: DEFERRAL_LEVEL, create: OldDeferredTime.create },
 ];
 
 /** A history and four restarts. Each wait has a shorter deadline of its own. */
