@@ -201,6 +201,16 @@ describe.skipIf(isMissing("docker"))("the sandbox of a container", () => {
     expect(given).toBeLessThan(1000);
   });
 
+  test("a task that fails some time after it hit the limit of processes reports that", async () => {
+    const resources = { cpuMillis: 1000, memoryBytes: 64 * 1024 * 1024, pids: 20 };
+    // The rejection falls between the start and a later poll. Some kernels send no event for it.
+    const script = "(sleep 0.5; while :; do sleep 9 & done) >/dev/null 2>&1; sleep 2; exit 1";
+
+    const { exit } = await lab.run(["sh", "-c", script], { resources });
+
+    expect(exit).toMatchObject({ exitCode: 1, hasHitPids: true });
+  });
+
   test("a bridge reaches the host by its address, and the host network by loopback", async () => {
     const answer = {
       open: (socket: { end: (text: string) => void }) => socket.end("hello"),
