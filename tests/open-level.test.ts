@@ -40,9 +40,9 @@ const TABLES: Readonly<Record<string, readonly Declared[]>> = {
   "record kind": RECORD_KINDS.map(({ name, level }) => ({ name, level })),
 };
 
-describe("the open feature level", () => {
-  test("is above that of the newest release", () => {
-    expect(FEATURE_LEVEL).toBeGreaterThan(LAST_RELEASE.featureLevel);
+describe("the feature level", () => {
+  test("is that of the newest release, or the next", () => {
+    expect(FEATURE_LEVEL - LAST_RELEASE.featureLevel).toBeOneOf([0, 1]);
   });
 
   test.each(Object.entries(TABLES))("is the highest that a %s has", (_, declared) => {
@@ -66,9 +66,9 @@ describe("the open feature level", () => {
   });
 });
 
-describe("the open task host protocol", () => {
-  test("is above that of the newest release", () => {
-    expect(HOST_PROTOCOL).toBeGreaterThan(LAST_RELEASE.hostProtocol);
+describe("the task host protocol", () => {
+  test("is that of the newest release, or the next", () => {
+    expect(HOST_PROTOCOL - LAST_RELEASE.hostProtocol).toBeOneOf([0, 1]);
   });
 
   test("is the highest that a constant or condition names", () => {
@@ -81,7 +81,7 @@ describe("the open task host protocol", () => {
   });
 });
 
-test.each(["CHANGELOG.md", "cmd/help/upgrades.md"])("%s states what is open", (path) => {
+test.each(["CHANGELOG.md", "cmd/help/upgrades.md"])("%s states the level and the protocol", (path) => {
   const [first] = VERSIONS.exec(read(path)) ?? [];
 
   expect(first).toBe(`level ${FEATURE_LEVEL} and task host protocol ${HOST_PROTOCOL}`);
@@ -95,11 +95,13 @@ describe("a release with a date in CHANGELOG.md", () => {
   const sections = read("CHANGELOG.md").split(/^## /m).slice(1);
   const dated = sections.filter(isDated).toReversed();
 
-  test("has a level and a protocol that are no longer open", () => {
+  test("states the level and the protocol that it has in RELEASES", () => {
     const [, level, protocol] = VERSIONS.exec(dated.at(-1) ?? "") ?? [];
 
-    expect(FEATURE_LEVEL, "FEATURE_LEVEL").toBe(Number(level) + 1);
-    expect(HOST_PROTOCOL, "HOST_PROTOCOL").toBe(Number(protocol) + 1);
+    expect(LAST_RELEASE).toMatchObject({
+      featureLevel: Number(level),
+      hostProtocol: Number(protocol),
+    });
   });
 
   test("names its commit in RELEASES", () => {

@@ -193,8 +193,8 @@ export const DEFERRAL_LEVEL = 12;
 export const DEFAULT_CLIENT_LEVEL = 8;
 
 /**
- * The highest feature level that this version supports, and the open one: no release has it, so new
- * rules may join it. It rises after each release, so a rule needs a constant of its own.
+ * The highest feature level that this version supports. The first new rule after a release raises
+ * it, and later rules join that open level. A rule therefore needs a constant of its own.
  */
 export const FEATURE_LEVEL = 13;
 

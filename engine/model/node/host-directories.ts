@@ -1,8 +1,8 @@
 import { type BlobId, isUpload } from "../blobs/blob-id.ts";
 
 /**
- * Rises after each release, and covers the new fields of a spec or start request that a task host
- * must obey. An earlier host would silently drop them, so each version has its own directory.
+ * Rises with the first field after a release that a task host must obey, in a spec or start
+ * request. An earlier host would silently drop it, so each version has its own directory.
  */
 export const HOST_PROTOCOL = 12;
 

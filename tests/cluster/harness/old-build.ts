@@ -75,6 +75,12 @@ export const RELEASES = [
     hostProtocol: 11,
     driverFlags: ["--allow", "plain"],
   },
+  {
+    commit: "8805f84189e62c836b64d32a68ba24b2c996500d",
+    featureLevel: 13,
+    hostProtocol: 12,
+    driverFlags: ["--allow", "plain"],
+  },
 ] as const satisfies readonly Release[];
 
 export const RELEASE_1_1: Release = RELEASES[4];

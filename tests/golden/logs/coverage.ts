@@ -152,6 +152,7 @@ const RETIRED_FROM: Readonly<Record<number, readonly string[]>> = {
     ...fields("review-alerts", ["deadlines"]),
     ...fields("schedule-health", ["deadlineDayFrom", "heldWork"]),
   ],
+  13: ["missed", "refused", "leftovers"].map((kind) => `adopted incident ${kind}`),
 };
 
 /** What a golden log has exercised. A command counts only if it had an effect at the log's level. */

@@ -32,6 +32,7 @@ const LOGS = [
   { level: 10, commandCount: 72 },
   { level: 11, commandCount: 73 },
   { level: 12, commandCount: 75 },
+  { level: 13, commandCount: 75 },
 ];
 
 /** Hashing the state after every entry takes over a second for each log. */
