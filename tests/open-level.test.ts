@@ -81,11 +81,14 @@ describe("the task host protocol", () => {
   });
 });
 
-test.each(["CHANGELOG.md", "cmd/help/upgrades.md"])("%s states the level and the protocol", (path) => {
-  const [first] = VERSIONS.exec(read(path)) ?? [];
+test.each(["CHANGELOG.md", "cmd/help/upgrades.md"])(
+  "%s states the level and the protocol",
+  (path) => {
+    const [first] = VERSIONS.exec(read(path)) ?? [];
 
-  expect(first).toBe(`level ${FEATURE_LEVEL} and task host protocol ${HOST_PROTOCOL}`);
-});
+    expect(first).toBe(`level ${FEATURE_LEVEL} and task host protocol ${HOST_PROTOCOL}`);
+  },
+);
 
 /**
  * A commit cannot name its own hash. The one that dates a release therefore names the tested commit
