@@ -1,4 +1,4 @@
-import { runCopier } from "../../engine/task-host/here/run-copier.ts";
+import { runCopier } from "../../engine/task-host/deprecated/run-copier.ts";
 import { command } from "../cli/command.ts";
 
 export const copyArtifacts = command({

@@ -1,13 +1,13 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname, isAbsolute } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
+import { sharedFileWarnings } from "../../engine/documents/deprecated/shared-files.ts";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob, JOB_PARTS, mapping, STEP_PARTS } from "../../engine/documents/flows/each-job.ts";
 import { withStepDefaults } from "../../engine/documents/flows/step-defaults.ts";
 import {
   commandWarnings,
   type FieldWarning,
-  sharedFileWarnings,
   valueWarnings,
 } from "../../engine/documents/value-warnings.ts";
 import { acceptAt, type Warning, warningTexts } from "../../engine/documents/warnings.ts";

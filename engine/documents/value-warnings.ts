@@ -69,21 +69,10 @@ function unexpandedWarnings(job: Fields, parameters: ReadonlySet<string>): Field
   return warnings;
 }
 
-/** `job` includes its defaults. `outer` is its schedule or flow, or else the job itself. */
-export function sharedFileWarnings(job: Fields, outer: Fields): FieldWarning[] {
-  const { here, artifacts, result, array, concurrency } = job;
-  const field = [artifacts ?? []].flat().length > 0 ? "artifacts" : "result";
-  if (!here || (field === "result" && typeof result !== "string")) return [];
-  const { overlap, webhook } = outer;
-  const mayOverlap = !concurrency && (overlap === "allow" || Boolean(webhook));
-  const hasElements = Boolean(array) && mapping(array)["max_parallel"] !== 1;
-  if (!mayOverlap && !hasElements) return [];
-  const remedy = hasElements ? "max_parallel: 1" : "concurrency";
-  const sentence = `parallel runs in one directory can collect each other's files; set ${remedy}`;
-  return [{ name: "shared-files", field: [field], sentence }];
-}
-
-/** Commands that can hide work or a failure. `job` and `outer` are as for `sharedFileWarnings`. */
+/**
+ * Commands that can hide work or a failure. `job` includes its defaults. `outer` is its schedule or
+ * flow, or else the job itself.
+ */
 export function commandWarnings(job: Fields, outer: Fields): FieldWarning[] {
   const field = job["run"] === undefined ? "command" : "run";
   const script = [job[field] ?? []].flat().join(" ").replaceAll("\\\n", " ").trim();

@@ -1,3 +1,4 @@
+import { hasHerePatterns } from "../model/deprecated/has-here-patterns.ts";
 import { FILE_REPORT_LEVEL } from "../model/feature-level.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { teamUser } from "../model/users/team-name.ts";
@@ -5,8 +6,7 @@ import { failingRequest, type TaskRequest } from "../platform/task-host.ts";
 import type { Attempt, ClusterView, Job, SpecRecord } from "../state/cluster-state.ts";
 import { slotKeyOf } from "../state/jobs/attempts/assigned-ahead.ts";
 import { elementError, taskSpec } from "../state/jobs/task-spec.ts";
-import { earlierAttempts } from "./earlier-attempts.ts";
-import { earlierRuns } from "./earlier-runs.ts";
+import { earlierWork } from "./deprecated/earlier-work.ts";
 
 type Cluster = { readonly clusterId: string; readonly specOf: (record: SpecRecord) => JobSpec };
 
@@ -33,9 +33,7 @@ export function taskRequest(
     // Task hosts of every version let a task with `wait` outlive the lease.
     const own = taskSpec(view, job, attempt.isBound ? { ...spec, onLost: "wait" } : spec);
     const task = { ...request, ...sharing, spec: own, reportsFiles };
-    if (spec.here === "" || spec.artifacts.length === 0) return task;
-    const runs = reportsFiles && earlierRuns(view, job);
-    return { ...task, ...runs, earlierAttempts: earlierAttempts(view, job) };
+    return hasHerePatterns(spec) ? { ...task, ...earlierWork(view, job) } : task;
   } catch (error) {
     // The job is in the log, so an exception would stop each server in turn, at every restart.
     return failingRequest(request, `cannot build the task: ${String(error)}`);

@@ -1,7 +1,7 @@
 import { closeSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { copyChanges } from "../../engine/task-host/here/copy-changes.ts";
-import { listMatches } from "../../engine/task-host/here/sort-matches.ts";
+import { copyChanges } from "../../engine/task-host/deprecated/copy-changes.ts";
+import { listMatches } from "../../engine/task-host/deprecated/sort-matches.ts";
 import { createInotify } from "../../engine/task-host/libc.ts";
 import type { Lab } from "./lab/lab.ts";
 import { median, millis, table } from "./lab/statistics.ts";

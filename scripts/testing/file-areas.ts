@@ -20,7 +20,7 @@ export const CLUSTER_AREAS = areasIn("tests/cluster", {
   "failing-disk": "engine/storage/ engine/replica/",
   failover: `${RAFT} engine/client/ engine/transport/ engine/api/pipeline/`,
   "full-disk": `${DISK} engine/storage/ engine/blobs/`,
-  "here-parity": "engine/task-host/here/ engine/task-host/artifacts/",
+  "here-parity": "engine/task-host/{deprecated,files}/ engine/task-host/artifacts/",
   "home-quota": `${DISK} cmd/worker/`,
   "incremental-load": "engine/state/ engine/leader/schedules/ engine/api/schedules/",
   "incremental-recipes": "cmd/help/incremental.md",
@@ -41,7 +41,7 @@ export const CLUSTER_AREAS = areasIn("tests/cluster", {
   "slow-links": `${UPLOADS} ${BLOBS} cmd/output/ engine/client/ engine/transport/`,
   snapshots: `${RAFT} engine/state/snapshot/ engine/storage/snapshots/ engine/transport/snapshots/`,
   "step-files":
-    "engine/task-host/here/ engine/executor/ engine/leader/retention/ engine/state/retention/",
+    "engine/task-host/deprecated/ engine/executor/ engine/leader/retention/ engine/state/retention/",
   "upgrade-aged":
     "engine/state/runs/ engine/state/flows/ engine/leader/retention/ engine/state/retention/",
   "upgrade-earlier":
@@ -60,7 +60,8 @@ export const INTEGRATION_AREAS = areasIn("tests/integrations", {
     "engine/leader/ engine/scheduler/ engine/executor/ " +
     "engine/state/jobs/ engine/state/nodes/ engine/state/schedules/ " +
     "cmd/worker/ tests/integrations/cron/",
-  "cron-import": "cmd/schedules/crontab/ cmd/schedules/schedule-import.ts engine/task-host/here/",
+  "cron-import":
+    "cmd/schedules/crontab/ cmd/schedules/schedule-import.ts engine/task-host/files/prepare-here.ts",
   "docker-users": DOCKER,
   "first-machine": "cmd/nodes/ cmd/cluster/add/ engine/leader/blobs/",
   "gnu-parallel": "cmd/map/ engine/leader/arrays/ engine/task-host/drivers/warm/",
@@ -75,7 +76,7 @@ export const INTEGRATION_AREAS = areasIn("tests/integrations", {
   openssh: "cmd/cluster/add/ cmd/cluster/rolling/",
   postgres: "engine/state/runs/ engine/state/schedules/ engine/leader/schedules/",
   "python-client": OPENAPI,
-  "real-programs": "engine/task-host/drivers/ engine/task-host/here/",
+  "real-programs": "engine/task-host/drivers/ engine/task-host/files/prepare-here.ts",
   recipes: "cmd/jobs/ cmd/help/integrations.md",
   "rolling-changes": `cmd/cluster/rolling/ cmd/legacy/ ${RUNBOOK}`,
   "rootless-reuse": `${DOCKER} tests/contracts/reused-containers.test.ts`,

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { chmodSync, existsSync, mkdirSync, readdirSync, statfsSync, writeFileSync } from "node:fs";
 import { succeeds } from "../../engine/lib/result.ts";
 import type { JobDetail } from "../../engine/records/job-schema.ts";
-import { copyChanges } from "../../engine/task-host/here/copy-changes.ts";
+import { copyChanges } from "../../engine/task-host/deprecated/copy-changes.ts";
 import { isMissing, processDriver } from "../support/requirements.ts";
 import { mountSmallDisk } from "../support/small-disk.ts";
 import { Lab } from "./harness/lab.ts";

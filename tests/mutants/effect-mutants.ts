@@ -17,12 +17,12 @@ const inCommands = mutantFor("cmd/schedules/schedule-parameters.test.ts");
 /** Bugs by which a step or a command omits, repeats or deletes something without naming it. */
 export const EFFECT_MUTANTS: readonly Mutant[] = [
   inFiles("EF1", "a retry drops the files of the earlier attempts", {
-    file: "engine/task-host/here/sort-matches.ts",
+    file: "engine/task-host/deprecated/sort-matches.ts",
     find: 'leftover.isCertain ? "resumed"',
     replace: 'leftover.isCertain ? "omitted"',
   }),
   inFiles("EF2", "unchanged matches are not named", {
-    file: "engine/task-host/here/sort-matches.ts",
+    file: "engine/task-host/deprecated/sort-matches.ts",
     find: "this.name(origin, entry.path);",
     replace: "void 0;",
   }),

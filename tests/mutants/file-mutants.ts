@@ -14,7 +14,7 @@ const ofSeries = detectedBy("tests/files/series.test.ts");
 const ofLimits = detectedBy("engine/leader/retention/retention.test.ts");
 
 const CHOICE = {
-  file: "engine/task-host/here/copy-changes.ts",
+  file: "engine/task-host/deprecated/copy-changes.ts",
   find: 'return origin === "written" || origin === "resumed";',
 };
 const RETENTION = "engine/state/retention";

@@ -10,7 +10,7 @@ import {
   type ScheduleHealth,
 } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { leftoversOf } from "../../state/runs/leftover-remarks.ts";
+import { leftoversOf } from "../../state/deprecated/leftover-remarks.ts";
 import { runsBefore } from "../../state/runs/read-runs.ts";
 import { hasStarted } from "../../state/runs/run-state.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";

@@ -1,4 +1,4 @@
-import { artifactPattern } from "../../model/artifact-paths.ts";
+import { sharedStepFiles } from "../deprecated/shared-files.ts";
 import type { Warning } from "../warnings.ts";
 import { type NamedStep, StepGraph } from "./step-graph.ts";
 
@@ -10,7 +10,7 @@ export function stepWarnings(steps: readonly NamedStep[]): readonly Warning[] {
   const graph = new StepGraph(steps);
   return [
     ...steps.flatMap((step) => [...failureCode(step), ...notFailedAlone(step, graph)]),
-    ...sharedFiles(graph),
+    ...sharedStepFiles(graph),
   ];
 }
 
@@ -35,51 +35,3 @@ function notFailedAlone(step: NamedStep, graph: StepGraph): readonly Warning[] {
     "is its only condition; add a step that always runs to its after list";
   return [{ name: "not-failed-alone", sentence }];
 }
-
-/**
- * A `here` step keeps every match that was written while it ran. Only one pair is named.
- *
- * In sorted order, the paths below a directory follow it, so each path is compared only with those
- * that enclose it. A set of steps is a bit mask of their positions.
- */
-function sharedFiles(graph: StepGraph): readonly Warning[] {
-  const steps = [...graph.completing(new Map())].filter(
-    ({ spec }) => spec.here !== "" && spec.artifacts.length > 0,
-  );
-  const parallel = parallelMasks(steps, graph);
-  const paths = steps.flatMap(({ spec: { artifacts, here } }, position) =>
-    artifacts.map((glob) => ({ path: `${artifactPattern(glob, here)}/`, position })),
-  );
-  paths.sort((a, b) => (a.path < b.path ? -1 : Number(a.path > b.path)));
-  const enclosing: { readonly path: string; readonly mask: bigint }[] = [];
-  for (const { path, position } of paths) {
-    while (!path.startsWith(enclosing.at(-1)?.path ?? "")) enclosing.pop();
-    const mask = enclosing.at(-1)?.mask ?? 0n;
-    const rivals = mask & (parallel[position] ?? 0n);
-    enclosing.push({ path, mask: mask | bit(position) });
-    if (rivals === 0n) continue;
-    const other = steps.findIndex((_, at) => (rivals & bit(at)) !== 0n);
-    const pair = steps.filter((_, at) => at === position || at === other).map(({ name }) => name);
-    const sentence =
-      `${pair.join(" and ")} can run at the same time in one directory, and then collect each ` +
-      "other's files; give each its own path in artifacts, or run one after the other";
-    return [{ name: "shared-files", sentence }];
-  }
-  return [];
-}
-
-const bit = (position: number): bigint => 1n << BigInt(position);
-
-/** For each step, the others that can run at the same time. */
-function parallelMasks(steps: readonly NamedStep[], graph: StepGraph): readonly bigint[] {
-  const upstream = new Map(steps.map((step) => [step, new Set(graph.upstreamOf(step))]));
-  const isParallel = (a: NamedStep, b: NamedStep): boolean =>
-    a !== b && !upstream.get(a)?.has(b) && !upstream.get(b)?.has(a) && !takeTurns(a, b);
-  return steps.map((step) =>
-    steps.reduce((mask, other, at) => (isParallel(step, other) ? mask | bit(at) : mask), 0n),
-  );
-}
-
-const takeTurns = ({ spec: one }: NamedStep, { spec: other }: NamedStep): boolean =>
-  one.isFinally !== other.isFinally ||
-  (one.concurrency !== null && one.concurrency.key === other.concurrency?.key);

@@ -1,11 +1,10 @@
 import { utcTime } from "../../lib/local-time.ts";
 import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
-import type { JobId } from "../../model/ids.ts";
-import { remarkText } from "../../model/notes/run-remarks.ts";
 import type { MissKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
+import { raisesAlert } from "../deprecated/leftover-remarks.ts";
 import { isSkipped } from "../flows/skip-step.ts";
 import { wasReplaced } from "../jobs/cancel-job.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -16,8 +15,7 @@ import {
   noteScheduleChangeBefore12,
 } from "../legacy/alerts/watch-schedule.ts";
 import { countsForRun, currentFlow } from "../lineage/latest-runs.ts";
-import { raisesAlert } from "../runs/leftover-remarks.ts";
-import { lastSuccess, runForJob, runsBefore } from "../runs/read-runs.ts";
+import { runForJob, runsBefore } from "../runs/read-runs.ts";
 import { firingAt } from "../runs/record-firing.ts";
 import { historyKey, presentSchedule } from "../runs/run-history.ts";
 import { hasDoneWork, hasRemark, hasStarted } from "../runs/run-state.ts";
@@ -172,31 +170,6 @@ function noteMissedTimes(applying: Applying, before: Schedule, command: FireSche
   noteMiss(applying, before, { kind: "missed", count, at, detail });
 }
 
-/** Call when a run has its result. A completed run sends no other message about its leftovers. */
-export function noteRunFiles(applying: Applying, run: ScheduledRun): void {
-  const { state, at } = applying;
-  const schedule = presentSchedule(state, historyKey(run));
-  const remarks = run.remarks?.filter(raisesAlert) ?? [];
-  const [first] = remarks;
-  if (schedule === undefined || first === undefined) return;
-  const jobId = first.cause as JobId;
-  const health = healthOf(state, schedule.id, at);
-  // The rerun of a later step concludes the run again.
-  if (health.incidents?.some((one) => one.jobId === jobId)) return;
-  // This incident would replace that of a run which has ended since the leader's last review.
-  const previous = unreportedIncidents(health).find(({ kind }) => kind === "leftovers");
-  if (previous) applyAlertChange(applying, schedule, { ...previous, state: "firing", jobId: "" });
-  const messages = remarks.map((one) => remarkText(schedule.id, one).message).join("; ");
-  const { remedy } = remarkText(schedule.id, first);
-  noteIncident(applying, schedule, {
-    kind: "leftovers",
-    // The success of a later time does not end the alert about a repair that follows it.
-    at: Math.max(run.at, lastSuccess(state, schedule)?.at ?? 0),
-    detail: `in the run of ${utcTime(run.at)}, ${messages}; ${remedy}; to list the files: nl inspect ${jobId}`,
-    jobId,
-  });
-}
-
 /** Counts the runs that did not start. */
 export function noteMiss(applying: Applying, schedule: Schedule, miss: Miss): void {
   if (applying.state.featureLevel < OUTCOMES_LEVEL) {
@@ -215,7 +188,7 @@ export function countMisses(applying: Applying, schedule: Schedule, { kind, coun
 }
 
 /** The leader's next review begins its alert, unless that is active. */
-function noteIncident(
+export function noteIncident(
   applying: Applying,
   schedule: Schedule,
   incident: Omit<Incident, "index">,

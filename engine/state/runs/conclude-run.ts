@@ -2,6 +2,7 @@ import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
 import { type Remark, remark } from "../../model/notes/run-remarks.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
+import { leftoverRemarks } from "../deprecated/leftover-remarks.ts";
 import { flowById } from "../flows/flow.ts";
 import { concludeWorkBefore12 } from "../legacy/remarks/conclude-work.ts";
 import { flowOutcome } from "../lineage/flow-outcome.ts";
@@ -17,7 +18,6 @@ import {
   type Steps,
 } from "./flow-work.ts";
 import { wouldMoveCursor } from "./held-cursor.ts";
-import { leftoverRemarks } from "./leftover-remarks.ts";
 import { changedStep } from "./own-definition.ts";
 import { attemptFacts } from "./run-attempts.ts";
 import {

@@ -1,9 +1,9 @@
 import { OUTCOMES_LEVEL, RUN_RECORDS_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { newestWithin } from "../../model/limits.ts";
-import { noteRunFiles } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
+import { noteRunFiles } from "../deprecated/note-run-files.ts";
 import { flowById } from "../flows/flow.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { healthMessage } from "../../../engine/api/schedules/alerts.ts";
-import { earlierRuns } from "../../../engine/executor/earlier-runs.ts";
+import { earlierRuns } from "../../../engine/executor/deprecated/earlier-runs.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
 import { EMPTY_REPORT, type FileReport, NO_FILES } from "../../../engine/model/file-report.ts";

@@ -1,6 +1,7 @@
 import type { BackfillScheduleRequest, RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { localDate, localTime } from "../../../lib/local-time.ts";
 import { ok, type Result } from "../../../lib/result.ts";
+import { hasHerePatterns } from "../../../model/deprecated/has-here-patterns.ts";
 import { failWith, type NlError } from "../../../model/error-code.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
@@ -98,7 +99,7 @@ function serialEffects(
   if (maxParallel <= 1 || instants.length <= 1) return [];
   const step = scheduledSpecs(schedule.jobs)
     .filter(({ name }) => !onlyStep || name === onlyStep)
-    .find(({ spec }) => spec.here !== "" && spec.artifacts.length > 0);
+    .find(({ spec }) => hasHerePatterns(spec));
   if (step === undefined) return [];
   const predicate = `will start one at a time, because parallel runs of ${step.name} would collect each other's files in its directory`;
   return effectOn({ of: schedule, instants }, "serial", predicate);

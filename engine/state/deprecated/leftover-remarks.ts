@@ -1,3 +1,4 @@
+import { hasHerePatterns } from "../../model/deprecated/has-here-patterns.ts";
 import { type GroupKind, listedNames } from "../../model/file-report.ts";
 import type { JobId } from "../../model/ids.ts";
 import { namesInNote } from "../../model/legacy/names-in-note.ts";
@@ -5,8 +6,8 @@ import { type Remark, type RemarkKind, remark } from "../../model/notes/run-rema
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { lineageOf } from "../lineage/find-lineage.ts";
-import { tasksOf } from "./run-attempts.ts";
-import type { RunResult } from "./run-result.ts";
+import { tasksOf } from "../runs/run-attempts.ts";
+import type { RunResult } from "../runs/run-result.ts";
 
 /** The most important first. */
 const GROUPS: ReadonlyMap<RemarkKind, GroupKind> = new Map([
@@ -52,7 +53,7 @@ export const leftoversOf = (view: ClusterView, jobId: JobId): string =>
 
 /** A `finally` step does not count as following. */
 function followedSteps(view: ClusterView, jobs: readonly Job[]): readonly Job[] {
-  const collecting = jobs.filter(({ spec }) => specOf(spec).here && specOf(spec).artifacts[0]);
+  const collecting = jobs.filter(({ spec }) => hasHerePatterns(specOf(spec)));
   if (collecting.length === 0) return [];
   const firstId = (id: string): string => lineageOf(view, id).first.id;
   const after = jobs

@@ -1,21 +1,21 @@
-import type { JobSpec } from "../model/job-spec.ts";
-import type { AttemptPeriod, EarlierWork } from "../platform/task-host.ts";
-import { indexesOf } from "../state/arrays/element-id.ts";
-import type { Attempt, ClusterView, Job } from "../state/cluster-state.ts";
-import { flowById } from "../state/flows/flow.ts";
-import { hasExitedEmpty, isSkipped } from "../state/flows/skip-step.ts";
-import { specOf } from "../state/jobs/spec-of.ts";
-import { lineageOf } from "../state/lineage/find-lineage.ts";
-import { flowOutcome } from "../state/lineage/flow-outcome.ts";
-import { notEmptyRunsBefore, runsBefore } from "../state/runs/read-runs.ts";
-import { historyKey } from "../state/runs/run-history.ts";
-import { outcomeOf } from "../state/runs/run-outcome.ts";
-import { hasDoneWork, hasLeftOutStep, isSuccess } from "../state/runs/run-state.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import type { AttemptPeriod, EarlierWork } from "../../platform/task-host.ts";
+import { indexesOf } from "../../state/arrays/element-id.ts";
+import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
+import { flowById } from "../../state/flows/flow.ts";
+import { hasExitedEmpty, isSkipped } from "../../state/flows/skip-step.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { lineageOf } from "../../state/lineage/find-lineage.ts";
+import { flowOutcome } from "../../state/lineage/flow-outcome.ts";
+import { notEmptyRunsBefore, runsBefore } from "../../state/runs/read-runs.ts";
+import { historyKey } from "../../state/runs/run-history.ts";
+import { outcomeOf } from "../../state/runs/run-outcome.ts";
+import { hasDoneWork, hasLeftOutStep, isSuccess } from "../../state/runs/run-state.ts";
 import {
   EARLIER_SUCCESS,
   type HistoryKey,
   type ScheduledRun,
-} from "../state/runs/scheduled-run.ts";
+} from "../../state/runs/scheduled-run.ts";
 import { earliestWrite, periodOf, withinLimit } from "./earlier-attempts.ts";
 
 /** Runs before these have no leftovers. An empty run is searched only among the last `RECENT_MAX`. */

@@ -1,7 +1,7 @@
-import { wasDeclined } from "../model/run-facts.ts";
-import type { AttemptPeriod } from "../platform/task-host.ts";
-import type { Attempt, ClusterView, Job } from "../state/cluster-state.ts";
-import { memberOf } from "../state/lineage/find-lineage.ts";
+import { wasDeclined } from "../../model/run-facts.ts";
+import type { AttemptPeriod } from "../../platform/task-host.ts";
+import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
+import { memberOf } from "../../state/lineage/find-lineage.ts";
 
 /** Attempts before these count as one. */
 const PERIODS_MAX = 256;
