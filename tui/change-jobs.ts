@@ -1,35 +1,86 @@
-import type { CallResult } from "../engine/client/client.ts";
-import type { NlError } from "../engine/model/error-code.ts";
-import { formatCount } from "../engine/ui/view/format.ts";
-import type { Message } from "../engine/ui/view/ui-state.ts";
+import { bulkChange, type ChangeTarget } from "../engine/client/bulk-change.ts";
+import type { CallResult, Client } from "../engine/client/client.ts";
+import { inWaves } from "../engine/client/in-waves.ts";
+import type { JobId } from "../engine/model/ids.ts";
+import { bulkOutcome, bulkProgressText } from "../engine/ui/view/bulk-text.ts";
+import { findJob } from "../engine/ui/view/selection.ts";
+import type { Effect, Message } from "../engine/ui/view/ui-state.ts";
+import type { TopStore } from "./store.ts";
 
-const IN_FLIGHT_MAX = 64;
+type JobsEffect = Extract<Effect, { readonly jobIds: readonly string[] }>;
 
-/** Applies one call to each job, a few at a time, and summarises the results. Errors do not stop it. */
-export async function changeJobs(
-  jobIds: readonly string[],
-  done: string,
-  call: (jobId: string) => CallResult<unknown>,
-  /** The same jobs in dependency order: each wave finishes before the next starts. */
-  waves: readonly (readonly string[])[] = [jobIds],
-): Promise<Message> {
-  const rejections: NlError[] = [];
-  for (const wave of waves) {
-    const waiting = wave[Symbol.iterator]();
-    const next = async (): Promise<void> => {
-      for (const jobId of waiting) {
-        const answer = await call(jobId);
-        if (!answer.ok) rejections.push(answer.error);
-      }
+type Host = { readonly client: Client; readonly store: TopStore; readonly newId: () => JobId };
+
+/** The word during the change, and the word after it. */
+const VERBS: Readonly<Record<JobsEffect["kind"], readonly [string, string]>> = {
+  cancel: ["cancelling", "cancelling"],
+  hold: ["holding", "held"],
+  release: ["releasing", "released"],
+  approve: ["approving", "approved"],
+  reject: ["rejecting", "rejected"],
+  drop: ["dropping", "dropped"],
+  rerun: ["resubmitting", "resubmitted"],
+};
+
+/** Each message redraws the screen. */
+const PROGRESS_MILLIS = 100;
+
+/** Changes the jobs while it shows the progress, and returns the outcome. */
+export async function changeJobs(host: Host, effect: JobsEffect): Promise<Message> {
+  const [during, after] = VERBS[effect.kind];
+  let drawnAt = Number.NEGATIVE_INFINITY;
+  const onProgress = (progress: { readonly done: number; readonly total: number }): void => {
+    if (progress.total === 1 || performance.now() - drawnAt < PROGRESS_MILLIS) return;
+    drawnAt = performance.now();
+    host.store.showMessage({ text: bulkProgressText(during, progress), tone: "plain" });
+  };
+  onProgress({ done: 0, total: effect.jobIds.length });
+  const waves = await wavesOf(host, effect);
+  const results = await bulkChange({ waves, call: (id) => call(host, effect, id), onProgress });
+  return bulkOutcome(after, effect.jobIds, results);
+}
+
+async function wavesOf(
+  { client, store }: Host,
+  { kind, jobIds }: JobsEffect,
+): Promise<readonly (readonly ChangeTarget[])[]> {
+  if (kind === "rerun")
+    return inWaves(
+      client,
+      jobIds.map((id) => ({ id, job: null })),
+    );
+  const targets = jobIds.map((id) => {
+    const job = findJob(store.ui, store.model, id);
+    return {
+      id,
+      state: job?.state,
+      index: job?.submittedIndex ?? 0,
+      order: job?.submittedOrder ?? 0,
     };
-    await Promise.all(Array.from({ length: IN_FLIGHT_MAX }, next));
+  });
+  // Newest first, as in the CLI: a job is cancelled before its dependency can fail it.
+  return [targets.sort((a, b) => b.index - a.index || b.order - a.order)];
+}
+
+function call({ client, newId }: Host, effect: JobsEffect, jobId: string): CallResult<unknown> {
+  switch (effect.kind) {
+    case "cancel":
+      return client.cancelJob(jobId);
+    case "hold":
+      return client.holdJob(jobId);
+    case "release":
+      return client.releaseJob(jobId);
+    case "approve":
+      return client.approveJob(jobId);
+    case "reject":
+      return client.rejectJob(jobId);
+    case "drop":
+      return client.dropDeadLetters([jobId]);
+    case "rerun": {
+      const { current } = effect;
+      return client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed: false, current });
+    }
+    default:
+      return effect satisfies never;
   }
-  const [first] = rejections;
-  const [only = ""] = jobIds;
-  const many = `${formatCount(jobIds.length)} jobs`;
-  if (first === undefined) {
-    return { text: `${done} ${jobIds.length === 1 ? only : many}`, tone: "ok" };
-  }
-  const count = jobIds.length === 1 ? "" : `${formatCount(rejections.length)} of ${many}: `;
-  return { text: `${count}${first.message}`, tone: "error" };
 }

@@ -1,5 +1,4 @@
 import type { CallResult, Client, Watching } from "../engine/client/client.ts";
-import { inWaves } from "../engine/client/in-waves.ts";
 import { ok } from "../engine/lib/result.ts";
 import type { JobId } from "../engine/model/ids.ts";
 import type { Effect, Message } from "../engine/ui/view/ui-state.ts";
@@ -14,6 +13,7 @@ import { followElements, followJob } from "./follow-jobs.ts";
 import { followOutput } from "./follow-output.ts";
 import { SelectionFollower } from "./follow-selection.ts";
 import { nativeWidth } from "./native-width.ts";
+import { type ExitReport, OpenChanges } from "./open-changes.ts";
 import { Poller } from "./poller.ts";
 import { createPolls } from "./polls.ts";
 import { TopStore } from "./store.ts";
@@ -25,12 +25,13 @@ type TopOptions = {
   readonly newId: () => JobId;
   /** Opens a shell in a job. It owns the terminal until the promise settles. */
   readonly openShell: (jobId: string) => CallResult<number>;
+  readonly exitReport: ExitReport;
 };
 
 /** Runs `nl top` until the user quits, and returns the exit code. stdin and stdout must be terminals. */
 export async function runTop(
   client: Client,
-  { useColor, isReadOnly, specText, newId, openShell }: TopOptions,
+  { useColor, isReadOnly, specText, newId, openShell, exitReport }: TopOptions,
 ): Promise<number> {
   Bun.plugin(nativeWidth);
   const { openDisplay } = await import("./display.tsx");
@@ -54,10 +55,10 @@ export async function runTop(
   const watching = client.watch({ ...rows, jobId: "", finishedLimit: 1_000 }, (event) =>
     store.onWatch(event),
   );
-  const host: Host = { client, newId, openShell, store, display, watching };
+  const changes = new OpenChanges(store);
+  const host: Host = { client, newId, openShell, store, display, watching, changes };
   try {
     await display.closed;
-    return 0;
   } finally {
     unsubscribe();
     for (const follower of followers) follower.close();
@@ -65,6 +66,7 @@ export async function runTop(
     store.stop();
     unguard();
   }
+  return changes.finish(exitReport);
 }
 
 type Host = Pick<TopOptions, "newId" | "openShell"> & {
@@ -72,6 +74,7 @@ type Host = Pick<TopOptions, "newId" | "openShell"> & {
   readonly store: TopStore;
   readonly display: Display;
   readonly watching: Watching;
+  readonly changes: OpenChanges;
 };
 
 type Change = Exclude<Effect, { kind: "quit" | "reconnect" | "copy" | "check-run" }>;
@@ -98,7 +101,7 @@ function perform(host: Host, effect: Effect): void {
       return;
     default:
       store.showMessage({ text: "…", tone: "plain" });
-      void change(host, effect).then((message) => store.showMessage(message));
+      host.changes.add(change(host, effect));
   }
 }
 
@@ -119,17 +122,13 @@ function change(host: Host, effect: Change): Promise<Message> {
     case "transfer":
       return report("leadership transferred", client.transferLeader(effect.nodeId));
     case "cancel":
-      return changeJobs(effect.jobIds, "cancelling", (id) => client.cancelJob(id));
     case "hold":
-      return changeJobs(effect.jobIds, "held", (id) => client.holdJob(id));
     case "release":
-      return changeJobs(effect.jobIds, "released", (id) => client.releaseJob(id));
     case "approve":
-      return changeJobs(effect.jobIds, "approved", (id) => client.approveJob(id));
     case "reject":
-      return changeJobs(effect.jobIds, "rejected", (id) => client.rejectJob(id));
     case "drop":
-      return changeJobs(effect.jobIds, "dropped", (id) => client.dropDeadLetters([id]));
+    case "rerun":
+      return changeJobs(host, effect);
     case "run": {
       const call = client.runSchedule(effect.name, newId());
       return report(`${effect.name} triggered`, changeSchedule(client, store, call));
@@ -145,8 +144,6 @@ function change(host: Host, effect: Change): Promise<Message> {
       const call = client.rerunFlow({ flow, newFlowId: newId(), ...options });
       return report(`resumed flow ${flow}`, call);
     }
-    case "rerun":
-      return rerunAll(host, effect);
     default:
       return effect satisfies never;
   }
@@ -165,21 +162,6 @@ function drainAll(client: Client, { requests }: Extract<Effect, { kind: "drain" 
     (answers) => answers.find((one) => !one.ok) ?? ok(null),
   );
   return report(`draining ${requests.map(({ nodeId }) => nodeId).join(", ")}`, answer);
-}
-
-/** Reruns dependencies before the jobs that depend on them. */
-async function rerunAll(
-  { client, newId }: Host,
-  { jobIds, current }: Extract<Effect, { kind: "rerun" }>,
-): Promise<Message> {
-  const waves = await inWaves(
-    client,
-    jobIds.map((id) => ({ id, job: null })),
-  );
-  const call = (jobId: string): CallResult<unknown> =>
-    client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed: false, current });
-  const ordered = waves.map((wave) => wave.map(({ id }) => id));
-  return changeJobs(jobIds, "resubmitted", call, ordered);
 }
 
 const report = (done: string, call: CallResult<unknown>): Promise<Message> =>

@@ -24,6 +24,7 @@ const CANCEL = {
   // Requests overlap, so the flow could release its finally step just before that is cancelled.
   takes: ({ spec, reason }: Job) => !(spec?.isFinally && reason === "blocked"),
   isFinal: true,
+  freesSlots: true,
   movedOn: "already_over",
   call: (client: Client, id: string) => client.cancelJob(id),
   record: ({ jobId: id, state }: Cancelled) => ({ id, state: stateNow(state) }),

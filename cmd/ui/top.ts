@@ -1,11 +1,14 @@
 import type { Job } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { definitionOf } from "../../engine/records/definition.ts";
 import { command, switchFlag } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
 import { memberCache, openClient } from "../connection/connect.ts";
 import { noteMembers } from "../connection/known-members.ts";
 import { runExecSession, SHELL } from "../jobs/exec-session.ts";
 import { newId } from "../jobs/new-id.ts";
+import { ProgressLine } from "../print/progress-line.ts";
 
 export const top = command({
   name: "top",
@@ -32,7 +35,8 @@ export const top = command({
       const specText = ({ spec }: Job): string =>
         spec ? stringify(definitionOf(spec), { lineWidth: 0 }) : "";
       const isReadOnly = invocation.isSet("read-only");
-      const code = await runTop(client, { useColor, isReadOnly, specText, newId, openShell });
+      const options = { useColor, isReadOnly, specText, newId, openShell };
+      const code = await runTop(client, { ...options, exitReport: exitReport(world) });
       await noteMembers(memberCache(invocation, world), client, world);
       return code;
     } finally {
@@ -40,3 +44,14 @@ export const top = command({
     }
   },
 });
+
+function exitReport(world: World) {
+  const progress = new ProgressLine(world);
+  return {
+    progress: (text: string): void => progress.draw(null, cleanLine(text)),
+    line(text: string): void {
+      progress.clear();
+      world.err(`${cleanLine(text)}\n`);
+    },
+  };
+}

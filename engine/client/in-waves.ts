@@ -1,3 +1,4 @@
+import { dependencyWaves } from "./bulk-change.ts";
 import type { Client, Job } from "./client.ts";
 
 /** A job to rerun. `job` is null if only its id is known. */
@@ -14,25 +15,11 @@ export async function inWaves(
   selected: readonly Selected[],
 ): Promise<readonly (readonly Selected[])[]> {
   if (selected.length < 2) return [selected];
-  const known = await withJobs(client, selected);
-  const byId = new Map(known.map((one) => [one.id, one]));
-  // A job that depends on an array depends on each element that is rerun individually.
-  const elements = Map.groupBy(known, ({ job }) => job?.array ?? "");
-  const waves = new Map<string, number>();
-  const waveOf = ({ id, job }: Selected): number => {
-    const found = waves.get(id);
-    if (found !== undefined) return found;
-    waves.set(id, 0);
-    const before = (job?.spec?.after ?? []).flatMap(({ job: other }) => {
-      const whole = byId.get(other);
-      return [...(whole === undefined ? [] : [whole]), ...(elements.get(other) ?? [])];
-    });
-    const wave = Math.max(0, ...before.map((one) => waveOf(one) + 1));
-    waves.set(id, wave);
-    return wave;
-  };
-  const ordered = Map.groupBy(known, waveOf);
-  return [...ordered.keys()].sort((a, b) => a - b).map((wave) => ordered.get(wave) ?? []);
+  return dependencyWaves(await withJobs(client, selected), ({ id, job }) => ({
+    id,
+    array: job?.array ?? "",
+    after: (job?.spec?.after ?? []).map(({ job: other }) => other),
+  }));
 }
 
 /**

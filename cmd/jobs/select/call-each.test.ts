@@ -23,7 +23,7 @@ test("repeated errors are counted, and a job that changed state is not a failure
     err(id < "c" ? nlError("already_over", "over", "") : nlError("unreachable", `no ${id}`, ""));
 
   const code = await callEach({
-    ids: ["a", "b", "c1", "c2", "c3", "c4", "d"],
+    waves: [["a", "b", "c1", "c2", "c3", "c4", "d"].map((id) => ({ id }))],
     call: async (id) => (id === "d" ? ok(id) : reject(id)),
     line: (id) => `${id}\n`,
     movedOn: "already_over",

@@ -1,3 +1,4 @@
+import { bulkChange, type ChangeTarget } from "../../../engine/client/bulk-change.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import { ERROR_CODES, type ErrorCode, type NlError } from "../../../engine/model/error-code.ts";
@@ -9,15 +10,13 @@ import { type Format, isForPeople, isJsonFormat } from "../../print/print.ts";
 import { ProgressLine } from "../../print/progress-line.ts";
 import { yamlText } from "../../print/yaml-text.ts";
 
-/** Two client batches, so that the cluster is never idle. */
-const IN_FLIGHT_MAX = 2_000;
 /** Up to this many jobs, no progress line is shown. */
 const FEW = 128;
 /** Only this many errors of each code are printed; the rest are counted. */
 const REPORTED_MAX = 3;
 
 type Calls<T> = {
-  readonly ids: readonly string[];
+  readonly waves: readonly (readonly ChangeTarget[])[];
   readonly call: (id: string) => Promise<Result<T, NlError>>;
   readonly line: (answer: T) => string;
   /** The error code for a job that changed state after selection and needs no action. */
@@ -28,21 +27,20 @@ type Calls<T> = {
 
 /** Makes the same call for many jobs, prints each result and returns the exit code. */
 export async function callEach<T>(calls: Calls<T>): Promise<number> {
-  const { ids, world } = calls;
+  const { waves, call, world } = calls;
   const codes = new Set<number>();
   const failures = new Failures(calls);
   const progress = new ProgressLine(world);
-  let done = 0;
-  for await (const some of answers(calls)) {
-    if (world.outIsTerminal || some.some(({ ok }) => !ok)) progress.clear();
-    for (const answer of some) codes.add(answer.ok ? 0 : failures.add(answer.error));
-    const lines = some.map((answer) => (answer.ok ? calls.line(answer.value) : ""));
-    world.out(lines.join(""));
-    done += some.length;
-    if (ids.length > FEW) {
-      progress.show(done / ids.length, `${formatCount(done)} of ${formatCount(ids.length)}`);
-    }
-  }
+  await bulkChange({
+    waves,
+    call,
+    onProgress({ done, total, results }) {
+      if (world.outIsTerminal || results.some(({ ok }) => !ok)) progress.clear();
+      for (const answer of results) codes.add(answer.ok ? 0 : failures.add(answer.error));
+      world.out(results.map((answer) => (answer.ok ? calls.line(answer.value) : "")).join(""));
+      if (total > FEW) progress.show(done / total, `${formatCount(done)} of ${formatCount(total)}`);
+    },
+  });
   progress.clear();
   failures.printTotals();
   const [only = 0] = codes;
@@ -91,25 +89,4 @@ export function listLine<R extends { readonly id: string }>(
   if (isJsonFormat(format)) return `${JSON.stringify(data)}\n`;
   if (format === "yaml") return yamlText([data]);
   return `${cleanLine(format === "name" ? record.id : text)}\n`;
-}
-
-/** Runs thousands of calls concurrently and yields the available results in id order. */
-async function* answers<T>({ ids, call }: Calls<T>): AsyncGenerator<Result<T, NlError>[]> {
-  const results = new Map<number, Result<T, NlError>>();
-  const pending: Promise<void>[] = [];
-  let at = 0;
-  while (at < ids.length) {
-    while (pending.length < Math.min(ids.length, at + IN_FLIGHT_MAX)) {
-      const index = pending.length;
-      pending.push(call(ids[index] ?? "").then((answer) => void results.set(index, answer)));
-    }
-    await pending[at];
-    const some: Result<T, NlError>[] = [];
-    for (let next = results.get(at); next !== undefined; next = results.get(at)) {
-      some.push(next);
-      results.delete(at);
-      at += 1;
-    }
-    yield some;
-  }
 }

@@ -10,12 +10,13 @@ import { command, type NlCommand } from "../../cli/command.ts";
 import { promptYesNo } from "../../cli/input/prompt-yes-no.ts";
 import { interruptible } from "../../cli/input/wait-timeout.ts";
 import type { Invocation } from "../../cli/invocation.ts";
-import { EXIT_FAILED, EXIT_PARTLY_FAILED } from "../../cli/report-error.ts";
+import { EXIT_FAILED } from "../../cli/report-error.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { CommandContext, World } from "../../cli/world.ts";
 import { usingClient } from "../../connection/with-client.ts";
 import { outputFormat } from "../../print/print.ts";
 import { callEach, listLine } from "./call-each.ts";
+import { collectJobs } from "./job-pages.ts";
 import {
   isSelection,
   SELECT_ARGS,
@@ -53,6 +54,8 @@ type ChangeOptions<T> = {
   readonly isFinal?: boolean;
   /** Process dependencies before the jobs that depend on them. */
   readonly inOrder?: boolean;
+  /** The change stops running jobs, so their states are read if only ids are given. */
+  readonly freesSlots?: boolean;
   readonly call: (
     client: Client,
     id: string,
@@ -115,15 +118,31 @@ export async function changeJobs<T>(
     return listLine(record, `${record.id} ${options.word(answer)}`, format);
   };
   const movedOn = isFiltered ? (options.movedOn ?? null) : null;
-  const codes = new Set<number>();
   const waves = options.inOrder === true ? await inWaves(client, selected) : [selected];
-  for (const wave of waves) {
-    await printNotes(client, wave, { note: options.note, world });
-    const ids = wave.map(({ id }) => id);
-    codes.add(await callEach({ ids, call, line, movedOn, format, world }));
-  }
-  const [only = 0] = codes;
-  return codes.size <= 1 ? only : EXIT_PARTLY_FAILED;
+  await printNotes(client, waves.flat(), { note: options.note, world });
+  const running = options.freesSlots ? await runningAmong(client, selected) : null;
+  const target = ({ id, job }: Selected) => ({
+    id,
+    state: running?.has(id) ? "running" : job?.state,
+  });
+  return callEach({
+    waves: waves.map((wave) => wave.map(target)),
+    call,
+    line,
+    movedOn,
+    format,
+    world,
+  });
+}
+
+/** Jobs that were given by id have no state. It only orders the calls, so a failure is ignored. */
+async function runningAmong(
+  client: Client,
+  selected: readonly Selected[],
+): Promise<ReadonlySet<string> | null> {
+  if (selected.length < 2 || selected.some(({ job }) => job !== null)) return null;
+  const running = await collectJobs(client, { states: ["running"], stale: true }).catch(() => []);
+  return new Set(running.map(({ id }) => id));
 }
 
 async function printNotes(
