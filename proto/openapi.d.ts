@@ -115,6 +115,12 @@ export type JobDocument = {
   readonly machine?: string | ReadonlyArray<string>;
   /** Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022 */
   readonly umask?: string;
+  /** With `here`: start at once, and reserve no slot, CPU or memory; quotas apply */
+  readonly oversubscribe?: boolean;
+  /** With `here`: addresses to which the machine's sendmail sends any output */
+  readonly mailto?: string | ReadonlyArray<string>;
+  /** With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running */
+  readonly kill_mode?: "control-group" | "process";
   /** Allow placeholders where an item or a parameter would run as code */
   readonly unsafe_placeholders?: boolean;
   /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
@@ -519,6 +525,12 @@ export type StepDocument = {
   readonly machine?: string | ReadonlyArray<string>;
   /** Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022 */
   readonly umask?: string;
+  /** With `here`: start at once, and reserve no slot, CPU or memory; quotas apply */
+  readonly oversubscribe?: boolean | Placeholder;
+  /** With `here`: addresses to which the machine's sendmail sends any output */
+  readonly mailto?: string | ReadonlyArray<string>;
+  /** With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running */
+  readonly kill_mode?: "control-group" | "process" | Placeholder;
   /** Allow placeholders where an item or a parameter would run as code */
   readonly unsafe_placeholders?: boolean | Placeholder;
   /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
@@ -654,6 +666,9 @@ export type JobSpec = {
   readonly here: string;
   readonly machine: string;
   readonly umask: string;
+  readonly oversubscribe: boolean;
+  readonly mailto: string;
+  readonly killMode: "" | "process";
   readonly unsafePlaceholders: boolean;
   readonly givenLimits: ReadonlyArray<string>;
   readonly explicit: ReadonlyArray<string>;
@@ -812,6 +827,12 @@ export type JobDefinition = {
   readonly machine?: string | ReadonlyArray<string>;
   /** Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022 */
   readonly umask?: string;
+  /** With `here`: start at once, and reserve no slot, CPU or memory; quotas apply */
+  readonly oversubscribe?: boolean;
+  /** With `here`: addresses to which the machine's sendmail sends any output */
+  readonly mailto?: string | ReadonlyArray<string>;
+  /** With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running */
+  readonly kill_mode?: "control-group" | "process";
   /** Allow placeholders where an item or a parameter would run as code */
   readonly unsafe_placeholders?: boolean;
   /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */

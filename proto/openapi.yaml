@@ -3594,6 +3594,24 @@ components:
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
+        oversubscribe:
+          description: "With `here`: start at once, and reserve no slot, CPU or memory; quotas apply"
+          type: boolean
+        mailto:
+          description: "With `here`: addresses to which the machine's sendmail sends any output"
+          anyOf:
+            - type: string
+            - minItems: 1
+              type: array
+              items:
+                type: string
+                minLength: 1
+        kill_mode:
+          description: "With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running"
+          type: string
+          enum:
+            - control-group
+            - process
         unsafe_placeholders:
           description: Allow placeholders where an item or a parameter would run as code
           type: boolean
@@ -4307,6 +4325,15 @@ components:
           type: string
         umask:
           type: string
+        oversubscribe:
+          type: boolean
+        mailto:
+          type: string
+        killMode:
+          type: string
+          enum:
+            - ""
+            - process
         unsafePlaceholders:
           type: boolean
         givenLimits:
@@ -4476,6 +4503,9 @@ components:
         - here
         - machine
         - umask
+        - oversubscribe
+        - mailto
+        - killMode
         - unsafePlaceholders
         - givenLimits
         - explicit
@@ -4824,6 +4854,24 @@ components:
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
+        oversubscribe:
+          description: "With `here`: start at once, and reserve no slot, CPU or memory; quotas apply"
+          type: boolean
+        mailto:
+          description: "With `here`: addresses to which the machine's sendmail sends any output"
+          anyOf:
+            - type: string
+            - minItems: 1
+              type: array
+              items:
+                type: string
+                minLength: 1
+        kill_mode:
+          description: "With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running"
+          type: string
+          enum:
+            - control-group
+            - process
         unsafe_placeholders:
           description: Allow placeholders where an item or a parameter would run as code
           type: boolean
@@ -6431,6 +6479,27 @@ components:
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
+        oversubscribe:
+          description: "With `here`: start at once, and reserve no slot, CPU or memory; quotas apply"
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
+        mailto:
+          description: "With `here`: addresses to which the machine's sendmail sends any output"
+          anyOf:
+            - type: string
+            - type: array
+              items:
+                type: string
+                minLength: 1
+        kill_mode:
+          description: "With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running"
+          anyOf:
+            - type: string
+              enum:
+                - control-group
+                - process
+            - $ref: "#/components/schemas/Placeholder"
         unsafe_placeholders:
           description: Allow placeholders where an item or a parameter would run as code
           anyOf:
@@ -9106,6 +9175,24 @@ components:
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
+        oversubscribe:
+          description: "With `here`: start at once, and reserve no slot, CPU or memory; quotas apply"
+          type: boolean
+        mailto:
+          description: "With `here`: addresses to which the machine's sendmail sends any output"
+          anyOf:
+            - type: string
+            - minItems: 1
+              type: array
+              items:
+                type: string
+                minLength: 1
+        kill_mode:
+          description: "With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running"
+          type: string
+          enum:
+            - control-group
+            - process
         unsafe_placeholders:
           description: Allow placeholders where an item or a parameter would run as code
           type: boolean
@@ -11524,6 +11611,27 @@ components:
         umask:
           description: "Umask of a job with `here`, such as `\"077\"`; the CLI sets its own, otherwise 022"
           type: string
+        oversubscribe:
+          description: "With `here`: start at once, and reserve no slot, CPU or memory; quotas apply"
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
+        mailto:
+          description: "With `here`: addresses to which the machine's sendmail sends any output"
+          anyOf:
+            - type: string
+            - type: array
+              items:
+                type: string
+                minLength: 1
+        kill_mode:
+          description: "With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running"
+          anyOf:
+            - type: string
+              enum:
+                - control-group
+                - process
+            - $ref: "#/components/schemas/Placeholder"
         unsafe_placeholders:
           description: Allow placeholders where an item or a parameter would run as code
           anyOf:

@@ -11,6 +11,7 @@ const JOB_FLAGS: Groups = {
   Arrays: "array max-failures all-nodes unsafe-placeholders",
   Failures: "once on-lost lost-after grace",
   "Container and sandbox": "driver entrypoint workdir user network pull",
+  "Cron's rules": "oversubscribe mailto kill-mode",
   Templates: "type param payload",
   Identity: "label id idempotency-key",
 };

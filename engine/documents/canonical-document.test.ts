@@ -33,6 +33,9 @@ const SLOTS = slotsIn(schema, []).filter(
 /** The fields that another one requires, by the start of its path. */
 const CONTEXT: Readonly<Record<string, object>> = {
   umask: { here: "/a" },
+  oversubscribe: { here: "/a" },
+  mailto: { here: "/a" },
+  kill_mode: { here: "/a" },
   machine: { here: "/a" },
   command: { run: undefined },
   jobs: { run: undefined, jobs: { a: { run: "x" } } },

@@ -85,6 +85,12 @@ export type JobSpec = {
   readonly machine: string;
   /** With `here`, the umask in octal; empty = `DEFAULT_UMASK`. */
   readonly umask: string;
+  /** With `here`: the job starts at once, and reserves no slot, CPU or memory. */
+  readonly oversubscribe: boolean;
+  /** With `here`, the addresses that get an attempt's output from the machine's sendmail. */
+  readonly mailto: string;
+  /** With `here`, what happens to the other processes when the command exits by itself. */
+  readonly killMode: KillMode;
   /** Items and parameter values may fill arguments that a program evaluates as code. */
   readonly unsafePlaceholders: boolean;
   /** With `here`, the limits that are enforced even at their default values. */
@@ -124,6 +130,10 @@ export const PLACEMENTS = [
   "spread",
 ] as const;
 export type Placement = (typeof PLACEMENTS)[number];
+
+/** As systemd's `KillMode`: all processes end with the command, or they keep running. */
+export const KILL_MODES = ["control-group", "process"] as const;
+export type KillMode = (typeof KILL_MODES)[number];
 
 export const WHENS = ["success", "failure", "any"] as const;
 export type NotifyWhen = (typeof WHENS)[number];

@@ -21,3 +21,17 @@ test.each([
 
   expect(edited.ok && edited.value.jobs[0]?.spec?.resumes).toBe(expected);
 });
+
+test.each(["process", "control-group"] as const)(
+  "an edit by a client that does not know kill_mode keeps %s",
+  (killMode) => {
+    const spec = { ...plainSpec(["true"]), here: "/data" };
+    const jobs = [{ name: "a", spec: encodeSpec({ ...spec, killMode }), secrets: [] }];
+    const sent = { jobs: [{ name: "a", spec: specToMessage(spec) }] };
+
+    const edited = preserveJobFields(ScheduleDefinition.fromPartial(sent), { jobs }, 13);
+
+    const expected = specToMessage({ ...spec, killMode }).killMode;
+    expect(edited.ok && edited.value.jobs[0]?.spec?.killMode).toBe(expected);
+  },
+);

@@ -45,5 +45,6 @@ export function preserveJobFields(
 /** False is a value of a field that has no default. */
 function isSet(spec: Values, entry: FieldEntry): boolean {
   const value = valueIn(spec, entry);
-  return entry.field.default === undefined ? value !== undefined : Boolean(value);
+  const unset = entry.field.default;
+  return unset === undefined ? value !== undefined : Boolean(value) && value !== unset;
 }

@@ -37,6 +37,11 @@ export function checkHere(spec: JobSpec): SpecError | null {
   if (spec.secrets.some(({ variable }) => variable === "")) {
     return specError("secrets", "cannot be files in a job with here", "use NAME:VARIABLE");
   }
+  if (spec.oversubscribe && (spec.gpus !== "" || spec.reserve.length > 0)) {
+    const field = spec.gpus === "" ? "reserve" : "gpus";
+    const message = "cannot be used with oversubscribe, which reserves nothing";
+    return specError(field, message, "keep one of them");
+  }
   const found = CONFLICTS.find(([, isSet]) => isSet(spec));
   return found === undefined ? checkFilesInside(spec) : conflict(found[0], found[2]);
 }
@@ -48,6 +53,15 @@ function checkWithoutHere(spec: JobSpec): SpecError | null {
   }
   if (spec.umask !== "") {
     return specError("umask", "requires here", "start the job's script with the umask command");
+  }
+  if (spec.oversubscribe) {
+    return specError("oversubscribe", "requires here", "reserve less: resources: {cpu: 10m}");
+  }
+  if (spec.mailto !== "") {
+    return specError("mailto", "requires here", "use notify (nl help email)");
+  }
+  if (spec.killMode === "process") {
+    return specError("kill_mode", "requires here", "remove it: a sandbox ends with its job");
   }
   return spec.machine === "" ? null : specError("machine", "requires here", "require: {node: n1}");
 }

@@ -35,7 +35,9 @@ describe("the table of job fields", () => {
       // The smallest memory, because memory_max must not be below it.
       const resources = { ...PLAIN.resources, memoryBytes: 6 * 1024 * 1024 };
       const result = entry.key === "carry" ? "cursor.json" : "";
-      const spec = withValue({ ...PLAIN, resources, result }, entry, value);
+      const needsHere = entry.key === "oversubscribe" || entry.key === "killMode";
+      const here = needsHere && { here: "/srv", givenLimits: ["memoryBytes"] };
+      const spec = withValue({ ...PLAIN, resources, result, ...here }, entry, value);
 
       const message = SpecMessage.decode(encode(spec));
 

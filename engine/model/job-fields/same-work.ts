@@ -12,6 +12,7 @@ const NEUTRAL: ReadonlySet<string> = new Set([
   ...["retries", "onLost", "once", "resumes"],
   ...["require", "prefer", "placement", "priority"],
   ...["labels", "notify", "description", "held"],
+  ...["oversubscribe", "mailto", "killMode"],
 ]);
 
 /** These are compared with the flow's graph, which a rerun of the job alone does not change. */

@@ -1,4 +1,4 @@
-import { type JobSpec, PLACEMENTS } from "../../job-spec.ts";
+import { type JobSpec, KILL_MODES, PLACEMENTS } from "../../job-spec.ts";
 import type { FieldTable } from "../field.ts";
 
 const NODE_LABELS = {
@@ -121,5 +121,38 @@ export const PLACEMENT_FIELDS = {
       hint: 'umask: "077"',
     },
     description: 'Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022',
+  },
+  oversubscribe: {
+    type: "boolean",
+    name: "oversubscribe",
+    default: false,
+    level: 14,
+    description: "With `here`: start at once, and reserve no slot, CPU or memory; quotas apply",
+    flag: { name: "oversubscribe", description: "With --here: start at once, without a slot" },
+  },
+  mailto: {
+    type: "text",
+    name: "mailto",
+    default: "",
+    level: 14,
+    format: {
+      // No address can be an option of sendmail, a file, a program or a further header.
+      pattern: /^(?=.{1,900}$)\w[\w@.+%!=:'&$\\-]*(?:[ ,]+\w[\w@.+%!=:'&$\\-]*)*$/,
+      message: "must be user names or email addresses, with at most 900 characters in all",
+      hint: "mailto: [alice, ops@example.com]",
+    },
+    acceptsList: true,
+    description: "With `here`: addresses to which the machine's sendmail sends any output",
+    flag: { name: "mailto", value: "ADDRESSES", description: "With --here: mail any output" },
+  },
+  killMode: {
+    type: "choice",
+    name: "kill_mode",
+    choices: KILL_MODES,
+    default: "control-group",
+    level: 14,
+    description:
+      "With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running",
+    flag: { name: "kill-mode", value: "MODE", description: "With --here: what ends with the job" },
   },
 } as const satisfies Partial<FieldTable<JobSpec>>;

@@ -123,7 +123,18 @@ export interface JobSpec {
   resultFormat: string;
   description: string;
   /** With `here`: whether the files of unsuccessful work count as the job's. Requires feature level 12. */
-  resumes?: boolean | undefined;
+  resumes?:
+    | boolean
+    | undefined;
+  /**
+   * The following fields require `here` and feature level 14. This one is "process"; empty =
+   * control-group.
+   */
+  killMode: string;
+  /** The addresses that get an attempt's output from the machine's sendmail; empty = none. */
+  mailto: string;
+  /** The job starts at once, and reserves no slot, CPU or memory. */
+  oversubscribe: boolean;
 }
 
 export interface JobSpec_EnvEntry {
@@ -297,6 +308,9 @@ function createBaseJobSpec(): JobSpec {
     resultFormat: "",
     description: "",
     resumes: undefined,
+    killMode: "",
+    mailto: "",
+    oversubscribe: false,
   };
 }
 
@@ -490,6 +504,15 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.resumes !== undefined) {
       writer.uint32(896).bool(message.resumes);
+    }
+    if (message.killMode !== "") {
+      writer.uint32(914).string(message.killMode);
+    }
+    if (message.mailto !== "") {
+      writer.uint32(922).string(message.mailto);
+    }
+    if (message.oversubscribe !== false) {
+      writer.uint32(928).bool(message.oversubscribe);
     }
     return writer;
   },
@@ -1017,6 +1040,30 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.resumes = reader.bool();
             continue;
           }
+          case 114: {
+            if (tag !== 914) {
+              break;
+            }
+
+            message.killMode = reader.string();
+            continue;
+          }
+          case 115: {
+            if (tag !== 922) {
+              break;
+            }
+
+            message.mailto = reader.string();
+            continue;
+          }
+          case 116: {
+            if (tag !== 928) {
+              break;
+            }
+
+            message.oversubscribe = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1119,6 +1166,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.resultFormat = object.resultFormat ?? "";
     message.description = object.description ?? "";
     message.resumes = object.resumes ?? undefined;
+    message.killMode = object.killMode ?? "";
+    message.mailto = object.mailto ?? "";
+    message.oversubscribe = object.oversubscribe ?? false;
     return message;
   },
 };
