@@ -51,3 +51,22 @@ test("a stall of the leader does not end the absence of a silent node", () => {
 
   expect(outcomes()).toEqual(["waiting"]);
 });
+
+test("with overlap: allow and catch_up: none, a return starts only a time that is not late", () => {
+  const cluster = new LedCluster(1);
+  cluster.register(node(1), FEATURE_LEVEL);
+  const { replica } = cluster.leader();
+  const startsAt = (replica.time() + 20_000) as UnixMillis;
+  const jobs = [scheduledJob({ driver: "plain" })];
+  const order = putNightly({ overlap: "allow", catchUpMax: 0, startsAt, jobs });
+  replica.propose({ principal: "user/alice", body: { ...order, nextAt: startsAt } }, () => {});
+  const outcomes = () => firingsOf(replica.view, "nightly").map(({ outcome }) => outcome);
+
+  cluster.world.advance(170_000);
+  const whileAway = outcomes();
+  cluster.register(node(1), FEATURE_LEVEL);
+  cluster.world.advance(6_000);
+
+  expect(whileAway).toEqual(["missed", "missed"]);
+  expect(outcomes()).toEqual(["missed", "missed", "started"]);
+});

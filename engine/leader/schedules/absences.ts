@@ -62,8 +62,8 @@ export class Absences {
   #observe(schedule: Schedule): Pick<NoteAbsence, "awaited" | "holdsFirstSteps"> {
     const survey = this.#currentSurvey();
     const absent = schedule.absence ? survey.absent.union(survey.unheard) : survey.absent;
-    if (absent.size === 0 || schedule.overlap === "allow")
-      return { awaited: "", holdsFirstSteps: false };
+    const startsEveryTime = schedule.overlap === "allow" && schedule.catchUpMax > 0;
+    if (absent.size === 0 || startsEveryTime) return { awaited: "", holdsFirstSteps: false };
     survey.idle ??= idleNodes(this.#leadership.options.replica.view);
     const { idle } = survey;
     const awaitedBy = ({ demand, limitsItsWait }: Step): readonly NodeRecord[] => {

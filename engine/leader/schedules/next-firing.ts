@@ -3,6 +3,7 @@ import { afterLast, plannedInstant, plannedWall } from "../../calendar/planned-t
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
 import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../model/schedule.ts";
+import { isAway } from "../../state/schedules/absence.ts";
 import { deferredTimes } from "../../state/schedules/deferred-times.ts";
 import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
 import { GRACE_MILLIS } from "../../state/schedules/put-schedule.ts";
@@ -48,17 +49,27 @@ function nextDue(schedule: Watched, now: UnixMillis): NextFiring {
   const isQueueFull = schedule.catchUpMax === CATCH_UP_ALL && mustWait;
   if (nextAt === null || isQueueFull) return { kind: "wait", until: null };
   const startsAt = (afterLast(schedule, nextAt) + delayOf(schedule, nextAt)) as UnixMillis;
-  return startsAt > now ? { kind: "wait", until: startsAt } : due(schedule, nextAt, now);
+  const holdMillis = isHeld(schedule) ? LATE_MILLIS_MAX : 0;
+  const until = (startsAt + holdMillis) as UnixMillis;
+  if (until > now) return { kind: "wait", until };
+  return due(schedule, nextAt, (now - holdMillis) as UnixMillis);
 }
 
+/**
+ * With `overlap: allow`, no queue can keep a time during an absence, so the leader leaves it
+ * undecided. It starts if a node returns before it is late, and is missed otherwise.
+ */
+const isHeld = (schedule: Schedule): boolean =>
+  schedule.overlap === "allow" && schedule.catchUpMax === 0 && isAway(schedule);
+
 function due(schedule: Watched, nextAt: UnixMillis, clockAt: UnixMillis): NextFiring {
-  const { catchUpMax, jitterMillis } = schedule;
+  const { catchUpMax } = schedule;
   // Time zone rules that move a run into the past do not make it late.
   const movedMillis = Math.max(0, (schedule.nextAt ?? 0) - nextAt);
   const now = Math.max(nextAt, clockAt - movedMillis) as UnixMillis;
   const second = nextInstant(schedule, nextAt);
   const chosen = second !== null && second <= now ? firstOwed(schedule, nextAt, now) : nextAt;
-  const isLate = now - chosen > LATE_MILLIS_MAX + jitterMillis;
+  const isLate = isTooLate(schedule, now - chosen);
   const starts = catchUpMax > 0 || !(isLate || wasPausedAt(schedule, chosen + movedMillis, now));
   const missedCount = countInstants(schedule, nextAt, chosen) + (starts ? 0 : 1);
   const instant = afterLast(schedule, chosen);
@@ -76,6 +87,9 @@ function due(schedule: Watched, nextAt: UnixMillis, clockAt: UnixMillis): NextFi
     ...(missedCount > 1 && { missedCount }),
   };
 }
+
+const isTooLate = (schedule: Schedule, lateMillis: number): boolean =>
+  isHeld(schedule) || lateMillis > LATE_MILLIS_MAX + schedule.jitterMillis;
 
 /** Of several due times from `nextAt` on, the first that `catch_up` starts. */
 function firstOwed(schedule: Watched, nextAt: UnixMillis, now: UnixMillis): UnixMillis {
