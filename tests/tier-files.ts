@@ -41,6 +41,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "cmd/schedules/changes/schedule-undo.test.ts",
     "cmd/schedules/schedule-export.test.ts",
     "cmd/schedules/schedule-parameters.test.ts",
+    "cmd/schedules/schedule-pause.test.ts",
     "cmd/uploads/divided-uploads.test.ts",
     "engine/api/access/ownership.test.ts",
     "engine/api/access/rotate-authority.test.ts",

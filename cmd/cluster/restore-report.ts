@@ -224,9 +224,9 @@ function predecessor(id: string, { oldNodes, servers }: Restored): BackupNode | 
 
 function resumeLines({ root, report, servers, program }: Restored): readonly string[] {
   if (!hasSuspended(report)) return [];
-  const { schedules, orderedJobs, jobs } = report.suspended;
+  const { schedules, pauseEnds = {}, orderedJobs, jobs } = report.suspended;
   const held = counted(orderedJobs.length + jobs.length, "held job");
-  const paused = counted(schedules.length, "paused schedule");
+  const paused = counted(schedules.length + Object.keys(pauseEnds).length, "paused schedule");
   const address = servers?.[0] === undefined ? "" : ` --addr ${servers[0].rpcAddress}`;
   const file = shellWord(join(root, RESUME_FILE));
   const resume = `${program} snapshot resume ${file} --data ${shellWord(root)}${address}`;
@@ -234,7 +234,7 @@ function resumeLines({ root, report, servers, program }: Restored): readonly str
 }
 
 const hasSuspended = ({ suspended }: RestoreReport): boolean =>
-  Object.values(suspended).some((list) => list.length > 0);
+  suspended.pauseEnds !== undefined || Object.values(suspended).some((list) => list.length > 0);
 
 function section(title: string, items: readonly string[]): readonly string[] {
   if (items.length === 0) return [];

@@ -44,6 +44,7 @@ const RESUME_FILE = z.object({
   /** The restored cluster's first log index: the old cluster may have the same id. */
   index: z.number(),
   schedules: z.array(z.string()).readonly(),
+  pauseEnds: z.record(z.string(), z.number()).readonly().exactOptional(),
   orderedJobs: z.array(z.string()).readonly(),
   jobs: z.array(z.string()).readonly(),
 });
@@ -86,5 +87,9 @@ async function resume(client: Client, work: ResumeFile, world: World) {
     jobs += count(await Promise.all(batch.map((id) => client.releaseJob(id))));
   }
   for (const name of work.schedules) schedules += count([await client.pauseSchedule(name, false)]);
+  for (const [name, until] of Object.entries(work.pauseEnds ?? {})) {
+    if (until > world.now()) count([await client.pauseSchedule(name, true, { until })]);
+    else schedules += count([await client.pauseSchedule(name, false, { noCatchUp: true })]);
+  }
   return { jobs, schedules };
 }

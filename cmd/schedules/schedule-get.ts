@@ -14,7 +14,13 @@ import { orFail } from "../cli/nl-failure.ts";
 import { usingScheduleClient } from "../connection/with-schedule-client.ts";
 import { outputFormat, printRecord } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
-import { alertRulesText, keepFields, lastSuccessText, whenText } from "./schedule-text.ts";
+import {
+  alertRulesText,
+  keepFields,
+  lastSuccessText,
+  nextRunText,
+  whenText,
+} from "./schedule-text.ts";
 
 export const scheduleGet = command({
   name: "get",
@@ -25,8 +31,8 @@ export const scheduleGet = command({
   run: usingScheduleClient(async (client, { invocation, world }) => {
     const { schedule, waitingRuns } = orFail(await client.getSchedule(invocation.first()));
     if (schedule?.definition === undefined) return;
-    const { definition, principal, nextAt, history, waiting } = schedule;
-    const { name, description, timezone, overlap, paused, jobs, accept } = definition;
+    const { definition, principal, history, waiting } = schedule;
+    const { name, description, timezone, overlap, jobs, accept } = definition;
     const except = definition.triggers?.except ?? [];
     const last = lastRun(history);
     const fields = [
@@ -36,7 +42,7 @@ export const scheduleGet = command({
       ["when", `${whenText(schedule)} (${timezone})`],
       ...(except.length > 0 ? [["except", except.join(", ")] as const] : []),
       ...(await webhookFields(client, schedule)),
-      ["next", paused ? "paused" : nextAt === 0 ? "never" : zonedTime(nextAt, timezone)],
+      ["next", nextRunText(schedule) ?? "never"],
       ["last", lastRunText(last, timezone)],
       ...remarkFields(last),
       ["last success", lastSuccessText(schedule)],

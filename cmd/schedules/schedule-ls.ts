@@ -10,8 +10,7 @@ import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingScheduleClient } from "../connection/with-schedule-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
-import { zonedTime } from "../print/zoned-time.ts";
-import { lastSuccessText, whenText } from "./schedule-text.ts";
+import { lastSuccessText, nextRunText, whenText } from "./schedule-text.ts";
 
 export const scheduleLs = command({
   name: "ls",
@@ -29,11 +28,6 @@ export const scheduleLs = command({
   }),
 });
 
-function nextText({ definition, nextAt }: Schedule): string {
-  if (definition?.paused === true) return "paused";
-  return nextAt === 0 ? "-" : zonedTime(nextAt, definition?.timezone ?? "UTC");
-}
-
 /** An earlier run can still wait for its needs when later ones have finished. */
 function lastText({ history, blockedRuns = 0 }: Schedule): string {
   const last = lastRun(history);
@@ -46,7 +40,7 @@ const PRINTING: Printing<Schedule> = {
   columns: [
     { title: "NAME", value: ({ definition }) => definition?.name ?? "" },
     { title: "WHEN", value: whenText },
-    { title: "NEXT", value: nextText },
+    { title: "NEXT", value: (schedule) => nextRunText(schedule) ?? "-" },
     { title: "STATE", value: scheduleStateText, shrinks: true },
     { title: "LAST", value: lastText, isWide: true },
     { title: "LAST SUCCESS", value: lastSuccessText, isWide: true },

@@ -1,34 +1,191 @@
-import { command, type NlCommand } from "../cli/command.ts";
-import { orFail } from "../cli/nl-failure.ts";
-import { usingClient } from "../connection/with-client.ts";
+import type { Client, Schedule } from "../../engine/client/client.ts";
+import { parseInstant } from "../../engine/documents/parse-time.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import type { Result } from "../../engine/lib/result.ts";
+import type { NlError } from "../../engine/model/error-code.ts";
+import { orderByNeeds } from "../../engine/model/triggers/order-by-needs.ts";
+import { counted } from "../../engine/ui/view/format.ts";
+import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { Interrupted } from "../cli/interrupted.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { usingScheduleClient } from "../connection/with-schedule-client.ts";
+import { zonedTime } from "../print/zoned-time.ts";
 
-const switching = (
-  one: Pick<Parameters<typeof command>[0], "name" | "summary">,
-  { paused, message }: { readonly paused: boolean; readonly message: string },
-): NlCommand =>
-  command({
-    ...one,
-    operation: "Schedules.PauseSchedule",
-    examples: [`nl schedule ${one.name} nightly`],
-    positionals: { name: "NAME", min: 1, max: 1 },
-    run: usingClient(async (client, { invocation, world }) => {
-      const name = invocation.first();
-      const { existed } = orFail(await client.pauseSchedule(name, paused));
-      world.err(
-        `schedule ${name} ${existed ? `is already ${paused ? "paused" : "active"}` : message}\n`,
-      );
-    }),
-  });
+type Context = { readonly invocation: Invocation; readonly world: World };
+type Schedules = ReadonlyMap<string, Schedule>;
+/** Returns the lines to print. */
+type Change = (name: string) => Promise<Result<readonly string[], NlError>>;
 
-export const schedulePause = switching(
-  { name: "pause", summary: "Pause a schedule until it is resumed" },
-  { paused: true, message: "paused; running jobs continue" },
-);
+const NAMES = { name: "NAME", min: 1, max: Infinity, orFlags: ["all"] };
 
-export const scheduleResume = switching(
-  {
-    name: "resume",
-    summary: "Resume a schedule; missed runs follow its catch_up setting",
+export const schedulePause = command({
+  name: "pause",
+  summary: "Pause schedules until a time, or until they are resumed",
+  operation: "Schedules.PauseSchedule",
+  examples: [
+    "nl schedule pause nightly report --until monday",
+    "nl schedule pause --all --until 2h",
+  ],
+  positionals: NAMES,
+  args: {
+    all: switchFlag("Pause every schedule that you may pause"),
+    until: valueFlag("TIME", "Resume at this time or after this duration; no paused time starts"),
   },
-  { paused: false, message: "resumed" },
-);
+  run: usingScheduleClient(async (client, context) => {
+    const { invocation, world } = context;
+    const { schedules, names } = await select(client, invocation);
+    const now = world.now();
+    const ends = new Map(names.map((name) => [name, endOf(schedules.get(name), invocation, now)]));
+    // With --all, nobody has chosen to shorten a colleague's pause.
+    const isKept = (name: string): boolean =>
+      invocation.isSet("all") && activeFrom(schedules.get(name)) > (ends.get(name) ?? Infinity);
+    // A run of a dependent would be stuck as soon as its need is paused.
+    const paused = await changeEach(names.toReversed(), context, async (name) => {
+      const schedule = schedules.get(name);
+      const until = isKept(name) ? schedule?.pausedUntil : ends.get(name);
+      const answer = await client.pauseSchedule(name, true, { until });
+      if (!answer.ok) return answer;
+      const end = until === undefined ? "" : ` until ${zonedTime(until, zoneOf(schedule))}`;
+      const text = answer.value.existed
+        ? `is already paused${end}`
+        : `paused${end}; running jobs continue`;
+      return { ok: true, value: [`schedule ${name} ${text}`] };
+    });
+    const dependents = activeDependents(schedules, paused);
+    if (dependents.length === 0) return;
+    const until = invocation.text("until");
+    const flag = until === null ? "" : ` --until ${/\s/.test(until) ? `"${until}"` : until}`;
+    const [verb, them] = dependents.length === 1 ? ["needs", "it"] : ["need", "them"];
+    world.err(
+      `warning: ${dependents.join(", ")} ${verb} a paused schedule, and will wait and raise the alert stuck; ` +
+        `to pause ${them} too: nl schedule pause ${dependents.join(" ")}${flag}\n`,
+    );
+  }),
+});
+
+export const scheduleResume = command({
+  name: "resume",
+  summary: "Resume schedules; the paused times follow catch_up",
+  operation: "Schedules.PauseSchedule",
+  examples: ["nl schedule resume nightly", "nl schedule resume --all --no-catch-up"],
+  positionals: NAMES,
+  args: {
+    all: switchFlag("Resume every paused schedule that you may resume"),
+    "catch-up": {
+      type: "boolean",
+      description: "Start the paused times that catch_up keeps (default)",
+      negativeDescription: "Start none of the paused times",
+    },
+  },
+  run: usingScheduleClient(async (client, context) => {
+    const { invocation } = context;
+    const { schedules, names } = await select(client, invocation);
+    const end = invocation.toggle("catch-up") === false ? { noCatchUp: true } : {};
+    const chosen = names.filter(
+      (name) => !invocation.isSet("all") || isPaused(schedules.get(name)),
+    );
+    await changeEach(chosen, context, async (name) => {
+      const answer = await client.pauseSchedule(name, false, end);
+      if (!answer.ok) return answer;
+      const { existed, effects } = answer.value;
+      const times = effects.map(({ message }) => `  ${cleanLine(message)}`);
+      return {
+        ok: true,
+        value: [`schedule ${name} ${existed ? "is already active" : "resumed"}`, ...times],
+      };
+    });
+  }),
+});
+
+/** Each of `names` follows those that it needs. An unknown name fails before anything changes. */
+async function select(
+  client: Client,
+  invocation: Invocation,
+): Promise<{ readonly schedules: Schedules; readonly names: readonly string[] }> {
+  const given = invocation.positionals;
+  if (invocation.isSet("all") && given.length > 0)
+    throw new UsageError("--all cannot be combined with names", "omit --all or the names");
+  const listed = orFail(await client.listSchedules()).schedules;
+  const schedules = new Map(listed.map((one) => [one.definition?.name ?? "", one]));
+  for (const name of given.filter((one) => !schedules.has(one)))
+    orFail(await client.getSchedule(name));
+  const wanted = new Set(invocation.isSet("all") ? schedules.keys() : given);
+  const order = orderByNeeds(wanted, (name) => needsOf(schedules.get(name)));
+  return {
+    schedules,
+    names: order.ok ? order.value.filter((one) => wanted.has(one)) : [...wanted],
+  };
+}
+
+/** A schedule that the caller may not change does not stop the others. Returns the changed names. */
+async function changeEach(
+  names: readonly string[],
+  { invocation, world }: Context,
+  change: Change,
+): Promise<ReadonlySet<string>> {
+  const changed = new Set<string>();
+  const forbidden: NlError[] = [];
+  if (names.length === 0) world.err("no schedule needs a change\n");
+  for (const name of names) {
+    if (world.interrupted.aborted) throw new Interrupted("run the command again for the rest");
+    const lines = await change(name);
+    if (!lines.ok && lines.error.code === "forbidden") {
+      forbidden.push(lines.error);
+      continue;
+    }
+    world.err(`${orFail(lines).join("\n")}\n`);
+    changed.add(name);
+  }
+  const [first, ...others] = forbidden;
+  if (first === undefined) return changed;
+  if (invocation.isSet("all") && changed.size > 0) {
+    world.err(`not changed: ${counted(forbidden.length, "schedule")} of other users\n`);
+    return changed;
+  }
+  const failure = new NlFailure(first);
+  if (!invocation.isSet("all")) failure.others.push(...others);
+  throw failure;
+}
+
+/** Like the other times of a schedule, the end of its pause is in its own time zone. */
+function endOf(
+  schedule: Schedule | undefined,
+  invocation: Invocation,
+  now: number,
+): number | undefined {
+  const text = invocation.text("until");
+  if (text === null) return undefined;
+  const end = parseInstant(text, { now, timezone: zoneOf(schedule), isFuture: true });
+  if (!end.ok) throw new UsageError(`--until "${text}" ${end.error}`);
+  if (end.value > now) return end.value;
+  const time = zonedTime(end.value, zoneOf(schedule));
+  throw new UsageError(
+    `--until "${text}" is ${time}, which has passed`,
+    "give a later date, or a duration such as 2h",
+  );
+}
+
+/** The active schedules that need one of `names`, also through others. */
+function activeDependents(schedules: Schedules, names: ReadonlySet<string>): readonly string[] {
+  const needs = [...schedules].flatMap(([name, one]) =>
+    needsOf(one).map((need) => ({ name, need })),
+  );
+  const byNeed = Map.groupBy(needs, ({ need }) => need);
+  const found = new Set(names);
+  // Iterating over a set also visits what is added meanwhile.
+  for (const need of found) for (const { name } of byNeed.get(need) ?? []) found.add(name);
+  return [...found.difference(names)].filter((name) => !isPaused(schedules.get(name)));
+}
+
+const isPaused = (schedule: Schedule | undefined): boolean => schedule?.definition?.paused === true;
+
+const activeFrom = (schedule: Schedule | undefined): number =>
+  isPaused(schedule) ? (schedule?.pausedUntil ?? Infinity) : 0;
+
+const needsOf = (schedule: Schedule | undefined): readonly string[] =>
+  schedule?.definition?.triggers?.needs ?? [];
+
+const zoneOf = (schedule: Schedule | undefined): string => schedule?.definition?.timezone ?? "UTC";

@@ -34,3 +34,11 @@ export function keepFields({ definition }: Schedule): readonly (readonly [string
   if (keepRuns !== undefined) return [["keep", keepRuns === 1 ? "1 run" : `${keepRuns} runs`]];
   return keepMillis === undefined ? [] : [["keep", shortestSpan(keepMillis)]];
 }
+
+/** Null if the schedule has no further time. */
+export function nextRunText({ definition, nextAt, pausedUntil }: Schedule): string | null {
+  const timezone = definition?.timezone ?? "UTC";
+  if (pausedUntil !== undefined) return `paused until ${zonedTime(pausedUntil, timezone)}`;
+  if (definition?.paused === true) return "paused";
+  return nextAt === 0 ? null : zonedTime(nextAt, timezone);
+}

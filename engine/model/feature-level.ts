@@ -189,6 +189,9 @@ export const ENFORCEMENT_LEVEL = 12;
 /** From this level on, a schedule's times wait while its nodes are away. */
 export const DEFERRAL_LEVEL = 12;
 
+/** From this level on, the pause of a schedule has a beginning and can have an end. */
+export const PAUSE_END_LEVEL = 14;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

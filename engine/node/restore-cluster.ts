@@ -80,11 +80,11 @@ export function restoreCluster(
   if (backupUrl !== undefined) readNextToBackup(state, backupUrl);
   // A plain restore has no user records, so only its administrator is known to be allowed.
   const restrictedSchedules =
-    backup === null ? pauseSchedules(state, (one) => isOwnerRestricted(saved, one)) : [];
+    backup === null ? pauseSchedules(state, (one) => isOwnerRestricted(saved, one)).schedules : [];
   const suspended =
     backup === null
       ? {
-          schedules: pauseSchedules(state, ({ principal }) => principal !== `user/${user}`),
+          ...pauseSchedules(state, ({ principal }) => principal !== `user/${user}`),
           orderedJobs: [],
           jobs: [],
         }

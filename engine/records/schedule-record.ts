@@ -35,6 +35,7 @@ export function scheduleRecord(schedule: Schedule): ScheduleRecord {
     ...triggersToWire(definition?.triggers),
     ...options,
     paused: definition?.paused ?? false,
+    ...knownTimes({ pausedAt: schedule.pausedAt, pausedUntil: schedule.pausedUntil }),
     by: schedule.principal,
     ...(definition?.project && { project: definition.project }),
     updatedAt: timeOrNull(schedule.updatedAt),

@@ -109,6 +109,8 @@ const scheduleFields = z.strictObject({
   webhook: z.strictObject({ verify: text, secret: text }).exactOptional(),
   ...options,
   paused: boolean,
+  pausedAt: time.describe("When its pause began, if that is known").exactOptional(),
+  pausedUntil: time.describe("When its pause ends by itself").exactOptional(),
   by: text.describe("The owner, such as user/alice"),
   project: text.describe("The project that it was applied under").exactOptional(),
   updatedAt: time.nullable(),
@@ -135,6 +137,8 @@ const scheduleFields = z.strictObject({
 /** The fields that a user sets. The others report the schedule's state. */
 export const scheduleSettings = z.object(
   scheduleFields.omit({
+    pausedAt: true,
+    pausedUntil: true,
     by: true,
     project: true,
     updatedAt: true,

@@ -85,7 +85,7 @@ function schedulesToPause(view: ClusterView, name: string, now: number): readonl
   return [...view.records(SCHEDULE).values()].filter(
     (schedule) =>
       mayAccess({ principal: `user/${name}` }, schedule) &&
-      !schedule.paused &&
+      (!schedule.paused || schedule.pausedUntil !== undefined) &&
       (!maySubmit || (schedule.mayUseAll && keepsTooMuch)),
   );
 }

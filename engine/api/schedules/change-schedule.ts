@@ -40,20 +40,6 @@ export const removeSchedule: Handler<"removeSchedule"> = async (context, caller,
   });
 };
 
-export const pauseSchedule: Handler<"pauseSchedule"> = async (
-  context,
-  caller,
-  { name, paused },
-) => {
-  if (!context.replica.view.records(SCHEDULE).has(name)) return err(unknownSchedule(name));
-  const method = SchedulesService.pauseSchedule.path;
-  const mayChangeAny = mayChangeAsOwner(context, caller, { method, name });
-  return proposeOne(context, caller, {
-    body: { kind: "pause-schedule", name, paused, mayChangeAny },
-    subject: `${paused ? "pausing" : "resuming"} schedule ${name}`,
-  });
-};
-
 /** Runs on the leader. Starts a run as if it were due now; the next scheduled run is unchanged. */
 export const runSchedule: Handler<"runSchedule"> = async (context, caller, request) => {
   const level = request.unsetPreviousResult ? SUCCESS_LEVEL : 0;

@@ -49,8 +49,9 @@ import { OWNERS, OWNERS_OR_ADMINS, USERS } from "../operations/grants.ts";
 import { documentWarnings, WARNINGS_SHAPE } from "../templates/document-warnings.ts";
 import { documentError, templatesFor } from "../templates/typed-document.ts";
 import { backfillSchedule, cancelBackfill } from "./backfill-schedule.ts";
-import { pauseSchedule, removeSchedule, runSchedule } from "./change-schedule.ts";
+import { removeSchedule, runSchedule } from "./change-schedule.ts";
 import { cancelWaitingRun, getRun } from "./get-run.ts";
+import { pauseSchedule } from "./pause-schedule.ts";
 import { putSchedule } from "./put-schedule.ts";
 import { getSchedule, listSchedules } from "./read-schedules.ts";
 
@@ -132,7 +133,8 @@ const pauseRoute = (action: "pause" | "resume", summary: string): RouteDeclarati
     operationId: `${action}Schedule`,
     summary,
     request: ({ id }) => ({ name: id, paused: action === "pause" }),
-    response: done,
+    response: done.extend({ effects: runEffects }),
+    toJson: ({ effects, ...response }) => ({ ...response, ...effectsField(effects) }),
   });
 
 export const SCHEDULE_OPERATIONS: readonly Operation[] = [

@@ -39,6 +39,8 @@ export const scheduleMessage = (
   updatedAt: schedule.updatedAt,
   nextAt: ownerRights(view, schedule.principal).maySubmit ? (undecidedInstant(schedule) ?? 0) : 0,
   lastAt: schedule.lastAt,
+  pausedAt: schedule.pausedAt,
+  pausedUntil: schedule.pausedUntil,
   ...healthMessage(view, schedule.id, detail === "all"),
   history: scheduleHistory(view, schedule, { limit: LISTED_MAX, before: Number.POSITIVE_INFINITY }),
   waiting: [...schedule.waiting],

@@ -1,6 +1,7 @@
 import {
   type BackfillScheduleRequest,
   type ScheduleDefinition as DefinitionMessage,
+  type PauseScheduleRequest,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { cronExpressions } from "../../model/cron-list.ts";
@@ -11,6 +12,7 @@ import {
   FEATURE_LEVEL,
   FLOWS_LEVEL,
   NEEDS_LEVEL,
+  PAUSE_END_LEVEL,
   PIPELINES_LEVEL,
   PROJECTS_LEVEL,
   SUCCESS_LEVEL,
@@ -104,8 +106,10 @@ export const scheduleCalls = (calls: UnaryCalls) => ({
   cancelWaitingRun: (name: string, instant: number) =>
     atLevel(calls, NEEDS_LEVEL)(SchedulesService.cancelWaitingRun, { name, instant }),
   removeSchedule: (name: string) => calls.call(SchedulesService.removeSchedule, { name }),
-  pauseSchedule: (name: string, paused: boolean) =>
-    calls.call(SchedulesService.pauseSchedule, { name, paused }),
+  pauseSchedule: (name: string, paused: boolean, end: PauseEnd = {}) => {
+    const level = end.until !== undefined || end.noCatchUp ? PAUSE_END_LEVEL : 0;
+    return atLevel(calls, level)(SchedulesService.pauseSchedule, { name, paused, ...end });
+  },
   /** Runs a schedule now. Its first job gets `jobId`, which makes the call idempotent. */
   runSchedule: async (
     name: string,
@@ -141,6 +145,9 @@ const undoCalls = (calls: UnaryCalls) => ({
     return calls.call(SchedulesService.putSchedule, { ...request, restores });
   },
 });
+
+/** `until` is for a pause, in Unix milliseconds, and `noCatchUp` for a resumption. */
+type PauseEnd = Pick<PauseScheduleRequest, "until" | "noCatchUp">;
 
 type CursorChange = {
   readonly previousResult?: string | undefined;

@@ -13,6 +13,7 @@ import { isAway, type NoteAbsence } from "../../state/schedules/absence.ts";
 import { surplusTimes } from "../../state/schedules/deferred-times.ts";
 import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
 import { isIdle } from "../../state/schedules/overlap.ts";
+import type { PauseSchedule } from "../../state/schedules/pause-schedule.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
 import type { Leadership } from "../leadership.ts";
@@ -124,8 +125,16 @@ export class FireSchedules {
     if (change && (next.kind === "fire" || schedule.absence || !isIdle(replica.view, schedule)))
       this.#propose(change);
     else if (next.kind === "fire") this.#fire(schedule, next);
+    else if (schedule.pausedUntil !== undefined)
+      this.#endPause(schedule, schedule.pausedUntil, now);
     else if (next.until === null) this.#checkIn(schedule.id, pollMillis);
     else this.#checkIn(schedule.id, Math.min(pollMillis, next.until - now));
+  }
+
+  #endPause({ id: name, revision }: Schedule, until: number, now: UnixMillis): void {
+    const end = { name, paused: false, until, revision, mayChangeAny: true };
+    if (until <= now) this.#propose({ kind: "pause-schedule", ...end });
+    else this.#checkIn(name, Math.min(POLL_MILLIS_MAX, until - now));
   }
 
   #next(schedule: Schedule, now: UnixMillis): NextFiring {
@@ -182,7 +191,7 @@ export class FireSchedules {
     return job.submittedAt < this.#startedAt && (lastStartOf(view, job) ?? 0) >= this.#startedAt;
   }
 
-  #propose(command: FireSchedule | NoteAbsence): void {
+  #propose(command: FireSchedule | NoteAbsence | PauseSchedule): void {
     const { name } = command;
     this.#proposed.add(name);
     this.#leadership.propose(command, (proposed) => {

@@ -6,12 +6,15 @@ import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../model/schedule.ts";
 import { isAway } from "../../state/schedules/absence.ts";
 import { deferredTimes } from "../../state/schedules/deferred-times.ts";
 import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
+import { missedBefore } from "../../state/schedules/pause-schedule.ts";
 import { GRACE_MILLIS } from "../../state/schedules/put-schedule.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { fractionOf } from "../../state/snapshot/record-hash.ts";
 
 /** `watchedSince` is when the schedule was created, or it or the cluster last resumed, if that is recorded. */
 type Watched = Schedule & { readonly watchedSince?: UnixMillis | undefined };
+
+type Review = { readonly clockAt: UnixMillis; readonly mayStart: boolean };
 
 export type NextFiring =
   /** Nothing is due until then. Null means until the schedule is changed. */
@@ -43,6 +46,9 @@ export function nextFiring(schedule: Watched, now: UnixMillis, mayDequeue: boole
 function nextDue(schedule: Watched, now: UnixMillis): NextFiring {
   const { waiting } = schedule;
   const nextAt = plannedInstant(schedule);
+  const lastMissedAt = Math.min(now, missedBefore(schedule, now) - 1) as UnixMillis;
+  if (nextAt !== null && nextAt <= lastMissedAt)
+    return due({ ...schedule, catchUpMax: 0 }, nextAt, { clockAt: lastMissedAt, mayStart: false });
   // A firing that does not fit in the queue would be skipped, so it stays undecided until it fits.
   const mustWait =
     isFull("waitingRuns", waiting.length) || isFull("blockedRuns", schedule.blocked?.length ?? 0);
@@ -52,7 +58,7 @@ function nextDue(schedule: Watched, now: UnixMillis): NextFiring {
   const holdMillis = isHeld(schedule) ? LATE_MILLIS_MAX : 0;
   const until = (startsAt + holdMillis) as UnixMillis;
   if (until > now) return { kind: "wait", until };
-  return due(schedule, nextAt, (now - holdMillis) as UnixMillis);
+  return due(schedule, nextAt, { clockAt: (now - holdMillis) as UnixMillis, mayStart: true });
 }
 
 /**
@@ -62,7 +68,7 @@ function nextDue(schedule: Watched, now: UnixMillis): NextFiring {
 const isHeld = (schedule: Schedule): boolean =>
   schedule.overlap === "allow" && schedule.catchUpMax === 0 && isAway(schedule);
 
-function due(schedule: Watched, nextAt: UnixMillis, clockAt: UnixMillis): NextFiring {
+function due(schedule: Watched, nextAt: UnixMillis, { clockAt, mayStart }: Review): NextFiring {
   const { catchUpMax } = schedule;
   // Time zone rules that move a run into the past do not make it late.
   const movedMillis = Math.max(0, (schedule.nextAt ?? 0) - nextAt);
@@ -70,7 +76,8 @@ function due(schedule: Watched, nextAt: UnixMillis, clockAt: UnixMillis): NextFi
   const second = nextInstant(schedule, nextAt);
   const chosen = second !== null && second <= now ? firstOwed(schedule, nextAt, now) : nextAt;
   const isLate = isTooLate(schedule, now - chosen);
-  const starts = catchUpMax > 0 || !(isLate || wasPausedAt(schedule, chosen + movedMillis, now));
+  const isOnTime = mayStart && !isLate && !wasPausedAt(schedule, chosen + movedMillis, now);
+  const starts = catchUpMax > 0 || isOnTime;
   const missedCount = countInstants(schedule, nextAt, chosen) + (starts ? 0 : 1);
   const instant = afterLast(schedule, chosen);
   const following = chosen === nextAt ? second : nextInstant(schedule, chosen);

@@ -22,20 +22,6 @@ export const REMOVE_SCHEDULE: LogCommand<RemoveSchedule, "removeSchedule"> = {
   apply: applyRemoveSchedule,
 };
 
-type PauseSchedule = {
-  readonly kind: "pause-schedule";
-  readonly name: string;
-  readonly paused: boolean;
-  readonly mayChangeAny: boolean;
-};
-
-export const PAUSE_SCHEDULE: LogCommand<PauseSchedule, "pauseSchedule"> = {
-  kind: "pause-schedule",
-  level: 3,
-  describe: ({ name, paused }) => `${paused ? "pause" : "resume"} schedule ${name}`,
-  apply: applyPauseSchedule,
-};
-
 /** Jobs that the schedule already submitted continue. */
 function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outcome {
   return changeSchedule(applying, command, (schedule) => {
@@ -47,17 +33,6 @@ function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outco
     closeHistory(applying, schedule);
     applying.remove(SCHEDULE, command.name);
     applying.remove(BACKFILL, command.name);
-    noteScheduleChange(applying, command.name, schedule);
-    return applying.done();
-  });
-}
-
-/** The new revision invalidates firings already planned, so nothing starts after a pause. */
-function applyPauseSchedule(applying: Applying, command: PauseSchedule): Outcome {
-  return changeSchedule(applying, command, (schedule) => {
-    const { paused } = command;
-    if (schedule.paused === paused) return applying.done(true);
-    applying.put(SCHEDULE, { ...schedule, paused, revision: applying.index });
     noteScheduleChange(applying, command.name, schedule);
     return applying.done();
   });

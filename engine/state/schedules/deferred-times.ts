@@ -10,6 +10,7 @@ import { recorded } from "../runs/record-firing.ts";
 import { isAway } from "./absence.ts";
 import { dependents } from "./needs-graph.ts";
 import { isIdle } from "./overlap.ts";
+import { missedBefore } from "./pause-schedule.ts";
 import type { Schedule } from "./schedule.ts";
 
 /** A deferred time waits in the schedule's queue, and `catch_up` decides whether it stays (ADR-0142). */
@@ -39,6 +40,8 @@ export function surplusTimes(
 ): readonly UnixMillis[] {
   const { catchUpMax, jitterMillis, overlap, waiting } = schedule;
   const times = deferredTimes(schedule);
+  const forgone = times.filter((at) => at < missedBefore(schedule, now));
+  if (forgone.length > 0) return forgone;
   if (times.length === 0 || catchUpMax === CATCH_UP_ALL || overlap === "allow") return [];
   if (catchUpMax === 0)
     return times.filter((at) => at !== times.at(-1) || now - at > LATE_MILLIS_MAX + jitterMillis);

@@ -28,6 +28,7 @@ import { type InProject, projectAfter } from "../stored-project.ts";
 import { forgetNeededTimes } from "./blocked-runs.ts";
 import { recordPut } from "./changes/record-change.ts";
 import { putWithTimes, rejectNeeds } from "./needs-graph.ts";
+import { pauseFields } from "./pause-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob, type ScheduleSpec } from "./schedule.ts";
 
 /** Consecutive past times that an edit keeps from running. */
@@ -109,7 +110,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     id: name,
     parameters: command.parameters ?? "",
     source: command.source ?? "",
-    paused: command.paused ?? before.paused,
+    ...pauseFields(applying, before, command.paused ?? before.paused),
     principal,
     mayUseAll,
     nextAt,

@@ -6,6 +6,7 @@ import {
   MAIL_LEVEL,
   NEEDS_LEVEL,
   OUTCOMES_LEVEL,
+  PAUSE_END_LEVEL,
   PIPELINES_LEVEL,
   REMINDERS_LEVEL,
   SHARING_LEVEL,
@@ -188,6 +189,12 @@ const FIELDS = {
   absence: omittable(DEFERRAL_LEVEL, group<Absence>(ABSENCE)),
   /** The scheduled time that preceded the end of the last absence, pause or outage. */
   delayedAfter: omittable(DEFERRAL_LEVEL, number()),
+  /** Unknown for a pause that began at an earlier level, or in a restore. */
+  pausedAt: omittable(PAUSE_END_LEVEL, number()),
+  /** When the leader ends the pause, by the servers' clocks. */
+  pausedUntil: omittable(PAUSE_END_LEVEL, number()),
+  /** The end of the last pause that does not catch up. No earlier time starts because of `catch_up`. */
+  missesUntil: omittable(PAUSE_END_LEVEL, number()),
 };
 
 export const SCHEDULE = recordKind<Schedule>({

@@ -12,6 +12,8 @@ import { producersOf, unfinishedJobs } from "./lost-outputs.ts";
 /** What a restore has paused and held. What users had paused or held before is not listed. */
 export type SuspendedWork = {
   readonly schedules: readonly string[];
+  /** By schedule, the end that its pause had. The restore has removed it. */
+  readonly pauseEnds?: Readonly<Record<string, number>>;
   /** To be released first and one by one, or they could overtake each other. */
   readonly orderedJobs: readonly JobId[];
   readonly jobs: readonly JobId[];
@@ -30,7 +32,7 @@ export type RestoredJob = {
 
 /** Pauses every schedule and holds every pending job of a state that `restoreState` has returned. */
 export function suspendAll(state: ClusterState): SuspendedWork {
-  const schedules = pauseSchedules(state, () => true);
+  const paused = pauseSchedules(state, () => true);
   const pending = [...state.jobs.values()]
     .filter((job) => job.state === "pending" && job.reason !== "held")
     .sort((a, b) => a.queueKey - b.queueKey);
@@ -44,23 +46,29 @@ export function suspendAll(state: ClusterState): SuspendedWork {
     state.putJob({ ...job, reason: "held", updatedIndex: state.appliedIndex });
   }
   return {
-    schedules,
+    ...paused,
     orderedJobs: ordered.map(({ id }) => id),
     jobs: pending.filter((job) => !isOrdered(job)).map(({ id }) => id),
   };
 }
 
-/** Pauses the active schedules that match, and returns their names. */
+/** Pauses the schedules that match. None resumes by itself, because the old cluster may still run. */
 export function pauseSchedules(
   state: ClusterState,
   matches: (schedule: Schedule) => boolean,
-): readonly string[] {
+): Pick<SuspendedWork, "schedules" | "pauseEnds"> {
   const table = state.table(SCHEDULE);
-  const active = [...table.values()].filter((schedule) => !schedule.paused && matches(schedule));
-  for (const schedule of active) {
-    table.put({ ...schedule, paused: true, revision: state.appliedIndex });
+  const matching = [...table.values()].filter(matches);
+  const active = matching.filter(({ paused }) => !paused);
+  const ending = matching.filter(({ pausedUntil }) => pausedUntil !== undefined);
+  for (const schedule of [...active, ...ending]) {
+    table.put({ ...schedule, paused: true, pausedUntil: undefined, revision: state.appliedIndex });
   }
-  return active.map(({ id }) => id);
+  const ends = ending.map(({ id, pausedUntil = 0 }) => [id, pausedUntil] as const);
+  return {
+    schedules: active.map(({ id }) => id),
+    ...(ends.length > 0 && { pauseEnds: Object.fromEntries(ends) }),
+  };
 }
 
 /** Whether the owner's user record takes away rights that the schedule was created with. */

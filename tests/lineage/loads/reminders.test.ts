@@ -1,9 +1,6 @@
 import { expect, test } from "bun:test";
-import {
-  pauseSchedule,
-  removeSchedule,
-  runSchedule,
-} from "../../../engine/api/schedules/change-schedule.ts";
+import { removeSchedule, runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
+import { pauseSchedule } from "../../../engine/api/schedules/pause-schedule.ts";
 import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { REMINDERS_LEVEL } from "../../../engine/model/feature-level.ts";

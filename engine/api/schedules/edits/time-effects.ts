@@ -105,7 +105,8 @@ function skippedDependents({ view, before }: Edit, from: number, end: number): R
   });
 }
 
-function catchUp(edit: Edit): readonly RunEffect[] {
+/** What `catch_up` does to the paused times, if the edit ends a pause. */
+export function catchUp(edit: Edit): readonly RunEffect[] {
   const { before, after, now } = edit;
   const overdue = before.paused && !after.paused ? overdueTimes(after, now) : null;
   if (overdue === null) return [];

@@ -177,6 +177,12 @@ export interface PauseSchedule {
   name: string;
   paused: boolean;
   mayChangeAny: boolean;
+  /** Since feature level 14: when the pause ends. In a resumption, no earlier time starts. */
+  until?:
+    | number
+    | undefined;
+  /** Set if the leader ends a pause, which must not have changed since. */
+  revision?: number | undefined;
 }
 
 /** Decides one run of a schedule. A second command for the same run is rejected. */
@@ -1617,7 +1623,7 @@ export const RemoveSchedule: MessageFns<RemoveSchedule> = {
 };
 
 function createBasePauseSchedule(): PauseSchedule {
-  return { name: "", paused: false, mayChangeAny: false };
+  return { name: "", paused: false, mayChangeAny: false, until: undefined, revision: undefined };
 }
 
 export const PauseSchedule: MessageFns<PauseSchedule> = {
@@ -1630,6 +1636,12 @@ export const PauseSchedule: MessageFns<PauseSchedule> = {
     }
     if (message.mayChangeAny !== false) {
       writer.uint32(24).bool(message.mayChangeAny);
+    }
+    if (message.until !== undefined) {
+      writer.uint32(32).uint64(message.until);
+    }
+    if (message.revision !== undefined) {
+      writer.uint32(40).uint64(message.revision);
     }
     return writer;
   },
@@ -1671,6 +1683,22 @@ export const PauseSchedule: MessageFns<PauseSchedule> = {
             message.mayChangeAny = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.until = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.revision = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1691,6 +1719,8 @@ export const PauseSchedule: MessageFns<PauseSchedule> = {
     message.name = object.name ?? "";
     message.paused = object.paused ?? false;
     message.mayChangeAny = object.mayChangeAny ?? false;
+    message.until = object.until ?? undefined;
+    message.revision = object.revision ?? undefined;
     return message;
   },
 };

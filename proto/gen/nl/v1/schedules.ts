@@ -368,7 +368,15 @@ export interface Schedule {
     | string
     | undefined;
   /** Such as the failed step, or the names of the alerts. */
-  stateReason?: string | undefined;
+  stateReason?:
+    | string
+    | undefined;
+  /** When its pause began. Absent if that was below feature level 14, or in a restore. */
+  pausedAt?:
+    | number
+    | undefined;
+  /** When its pause ends by itself. */
+  pausedUntil?: number | undefined;
 }
 
 export interface CarriedResult {
@@ -511,12 +519,20 @@ export interface PauseScheduleRequest {
   name: string;
   /** False resumes the schedule. */
   paused: boolean;
+  /** When the pause ends by itself, without catching up. Requires feature level 14. */
+  until?:
+    | number
+    | undefined;
+  /** For a resumption: no paused time starts. Requires feature level 14. */
+  noCatchUp?: boolean | undefined;
 }
 
 export interface PauseScheduleResponse {
   index: number;
   /** True if the schedule was already in that state. */
   existed: boolean;
+  /** For a resumption: the times that start, and those that stay missed. */
+  effects: RunEffect[];
 }
 
 export interface RunScheduleRequest {
@@ -2842,6 +2858,8 @@ function createBaseSchedule(): Schedule {
     carried: undefined,
     state: undefined,
     stateReason: undefined,
+    pausedAt: undefined,
+    pausedUntil: undefined,
   };
 }
 
@@ -2898,6 +2916,12 @@ export const Schedule: MessageFns<Schedule> = {
     }
     if (message.stateReason !== undefined) {
       writer.uint32(1066).string(message.stateReason);
+    }
+    if (message.pausedAt !== undefined) {
+      writer.uint32(1120).uint64(message.pausedAt);
+    }
+    if (message.pausedUntil !== undefined) {
+      writer.uint32(1128).uint64(message.pausedUntil);
     }
     return writer;
   },
@@ -3053,6 +3077,22 @@ export const Schedule: MessageFns<Schedule> = {
             message.stateReason = reader.string();
             continue;
           }
+          case 140: {
+            if (tag !== 1120) {
+              break;
+            }
+
+            message.pausedAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 141: {
+            if (tag !== 1128) {
+              break;
+            }
+
+            message.pausedUntil = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3092,6 +3132,8 @@ export const Schedule: MessageFns<Schedule> = {
       : undefined;
     message.state = object.state ?? undefined;
     message.stateReason = object.stateReason ?? undefined;
+    message.pausedAt = object.pausedAt ?? undefined;
+    message.pausedUntil = object.pausedUntil ?? undefined;
     return message;
   },
 };
@@ -3992,7 +4034,7 @@ export const RemoveScheduleResponse: MessageFns<RemoveScheduleResponse> = {
 };
 
 function createBasePauseScheduleRequest(): PauseScheduleRequest {
-  return { name: "", paused: false };
+  return { name: "", paused: false, until: undefined, noCatchUp: undefined };
 }
 
 export const PauseScheduleRequest: MessageFns<PauseScheduleRequest> = {
@@ -4002,6 +4044,12 @@ export const PauseScheduleRequest: MessageFns<PauseScheduleRequest> = {
     }
     if (message.paused !== false) {
       writer.uint32(16).bool(message.paused);
+    }
+    if (message.until !== undefined) {
+      writer.uint32(24).uint64(message.until);
+    }
+    if (message.noCatchUp !== undefined) {
+      writer.uint32(32).bool(message.noCatchUp);
     }
     return writer;
   },
@@ -4035,6 +4083,22 @@ export const PauseScheduleRequest: MessageFns<PauseScheduleRequest> = {
             message.paused = reader.bool();
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.until = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.noCatchUp = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4054,12 +4118,14 @@ export const PauseScheduleRequest: MessageFns<PauseScheduleRequest> = {
     const message = createBasePauseScheduleRequest();
     message.name = object.name ?? "";
     message.paused = object.paused ?? false;
+    message.until = object.until ?? undefined;
+    message.noCatchUp = object.noCatchUp ?? undefined;
     return message;
   },
 };
 
 function createBasePauseScheduleResponse(): PauseScheduleResponse {
-  return { index: 0, existed: false };
+  return { index: 0, existed: false, effects: [] };
 }
 
 export const PauseScheduleResponse: MessageFns<PauseScheduleResponse> = {
@@ -4069,6 +4135,9 @@ export const PauseScheduleResponse: MessageFns<PauseScheduleResponse> = {
     }
     if (message.existed !== false) {
       writer.uint32(16).bool(message.existed);
+    }
+    for (const v of message.effects) {
+      RunEffect.encode(v!, writer.uint32(26).fork()).join();
     }
     return writer;
   },
@@ -4102,6 +4171,14 @@ export const PauseScheduleResponse: MessageFns<PauseScheduleResponse> = {
             message.existed = reader.bool();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.effects.push(RunEffect.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4121,6 +4198,7 @@ export const PauseScheduleResponse: MessageFns<PauseScheduleResponse> = {
     const message = createBasePauseScheduleResponse();
     message.index = object.index ?? 0;
     message.existed = object.existed ?? false;
+    message.effects = object.effects?.map((e) => RunEffect.fromPartial(e)) || [];
     return message;
   },
 };

@@ -1,0 +1,31 @@
+import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
+import { lastInstants } from "../../../calendar/instants.ts";
+import { undecidedInstant } from "../../../calendar/planned-time.ts";
+import { deferredTimes, surplusTimes } from "../../../state/schedules/deferred-times.ts";
+import { missedBefore } from "../../../state/schedules/pause-schedule.ts";
+import { type Edit, effectOn } from "./run-effect.ts";
+import { catchUp } from "./time-effects.ts";
+
+/** What the end of a pause does to the times that were queued before it, and to those in it. */
+export function resumeEffects(edit: Edit): readonly RunEffect[] {
+  const { view, now, after } = edit;
+  const skipsCatchUp = missedBefore(after, now) >= now;
+  const paused = catchUp(skipsCatchUp ? { ...edit, after: { ...after, catchUpMax: 0 } } : edit);
+  // The paused times are deferred behind the queue, where they take the place of older ones.
+  const first = undecidedInstant(after) ?? Number.POSITIVE_INFINITY;
+  const newer = lastInstants(after, now, after.catchUpMax).filter((at) => at >= first);
+  const queue = {
+    waiting: [...after.waiting, ...newer.toReversed()],
+    deferred: [...deferredTimes(after), ...newer.toReversed()],
+  };
+  const surplus = surplusTimes(view, { ...after, ...queue }, now);
+  const queued = (isSurplus: boolean) => ({
+    of: after,
+    instants: after.waiting.filter((at) => surplus.includes(at) === isSurplus),
+  });
+  return [
+    ...effectOn(queued(true), "dropped", "will stop waiting, and be missed"),
+    ...effectOn(queued(false), "released", "will start late (queued before the pause)"),
+    ...paused,
+  ];
+}
