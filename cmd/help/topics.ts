@@ -56,6 +56,7 @@ export const REFERENCE: ReadonlyMap<string, Page> = new Map([
   ["projects", page(() => import("./projects.md", { with: { type: "text" } }))],
   ["warnings", page(() => import("./warnings.md", { with: { type: "text" } }), warnings)],
   ["scheduled-runs", page(() => import("./scheduled-runs.md", { with: { type: "text" } }))],
+  ["cron-rules", page(() => import("./cron-rules.md", { with: { type: "text" } }))],
   ["needs", page(() => import("./needs.md", { with: { type: "text" } }))],
   ["carry", page(() => import("./carry.md", { with: { type: "text" } }))],
   ["triggers", page(() => import("./triggers.md", { with: { type: "text" } }))],

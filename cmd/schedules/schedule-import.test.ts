@@ -34,6 +34,15 @@ async function importSchedules(crontab: string, flags: Flags = {}) {
   return schedules;
 }
 
+/** The schedules that `nl apply` reads from a file. */
+async function appliedNames(file: string): Promise<readonly string[]> {
+  const world = { readInput: async () => file, err: () => {}, env: {} } as unknown as World;
+  const { sections } = await readDesiredFiles({ invocation: fakeInvocation({}), world });
+  return [...sections.values()].flatMap((named) => [...named.values()].map(({ name }) => name));
+}
+
+const sh = (line: string) => ["/bin/sh", "-c", line];
+
 /** Lines as they appear in user crontabs. */
 const LINES = String.raw`
 15 2 * * * /usr/local/bin/backup.sh --full > /var/log/backup.log 2>&1
@@ -60,19 +69,14 @@ const LINES = String.raw`
 
 test("the output is a file for nl apply, with each schedule named after its command", async () => {
   const { code, out, err } = await imported(LINES);
-  const world = { readInput: async () => out, err: () => {}, env: {} } as unknown as World;
 
-  const { sections } = await readDesiredFiles({
-    invocation: fakeInvocation({}),
-    world,
-  });
-  const resources = [...sections.values()].flatMap((named) => [...named.values()]);
-
-  expect({ code, err }).toEqual({
-    code: 0,
-    err: "these jobs run in a sandbox; to run them as cron does, add --here\n",
-  });
-  expect(resources.map(({ name }) => name)).toEqual([
+  expect(code).toBe(0);
+  expect(err.split("\n")).toEqual([
+    expect.stringMatching(/line 2: nl logs .* any similar line redirect/),
+    "these jobs run in a sandbox; to run them as cron does, add --here",
+    "",
+  ]);
+  expect(await appliedNames(out)).toEqual([
     ...["backup", "backup-incremental", "artisan-schedule-run", "pg_dump", "report", "curl"],
     ...["curl-retry", "mail", "find", "rsync", "docker-exec", "make", "nightly", "a-b", "certbot"],
     ...["cron.daily", "debian-sa1", "checkarray", "cron", "cron-2"],
@@ -81,7 +85,11 @@ test("the output is a file for nl apply, with each schedule named after its comm
 
 describe("an entry keeps its cron semantics:", () => {
   test.each<[string, string, object]>([
-    ["a command as it stands", "1 2 3 4 * a && b | c", { cron: "1 2 3 4 *", run: "a && b | c" }],
+    [
+      "a command as it stands",
+      "1 2 3 4 * a && b | c",
+      { cron: "1 2 3 4 *", command: sh("a && b | c") },
+    ],
     [
       "what follows a failure runs",
       "@daily cd /srv; make",
@@ -90,7 +98,7 @@ describe("an entry keeps its cron semantics:", () => {
     [
       "a percent sign begins the input, and ends its lines",
       "@daily mail ann%Hello%%100\\% fine",
-      { cron: "@daily", run: "mail ann", stdin: "Hello\n\n100% fine\n" },
+      { cron: "@daily", command: sh("mail ann"), stdin: "Hello\n\n100% fine\n" },
     ],
     [
       "variables hold from their line on",
@@ -104,12 +112,12 @@ describe("an entry keeps its cron semantics:", () => {
     [
       "directories that each job looks in are left to its image",
       "PATH=/usr/local/sbin:/usr/local/bin:/sbin:/bin\n@daily a",
-      { cron: "@daily", run: "a" },
+      { cron: "@daily", command: sh("a") },
     ],
     [
       "what it leaves in the background runs to its end",
       "@daily nohup a >/dev/null 2>&1 &",
-      { cron: "@daily", run: "nohup a >/dev/null 2>&1" },
+      { cron: "@daily", command: sh("nohup a >/dev/null 2>&1") },
     ],
     [
       "its shell is found whatever PATH says",
@@ -168,7 +176,7 @@ test.each([
 ])("the job of %j ends after its background commands", async (line) => {
   const cwd = mkdtempSync(join(tmpdir(), "nl-crontab-"));
   const [fields] = Object.values(await importSchedules(`@daily ${line}`));
-  const { run = "", command = ["sh", "-c", run] } = fields as { run?: string; command?: string[] };
+  const { command } = fields as { command: string[] };
 
   await Bun.spawn(command, { cwd, stdout: "ignore" }).exited;
   const files = readdirSync(cwd);
@@ -181,7 +189,7 @@ test("a system crontab has a user column, and the user is noted", async () => {
   const { out } = await imported("17 * * * * root cd / && run-parts /etc/cron.hourly");
 
   expect(out).toContain("  # ran as root\n  cron.hourly:\n");
-  expect(out).toContain("    run: cd / && run-parts /etc/cron.hourly\n");
+  expect(out).toContain('"-c", "cd / && run-parts /etc/cron.hourly"]\n');
   expect(await importSchedules("@daily root a.C\n@daily ./b.sh c")).toHaveProperty("b-c");
   expect(await importSchedules("@daily ann date", { system: true })).toHaveProperty("date");
   expect(await importSchedules("@daily root a.C", { system: false })).toHaveProperty("root");
@@ -204,7 +212,7 @@ test("an unsupported line is reported and commented out; the rest is converted",
   expect(out).toContain("  # dumps\n  # standard input, line 2: MAILTO=ann is ignored");
   expect(out).toContain("  # left out: @reboot a\n");
   expect(out).toMatch(
-    /\n {2}d:\n {4}cron: "@daily"\n(?: {4}.*\n)* {4}run: d\n {4}driver: process\n$/,
+    /\n {2}d:\n {4}cron: "@daily"\n(?: {4}.*\n)* {4}command: .*"d"\]\n {4}driver: process\n$/,
   );
   expect((await imported("@reboot a")).code).toBe(1);
 });
@@ -215,8 +223,8 @@ test("--set applies to every schedule and is validated first", async () => {
   });
 
   expect(Object.values(schedules)).toEqual([
-    { cron: "@daily", run: "a", driver: "process", network: "bridge" },
-    { cron: "@daily", run: "b", driver: "process", network: "bridge" },
+    { cron: "@daily", command: sh("a"), driver: "process", network: "bridge" },
+    { cron: "@daily", command: sh("b"), driver: "process", network: "bridge" },
   ]);
   await expect(imported("@daily a", { set: ["network=wide"] })).rejects.toThrow("network");
 });
@@ -224,7 +232,7 @@ test("--set applies to every schedule and is validated first", async () => {
 test("--set accepts a directory for nl apply to upload", async () => {
   const { a } = await importSchedules("CRON_TZ=UTC\n@daily a", { set: ["upload=src"] });
 
-  expect(a).toEqual({ cron: "@daily", run: "a", driver: "process", upload: "src" });
+  expect(a).toEqual({ cron: "@daily", command: sh("a"), driver: "process", upload: "src" });
 });
 
 const LEGEND = "# *  *  *  *  * user-name  command\n";
@@ -249,7 +257,7 @@ test.each([
 ])("%j runs %j and warns: %s", async (crontab, run, warning) => {
   const { code, err } = await imported(crontab);
 
-  expect(Object.values(await importSchedules(crontab))[0]).toMatchObject({ run });
+  expect(Object.values(await importSchedules(crontab))[0]).toMatchObject({ command: sh(run) });
   expect(err).toContain(warning);
   expect(code).toBe(0);
 });
@@ -268,7 +276,9 @@ test.each<[string, Flags, string]>([
 });
 
 test("cronie's -n is not part of the command", async () => {
-  expect(await importSchedules("@daily -n 7z a b")).toMatchObject({ "7z-a-b": { run: "7z a b" } });
+  expect(await importSchedules("@daily -n 7z a b")).toMatchObject({
+    "7z-a-b": { command: sh("7z a b") },
+  });
 });
 
 test.each([
@@ -297,8 +307,10 @@ test("the line that starts nl at boot is neither converted nor an error", async 
   expect(out).toContain("# stays in the crontab: @reboot /opt/nl up");
 });
 
-describe("differences from cron", () => {
-  test("the file states that a missed run starts late", async () => {
-    expect((await imported("@daily job\n", { here: true })).out).toContain("catch_up=none");
-  });
+test("a crontab that is too large for one document becomes several", async () => {
+  const variables = Array.from({ length: 200 }, (_, at) => `V${at}=1\n`).join("");
+  const { out } = await imported(`${variables}${"@daily a\n".repeat(20)}# The end\n`);
+
+  expect(out).toContain("\n---\nschedules:\n");
+  expect(await appliedNames(out)).toHaveLength(20);
 });

@@ -1,24 +1,22 @@
 import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { MAIL_LEVEL } from "../../engine/model/feature-level.ts";
+import { CRON_FIELDS_LEVEL, FEATURE_LEVEL, MAIL_LEVEL } from "../../engine/model/feature-level.ts";
 import { unknownZoneText } from "../../engine/node/zones/machine-timezone.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { EXIT_FAILED, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
-import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { withChange } from "../jobs/rerun.ts";
 import { inputName } from "../jobs/submit/locate-error.ts";
 import { readText } from "../jobs/submit/spec-file.ts";
-import { rejection } from "../jobs/submit/spec-values.ts";
 import { isJsonFormat, outputFormat } from "../print/print.ts";
-import { asSchedules, errorIn } from "./crontab/as-schedules.ts";
+import { asSchedules } from "./crontab/as-schedules.ts";
 import { isZoneOfCron, type MachineCron, readMachineCron } from "./crontab/machine-cron.ts";
-import { type Crontab, type Fields, readCrontab } from "./crontab/read-crontab.ts";
+import { readChanges } from "./crontab/read-changes.ts";
+import { type Crontab, readCrontab } from "./crontab/read-crontab.ts";
 import { runHere } from "./crontab/run-here.ts";
 import { type MailSupport, UNKNOWN_MAIL } from "./crontab/variables.ts";
 
@@ -44,13 +42,8 @@ export const scheduleImport = command({
   repeat: ["set"],
   positionals: { name: "FILE", min: 1, max: 1_000 },
   run: async (invocation, world) => {
-    const complete = (fields: Fields): Fields => invocation.list("set").reduce(withChange, fields);
-    const sample = complete({ cron: "@daily", run: "true", driver: "process" });
-    if ("here" in sample) {
-      throw new UsageError("--set here would also apply to other users' entries", "use --here");
-    }
-    const error = errorIn("sample", sample);
-    if (error !== null) throw rejection(error);
+    const isHere = invocation.isSet("here");
+    const { complete, given } = readChanges(invocation.list("set"), isHere);
     const cron = readMachineCron();
     const timezone = cron.timezone ?? UNKNOWN_ZONE;
     const hasUsers = invocation.toggle("system");
@@ -63,13 +56,14 @@ export const scheduleImport = command({
         timezone,
       });
     }
-    const isHere = invocation.isSet("here");
     const importer = { ...ownUser(), machine: hostname(), cron };
     const hasMail = crontabs.some(({ text }) => /^[ \t]*MAILTO\b(?:.*@|[\s="']*$)/m.test(text));
-    const mail = hasMail ? await readMailSupport(invocation, world) : UNKNOWN_MAIL;
+    const { mail, lacksCronFields } =
+      hasMail || isHere ? await readClusterSupport(invocation, world) : UNKNOWN_CLUSTER;
     const items = crontabs.flatMap((crontab) => {
       const read = readCrontab({ ...crontab, mail, isDebian: isHere && cron.isDebian });
-      return isHere ? runHere(read, { path: resolve(crontab.file), importer }) : read;
+      const path = resolve(crontab.file);
+      return isHere ? runHere(read, { path, importer, lacksCronFields }) : read;
     });
     const { schedules, yaml, rejected, warnings } = asSchedules(items, complete);
     const isJson = isJsonFormat(outputFormat(invocation));
@@ -77,24 +71,38 @@ export const scheduleImport = command({
     world.out(isJson ? `${JSON.stringify({ schedules })}\n` : `${head}${yaml}`);
     for (const sentence of [...warnings, ...rejected]) world.err(`${cleanLine(sentence)}\n`);
     if (!isHere && Object.keys(schedules).length > 0) world.err(SANDBOXED);
-    explainZone(cron, { sample, rejected }, world);
-    if (rejected.length === 0) return 0;
-    return Object.keys(schedules).length === 0 ? EXIT_FAILED : EXIT_PARTLY_FAILED;
+    if (isHere && lacksCronFields) world.err(OLD_CLUSTER);
+    if (!("timezone" in given)) explainZone(cron, rejected, world);
+    return exitCode(Object.keys(schedules).length, rejected.length);
   },
 });
 
+function exitCode(convertedCount: number, rejectedCount: number): number {
+  if (rejectedCount === 0) return 0;
+  return convertedCount === 0 ? EXIT_FAILED : EXIT_PARTLY_FAILED;
+}
+
+type ClusterSupport = { readonly mail: MailSupport; readonly lacksCronFields: boolean };
+
+const UNKNOWN_CLUSTER: ClusterSupport = { mail: UNKNOWN_MAIL, lacksCronFields: false };
+
+const OLD_CLUSTER = `the file lacks oversubscribe, kill_mode and mailto, which require feature level ${CRON_FIELDS_LEVEL}; upgrade the cluster, and import again\n`;
+
 /** The import needs no cluster, and reports each MAILTO that it ignores. */
-async function readMailSupport(given: Invocation, world: World): Promise<MailSupport> {
+async function readClusterSupport(given: Invocation, world: World): Promise<ClusterSupport> {
   const timeout = given.text("request-timeout") ?? "5s";
   const invocation = given.with(new Map([["request-timeout", timeout]]));
   try {
     const [mail, status] = await withClient({ invocation, world }, (client) =>
       Promise.all([client.getMailDomains(), client.getStatus()]),
     );
-    const hasNone = !status.ok || status.value.featureLevel >= MAIL_LEVEL;
-    return { domains: mail.ok ? mail.value.domains : [], hasNone };
+    const level = status.ok ? status.value.featureLevel : FEATURE_LEVEL;
+    return {
+      mail: { domains: mail.ok ? mail.value.domains : [], hasNone: level >= MAIL_LEVEL },
+      lacksCronFields: level < CRON_FIELDS_LEVEL,
+    };
   } catch (error) {
-    if (error instanceof NlFailure) return UNKNOWN_MAIL;
+    if (error instanceof NlFailure) return UNKNOWN_CLUSTER;
     throw error;
   }
 }
@@ -102,12 +110,7 @@ async function readMailSupport(given: Invocation, world: World): Promise<MailSup
 /** It fails validation, so an entry is left out unless CRON_TZ or `--set` replaces it. */
 const UNKNOWN_ZONE = "unknown";
 
-function explainZone(
-  cron: MachineCron,
-  { sample, rejected }: { readonly sample: Fields; readonly rejected: readonly string[] },
-  world: World,
-): void {
-  if ("timezone" in sample) return;
+function explainZone(cron: MachineCron, rejected: readonly string[], world: World): void {
   const { timezone } = cron;
   const { TZ } = world.env;
   if (timezone === null) {
@@ -125,14 +128,10 @@ const zoneComment = (timezone: string): string =>
 
 const SANDBOXED = "these jobs run in a sandbox; to run them as cron does, add --here\n";
 
-const CATCH_UP =
-  "After an outage, the last missed run starts late; to skip it as cron does, --set catch_up=none.";
-
 const headForHere = (timezone: string): string => `\
 # For nl apply -f. ${zoneComment(timezone)} with --set timezone=ZONE.
 # Entries with here: run on this machine as your Unix account; the others run in a sandbox.
-# A run is skipped while the previous one is still running.
-# ${CATCH_UP}
+# The fields after machine: are cron's rules (nl help cron-rules). Delete one to get nl's default.
 `;
 
 /** The header that explains, once for all entries, how jobs differ from cron's environment. */
@@ -142,7 +141,7 @@ const headerComment = (timezone: string): string => `\
 # Cron ran these entries on one machine, with full access to it. nl runs each on any node, as nobody
 # in a sandbox: no network, no files of the node, half a core, 256 MiB and a timeout of one hour.
 # To run your own entries as cron did, import them with --here.
-# ${CATCH_UP}
+# After an outage, the last missed run starts late; to skip it as cron does, --set catch_up=none.
 # A run is skipped while the previous one is still running. Add fields for what an entry needs
 # (nl help jobs), or set them on all entries with nl schedule import:
 #   --set 'volumes=["/srv/data:/srv/data"]'    mount a directory of the node

@@ -192,6 +192,9 @@ export const DEFERRAL_LEVEL = 12;
 /** From this level on, the pause of a schedule has a beginning and can have an end. */
 export const PAUSE_END_LEVEL = 14;
 
+/** From this level on, a job can have `oversubscribe`, `mailto` and `kill_mode`. */
+export const CRON_FIELDS_LEVEL = 14;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

@@ -1,5 +1,6 @@
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
+import { checkTokens } from "../../../engine/documents/yaml/yaml-tokens.ts";
 import { cleanLine, escapeControls } from "../../../engine/lib/clean-text.ts";
 import { CRON_MARK, WORKER_CRON_MARK } from "../../dev-cluster/at-boot/cron-line.ts";
 import type { Fields, Item, SourceLine } from "./read-crontab.ts";
@@ -34,7 +35,8 @@ export function asSchedules(
     rejected.push(`${where}: ${message}`);
     return `${trailingComment(`left out: ${written}`)}\n${trailingComment(`  ${message}`)}`;
   };
-  const yaml = items.map((item) => {
+  const redirected = items.find((item) => item.kind === "entry" && redirectsMessages(item.command));
+  const parts = items.map((item) => {
     if (item.kind === "comment") return trailingComment(item.text);
     if (item.kind === "warning") return warn(item.where, item.message);
     if (item.kind === "error") return leaveOut(item, item.message);
@@ -45,16 +47,56 @@ export function asSchedules(
     const error = validationError(name, fields);
     if (error !== null) return leaveOut(item, error);
     schedules[name] = fields;
-    const notes = lacksHome(item.command, fields) ? [warn(item.where, NO_HOME)] : [];
+    const notes = [lacksHome(item.command, fields) && NO_HOME, item === redirected && REDIRECTED]
+      .filter((message) => message !== false)
+      .map((message) => warn(item.where, message));
     return [...notes, scheduleYaml(name, fields)].join("\n");
   });
-  const body = yaml
+  const isEmpty = Object.keys(schedules).length === 0;
+  const whole = section(parts, isEmpty);
+  const yaml = checkTokens(`${HEAD_ALLOWANCE}${whole}`).ok ? whole : inDocuments(parts);
+  return { schedules, rejected, warnings, yaml };
+}
+
+/** The import writes comments of at most this many lines before the first document. */
+const HEAD_ALLOWANCE = "#\n".repeat(50);
+
+function section(parts: readonly string[], isEmpty = false): string {
+  const body = parts
     .join("\n")
     .replace(/\n{3,}/g, "\n\n")
     .replace(/^\n+|\n+$/g, "");
-  const isEmpty = Object.keys(schedules).length === 0;
-  return { schedules, rejected, warnings, yaml: `schedules:${isEmpty ? " {}" : ""}\n${body}\n` };
+  return `schedules:${isEmpty ? " {}" : ""}\n${body}\n`;
 }
+
+/** Far below the limit of tokens in a document, because each token has at least one character. */
+const DOCUMENT_LENGTH = 16_000;
+
+/** `nl apply` limits the size of each document. Each begins with a schedule, so none is empty. */
+function inDocuments(parts: readonly string[]): string {
+  const documents: string[][] = [[]];
+  let [length, hasSchedule] = [0, false];
+  for (const part of parts) {
+    const isSchedule = /^ {4}cron:/m.test(part);
+    if (isSchedule && hasSchedule && length + part.length > DOCUMENT_LENGTH) {
+      documents.push([]);
+      length = 0;
+    }
+    documents.at(-1)?.push(part);
+    length += part.length;
+    hasSchedule ||= isSchedule;
+  }
+  return documents.map((document) => section(document)).join("---\n");
+}
+
+const REDIRECTED =
+  "nl logs and failure messages will lack the output that this and any similar line redirect; to store it in nl, remove the redirection";
+
+/** A plain `>FILE` usually has the command's data, not its messages. */
+const TO_LOG = />>|&>|2>(?!&)|>\s*[^\s>]*(?:\.log\b|\/dev\/null|\s2>&1)/;
+
+const redirectsMessages = (command: string): boolean =>
+  TO_LOG.test(command.replaceAll(/"[^"]*"|'[^']*'/g, (text) => text.replaceAll(">", "")));
 
 const NO_HOME =
   "uses the home directory, which is an empty /tmp in a job; mount it with `volumes:`, and set `workdir:` and `env.HOME`";
@@ -84,7 +126,7 @@ const yamlValue = (value: unknown): string =>
 const trailingComment = (text: string): string => (text === "" ? "" : `  # ${cleanLine(text)}`);
 
 /** Returns the error that `nl apply` would report, or null. */
-function validationError(name: string, fields: Fields): string | null {
+export function validationError(name: string, fields: Fields): string | null {
   if (fields["cron"] === "@reboot") {
     return "@reboot applies to a single machine: keep this line in its crontab";
   }

@@ -28,7 +28,19 @@ export type Crontab = {
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-export type SourceLine = { readonly where: string; readonly written: string };
+/** `line` counts from 1. */
+export type SourceLine = {
+  readonly where: string;
+  readonly line: number;
+  readonly written: string;
+};
+
+export type ConvertedEntry = SourceLine &
+  Pick<CrontabEntry, "kind" | "user" | "options" | "command"> & {
+    readonly variables: Settings["written"];
+    /** Its schedule in a sandbox. */
+    readonly fields: Fields;
+  };
 
 /** One element of a crontab, in file order. */
 export type Item =
@@ -36,13 +48,7 @@ export type Item =
   | { readonly kind: "comment"; readonly text: string }
   /** A guess, or a line that probably does not do what its author meant. */
   | { readonly kind: "warning"; readonly where: string; readonly message: string }
-  | (SourceLine & {
-      readonly kind: "entry";
-      readonly user: string;
-      readonly variables: Settings["written"];
-      readonly command: string;
-      readonly fields: Fields;
-    })
+  | ConvertedEntry
   | (SourceLine & { readonly kind: "error"; readonly message: string });
 
 export function readCrontab(crontab: Crontab): readonly Item[] {
@@ -71,7 +77,7 @@ function readLines(crontab: Crontab, isOfSystem: boolean): readonly Item[] {
   return withoutManual(text)
     .split("\n")
     .flatMap((line, at): readonly Item[] => {
-      const source = { where: `${file}, line ${at + 1}`, written: line.trim() };
+      const source = { where: `${file}, line ${at + 1}`, line: at + 1, written: line.trim() };
       const read = readLine(line, isOfSystem, crontab.isDebian);
       switch (read.kind) {
         case "comment":
@@ -82,9 +88,9 @@ function readLines(crontab: Crontab, isOfSystem: boolean): readonly Item[] {
           settings = withVariable(settings, read);
           return warnings(source.where, [variableWarning(read, source, settings)]);
         case "entry": {
-          const { kind, user, command } = read;
-          const fields = scheduleFields(read, settings);
-          const entry = { ...source, kind, user, command, fields, variables: settings.written };
+          const { kind, user, options, command } = read;
+          const converted = { fields: scheduleFields(read, settings), variables: settings.written };
+          const entry = { ...source, kind, user, options, command, ...converted };
           const notes = user === "" ? [] : [comment(`ran as ${user}`)];
           return [...notes, ...warnings(source.where, [percentWarning(read)]), entry];
         }
@@ -103,7 +109,7 @@ function variableWarning(variable: Variable, source: SourceLine, settings: Setti
   return instead === "" ? "" : `${source.written} is ignored: ${instead}`;
 }
 
-const MAIL_WARNING = "MAILTO gets the output of failed runs only (nl help email)";
+export const MAIL_WARNING = "MAILTO gets the output of failed runs only (nl help email)";
 const TZ_WARNING = "TZ applies to the commands, not to their start times; for those, set CRON_TZ";
 
 /** Programs that are given text after `%` on purpose. Elsewhere it is usually a mistake. */
@@ -125,13 +131,13 @@ const MANUAL =
   /^# (?:Edit this file to introduce|Example of job definition|m h )(?:.*\n#)*?.*(?:dow|\*)\s+(?:user\S*\s+)?command.*$/gm;
 
 function scheduleFields(entry: CrontabEntry, settings: Settings): Fields {
-  const { env, timezone } = settings;
-  const command = inForeground(entry.command);
+  const { env, timezone, shell } = settings;
   return {
     cron: entry.when,
     ...(/^(?:Etc\/)?UTC$/.test(timezone) ? {} : { timezone }),
     ...(Object.keys(env).length === 0 ? {} : { env }),
-    ...linesFor(settings, command),
+    // `run:` stops at the first failure, also inside a profile that the line reads.
+    command: [shell, "-c", inForeground(entry.command)],
     ...(entry.input ? { stdin: entry.input } : {}),
     ...notifyField(settings),
     // The command was written for the host's programs, not for those of an image.
@@ -148,7 +154,7 @@ function notifyField({ written: { MAILTO }, mail }: Settings): Fields {
 }
 
 /**
- * Cron lets background processes keep running, but a job ends when its shell exits. In dash,
+ * Cron lets background processes keep running, but a sandbox ends when its shell exits. In dash,
  * `&>FILE` starts one too. The trap keeps the command's exit code.
  */
 function inForeground(written: string): string {
@@ -156,14 +162,3 @@ function inForeground(written: string): string {
   const unquoted = command.replaceAll(/\\.|"(?:[^"\\]|\\.)*"|'[^']*'/g, "");
   return /(?<![&<>|])&(?!&)/.test(unquoted) ? `trap wait EXIT; ${command}` : command;
 }
-
-/**
- * `run:` stops at the first failure while cron continues, which matters only if another command
- * follows. Unlike cron, it also looks up its shell in PATH.
- */
-const linesFor = ({ env, shell }: Settings, command: string): Fields =>
-  shell === "/bin/sh" && !command.includes(";") && HAS_SHELL.test(env["PATH"] ?? "/bin")
-    ? { run: command }
-    : { command: [shell, "-c", command] };
-
-const HAS_SHELL = /(?:^|:)(?:\/usr)?\/bin\/?(?::|$)/;

@@ -13,6 +13,8 @@ export type CrontabEntry = {
   readonly when: string;
   /** Empty for the crontab's owner. */
   readonly user: string;
+  /** The letters of the options before the command, as in `CRON_OPTIONS`. */
+  readonly options: string;
   readonly command: string;
   /** The command's standard input; null if the line has no unescaped `%`. */
   readonly input: string | null;
@@ -25,7 +27,7 @@ const ENTRY = /^-?(@\w+|(?:[^\s@]\S*\s+){4}\S+)\s+(.*)$/;
 const TIME_FIELD =
   /^(?:[*?]|(?:\d[\d,/#L-]*|(?:(?:mon|tue|wed|thu|fri|sat|sun)[\d,/#-]*)+)(?:\s|$))/i;
 const USER = /^\w[\w.@$-]*(?::[\w.-]+)?$/;
-/** Options of cronie and BSD for no mail, no log and no overlap, which are nl's defaults. */
+/** Options of cronie and BSD for no mail after a success, no log and no overlap. */
 const CRON_OPTIONS = /^(?:-[nqs]+\s+)+/;
 
 /** `hasUser`: a user name precedes each command, as in /etc/crontab. `isDebian` is as in `MachineCron`. */
@@ -50,7 +52,8 @@ function readEntry(line: string, hasUser: boolean, isDebian: boolean): CrontabLi
   const command = task.replace(CRON_OPTIONS, "");
   if (command.startsWith("-")) return errorLine("has an unknown option before its command");
   const parsed = parseCommandAndInput(command, isDebian);
-  return { kind: "entry", when: withBothDays(when), user, ...parsed };
+  const options = CRON_OPTIONS.exec(task)?.[0].replaceAll(/[\s-]/g, "") ?? "";
+  return { kind: "entry", when: withBothDays(when), user, options, ...parsed };
 }
 
 const errorLine = (message: string): CrontabLine => ({ kind: "error", message });

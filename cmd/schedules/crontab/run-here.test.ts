@@ -1,6 +1,8 @@
 import { expect, test } from "bun:test";
 import { asSchedules } from "./as-schedules.ts";
+import { scheduleOfLine } from "./cron-rules.ts";
 import { defaultPath, parsePamVariables } from "./machine-cron.ts";
+import { readChanges } from "./read-changes.ts";
 import { readCrontab } from "./read-crontab.ts";
 import { runHere } from "./run-here.ts";
 
@@ -80,4 +82,78 @@ test.each([
   expect(imported.filter(({ kind }) => kind === "warning")).toMatchObject([
     { message: expect.stringContaining(`machine's ${name} with`) },
   ]);
+});
+
+test("an entry with here keeps its text, and gets cron's rules", () => {
+  const { schedules, warnings } = importHere("SHELL=/bin/bash\nMAILTO=ann, bob\n@daily a &");
+
+  expect(warnings).toEqual([]);
+  expect(schedules["a"]).toMatchObject({
+    command: ["/bin/bash", "-c", "a &"],
+    overlap: "allow",
+    catch_up: "none",
+    once: true,
+    oversubscribe: true,
+    kill_mode: "process",
+    mailto: "ann,bob",
+  });
+});
+
+test.each([
+  ["@daily a", "alice", 0],
+  ['MAILTO=""\n@daily a', undefined, 0],
+  ["MAILTO=-X/tmp/log\n@daily a", undefined, 1],
+  ["@daily -n a", undefined, 1],
+])("the output of %j is mailed to %p", (text, mailto, warningCount) => {
+  const { schedules, warnings, rejected } = importHere(text);
+
+  expect([schedules["a"]?.["mailto"], rejected]).toEqual([mailto, []]);
+  expect(warnings).toHaveLength(warningCount);
+});
+
+test("for an earlier cluster, an entry lacks the new fields, and waits for its background", () => {
+  const items = readCrontab({ file: "tab", text: "@daily a &", hasUsers: false, timezone: "UTC" });
+
+  const here = runHere(items, { path: "/tab", importer, lacksCronFields: true });
+
+  const fields = asSchedules(here, (one) => one).schedules["a"];
+  expect(fields).toMatchObject({ command: ["/bin/sh", "-c", "a"], once: true });
+  expect(fields).not.toContainAnyKeys(["oversubscribe", "kill_mode", "mailto"]);
+});
+
+test.each([
+  ["CRON_TZ=Asia/Tokyo\n@daily a", true, { value: { timezone: "UTC" } }],
+  ["CRON_TZ=Asia/Tokyo\n@daily a", false, { value: { timezone: "Asia/Tokyo" } }],
+  ["@daily -s a", false, { value: { overlap: "skip" } }],
+  ["RANDOM_DELAY=5\n@daily a", true, { ok: true }],
+  ["RANDOM_DELAY=5\n@daily a", false, { error: expect.stringContaining("RANDOM_DELAY") }],
+  ["@daily -n a", false, { error: expect.stringContaining("-n") }],
+  ["0~30 * * * * a", false, { error: expect.stringContaining("cron: ") }],
+  ["MAILTO=<ann>\n@daily a", true, { error: expect.stringContaining("mailto: ") }],
+  ["@reboot a", true, { error: expect.stringContaining("@reboot") }],
+])("a line runs exactly as under cron, or not at all: %j, Debian: %p", (text, isDebian, result) => {
+  const items = readCrontab({ file: "tab", text, hasUsers: false, timezone: "UTC" });
+  const owner = { ...importer, cron: { ...cron, isDebian } };
+
+  const schedules = items.flatMap((item) =>
+    item.kind === "entry" ? scheduleOfLine(item, owner) : [],
+  );
+
+  expect(schedules).toMatchObject([result]);
+});
+
+test.each([
+  ["retries=2", "once"],
+  ["resources.memory_max=1Gi", "once"],
+  ["catch_up=all", "overlap"],
+  ["reserve.licence=1", "oversubscribe"],
+  ["mailto=ann", "nothing"],
+])("--set %s replaces %s of cron's rules", (change, replaced) => {
+  const rules = ["overlap", "catch_up", "once", "oversubscribe", "kill_mode", "mailto"];
+  const items = readCrontab({ file: "tab", text: "@daily a", hasUsers: false, timezone: "UTC" });
+  const { complete } = readChanges([change], true);
+
+  const { a = {} } = asSchedules(runHere(items, { path: "/tab", importer }), complete).schedules;
+
+  expect(rules.filter((rule) => rule in a)).toEqual(rules.filter((rule) => rule !== replaced));
 });

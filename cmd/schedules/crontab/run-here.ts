@@ -1,17 +1,21 @@
 import { isCredential } from "../../jobs/submit/is-credential.ts";
-import { isZoneOfCron, type MachineCron } from "./machine-cron.ts";
-import type { Fields, Item } from "./read-crontab.ts";
+import { errorIn } from "./as-schedules.ts";
+import {
+  type CrontabOwner,
+  MAILS_FAILURES,
+  machineVariables,
+  withCronRules,
+} from "./cron-rules.ts";
+import { isZoneOfCron } from "./machine-cron.ts";
+import { type ConvertedEntry, type Fields, type Item, MAIL_WARNING } from "./read-crontab.ts";
 import { suggestAlternative } from "./variables.ts";
 
-/** The user who imports a crontab, and their machine. */
-export type Importer = {
-  readonly name: string;
-  readonly home: string;
-  readonly machine: string;
-  readonly cron: MachineCron;
+type Options = {
+  readonly path: string;
+  readonly importer: CrontabOwner;
+  /** The cluster's feature level is too low for `oversubscribe`, `kill_mode` and `mailto`. */
+  readonly lacksCronFields?: boolean;
 };
-
-type Entry = Extract<Item, { kind: "entry" }>;
 
 /** Cron stores each user's crontab under the user's name. */
 const SPOOLED = /(?:^|\/)(?:crontabs|spool\/cron(?:\/tabs)?)\/([^/]+)$/;
@@ -20,54 +24,60 @@ const SPOOLED = /(?:^|\/)(?:crontabs|spool\/cron(?:\/tabs)?)\/([^/]+)$/;
  * Makes the importer's own entries run as cron ran them. The entries of other users stay sandboxed,
  * because their commands would otherwise get the importer's account.
  */
-export function runHere(
-  items: readonly Item[],
-  { path, importer }: { readonly path: string; readonly importer: Importer },
-): readonly Item[] {
+export function runHere(items: readonly Item[], options: Options): readonly Item[] {
+  const { path, importer, lacksCronFields = false } = options;
   const owner = SPOOLED.exec(path)?.[1] ?? importer.name;
-  const first = items.find(
-    (item) => item.kind === "entry" && (item.user || owner) === importer.name,
-  );
+  const entries = items.filter((item) => item.kind === "entry");
+  const own = entries.filter(({ user }) => (user || owner) === importer.name);
+  const mailsAll = !lacksCronFields && own.length === entries.length;
+  const outdated = [SANDBOX_ADVICE, ...(mailsAll ? MAIL_ADVICE : [])];
   return items.flatMap((item): readonly Item[] => {
-    if (item.kind === "warning" && item.message.endsWith(SANDBOX_ADVICE)) return [];
+    if (item.kind === "warning" && outdated.some((text) => item.message.endsWith(text))) return [];
     if (item.kind !== "entry") return [item];
     const user = item.user || owner;
-    if (user === importer.name)
-      return [
-        ...(item === first ? credentialWarnings(item, importer) : []),
-        ...zoneWarnings(item, importer),
-        { ...item, fields: asInCron(item, importer) },
-      ];
-    const message = `stays in a sandbox, because it ran as ${user}`;
-    return [{ kind: "warning", where: item.where, message }, item];
+    if (user !== importer.name) {
+      return [warning(item, `stays in a sandbox, because it ran as ${user}`), item];
+    }
+    const entry = { ...item, fields: withCronRules(item, importer) };
+    return [
+      ...(item === own[0] ? credentialWarnings(item, importer) : []),
+      ...zoneWarnings(item, importer),
+      ...(lacksCronFields ? [withoutCronFields(entry, item.fields)] : withUsableMail(entry)),
+    ];
   });
 }
 
 const SANDBOX_ADVICE = suggestAlternative({ name: "HOME", value: "/" });
+const MAIL_ADVICE = [MAIL_WARNING, suggestAlternative({ name: "MAILTO", value: "root" })];
 
-/** A job that names its machine gets nothing from the shell that applies it. */
-function asInCron(entry: Entry, { name, home, machine, cron }: Importer): Fields {
-  const { driver: _, ...fields } = entry.fields;
-  const written = Object.entries(entry.variables).map(
-    ([one, value]) => [one, cron.isDebian ? value.trimEnd() : value] as const,
-  );
-  const own = {
-    SHELL: "/bin/sh",
-    PATH: cron.path,
-    HOME: home,
-    ...Object.fromEntries(written),
-  };
-  const env: Fields = { ...Object.fromEntries(machineVariables(cron)), ...own };
-  // Cron does not let a file change LOGNAME. A job has it by default.
-  const logName = "LOGNAME" in env ? { LOGNAME: name } : {};
-  return { ...fields, env: { ...env, ...logName }, here: own.HOME, machine };
+const warning = ({ where }: ConvertedEntry, message: string): Item => ({
+  kind: "warning",
+  where,
+  message,
+});
+
+/** Without `kill_mode`, the command must wait for its background processes, as in a sandbox. */
+function withoutCronFields(entry: ConvertedEntry, { command }: Fields): ConvertedEntry {
+  const { oversubscribe: _, kill_mode: __, mailto: ___, ...fields } = entry.fields;
+  return { ...entry, fields: { ...fields, command } };
 }
 
-/** Those that start with `NL_` are for the nl command, and a job may not set them. */
-const machineVariables = ({ variables }: MachineCron) =>
-  Object.entries(variables).filter(([name]) => !name.startsWith("NL_"));
+/** An entry still runs if its mail cannot be converted. */
+function withUsableMail(entry: ConvertedEntry): readonly Item[] {
+  const { mailto, ...fields } = entry.fields;
+  if (mailto === undefined) return [entry];
+  const invalid = errorIn("line", { cron: "@daily", run: "true", here: "/", mailto });
+  const reason = entry.options.includes("n")
+    ? MAILS_FAILURES
+    : invalid && `MAILTO ${invalid.message}`;
+  if (reason === null) return [entry];
+  return [warning(entry, `its output is not mailed: ${reason}`), { ...entry, fields }];
+}
 
-function zoneWarnings({ where, variables }: Entry, { cron }: Importer): readonly Item[] {
+function zoneWarnings(
+  { where, variables }: ConvertedEntry,
+  { cron }: CrontabOwner,
+): readonly Item[] {
   const zone = variables["CRON_TZ"];
   if (zone === undefined || !cron.isDebian || isZoneOfCron(cron, zone)) return [];
   const message = `now starts in ${zone}, but this machine's cron ignored CRON_TZ; to keep its times, remove that line`;
@@ -75,7 +85,7 @@ function zoneWarnings({ where, variables }: Entry, { cron }: Importer): readonly
 }
 
 /** The user has not written these, and the imported file may go into a repository. */
-function credentialWarnings({ where }: Entry, { cron }: Importer): readonly Item[] {
+function credentialWarnings({ where }: ConvertedEntry, { cron }: CrontabOwner): readonly Item[] {
   const names = machineVariables(cron)
     .filter(([name, value]) => isCredential(name, value))
     .map(([name]) => name);

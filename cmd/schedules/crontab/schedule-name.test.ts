@@ -1,12 +1,15 @@
 import { expect, test } from "bun:test";
 import { scheduleName } from "./schedule-name.ts";
 
-// Under another name, a repeated import would add a second schedule for the same work.
 test.each([
-  ["MODE=full; backup.sh", "MODE-full"],
-  ["A=1 B=/x/y && backup.sh", "A-1"],
-  ["MODE=full backup.sh", "backup"],
-  ["export MODE=full; backup.sh", "backup"],
-])("`%s` is named %s, as in 1.1.0", (line, name) => {
-  expect(scheduleName(line, {})).toBe(name);
+  ["MODE=full backup.sh", "backup", "backup-2"],
+  ["export MODE=full; backup.sh", "backup", "backup-2"],
+  ["PGPASSWORD=swordfish; backup.sh", "backup", "backup-2"],
+  ["A=swordfish B=/x/y && backup.sh --incremental", "backup", "backup-incremental"],
+  ["mysqldump -u root --password=swordfish shop", "mysqldump", "mysqldump-2"],
+  ["mysqldump --password swordfish shop", "mysqldump", "mysqldump-password"],
+  ["mysqldump -pswordfish shop", "mysqldump", "mysqldump-2"],
+  ["curl https://example.com/ping/swordfish", "curl", "curl-2"],
+])("`%s` is named %s, or else %s", (line, name, second) => {
+  expect([scheduleName(line, {}), scheduleName(line, { [name]: true })]).toEqual([name, second]);
 });

@@ -18,13 +18,15 @@ export const isWrapperOrBuiltin = (word: string): boolean =>
 
 /**
  * Derives a name from the command alone, so that the next import gives the same name: the program,
- * plus as many following words as are needed to differ from `taken`.
+ * plus as many following words as are needed to differ from `taken`, or else a number. Names appear
+ * in messages and metrics, so the words end before anything that can be an option's value.
  */
 export function scheduleName(command: string, taken: object): string {
   const [program = "", ...words] = commandWords(command);
-  const plain = words.findIndex((word) => !/^[a-z][a-z:_-]*$/i.test(word));
-  const first = Math.min(plain < 0 ? words.length : plain, 2);
-  for (let count = first; count <= words.length; count++) {
+  const plainCount = countLeading(words, /^[a-z][a-z:_-]*$/i);
+  const optionCount = countLeading(words.slice(plainCount), /^(?:-\w*|--[a-z-]+)$/);
+  const first = Math.min(plainCount, 2);
+  for (let count = first; count <= plainCount + optionCount; count++) {
     const name = joinName([program, ...words.slice(0, count)]);
     if (!Object.hasOwn(taken, name)) return name;
   }
@@ -32,6 +34,11 @@ export function scheduleName(command: string, taken: object): string {
   let number = 2;
   while (Object.hasOwn(taken, `${name}-${number}`)) number += 1;
   return `${name}-${number}`;
+}
+
+function countLeading(words: readonly string[], pattern: RegExp): number {
+  const other = words.findIndex((word) => !pattern.test(word));
+  return other < 0 ? words.length : other;
 }
 
 /**
@@ -59,7 +66,8 @@ function commandWords(command: string): readonly string[] {
 
 function withoutWrappers(words: readonly string[]): readonly string[] {
   const at = words.findIndex((word) => !/^(?:\w+=.*|then|else|do|if|!)$/.test(word));
-  const [program = "", ...rest] = words.slice(Math.max(at, 0));
+  if (at < 0) return [];
+  const [program = "", ...rest] = words.slice(at);
   if (!WRAPPERS.has(baseName(program))) return [baseName(program), ...rest];
   // Numbers are option values or timeouts.
   const begin = rest.findIndex((word) => !/^(?:-.*|\d+[a-z]?|\w+=.*)$/.test(word));
