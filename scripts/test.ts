@@ -5,8 +5,9 @@ import { TIERS } from "../tests/support/tier.ts";
 import { reject } from "./command-line.ts";
 import { omittedLines, omittedScriptLines, planChange } from "./testing/changed.ts";
 import { filesPart, PARTS, type Part, partsNamed, partsOf } from "./testing/parts.ts";
+import { publishResults } from "./testing/pending-results.ts";
 import { readRecordedTimes } from "./testing/recorded-times.ts";
-import { RECORD_PATH } from "./testing/release-record.ts";
+import { PENDING_PATH, RECORD_PATH } from "./testing/release-record.ts";
 import { partLine, remainingOf, totalLines } from "./testing/release-time.ts";
 import { ROOT, removeTemporaryPaths, resultPath, uncommittedPaths } from "./testing/repository.ts";
 import { formatResult, type PartResult, PartRunner } from "./testing/run-part.ts";
@@ -81,8 +82,10 @@ async function runChanged(): Promise<readonly PartResult[]> {
 async function runRelease(): Promise<readonly PartResult[]> {
   const parts = rest.length === 0 ? PARTS : rest.flatMap(requireParts);
   const results = await runParts(parts, releaseRunner(runner));
-  if (uncommittedPaths()?.includes(RECORD_PATH)) {
-    console.log(`To keep the results for other clones, commit ${RECORD_PATH}.`);
+  const isComplete = publishResults(ROOT, openRecord(), PARTS);
+  if (!isComplete) console.log(`The results so far are in ${PENDING_PATH}.`);
+  else if (uncommittedPaths()?.includes(RECORD_PATH)) {
+    console.log(`Every part has passed. Commit ${RECORD_PATH}.`);
   }
   return results;
 }

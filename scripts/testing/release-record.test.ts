@@ -1,8 +1,16 @@
 import { afterAll, describe, expect, test } from "bun:test";
-import { appendFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { Part } from "./parts.ts";
+import { openPending, publishResults } from "./pending-results.ts";
 import { type History, RECORD_PATH, ReleaseRecord } from "./release-record.ts";
 import type { PartResult } from "./run-part.ts";
 
@@ -35,6 +43,26 @@ function recordOf(result: typeof PASSED, changed: readonly string[] | null, part
   open().add(EARLIER, part, result);
   return { file, open };
 }
+
+test("results reach the committed file only once every part has passed", () => {
+  const root = join(directory, "clone");
+  const [other, committed] = [{ ...SOAK, name: "mutants" }, join(root, RECORD_PATH)];
+  const earlier = readFileSync(recordOf(PASSED, []).file, "utf8");
+  mkdirSync(dirname(committed), { recursive: true });
+  writeFileSync(committed, earlier);
+  const publishAfter = (part: Part, result: PartResult): boolean => {
+    const record = openPending(root, { changedSince: () => [], versionAt: () => "1.4.0" });
+    if (!record.ok) throw new Error(record.error);
+    record.value.add(LAST, part, result);
+    return publishResults(root, record.value, [SOAK, other]);
+  };
+
+  expect(publishAfter({ ...SOAK, name: "faults" }, PASSED)).toBe(false);
+  expect(readFileSync(committed, "utf8")).toBe(earlier);
+  expect(publishAfter(other, PASSED)).toBe(true);
+  expect(readFileSync(committed, "utf8").match(/(?<="name":")\w+/g)).toHaveLength(3);
+  expect(publishAfter(other, FAILED)).toBe(false);
+});
 
 describe("a pass", () => {
   test("counts while no guarded path changes, and only for its part", () => {
@@ -221,8 +249,8 @@ test("a line that is not a result, or a second result of a part, is rejected wit
   appendFileSync(conflict.file, "=======\n");
   appendFileSync(merged.file, readFileSync(merged.file));
 
-  expect(() => conflict.open()).toThrow(`${RECORD_PATH}:2 is not a result`);
-  expect(() => merged.open()).toThrow(`${RECORD_PATH}:2 is a second result of soak`);
+  expect(() => conflict.open()).toThrow(`${conflict.file}:2 is not a result`);
+  expect(() => merged.open()).toThrow(`${merged.file}:2 is a second result of soak`);
 });
 
 describe("a run outside a release", () => {

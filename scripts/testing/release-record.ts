@@ -7,8 +7,10 @@ import { mayFix, repetitionOf } from "./guards.ts";
 import type { Part } from "./parts.ts";
 import type { PartResult } from "./run-part.ts";
 
-/** Committed, so that a release can be tested over several days and on several machines. */
+/** The results of the newest release. They are written once every part has passed. */
 export const RECORD_PATH = "tests/release-results.jsonl";
+/** The results so far. Git ignores them, so that a release needs only one commit for its results. */
+export const PENDING_PATH = "dist/test-results/release-results.jsonl";
 
 const ENTRY = z.object({
   name: z.string(),
@@ -46,7 +48,7 @@ export type Standing =
  * A pass counts for the version of its commit, until a path that the part guards changes. A failure
  * counts until the part passes after a change to the program or to its test code. For example, if
  * the soak fails, and passes after only a document was edited, then the soak is unreliable. No
- * later pass can show that this has ended, so it stays blocked until a commit deletes its line.
+ * later pass can show that this has ended, so it stays blocked until its line is deleted.
  */
 export class ReleaseRecord {
   readonly #file: string;
@@ -66,7 +68,7 @@ export class ReleaseRecord {
     for (const [at, line] of lines.entries()) {
       if (line === "") continue;
       const entry = ENTRY.safeParse(tryParseJson(line)).data;
-      const where = `${RECORD_PATH}:${at + 1}`;
+      const where = `${file}:${at + 1}`;
       if (entry === undefined) return err(`${where} is not a result: correct or delete the line`);
       if (entries.some(({ name }) => name === entry.name)) {
         return err(`${where} is a second result of ${entry.name}: delete the older line`);
@@ -156,4 +158,4 @@ const definitionOf = (part: Part): string =>
 
 const unreliable = ({ commit }: Entry): string =>
   `failed on ${commit.slice(0, 8)} and then passed, but git shows no change to the program or its tests: ` +
-  `delete its line in ${RECORD_PATH}, in a commit that fixes or names the cause`;
+  `fix the cause or name it in a commit, and delete its line in ${PENDING_PATH}`;

@@ -1,7 +1,7 @@
-import { join } from "node:path";
 import { reject } from "../command-line.ts";
 import { PARTS, type Part } from "./parts.ts";
-import { RECORD_PATH, ReleaseRecord } from "./release-record.ts";
+import { openPending } from "./pending-results.ts";
+import { RECORD_PATH, type ReleaseRecord } from "./release-record.ts";
 import { changedSince, lastCommit, ROOT, versionAt } from "./repository.ts";
 import type { PartResult, PartRunner } from "./run-part.ts";
 
@@ -9,7 +9,7 @@ import type { PartResult, PartRunner } from "./run-part.ts";
 const CHANGES_TESTS = /^(NL_(?!ETCD_SCENARIOS$).*|KILLS|SEED|UPDATE)$/;
 
 export function openRecord(): ReleaseRecord {
-  const record = ReleaseRecord.open(join(ROOT, RECORD_PATH), { changedSince, versionAt });
+  const record = openPending(ROOT, { changedSince, versionAt });
   return record.ok ? record.value : reject(record.error);
 }
 
@@ -48,7 +48,7 @@ export function failureRecorder(runner: PartRunner): (part: Part) => Promise<Par
     const isOfCommit = commit !== null && isAt(commit);
     const result = await runner.run(part);
     if (isOfCommit && openRecord().addFailure(commit, part, result)) {
-      console.log(`This failure blocks the release. Commit ${RECORD_PATH}.`);
+      console.log("This failure blocks the release.");
     }
     return result;
   };
@@ -67,6 +67,6 @@ function requireReleaseCommit(): string {
   return commit;
 }
 
-/** The record may be edited and committed while parts run. */
+/** The record may have been written by another run. */
 const isAt = (commit: string): boolean =>
   changedSince(commit)?.every((path) => path === RECORD_PATH) ?? false;
