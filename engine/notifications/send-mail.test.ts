@@ -1,4 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
+import dns from "node:dns";
 import type { MailSettings } from "../model/notifications/notification-settings.ts";
 import { mailError } from "./mail-error.ts";
 import { mailOf } from "./mail-text.ts";
@@ -39,6 +40,15 @@ test("a server under a private CA is trusted only with that CA", async () => {
   expect(rejected).toMatchObject({ problem: expect.stringContaining("notify-ca") });
   expect(await send(server, { login: LOGIN, ca: [other, server.caPem] })).toBe(250);
   expect(server.received).toHaveLength(1);
+});
+
+test("the server's name is resolved by the system, and never by a DNS query of its own", async () => {
+  await using server = await startMailServer();
+  using query = spyOn(dns.Resolver.prototype, "resolve4");
+
+  expect(await send(server, { host: "localhost" })).toBe(250);
+
+  expect(query).not.toHaveBeenCalled();
 });
 
 test("line breaks in a job's name add no header or recipient, and output stays text", async () => {

@@ -1,5 +1,7 @@
 import { readFile } from "node:fs/promises";
+import { connect, isIP, type Socket } from "node:net";
 import { hostname } from "node:os";
+import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import MailComposer from "nodemailer/lib/mail-composer";
 import SMTPConnection, { type SMTPError } from "nodemailer/lib/smtp-connection";
 import { isLoopback } from "../model/node/is-loopback.ts";
@@ -39,7 +41,8 @@ async function sendTrusting(
   // RFC 3834: prevents out-of-office replies.
   const headers = { "Auto-Submitted": "auto-generated" };
   const message = await new MailComposer({ ...mail, from, to, headers }).compile().build();
-  const connection = createConnection(settings, trusted);
+  const socket = openSocket(settings, trusted);
+  const connection = createConnection(socket, settings, trusted);
   const { promise, resolve } = Promise.withResolvers<DeliveryError | number | "untrusted">();
   let isSending = false;
   const fail = (error: SMTPError | "timeout"): void => {
@@ -59,10 +62,17 @@ async function sendTrusting(
     connection.send({ from, to }, message, onSent);
   });
   connection.on("error", fail);
-  connection.connect(auth === null ? send : onSuccess(() => connection.login(auth, send)));
+  const onConnectError = (error: NodeJS.ErrnoException): void =>
+    fail(Object.assign(error, { originalCode: error.code }));
+  socket.on("error", onConnectError);
+  socket.once(tls === "implicit" ? "secureConnect" : "connect", () => {
+    socket.off("error", onConnectError);
+    connection.connect(auth === null ? send : onSuccess(() => connection.login(auth, send)));
+  });
   const result = await promise.finally(() => {
     clearTimeout(timer);
     connection.close();
+    if (connection.stage === "init") socket.destroy();
   });
   if (result !== "untrusted") return result;
   const leftMillis = Math.max(1, giveUpAt - performance.now());
@@ -78,18 +88,39 @@ export const greetingName = (
   [ownName, from.slice(from.indexOf("@") + 1)].find((name) => PUBLIC_NAME.test(name)) ??
   ownName;
 
-function createConnection(settings: MailSettings, ca: readonly string[] | null): SMTPConnection {
-  const { host, port, tls, login } = settings;
-  // A relay on the same machine usually has a self-signed certificate, or none.
-  const isVerified = login !== null || (tls !== "off" && !isLoopback(host));
+/** Nodemailer would query DNS itself, and read /etc/hosts only if that finds nothing. */
+function openSocket(settings: MailSettings, ca: readonly string[] | null): Socket {
+  const { host, port, tls } = settings;
+  const address = { host, port, autoSelectFamily: true };
+  if (tls !== "implicit") return connect(address);
+  const serverName = isIP(host) === 0 && { servername: host };
+  return connectTls({ ...address, ...serverName, ...tlsOptions(settings, ca) });
+}
+
+function createConnection(
+  socket: Socket,
+  settings: MailSettings,
+  ca: readonly string[] | null,
+): SMTPConnection {
+  const { host, port, tls } = settings;
   return new SMTPConnection({
+    connection: socket,
     host,
     port,
     name: greetingName(settings, hostname()),
     secure: tls === "implicit",
-    requireTLS: isVerified,
-    ignoreTLS: !isVerified && tls === "off",
-    tls: { rejectUnauthorized: isVerified, ...(ca && { ca: [...ca] }) },
-    allowInternalNetworkInterfaces: true,
+    secured: tls === "implicit",
+    requireTLS: isVerified(settings),
+    ignoreTLS: !isVerified(settings) && tls === "off",
+    tls: tlsOptions(settings, ca),
   });
 }
+
+const tlsOptions = (settings: MailSettings, ca: readonly string[] | null): ConnectionOptions => ({
+  rejectUnauthorized: isVerified(settings),
+  ...(ca && { ca: [...ca] }),
+});
+
+/** A relay on the same machine usually has a self-signed certificate, or none. */
+const isVerified = ({ host, tls, login }: MailSettings): boolean =>
+  login !== null || (tls !== "off" && !isLoopback(host));
