@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { downloadBackup } from "../../engine/node/object-store/download-backup.ts";
 import { type Backup, isEncrypted, openBackupFile } from "../../engine/offline/backup-file.ts";
 import { readSnapshotFile, type SavedSnapshot } from "../../engine/offline/snapshot-file.ts";
+import { failOnErrors, mergeSettings } from "../agent/settings/merge-settings.ts";
 import {
   readObjectUrl,
   readStoreAccess,
@@ -56,7 +57,9 @@ async function localFile(invocation: Invocation, world: World): Promise<LocalFil
     throw new UsageError(`--${flag} requires an s3:// URL instead of a file`);
   }
   const url = readObjectUrl("the URL", name);
-  const access = readStoreAccess(invocation);
+  const settings = await mergeSettings(invocation, world, Object.keys(STORE_ACCESS_ARGS));
+  failOnErrors(settings.errors, world);
+  const access = readStoreAccess(settings.invocation);
   exemptLoopbackFromProxy(process.env);
   const directory = mkdtempSync(join(tmpdir(), "nl-backup-"));
   process.once("exit", () => rmSync(directory, { recursive: true, force: true }));

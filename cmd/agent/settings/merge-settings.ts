@@ -33,13 +33,20 @@ export type MergedSettings = {
 /** A validation error; `sentence` includes its location. */
 export type SettingError = { readonly sentence: string; readonly hint: string };
 
-/** The order of precedence is: flags, the environment, the file, and inherited settings. */
-export async function mergeSettings(invocation: Invocation, world: World): Promise<MergedSettings> {
+/**
+ * The order of precedence is: flags, the environment, the file, and inherited settings. A command
+ * that needs only some settings lists their `names`.
+ */
+export async function mergeSettings(
+  invocation: Invocation,
+  world: World,
+  names: readonly string[] = Object.keys(SETTINGS),
+): Promise<MergedSettings> {
   const flags = settingsFromFlags(invocation);
   const variables = settingsFromEnv(world.env);
   const file = invocation.text("config") ?? world.env["NL_CONFIG"] ?? "";
   const { fields, errors } = file === "" ? NO_FILE : await readSettingsFile(file, world);
-  const own = [...flags, ...variables, ...fields];
+  const own = [...flags, ...variables, ...fields].filter(({ name }) => names.includes(name));
   const inherited = await readInherited(own, world);
   const all = [...own, ...applicableSettings(inherited.fields, own)];
   const givenSettings = new Map(all.toReversed().map((given) => [given.name, given]));

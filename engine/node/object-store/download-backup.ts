@@ -1,10 +1,14 @@
 import { writeFile } from "node:fs/promises";
 import { objectChunks } from "../../blobs/object-store/read-objects.ts";
-import type { Result } from "../../lib/result.ts";
+import { err, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { ObjectStoreAccess } from "../../model/node/object-store-settings.ts";
 import { findBackup } from "../../offline/stored-backups.ts";
-import type { Environment } from "../../storage/object-store/s3-options.ts";
+import {
+  bucketAddress,
+  type Environment,
+  s3Options,
+} from "../../storage/object-store/s3-options.ts";
 import { S3Error } from "../../storage/object-store/s3-requests.ts";
 import { S3Storage } from "../../storage/object-store/s3-storage.ts";
 
@@ -19,6 +23,27 @@ const RESUME_MILLIS = 120_000;
 
 /** Copies the newest backup in `url` to a file, still encrypted. Returns the backup's own URL. */
 export async function downloadBackup(
+  url: string,
+  options: Options,
+): Promise<Result<string, NlError>> {
+  const copied = await copyBackup(url, options);
+  if (copied.ok) return copied;
+  const endpoint = await endpointOf(url, options);
+  const { message } = copied.error;
+  return endpoint === null ? copied : err({ ...copied.error, message: `${endpoint}: ${message}` });
+}
+
+/** Without the credentials that a variable may contain. Null if no request can be made. */
+async function endpointOf(url: string, { access, env }: Options): Promise<string | null> {
+  const [bucket = ""] = url.slice("s3://".length).split("/");
+  try {
+    return new URL(bucketAddress(await s3Options(access, env), bucket, undefined).base).origin;
+  } catch {
+    return null;
+  }
+}
+
+async function copyBackup(
   url: string,
   { access, env, path }: Options,
 ): Promise<Result<string, NlError>> {
