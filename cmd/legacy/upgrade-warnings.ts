@@ -1,10 +1,18 @@
 import type { Client } from "../../engine/client/client.ts";
 import { MACHINES_LEVEL, OUTCOMES_LEVEL } from "../../engine/model/feature-level.ts";
 import { affectedSchedules } from "./affected-schedules.ts";
+import { formerAdminWarnings } from "./former-admins.ts";
 import { lostVotes } from "./lost-votes.ts";
 
 /** Lines about the schedules and votes that change once `level` has risen. */
 export async function upgradeWarnings(client: Client, level: number): Promise<readonly string[]> {
+  return [
+    ...(await outcomesAndVotes(client, level)),
+    ...(await formerAdminWarnings(client, level)),
+  ];
+}
+
+async function outcomesAndVotes(client: Client, level: number): Promise<readonly string[]> {
   if (level >= OUTCOMES_LEVEL) return [];
   const schedules = await affectedSchedules(client, level);
   if (level >= MACHINES_LEVEL) return schedules;

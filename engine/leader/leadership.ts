@@ -36,6 +36,8 @@ export type LeaderDutiesOptions = {
   readonly planBackfillRun?: PlanBackfillRun;
   /** The default strategy for choosing among nodes with capacity. If absent, the least loaded. */
   readonly placement?: Placement;
+  /** When the oldest trusted CA was made. If absent, no CA has been rotated out. */
+  readonly trustedSince?: () => number;
   /** Whether this node is low on disk space, so that it leads only if no other node can. */
   readonly isDiskLow: () => boolean;
   readonly lowDiskCause?: () => string | undefined;

@@ -1,4 +1,4 @@
-import { FEATURE_LEVEL } from "../model/feature-level.ts";
+import { FEATURE_LEVEL, FORMER_ADMIN_LEVEL } from "../model/feature-level.ts";
 import { isLevelHeld } from "../state/cluster/level-hold.ts";
 import type { Fact } from "../state/fact.ts";
 import type { Leadership } from "./leadership.ts";
@@ -29,15 +29,20 @@ export class RaiseLevel {
     const featureLevel = Math.min(FEATURE_LEVEL, ...levels);
     if (this.#isUnderWay || featureLevel <= view.featureLevel) return;
     this.#isUnderWay = true;
-    if (isLevelHeld(view, replica.clockTime())) {
+    const trustedSince = this.#leadership.options.trustedSince?.() ?? 0;
+    if (isLevelHeld(view, { now: replica.clockTime(), trustedSince })) {
       this.#pollLater();
       return;
     }
     logger.log("info", "raising the feature level: every node supports it", { featureLevel });
-    this.#leadership.propose({ kind: "raise-feature-level", featureLevel }, (proposed) => {
-      if (proposed.ok) this.#isUnderWay = false;
-      else this.#pollLater();
-    });
+    const trust = featureLevel >= FORMER_ADMIN_LEVEL && { trustedSince };
+    this.#leadership.propose(
+      { kind: "raise-feature-level", featureLevel, ...trust },
+      (proposed) => {
+        if (proposed.ok) this.#isUnderWay = false;
+        else this.#pollLater();
+      },
+    );
   }
 
   #pollLater(): void {

@@ -127,6 +127,8 @@ export function conflictingLabels(required: readonly string[]): readonly string[
   return [...byName.values()].find(({ length }) => length > 1)?.slice(0, 2) ?? null;
 }
 
+export const hasOwner = (labels: NodeLabels): boolean => OWNER in labels;
+
 /** Whether the machine belongs to this user. */
 export const isOwnedBy = (labels: NodeLabels, principal: string): boolean =>
   labels[OWNER] === principal;

@@ -195,6 +195,9 @@ export const PAUSE_END_LEVEL = 14;
 /** From this level on, a job can have `oversubscribe`, `mailto` and `kill_mode`. */
 export const CRON_FIELDS_LEVEL = 14;
 
+/** From this level on, the revocation of an administrator's credentials ends her rights as an owner. */
+export const FORMER_ADMIN_LEVEL = 14;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

@@ -45,7 +45,7 @@ test("a new cluster knows its founder's role before her first call", async () =>
 
   const { state, log } = value(openStoppedNode(join(parent, "cluster", "n1"), self));
 
-  expect(roleOfUser(state, "fay", { now: Date.now() })).toBe("admin");
+  expect(roleOfUser(state, "fay", { now: Date.now(), trustedSince: 0 })).toBe("admin");
   log.close();
   rmSync(parent, { recursive: true });
 });

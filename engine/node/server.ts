@@ -222,6 +222,7 @@ function dutiesOf(
     localTasks: localTasks(identity.clusterId),
     sleepStore: sleepFile(parts.directory),
     onPlanned: ({ assignments }) => metrics.jobs.onPlanned(assignments.length),
+    trustedSince: () => parts.tls.trustedSince,
     isDiskLow: () => parts.disk.shortage() !== null,
     lowDiskCause: () => parts.disk.cause(),
     onDelivery: metrics.onDelivery,

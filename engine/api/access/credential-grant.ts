@@ -1,6 +1,11 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import {
+  LOGIN_MILLIS,
+  LOGIN_MILLIS_MAX,
+  outlastsLogin,
+} from "../../model/users/credential-validity.ts";
 import { teamUser } from "../../model/users/team-name.ts";
 import { LEAF_MILLIS } from "../../security/certificates/certificates.ts";
 import { atMost, outranks, type Role } from "../../security/identity.ts";
@@ -42,10 +47,6 @@ export type Grant = {
 type Kind = CredentialRequest["kind"];
 
 const HOUR_MILLIS = 3_600_000;
-/** A working day: someone who has left the identity provider soon loses access. */
-const LOGIN_MILLIS = 12 * HOUR_MILLIS;
-/** Upper bound on the remaining lifetime of a login, allowing for clock skew. */
-const LOGIN_MILLIS_MAX = LOGIN_MILLIS + HOUR_MILLIS;
 
 const DEFAULT_MILLIS: Readonly<Record<Kind, number>> = {
   token: 12 * HOUR_MILLIS,
@@ -114,8 +115,8 @@ function withLifetime(
 }
 
 /** Whether a listed credential is a certificate that did not come from a login. */
-export const isLongLivedCertificate = ({ id, createdAt, expiresAt }: CredentialRecord): boolean =>
-  id.startsWith("certificate/") && expiresAt - createdAt > LOGIN_MILLIS_MAX;
+export const isLongLivedCertificate = (record: CredentialRecord): boolean =>
+  record.id.startsWith("certificate/") && outlastsLogin(record);
 
 /**
  * Whether the credential is a certificate that did not come from a login. Earlier versions dropped

@@ -4,6 +4,7 @@ import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { isCurrent } from "../../model/users/credential-validity.ts";
 import { LEAF_MILLIS } from "../../security/certificates/certificates.ts";
 import { outranks } from "../../security/identity.ts";
 import {
@@ -30,6 +31,7 @@ import {
 import { needsLevel } from "./errors.ts";
 import { readUser } from "./read-user.ts";
 import { readNote, recordCredential } from "./record-credential.ts";
+import { trustField, validityOf } from "./validity.ts";
 
 /** Runs on the leader. Only the key of the signing request is used; its subject is ignored. */
 export const issueCertificate: Handler<"issueCertificate"> = async (context, caller, request) => {
@@ -98,12 +100,10 @@ export async function certify(
 
 /** Lists the credentials that the caller may revoke. */
 export const listCredentials = withView<"listCredentials">(({ context, caller, view }) => {
-  const now = context.platform.clock.now();
-  const { trustedSince } = context.certificates;
+  const validity = validityOf(context);
   const mayManage = managedBy(context, caller, AccessService.listCredentials.path);
   const credentials = [...view.records(CREDENTIAL).values()].filter(
-    ({ id, createdAt, expiresAt }) =>
-      createdAt >= trustedSince && expiresAt > now && !id.startsWith("session/") && mayManage(id),
+    (one) => isCurrent(one, validity) && !one.id.startsWith("session/") && mayManage(one.id),
   );
   const listed = credentials.map((one) => ({ ...one, person: one.member?.person }));
   return ok({ credentials: listed, index: view.appliedIndex });
@@ -124,7 +124,12 @@ export const revokeCredential: Handler<"revokeCredential"> = async (context, cal
   const expiresAt = isSelf
     ? credential.expiresAt
     : ((context.platform.clock.now() + longest) as UnixMillis);
-  const body = { kind: "revoke-credential", credentialId: id, expiresAt } as const;
+  const body = {
+    kind: "revoke-credential",
+    credentialId: id,
+    expiresAt,
+    ...trustField(context),
+  } as const;
   // A session is not recorded until it ends, so any user adds a record by logging out.
   const revoked =
     isSelf && !view.records(CREDENTIAL).has(id)

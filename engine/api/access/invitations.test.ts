@@ -61,6 +61,15 @@ test("an invitation works once, also on two servers at once", async () => {
   expect(credentials.filter(({ user, revoked }) => user === "bea" && !revoked)).toHaveLength(1);
 });
 
+test("removing a user revokes her open invitations, and no other", async () => {
+  const [first, second, other] = [await invite("ida"), await invite("ida"), await invite("jo")];
+
+  value(await root.removeUser("ida"));
+
+  const answers = await Promise.all([first, second, other].map(({ token }) => redeem({ token })));
+  expect(answers.map(({ status }) => status)).toEqual([410, 410, 200]);
+});
+
 test("neither fetching the link nor a bad request uses it up, and it gives a certificate", async () => {
   const { link, token } = await invite("cy", { role: "viewer", team: "web" });
   const { requestPem, keyPem } = await createKeyRequest();

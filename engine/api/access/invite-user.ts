@@ -24,7 +24,9 @@ import { isRenewable } from "./credential-grant.ts";
 import { needsLevel } from "./errors.ts";
 import { readUser } from "./read-user.ts";
 import { recordCredential } from "./record-credential.ts";
+import { revokeInvitations } from "./revoke-invitations.ts";
 import { rejectTeamOf } from "./teams.ts";
+import { trustField, validityOf } from "./validity.ts";
 
 const INVITATION_MILLIS = 7 * 24 * 3_600_000;
 const DEFAULT_ROLE = "submitter";
@@ -38,19 +40,30 @@ export const inviteUser = withView<"inviteUser">(async ({ context, caller, view,
   const user = rejection ? err(rejection) : invitedUser(context, request);
   if (!user.ok) return user;
   if (team !== "") {
-    const body = { kind: "set-team", name: team, members: [name], adds: true } as const;
+    const body = {
+      kind: "set-team",
+      name: team,
+      members: [name],
+      adds: true,
+      ...trustField(context),
+    } as const;
     const invalid = rejectTeamOf(context, team, [...members]);
     const subject = `adding ${name} to team ${team}`;
     const added = invalid ? err(invalid) : await proposeOne(context, caller, { body, subject });
     if (!added.ok) return added;
   }
-  const revoked = await revokeOtherRoles(context, caller, user.value);
+  const { role } = user.value;
+  // An earlier link would still give the role that this invitation corrects.
+  const revoked = await revokeInvitations(
+    context,
+    caller,
+    (one) => one.user === name && one.role !== role,
+  );
   if (!revoked.ok) return revoked;
   const until = (context.platform.clock.now() + INVITATION_MILLIS) as UnixMillis;
   const issued = await context.access.issueInvitation(user.value, until);
   if (!issued.ok) return issued;
   const { id, token, expiresAt } = issued.value;
-  const { role } = user.value;
   const listed = await recordCredential(context, caller, {
     kind: "add-credential",
     credentialId: credentialOf({ kind: "token", id }),
@@ -61,31 +74,11 @@ export const inviteUser = withView<"inviteUser">(async ({ context, caller, view,
   });
   if (!listed.ok) return listed;
   const { link, warnings } = linkFor(context, token);
-  return ok({ link, warnings: [...revoked.value, ...warnings], tokenId: id, role, expiresAt });
-});
-
-/** An earlier link would still give the role that this invitation corrects. Returns the warnings. */
-async function revokeOtherRoles(
-  context: ApiContext,
-  caller: Caller,
-  { name, role }: User,
-): Promise<Result<readonly string[], NlError>> {
-  const now = context.platform.clock.now();
-  const others = [...context.replica.view.records(CREDENTIAL).values()].filter(
-    (one) =>
-      one.user === name &&
-      one.role !== role &&
-      isInvitation(one) &&
-      !one.revoked &&
-      one.expiresAt > now,
+  const ended = revoked.value.map(
+    (one) => `the earlier link with the role ${one.role} no longer works`,
   );
-  for (const { id: credentialId, expiresAt } of others) {
-    const body = { kind: "revoke-credential", credentialId, expiresAt } as const;
-    const revoked = await proposeOne(context, caller, { body, subject: "revoking an invitation" });
-    if (!revoked.ok) return revoked;
-  }
-  return ok(others.map((one) => `the earlier link with the role ${one.role} no longer works`));
-}
+  return ok({ link, warnings: [...ended, ...warnings], tokenId: id, role, expiresAt });
+});
 
 /** The invited user's certificate lasts for years, which no token or login may bring about. */
 const rejectInviter = (context: ApiContext, { credential }: Caller): NlError | null =>
@@ -103,7 +96,7 @@ function invitedUser(
 ): Result<User, NlError> {
   const { view } = context.replica;
   const present = roleOfUser(view, name, {
-    now: context.platform.clock.now(),
+    ...validityOf(context),
     except: isInvitation,
   });
   const chosen = role || present || defaultRole(view, name);

@@ -3,22 +3,23 @@ import { isMapping } from "../../lib/is-mapping.ts";
 import { firstLack, isOwnedBy, needsOf } from "../../model/constraints.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { LESSER_LEVEL } from "../../model/feature-level.ts";
-import { accountNeedsAdmin } from "../../model/here.ts";
+import { accountNeedsAdmin, hereNeeds } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isPlainReserved } from "../../model/node/plain-access.ts";
-import { isLesser, isRestricted } from "../../model/restricted.ts";
+import { isLesser, isRestricted, withoutRestriction } from "../../model/restricted.ts";
 import { isSameWork } from "../../state/access/is-same-work.ts";
 import { hasWorkers } from "../../state/access/remove-workers.ts";
 import { type Mark, markOf, markSpec, strongestMark } from "../../state/access/restricted-spec.ts";
 import { roleOfUser } from "../../state/access/role-of-user.ts";
 import type { Attempt, ClusterView, Job, NodeRecord } from "../../state/cluster-state.ts";
-import type { CommandBody, SubmittedJob } from "../../state/command.ts";
+import type { CommandBody, Rejection, SubmittedJob } from "../../state/command.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { submittedSpec } from "../../state/jobs/submitted-spec.ts";
 import { repeatedJob } from "../../state/lineage/find-lineage.ts";
 import { isDefinedStep } from "../../state/lineage/run-changes.ts";
 import { workersOf } from "../../state/nodes/personal-workers.ts";
+import { rejectionError } from "../../state/rejection-table.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 
 /**
@@ -38,18 +39,20 @@ import { authorOf, type Caller } from "../pipeline/caller.ts";
  * restricted schedules. What her lesser credentials submit from then on has a second mark (ADR-0139).
  */
 
+type SpecCheck = (spec: Uint8Array) => Rejection | undefined;
+
 export const isAdmin = ({ principal }: Caller): boolean =>
   principal.kind === "user" && principal.role === "admin";
 
 /** The mark of the work that this caller submits or stores. */
 export function markFor(caller: Caller, view: ClusterView): Mark {
   if (isAdmin(caller)) return "none";
-  const { principal, credential } = caller;
+  const { principal, credential, trustedSince = 0 } = caller;
   // A caller without a credential acts for the owner, and has passed `rejectStart`.
   if (principal.kind !== "user" || credential === null) return "restricted";
   // A worker that an administrator adds later takes no restricted work at all.
   const mayGain = view.featureLevel >= LESSER_LEVEL && hasWorkers(view, authorOf(principal));
-  const role = mayGain && roleOfUser(view, principal.name, { now: view.appliedAt });
+  const role = mayGain && roleOfUser(view, principal.name, { now: view.appliedAt, trustedSince });
   return role === "admin" ? "lesser" : "restricted";
 }
 
@@ -139,6 +142,38 @@ export function rejectStart(caller: Caller, view: ClusterView, work: StoredWork)
 /** A personal worker of the caller's user, if the caller is a lesser credential. */
 const closedWorker = (caller: Caller, view: ClusterView): NodeRecord | undefined =>
   markFor(caller, view) === "lesser" ? workersOf(view, authorOf(caller.principal))[0] : undefined;
+
+/**
+ * Rejects the job of a lesser credential if only her user's personal workers could run it. They would
+ * never take it, and its mark would outlast the reason for it. Null for any other caller.
+ */
+export function lesserWorkCheck(caller: Caller, view: ClusterView): SpecCheck | null {
+  if (markFor(caller, view) !== "lesser") return null;
+  const principal = authorOf(caller.principal);
+  const workers = workersOf(view, principal);
+  return (bytes) => {
+    const spec = decodeSpec(bytes);
+    if (!spec.ok || spec.value.here === "") return undefined;
+    const suits = (wanted: JobSpec) => {
+      const needs = hereNeeds(wanted, principal);
+      return ({ labels }: NodeRecord): boolean => firstLack(needs, labels, principal) === null;
+    };
+    const worker = workers.find(suits(withoutRestriction(spec.value)));
+    if (worker === undefined || view.commonNodes.values().some(suits(spec.value))) return undefined;
+    return { kind: "lesser-credential", nodeId: worker.id };
+  };
+}
+
+/** For jobs that are accepted or rejected together. */
+export function rejectLesserWork(
+  caller: Caller,
+  view: ClusterView,
+  jobs: readonly { readonly spec: Uint8Array }[],
+): NlError | null {
+  const check = lesserWorkCheck(caller, view);
+  const rejection = check && jobs.map(({ spec }) => check(spec)).find(Boolean);
+  return rejection ? rejectionError(rejection) : null;
+}
 
 const isForWorker = (spec: JobSpec): boolean => spec.here !== "" && !isLesser(spec);
 

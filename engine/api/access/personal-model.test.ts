@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
@@ -7,13 +7,15 @@ import {
   type PutScheduleResponse,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import { PLAN_LIMITS, plan } from "../../scheduler/plan.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { AT_DESK, addPersonalWorker } from "../../state/testing/personal-worker.ts";
-import { job, specWith } from "../../state/testing/test-cluster.ts";
+import { job, nodeInfo, specWith } from "../../state/testing/test-cluster.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { AccessCluster, type Holder, REQUEST_PEM } from "../testing/access-cluster.ts";
 import { value } from "../testing/live-cluster.ts";
@@ -66,6 +68,15 @@ class Office {
     const labels = { "nl.account/user/bea": isAdmin ? "admin" : "" };
     addPersonalWorker(this.cluster.machine, "user/bea", { labels, slots: 100 });
     return true;
+  }
+
+  /** Gives her account and directory to a common node too. It is drained, and so starts nothing. */
+  addCommonNode(account = ""): void {
+    const labels = { "nl.machine": AT_DESK.machine, "nl.account/user/bea": account };
+    const { machine } = this.cluster;
+    const node = { ...nodeInfo(1), featureLevel: FEATURE_LEVEL, labels };
+    machine.run({ kind: "register-node", node });
+    machine.run({ kind: "drain-node", nodeId: node.nodeId, deadlineMillis: 0, message: "" });
   }
 
   async submit(caller: Caller, name: string): Promise<JobId> {
@@ -143,6 +154,7 @@ async function history(order: string, lesser: string, promotion: string) {
 
 test.each(CASES)("%s: no job of %s reads the marker after %s", async (order, lesser, promotion) => {
   const { office, bea, program } = await history(order, lesser, promotion);
+  office.addCommonNode();
   const own = await office.submit(bea, "own");
   expect(office.start()).toEqual(["own"]);
   const { machine } = office.cluster;
@@ -180,6 +192,45 @@ test.each(WAYS)(
   },
 );
 
+describe("the work of a lesser credential", () => {
+  const submitBatch = async (office: Office, caller: Caller, specs: readonly JobSpec[]) => {
+    const jobs = specs.map((spec, at) => ({ jobId: job(900 + at), spec: encodeSpec(spec) }));
+    const applied = await office.cluster.propose(caller, { kind: "submit-jobs", jobs });
+    return value(applied).outcomes.map(({ kind }) => kind);
+  };
+
+  test("is rejected if only her worker could run it, and other work is not", async () => {
+    const { office, program } = await history("issue join promote", "a token", "nl user set");
+    const elsewhere = { ...here("elsewhere"), machine: "laptop" };
+
+    const outcomes = await submitBatch(office, program, [specWith({}), here("desk"), elsewhere]);
+
+    expect(outcomes).toEqual(["ok", "refused", "ok"]);
+    await expect(office.store(program, "stored")).rejects.toThrow("only your personal worker w1");
+  });
+
+  test.each([
+    ["", "ok"],
+    ["admin", "refused"],
+  ] as const)("with the account %p on a common node is %s", async (account, outcome) => {
+    const { office, program } = await history("issue join promote", "a token", "nl user set");
+    office.addCommonNode(account);
+
+    const outcomes = await submitBatch(office, program, [here("desk"), specWith({})]);
+
+    expect(outcomes).toEqual([outcome, "ok"]);
+  });
+
+  test("includes none of hers once a rotation has ended her administrator's certificate", async () => {
+    const { office } = await history("join promote", "", "nl certs issue");
+    office.cluster.finishRotation();
+
+    await office.submit(await office.certificate("submitter"), "submitted");
+
+    expect(office.start()).toEqual(["submitted"]);
+  });
+});
+
 test("the work of a program runs on the worker of a user without the admin role", async () => {
   const { office, program } = await history("issue join", "a token", "");
 
@@ -191,6 +242,7 @@ test("the work of a program runs on the worker of a user without the admin role"
 
 test("her own credential lifts the mark from a schedule", async () => {
   const { office, bea, program } = await history("issue join promote", "a token", "nl user set");
+  office.addCommonNode();
   await office.store(program, "stored");
 
   await office.store(bea, "stored");
@@ -201,6 +253,7 @@ test("her own credential lifts the mark from a schedule", async () => {
 
 test("once she is no administrator, any of her credentials lifts the mark", async () => {
   const { office, program } = await history("issue join promote", "a token", "nl user set");
+  office.addCommonNode();
   await office.store(program, "stored");
   await office.cluster.administer(AccessService.setUser, { name: "bea", role: "submitter" });
 

@@ -3,6 +3,7 @@ import { type RotateAuthorityResponse, UpkeepService } from "../../../proto/gen/
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { isValid } from "../../model/users/credential-validity.ts";
 import {
   type Authority,
   createAuthority,
@@ -21,6 +22,7 @@ import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { needsLevel } from "./errors.ts";
+import { validityOf } from "./validity.ts";
 
 /** The feature level from which a secret can be re-encrypted. */
 const RESEALING = { level: 3 };
@@ -140,12 +142,10 @@ function endsWithOld({ replica }: ApiContext, { credential }: Caller, signing: A
 function answer(context: ApiContext, [signing]: Authorities): RotateAuthorityResponse {
   const { certificatePem = "" } = signing ?? {};
   const { expiresAt } = datesOf(new X509Certificate(certificatePem));
-  const now = context.platform.clock.now();
   const since = signing === undefined ? 0 : madeAt(signing);
-  const { trustedSince } = context.certificates;
+  const validity = validityOf(context);
   const ending = [...context.replica.view.records(CREDENTIAL).values()].filter(
-    ({ createdAt, expiresAt, revoked }) =>
-      createdAt >= trustedSince && createdAt < since && expiresAt > now && !revoked,
+    (one) => isValid(one, validity) && one.createdAt < since,
   );
   return { fingerprint: caFingerprint(certificatePem), expiresAt, ending };
 }

@@ -11,6 +11,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { certify } from "./credentials.ts";
 import { needsLevel } from "./errors.ts";
+import { trustField } from "./validity.ts";
 
 /** The list of all teams must fit into one response. */
 const MEMBERS_MAX = 100;
@@ -28,7 +29,12 @@ export const listTeams = withView<"listTeams">(({ caller, view }) => {
 export const setTeam: Handler<"setTeam"> = async (context, caller, { name, members }) => {
   const rejection = rejectTeamOf(context, name, members);
   if (rejection !== null) return err(rejection);
-  const body = { kind: "set-team", name, members: [...new Set(members)].sort() } as const;
+  const body = {
+    kind: "set-team",
+    name,
+    members: [...new Set(members)].sort(),
+    ...trustField(context),
+  } as const;
   return proposeOne(context, caller, { body, subject: `setting team ${name}` });
 };
 

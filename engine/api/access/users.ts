@@ -1,6 +1,8 @@
 import type { OtherUser } from "../../../proto/gen/nl/v1/access.ts";
-import { err, ok } from "../../lib/result.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
 import { ACCESS_LEVEL } from "../../model/feature-level.ts";
+import { isValid, type Validity } from "../../model/users/credential-validity.ts";
 import { isInvitation } from "../../model/users/invitation.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
 import { ROLES } from "../../security/identity.ts";
@@ -22,6 +24,8 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { isOwner } from "./as-owner.ts";
 import { needsLevel } from "./errors.ts";
 import { NO_ROLE, rejectUserName } from "./read-user.ts";
+import { revokeInvitations } from "./revoke-invitations.ts";
+import { trustField, validityOf } from "./validity.ts";
 
 /** A user without a record gets the role in their credential. */
 export const listUsers = withView<"listUsers">(({ context, caller, view }) => {
@@ -61,25 +65,43 @@ export const removeUser: Handler<"removeUser"> = async (context, caller, { name 
     return err(rejectionError({ kind: "unknown-user", name }));
   }
   const subject = `removing user ${name}`;
-  // Removing one's own record may be rejected as the last administrator, and must then change nothing.
-  const isSelf = isOwner(caller, { principal: `user/${name}` });
-  const { replica } = context;
   // First, so that no run starts between the removal and the pause.
-  for (const { id } of isSelf ? [] : schedulesToPause(replica.view, name, replica.time())) {
+  const paused = await pauseSchedules(context, caller, { name, subject });
+  if (!paused.ok) return paused;
+  if (hasState) {
+    const body = { kind: "remove-user", name, ...trustField(context) } as const;
+    const removed = await proposeOne(context, caller, { body, subject });
+    if (!removed.ok) return removed;
+  }
+  const revoked = await revokeInvitations(context, caller, ({ user }) => user === name);
+  return revoked.ok ? ok({ index: context.replica.view.appliedIndex }) : revoked;
+};
+
+async function pauseSchedules(
+  context: ApiContext,
+  caller: Caller,
+  { name, subject }: { readonly name: string; readonly subject: string },
+): Promise<Result<unknown, NlError>> {
+  // Removing one's own record may be rejected as the last administrator, and must then change nothing.
+  if (isOwner(caller, { principal: `user/${name}` })) return ok(null);
+  for (const { id } of schedulesToPause(context.replica.view, name, validityOf(context))) {
     const body = { kind: "pause-schedule", name: id, paused: true, mayChangeAny: true } as const;
     const paused = await proposeOne(context, caller, { body, subject });
     if (!paused.ok) return paused;
   }
-  if (!hasState) return ok({ index: replica.view.appliedIndex });
-  return proposeOne(context, caller, { body: { kind: "remove-user", name }, subject });
-};
+  return ok(null);
+}
 
 /**
  * Without the user's record, nothing would stop their schedules. Those that no listed credential
  * could have created are paused; a user who can still submit jobs can resume them.
  */
-function schedulesToPause(view: ClusterView, name: string, now: number): readonly Schedule[] {
-  const { maySubmit, mayBeAdmin } = credentialRights(view, name, now);
+function schedulesToPause(
+  view: ClusterView,
+  name: string,
+  validity: Validity,
+): readonly Schedule[] {
+  const { maySubmit, mayBeAdmin } = credentialRights(view, name, validity);
   // From `ACCESS_LEVEL` on, the removal itself takes admin rights from their schedules.
   const keepsTooMuch = !mayBeAdmin && view.featureLevel < ACCESS_LEVEL;
   return [...view.records(SCHEDULE).values()].filter(
@@ -104,10 +126,10 @@ function otherUsers(context: ApiContext, caller: Caller, view: ClusterView): Oth
     const name = principal.slice(USER_PREFIX.length);
     users.set(name, { name, knownFrom: "activity", updatedAt: 0, principal: "" });
   }
-  const now = context.platform.clock.now();
+  const validity = validityOf(context);
   for (const record of view.records(CREDENTIAL).values()) {
-    const { id, revoked, expiresAt, createdAt: updatedAt, principal } = record;
-    if (revoked || expiresAt <= now || updatedAt < context.certificates.trustedSince) continue;
+    const { id, createdAt: updatedAt, principal } = record;
+    if (!isValid(record, validity)) continue;
     const name = holderOf(record);
     const knownFrom = isInvitation(record) ? "invitation" : id.slice(0, id.indexOf("/"));
     users.set(name, { name, knownFrom, updatedAt, principal });

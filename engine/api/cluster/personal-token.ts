@@ -4,6 +4,7 @@ import { PERSONAL_LEVEL } from "../../model/feature-level.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
 import { outranks } from "../../security/identity.ts";
 import { roleOfUser } from "../../state/access/role-of-user.ts";
+import { validityOf } from "../access/validity.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
@@ -33,13 +34,10 @@ export function rejectPersonalToken(
 }
 
 /** Names the caller's credential if its user has rights that it lacks. */
-function lesserCredential(
-  { replica: { view }, platform }: ApiContext,
-  { principal, credential }: Caller,
-): string | null {
+function lesserCredential(context: ApiContext, { principal, credential }: Caller): string | null {
   if (principal.kind !== "user" || credential === null) return "a caller without a credential";
   if (teamNameOf(principal.name) !== null) return "a team's credential";
   if (credential.kind !== "certificate") return "a token or session";
-  const role = roleOfUser(view, principal.name, { now: platform.clock.now() });
+  const role = roleOfUser(context.replica.view, principal.name, validityOf(context));
   return role && outranks(role, principal.role) ? `a certificate without your role ${role}` : null;
 }

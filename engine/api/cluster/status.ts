@@ -10,6 +10,7 @@ import type { ReplicaStatus } from "../../replica/replica.ts";
 import { isLevelHeld } from "../../state/cluster/level-hold.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
 import { isAdmin } from "../access/node-account.ts";
+import { validityOf } from "../access/validity.ts";
 import { objectStoreMessage, objectStoreWarnings } from "../blobs/object-store-status.ts";
 import { shortageWarnings } from "../blobs/shortage-warnings.ts";
 import { clusterEvents } from "../diagnosis/cluster-events.ts";
@@ -204,7 +205,8 @@ function clockWarnings(
 }
 
 /** The nodes that hold back the feature level. Such a node may be permanently down. */
-function heldBackBy({ replica: { view }, platform }: ApiContext): string {
+function heldBackBy(context: ApiContext): string {
+  const { view } = context.replica;
   const { featureLevel, commonNodes } = view;
   if (featureLevel >= FEATURE_LEVEL) return "";
   // Level 0 is a bootstrap node that has not registered its feature level yet.
@@ -212,7 +214,7 @@ function heldBackBy({ replica: { view }, platform }: ApiContext): string {
     (node) => node.featureLevel > 0 && node.featureLevel < FEATURE_LEVEL,
   );
   if (older.length === 0) {
-    return isLevelHeld(view, platform.clock.now())
+    return isLevelHeld(view, validityOf(context))
       ? `feature level ${featureLevel}; an unfinished upgrade holds it back (nl help upgrades)`
       : "";
   }

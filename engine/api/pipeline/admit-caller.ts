@@ -61,13 +61,17 @@ export function authorize<C extends Caller>(
 
 /** Rechecks an open stream, which may last for days and continues while the node stops. */
 export function reauthorize<C extends Caller>(
-  { replica, platform }: ApiContext,
+  { replica, platform, certificates }: ApiContext,
   caller: C,
   path: string,
 ): Result<C, NlError> {
   const { view } = replica;
   const now = platform.clock.now();
-  const authorized = authorizeCaller(caller, view, now);
+  const authorized = authorizeCaller(
+    { ...caller, trustedSince: certificates.trustedSince },
+    view,
+    now,
+  );
   if (!authorized.ok) return authorized;
   const current = withSharing(authorized.value, replica);
   const rejection =

@@ -24,6 +24,8 @@ export type Caller = {
   readonly person?: string;
   /** Set for an authorized member of any team: the schedule that now shares an object with them. */
   readonly sharedBy?: ((object: Owned) => Schedule | undefined) | undefined;
+  /** Set for an admitted user: credentials from before this time say nothing about her role. */
+  readonly trustedSince?: number;
   /** The deadline on this node's monotonic clock. */
   readonly deadlineMillis: number;
   /** Aborted when the caller disconnects. Only long-lived calls have one. */

@@ -5,16 +5,18 @@ import type { NlError } from "../../model/error-code.ts";
 import type { Index } from "../../model/ids.ts";
 import type { Applied } from "../../replica/replica.ts";
 import { notYourUpload } from "../../state/access/rejection.ts";
-import type { CommandBody } from "../../state/command.ts";
+import type { CommandBody, Rejection, SubmittedJob } from "../../state/command.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
-import { restrictJobs } from "../access/node-account.ts";
+import { lesserWorkCheck, rejectLesserWork, restrictJobs } from "../access/node-account.ts";
 import { withOwnIds } from "../legacy/own-ids.ts";
 import { hasLimits, isAddition, rejectOverLimit } from "../quotas/record-limits.ts";
 import { foreignUploads, newBlobsOf, uploadsNamedBy } from "../uploads/upload-access.ts";
 import { authorOf, type Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 import { proposeError, type Unproposed } from "./errors.ts";
+
+type Batch = Extract<CommandBody, { kind: "submit-jobs" }>;
 
 /** Commands that only add data. All others finish work or keep the cluster running. */
 const ADDING: ReadonlySet<CommandBody["kind"]> = new Set([
@@ -35,7 +37,24 @@ export function propose(
   caller: Caller,
   wanted: CommandBody,
 ): Promise<Result<Applied, Unproposed>> {
-  const body = restrictJobs(wanted, caller, context.replica.view);
+  const { view } = context.replica;
+  const body = restrictJobs(wanted, caller, view);
+  const isNew = ({ jobId }: SubmittedJob): boolean => !view.jobs.has(jobId);
+  if (body.kind === "submit-flow") {
+    const error = rejectLesserWork(caller, view, body.flow.jobs.filter(isNew));
+    if (error !== null) return Promise.resolve(rejected(error));
+  }
+  const check = body.kind === "submit-jobs" ? lesserWorkCheck(caller, view) : null;
+  if (body.kind !== "submit-jobs" || check === null) return withinSpace(context, caller, body);
+  const rejections = body.jobs.map((job) => (isNew(job) ? check(job.spec) : undefined));
+  return withoutRejected(body, rejections, (rest) => withinSpace(context, caller, rest));
+}
+
+function withinSpace(
+  context: ApiContext,
+  caller: Caller,
+  body: CommandBody,
+): Promise<Result<Applied, Unproposed>> {
   // The log needs no inodes, so jobs can wait in it until some are free.
   const needsSpace = ADDING.has(body.kind) && context.lowDiskCause?.() !== "inodes";
   const shortage = needsSpace ? context.diskShortage() : null;
@@ -72,17 +91,27 @@ async function withoutUploads(
   const [first] = foreign;
   if (first === undefined) return withinLimits(context, caller, body);
   if (body.kind !== "submit-jobs") return rejected(notYourUpload(first));
-  const hashes = body.jobs.map((job) =>
-    newBlobsOf(context.replica.view, job).find((hash) => foreign.has(hash)),
-  );
-  const jobs = body.jobs.filter((_, i) => hashes[i] === undefined);
-  if (jobs.length === 0) return rejected(notYourUpload(first));
-  const applied = await toLog(context, caller, { ...body, jobs });
+  const rejections = body.jobs.map((job): Rejection | undefined => {
+    const hash = newBlobsOf(context.replica.view, job).find((one) => foreign.has(one));
+    return hash === undefined ? undefined : { kind: "not-your-upload", hash };
+  });
+  return withoutRejected(body, rejections, (rest) => toLog(context, caller, rest));
+}
+
+/** Proposes the jobs that have no rejection. The result has an outcome for each job of the batch. */
+async function withoutRejected(
+  body: Batch,
+  rejections: readonly (Rejection | undefined)[],
+  proposeRest: (rest: Batch) => Promise<Result<Applied, Unproposed>>,
+): Promise<Result<Applied, Unproposed>> {
+  const jobs = body.jobs.filter((_, i) => rejections[i] === undefined);
+  const [first] = rejections;
+  if (jobs.length === 0 && first !== undefined) return rejected(rejectionError(first));
+  const applied = await proposeRest({ ...body, jobs });
   if (!applied.ok) return applied;
   const outcomes = [...applied.value.outcomes];
-  for (const [i, hash] of hashes.entries()) {
-    if (hash === undefined) continue;
-    outcomes.splice(i, 0, { kind: "refused", rejection: { kind: "not-your-upload", hash } });
+  for (const [i, rejection] of rejections.entries()) {
+    if (rejection !== undefined) outcomes.splice(i, 0, { kind: "refused", rejection });
   }
   return ok({ ...applied.value, outcomes });
 }

@@ -45,7 +45,7 @@ import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedule
 import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { inNameOf, isOwner, ownerName } from "../access/as-owner.ts";
 import { needsLevel, rejectProject } from "../access/errors.ts";
-import { markFor, mayStartAll, rejectStart } from "../access/node-account.ts";
+import { markFor, mayStartAll, rejectLesserWork, rejectStart } from "../access/node-account.ts";
 import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
 import { badSpec } from "../http/input.ts";
@@ -96,7 +96,7 @@ export const putSchedule: Handler<"putSchedule"> = async (context, caller, reque
     rejectSize(body) ??
     rejectKeep(view, body) ??
     rejectOverLimit(view, owner, body) ??
-    rejectTheirSecrets(view, owner, body) ??
+    rejectAccess(view, owner, body) ??
     undeliverable ??
     rejectTriggers(view, owner, { body, earlier });
   if (rejection !== null) return err(rejection);
@@ -339,14 +339,14 @@ function rejectSize({ name, order, source = "", parameters = "" }: PutSchedule):
   return nlError("too_large", message, "move large scripts to an upload");
 }
 
-/** Returns the rejection that apply would produce. */
-function rejectTheirSecrets(view: ClusterView, owner: Caller, body: PutSchedule): NlError | null {
+/** An unchanged schedule keeps the rights that it was stored with, so only a change is checked. */
+function rejectAccess(view: ClusterView, owner: Caller, body: PutSchedule): NlError | null {
   const { jobs, webhook } = body.order;
   const secrets = [...jobs.flatMap((job) => job.secrets), ...(webhook ? [webhook.secret] : [])];
   const author = { state: view, principal: authorOf(owner.principal) };
   if (compareSchedule(view, body, author.principal).change === "same") return null;
   const rejection = rejectSecrets(author, { secrets }, body.mayUseAll);
-  return rejection === null ? null : rejectionError(rejection);
+  return rejection === null ? rejectLesserWork(owner, view, jobs) : rejectionError(rejection);
 }
 
 /**

@@ -8,6 +8,7 @@ import { DEFAULT_RECEIVERS } from "../../state/notifications/default-receivers.t
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { SECRET, type Secret } from "../../state/secrets/secret.ts";
 import { isOwner, ownerName } from "../access/as-owner.ts";
+import { validityOf } from "../access/validity.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
@@ -56,14 +57,14 @@ function* secretUses(view: ClusterView): Generator<SecretUse> {
  * secret has at apply, so it is returned only if no ordinary user can change them until then.
  */
 export function defaultAdminUsers(
-  { replica }: ApiContext,
+  context: ApiContext,
   caller: Caller,
   name: string,
 ): Result<readonly string[], NlError> {
-  const known = replica.view.records(SECRET).get(name);
+  const known = context.replica.view.records(SECRET).get(name);
   const self = ownerName({ principal: authorOf(caller.principal) });
   if (known === undefined) return ok([self]);
-  const isTrusted = known.isSetByAdmin ?? (isOwner(caller, known) || hasAdminOwner(replica, known));
+  const isTrusted = known.isSetByAdmin ?? (isOwner(caller, known) || hasAdminOwner(context, known));
   if (isTrusted) return ok([]);
   if (known.users.every((user) => user === self)) return ok(known.users);
   const command = `nl secret set ${name} --users`;
@@ -75,6 +76,6 @@ export function defaultAdminUsers(
 }
 
 /** For a secret that does not record the role that it was set with. */
-function hasAdminOwner(replica: ApiContext["replica"], secret: Secret): boolean {
-  return roleOfUser(replica.view, ownerName(secret), { now: replica.time() }) === "admin";
+function hasAdminOwner(context: ApiContext, secret: Secret): boolean {
+  return roleOfUser(context.replica.view, ownerName(secret), validityOf(context)) === "admin";
 }

@@ -1,4 +1,5 @@
 import { X509Certificate } from "node:crypto";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
@@ -23,6 +24,7 @@ import { reauthorize } from "../pipeline/admit-caller.ts";
 import { authorizeCaller } from "../pipeline/authorize-caller.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
+import { propose } from "../pipeline/propose.ts";
 import { FakeNode } from "./fake-node.ts";
 import { value } from "./live-cluster.ts";
 
@@ -42,7 +44,8 @@ export class AccessCluster {
   droppedKind: CommandBody["kind"] | null = null;
   /** Without it, the server can sign nothing. */
   hasCaKey = true;
-  #cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
+  #cluster: TestCluster;
+  #trustedSince = START;
   #serial = 0;
   readonly #node = new FakeNode({ caPem: AUTHORITY.certificatePem });
   readonly #clock = { now: () => this.now, monotonicMillis: () => 0 };
@@ -50,6 +53,10 @@ export class AccessCluster {
     clock: this.#clock,
     authorities: async () => ok(this.hasCaKey ? AUTHORITIES : []),
   });
+
+  constructor(featureLevel = FEATURE_LEVEL) {
+    this.#cluster = new TestCluster({ nodes: 1, featureLevel });
+  }
 
   /** For the commands of the leader and the nodes. A restore replaces it. */
   get machine(): TestCluster {
@@ -59,6 +66,12 @@ export class AccessCluster {
 
   advance(millis: number): void {
     this.now = (this.now + millis) as UnixMillis;
+  }
+
+  /** The state learns nothing of this, as with real CA files. The same key still signs. */
+  finishRotation(): void {
+    this.advance(1_000);
+    this.#trustedSince = this.now;
   }
 
   personal(name: string, role: Role, lifetimeMillis: number): Holder {
@@ -101,6 +114,12 @@ export class AccessCluster {
     const answer = await METHODS.get(rpc.path)?.run(context, admitted.value, request);
     if (answer === undefined) throw new Error(`${rpc.path} is not declared`);
     return answer.ok ? ok(rpc.responseDeserialize(asBuffer(answer.value))) : answer;
+  }
+
+  /** For a command that no unary call proposes, such as a batch of jobs. */
+  propose(caller: Caller, body: CommandBody) {
+    const context = this.#context();
+    return propose(context, value(reauthorize(context, caller, JobsService.submitJob.path)), body);
   }
 
   /** Calls as an administrator. Removing what does not exist is no failure. */
@@ -157,8 +176,10 @@ export class AccessCluster {
         ),
     };
     const platform = { ...context.platform, clock: this.#clock, timers: bunTimers() };
+    const certificates = { caPem: AUTHORITY.certificatePem, trustedSince: this.#trustedSince };
     return {
       ...context,
+      certificates: certificates as ApiContext["certificates"],
       platform,
       access: this.#access,
       replica: replica as ApiContext["replica"],

@@ -51,6 +51,7 @@ export class HeldCertificates implements TlsIdentity {
   readonly #listeners: (() => void)[] = [];
   #identity: TlsIdentity;
   #presentedChain: string | null = null;
+  #trustedSince: UnixMillis | null = null;
   /** The key of a pending certificate request. */
   #requestedKeyPem = "";
   #authorities: readonly Authority[] | null = null;
@@ -78,8 +79,10 @@ export class HeldCertificates implements TlsIdentity {
 
   /** Credentials issued before this time are invalid, because their CA is no longer trusted. */
   get trustedSince(): UnixMillis {
-    const made = certificatesIn(this.caPem).map((certificatePem) => madeAt({ certificatePem }));
-    return Math.min(...made) as UnixMillis;
+    this.#trustedSince ??= Math.min(
+      ...certificatesIn(this.caPem).map((certificatePem) => madeAt({ certificatePem })),
+    ) as UnixMillis;
+    return this.#trustedSince;
   }
 
   /** The expiry times of the node's certificate and of its CA. */
@@ -196,6 +199,7 @@ export class HeldCertificates implements TlsIdentity {
   #show(identity: TlsIdentity): void {
     this.#identity = identity;
     this.#presentedChain = null;
+    this.#trustedSince = null;
     for (const listener of this.#listeners) listener();
   }
 }

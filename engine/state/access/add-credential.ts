@@ -8,6 +8,7 @@ import { forgetOldest } from "../legacy/forget-oldest-credential.ts";
 import type { LogCommand } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { CREDENTIAL, type TeamMember } from "./credential.ts";
+import { restoreAdminRights } from "./end-admin-rights.ts";
 import { forgetExpired } from "./forget-expired.ts";
 import { isActiveMember } from "./membership.ts";
 import { teamOf } from "./team.ts";
@@ -58,5 +59,6 @@ function applyAddCredential(applying: Applying, command: AddCredential): Outcome
   }
   const made = { id, user, role, note, createdAt, expiresAt, revoked: false, principal };
   applying.put(CREDENTIAL, { ...made, ...(member && { member }) });
+  restoreAdminRights(applying, made);
   return applying.done();
 }

@@ -63,6 +63,13 @@ export const ACCESS_REJECTIONS = {
       `your uploads would have more than ${limit} archives in total`,
       "delete finished jobs with nl rm, or upload a .tar file",
     ),
+  /** Decided by the API, which knows the caller's credential. */
+  "lesser-credential": ({ nodeId }: { readonly nodeId: string }) =>
+    nlError(
+      "forbidden",
+      `only your personal worker ${nodeId} could run this job, and it requires the admin role while you have that role`,
+      "use your certificate or token with the admin role, or have it revoked; nl certs ls and nl token ls list them",
+    ),
   /** Decided by the API: the replicated state does not record who sent an archive. */
   "not-your-upload": ({ hash }: { readonly hash: string }) => notYourUpload(hash),
 };

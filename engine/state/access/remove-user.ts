@@ -11,7 +11,11 @@ import { requireAdmin } from "./require-admin.ts";
 import { TEAM, teamsWith } from "./team.ts";
 import { USER } from "./user.ts";
 
-type RemoveUser = { readonly kind: "remove-user"; readonly name: string };
+type RemoveUser = {
+  readonly kind: "remove-user";
+  readonly name: string;
+  readonly trustedSince?: number | undefined;
+};
 
 export const REMOVE_USER: LogCommand<RemoveUser, "removeUser"> = {
   kind: "remove-user",
@@ -21,7 +25,7 @@ export const REMOVE_USER: LogCommand<RemoveUser, "removeUser"> = {
 };
 
 /** Removes the user record, so the role in the user's certificates applies again. */
-function applyRemoveUser(applying: Applying, { name }: RemoveUser): Outcome {
+function applyRemoveUser(applying: Applying, { name, trustedSince = 0 }: RemoveUser): Outcome {
   const before = applying.state.records(USER).get(name);
   if (before === undefined) {
     const hadWorkers = removeWorkers(applying, name);
@@ -36,7 +40,7 @@ function applyRemoveUser(applying: Applying, { name }: RemoveUser): Outcome {
   leaveTeams(applying, name);
   removeWorkers(applying, name);
   if (applying.state.featureLevel >= ACCESS_LEVEL && before.role !== "") {
-    dropAdminRights(applying, name);
+    dropAdminRights(applying, name, trustedSince);
   }
   return applying.done();
 }
@@ -58,9 +62,9 @@ function leaveTeams(applying: Applying, name: string): boolean {
 }
 
 /** The record may have been what made them an administrator, or what demoted them. */
-function dropAdminRights(applying: Applying, name: string): void {
-  const { state, at } = applying;
-  if (credentialRights(state, name, at).mayBeAdmin) return;
+function dropAdminRights(applying: Applying, name: string, trustedSince: number): void {
+  const { state, at: now } = applying;
+  if (credentialRights(state, name, { now, trustedSince }).mayBeAdmin) return;
   for (const schedule of [...state.records(SCHEDULE).values()]) {
     if (!schedule.mayUseAll || !mayAccess({ principal: `user/${name}` }, schedule)) continue;
     applying.put(SCHEDULE, { ...schedule, mayUseAll: false });

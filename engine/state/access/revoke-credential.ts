@@ -4,6 +4,7 @@ import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { credentialsMax } from "./add-credential.ts";
 import { CREDENTIAL } from "./credential.ts";
+import { endAdminRights } from "./end-admin-rights.ts";
 import { forgetExpired } from "./forget-expired.ts";
 
 type RevokeCredential = {
@@ -11,6 +12,7 @@ type RevokeCredential = {
   readonly credentialId: string;
   /** Used only if the credential has no record. */
   readonly expiresAt: UnixMillis;
+  readonly trustedSince?: number | undefined;
 };
 
 export const REVOKE_CREDENTIAL: LogCommand<RevokeCredential, "revokeCredential"> = {
@@ -28,7 +30,7 @@ const REVOKED_EXTRA = 1_000;
 /** Keeps the revocation until the credential expires, even if the credential was never recorded. */
 function applyRevokeCredential(applying: Applying, command: RevokeCredential): Outcome {
   const { state, at: createdAt, by: principal } = applying;
-  const { credentialId: id, expiresAt } = command;
+  const { credentialId: id, expiresAt, trustedSince = 0 } = command;
   const known = state.records(CREDENTIAL).get(id);
   if (known?.revoked === true) return applying.done(true);
   forgetExpired(applying);
@@ -38,5 +40,6 @@ function applyRevokeCredential(applying: Applying, command: RevokeCredential): O
   }
   const unlisted = { id, user: "", role: "", note: "", createdAt, expiresAt } as const;
   applying.put(CREDENTIAL, { ...(known ?? unlisted), revoked: true, principal });
+  if (known !== undefined) endAdminRights(applying, known, trustedSince);
   return applying.done();
 }

@@ -1,12 +1,12 @@
 import { ROLES, type Role } from "../../model/node/user-role.ts";
+import { isValid, type Validity } from "../../model/users/credential-validity.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { CREDENTIAL, type CredentialRecord } from "./credential.ts";
 import { USER } from "./user.ts";
 
 type Users = Pick<ClusterView, "records">;
 
-type Among = {
-  readonly now: number;
+type Among = Validity & {
   /** Credentials that do not count. */
   readonly except?: (record: CredentialRecord) => boolean;
 };
@@ -19,13 +19,9 @@ export const roleOfUser = (view: Users, name: string, among: Among): Role | unde
   view.records(USER).get(name)?.role || roleOfCredentials(view, name, among);
 
 /** What `roleOfUser` returns once the user's record is removed. */
-export function roleOfCredentials(
-  view: Users,
-  name: string,
-  { now, except }: Among,
-): Role | undefined {
+export function roleOfCredentials(view: Users, name: string, among: Among): Role | undefined {
   const held = [...view.records(CREDENTIAL).values()].filter(
-    (one) => one.user === name && !one.revoked && one.expiresAt > now && !except?.(one),
+    (one) => one.user === name && isValid(one, among) && !among.except?.(one),
   );
   return ROLES.find((role) => held.some((one) => (one.role || "viewer") === role));
 }

@@ -1,5 +1,6 @@
 import { SHARING_LEVEL } from "../../model/feature-level.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
+import { isValid } from "../../model/users/credential-validity.ts";
 import { teamUser } from "../../model/users/team-name.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome, Rejection } from "../command.ts";
@@ -14,6 +15,7 @@ type SetTeam = {
   readonly members: readonly string[];
   /** The present members stay, also those that were added while this entry was in flight. */
   readonly adds?: boolean | undefined;
+  readonly trustedSince?: number | undefined;
 };
 
 export const SET_TEAM: LogCommand<SetTeam, "setTeam"> = {
@@ -28,7 +30,7 @@ function applySetTeam(applying: Applying, command: SetTeam): Outcome {
   const { name, adds } = command;
   const { state, at: updatedAt, principal } = applying;
   const existed = state.records(TEAM).has(name);
-  const rejection = existed ? null : rejectNewTeam(applying, name);
+  const rejection = existed ? null : rejectNewTeam(applying, command);
   if (rejection !== null) return applying.reject(rejection);
   const kept =
     adds && state.featureLevel >= SHARING_LEVEL && state.records(TEAM).get(name)?.members;
@@ -38,11 +40,14 @@ function applySetTeam(applying: Applying, command: SetTeam): Outcome {
   return applying.done(existed);
 }
 
-function rejectNewTeam({ state, at }: Applying, name: string): Rejection | null {
+function rejectNewTeam(
+  { state, at }: Applying,
+  { name, trustedSince = 0 }: SetTeam,
+): Rejection | null {
   if (isFull("teams", state.records(TEAM).size))
     return { kind: "too-many-teams", limit: LIMITS.teams };
   const held = [...state.records(CREDENTIAL).values()].find(
-    ({ user, revoked, expiresAt }) => user === teamUser(name) && !revoked && expiresAt > at,
+    (one) => one.user === teamUser(name) && isValid(one, { now: at, trustedSince }),
   );
   return held === undefined ? null : { kind: "team-name-taken", name, id: held.id };
 }

@@ -1,3 +1,4 @@
+import { adoptFormerAdmins } from "../access/end-admin-rights.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { adoptAlerts } from "../legacy/alerts/adopt-alerts.ts";
@@ -7,7 +8,11 @@ import type { LogCommand } from "../log-command.ts";
 import { reviewExemption } from "../nodes/lease-exemption.ts";
 import { countsResources } from "../resources/reserve-units.ts";
 
-type RaiseFeatureLevel = { readonly kind: "raise-feature-level"; readonly featureLevel: number };
+type RaiseFeatureLevel = {
+  readonly kind: "raise-feature-level";
+  readonly featureLevel: number;
+  readonly trustedSince?: number | undefined;
+};
 
 export const RAISE_FEATURE_LEVEL: LogCommand<RaiseFeatureLevel, "raiseFeatureLevel"> = {
   kind: "raise-feature-level",
@@ -32,6 +37,7 @@ function applyRaiseFeatureLevel(applying: Applying, command: RaiseFeatureLevel):
   applying.raiseFeatureLevel(featureLevel);
   beginImport(applying, formerLevel);
   adoptAlerts(applying, formerLevel);
+  adoptFormerAdmins(applying, formerLevel, command.trustedSince);
   if (!wasCounting && countsResources(state)) reserveUncountedGpus(applying);
   reviewExemption(applying);
   return applying.done();

@@ -1,4 +1,5 @@
 import { CREDENTIAL } from "../access/credential.ts";
+import { FORMER_ADMIN } from "../access/former-admin.ts";
 import { TEAM } from "../access/team.ts";
 import { USER } from "../access/user.ts";
 import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
@@ -91,7 +92,8 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   EARLIER_SUCCESS,
   SCHEDULE_CHANGE,
   UPLOAD_LIST,
+  FORMER_ADMIN,
 ];
 
-/** The kinds that decide whether a credential is accepted. */
-export const ACCESS_KINDS: readonly RecordKind[] = [USER, CREDENTIAL, TEAM];
+/** The kinds that decide whether a credential is accepted, and which rights its user has. */
+export const ACCESS_KINDS: readonly RecordKind[] = [USER, CREDENTIAL, TEAM, FORMER_ADMIN];

@@ -548,6 +548,8 @@ export interface UndrainNode {
 
 export interface RaiseFeatureLevel {
   featureLevel: number;
+  /** Unix milliseconds: credentials from before this time came from a CA that is no longer trusted. */
+  trustedSince?: number | undefined;
 }
 
 export interface CreateJoinToken {
@@ -649,6 +651,8 @@ export interface SetUser {
 
 export interface RemoveUser {
   name: string;
+  /** As in RaiseFeatureLevel. */
+  trustedSince?: number | undefined;
 }
 
 export interface AddCredential {
@@ -672,7 +676,11 @@ export interface SetTeam {
   name: string;
   members: string[];
   /** The present members stay. Since feature level 10. */
-  adds?: boolean | undefined;
+  adds?:
+    | boolean
+    | undefined;
+  /** As in RaiseFeatureLevel. */
+  trustedSince?: number | undefined;
 }
 
 export interface RemoveTeam {
@@ -683,6 +691,8 @@ export interface RevokeCredential {
   credentialId: string;
   /** For a credential that was never recorded: the latest time at which it could expire. */
   expiresAt: number;
+  /** As in RaiseFeatureLevel. */
+  trustedSince?: number | undefined;
 }
 
 export interface PutTemplate {
@@ -6315,13 +6325,16 @@ export const UndrainNode: MessageFns<UndrainNode> = {
 };
 
 function createBaseRaiseFeatureLevel(): RaiseFeatureLevel {
-  return { featureLevel: 0 };
+  return { featureLevel: 0, trustedSince: undefined };
 }
 
 export const RaiseFeatureLevel: MessageFns<RaiseFeatureLevel> = {
   encode(message: RaiseFeatureLevel, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.featureLevel !== 0) {
       writer.uint32(8).uint32(message.featureLevel);
+    }
+    if (message.trustedSince !== undefined) {
+      writer.uint32(16).uint64(message.trustedSince);
     }
     return writer;
   },
@@ -6347,6 +6360,14 @@ export const RaiseFeatureLevel: MessageFns<RaiseFeatureLevel> = {
             message.featureLevel = reader.uint32();
             continue;
           }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.trustedSince = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6365,6 +6386,7 @@ export const RaiseFeatureLevel: MessageFns<RaiseFeatureLevel> = {
   fromPartial(object: DeepPartial<RaiseFeatureLevel>): RaiseFeatureLevel {
     const message = createBaseRaiseFeatureLevel();
     message.featureLevel = object.featureLevel ?? 0;
+    message.trustedSince = object.trustedSince ?? undefined;
     return message;
   },
 };
@@ -7370,13 +7392,16 @@ export const SetUser: MessageFns<SetUser> = {
 };
 
 function createBaseRemoveUser(): RemoveUser {
-  return { name: "" };
+  return { name: "", trustedSince: undefined };
 }
 
 export const RemoveUser: MessageFns<RemoveUser> = {
   encode(message: RemoveUser, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.name !== "") {
       writer.uint32(10).string(message.name);
+    }
+    if (message.trustedSince !== undefined) {
+      writer.uint32(16).uint64(message.trustedSince);
     }
     return writer;
   },
@@ -7402,6 +7427,14 @@ export const RemoveUser: MessageFns<RemoveUser> = {
             message.name = reader.string();
             continue;
           }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.trustedSince = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7420,6 +7453,7 @@ export const RemoveUser: MessageFns<RemoveUser> = {
   fromPartial(object: DeepPartial<RemoveUser>): RemoveUser {
     const message = createBaseRemoveUser();
     message.name = object.name ?? "";
+    message.trustedSince = object.trustedSince ?? undefined;
     return message;
   },
 };
@@ -7609,7 +7643,7 @@ export const TeamMember: MessageFns<TeamMember> = {
 };
 
 function createBaseSetTeam(): SetTeam {
-  return { name: "", members: [], adds: undefined };
+  return { name: "", members: [], adds: undefined, trustedSince: undefined };
 }
 
 export const SetTeam: MessageFns<SetTeam> = {
@@ -7622,6 +7656,9 @@ export const SetTeam: MessageFns<SetTeam> = {
     }
     if (message.adds !== undefined) {
       writer.uint32(24).bool(message.adds);
+    }
+    if (message.trustedSince !== undefined) {
+      writer.uint32(32).uint64(message.trustedSince);
     }
     return writer;
   },
@@ -7663,6 +7700,14 @@ export const SetTeam: MessageFns<SetTeam> = {
             message.adds = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.trustedSince = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7683,6 +7728,7 @@ export const SetTeam: MessageFns<SetTeam> = {
     message.name = object.name ?? "";
     message.members = object.members?.map((e) => e) || [];
     message.adds = object.adds ?? undefined;
+    message.trustedSince = object.trustedSince ?? undefined;
     return message;
   },
 };
@@ -7743,7 +7789,7 @@ export const RemoveTeam: MessageFns<RemoveTeam> = {
 };
 
 function createBaseRevokeCredential(): RevokeCredential {
-  return { credentialId: "", expiresAt: 0 };
+  return { credentialId: "", expiresAt: 0, trustedSince: undefined };
 }
 
 export const RevokeCredential: MessageFns<RevokeCredential> = {
@@ -7753,6 +7799,9 @@ export const RevokeCredential: MessageFns<RevokeCredential> = {
     }
     if (message.expiresAt !== 0) {
       writer.uint32(16).uint64(message.expiresAt);
+    }
+    if (message.trustedSince !== undefined) {
+      writer.uint32(24).uint64(message.trustedSince);
     }
     return writer;
   },
@@ -7786,6 +7835,14 @@ export const RevokeCredential: MessageFns<RevokeCredential> = {
             message.expiresAt = longToNumber(reader.uint64());
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.trustedSince = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7805,6 +7862,7 @@ export const RevokeCredential: MessageFns<RevokeCredential> = {
     const message = createBaseRevokeCredential();
     message.credentialId = object.credentialId ?? "";
     message.expiresAt = object.expiresAt ?? 0;
+    message.trustedSince = object.trustedSince ?? undefined;
     return message;
   },
 };

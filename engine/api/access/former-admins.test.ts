@@ -1,0 +1,243 @@
+import { describe, expect, test } from "bun:test";
+import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
+import { PutScheduleRequest, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { FORMER_ADMIN_LEVEL } from "../../model/feature-level.ts";
+import { specToMessage } from "../../model/wire/spec-message.ts";
+import type { Role } from "../../security/identity.ts";
+import { credentialOf } from "../../security/presented-credential.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { job, nodeInfo, specWith } from "../../state/testing/test-cluster.ts";
+import { AccessCluster, type Holder, REQUEST_PEM } from "../testing/access-cluster.ts";
+import { value } from "../testing/live-cluster.ts";
+
+/**
+ * Ann has founded the cluster. Bea, an administrator without a record, has two schedules: `own` needs
+ * no special right, and `borrowing` reads Ann's secret. The tests observe only which of them run.
+ */
+
+const HOUR = 3_600_000;
+const DAY = 24 * HOUR;
+const YEARS = 4_000 * DAY;
+const [BOTH, OWN] = [["own", "borrowing"], ["own"]];
+
+class Office {
+  readonly cluster: AccessCluster;
+  #number = 0;
+
+  constructor(level?: number) {
+    this.cluster = new AccessCluster(level);
+    const secret = { name: "db", sealed: "x", sealedBy: "ca", users: [], mayChangeAny: true };
+    this.cluster.machine.change({ kind: "set-secret", ...secret }, { principal: "user/cy" });
+  }
+
+  get ann(): Holder {
+    return this.cluster.personal("ann", "admin", YEARS);
+  }
+
+  async certificate(user: string, role: Role = "admin"): Promise<Holder> {
+    this.cluster.advance(1_000);
+    const request = { user, role, requestPem: REQUEST_PEM };
+    const issued = await this.cluster.call(this.ann, AccessService.issueCertificate, request);
+    return this.cluster.present(user, value(issued));
+  }
+
+  async token(issuer: Holder, lifetimeMillis: number): Promise<Holder> {
+    const request = { user: "bea", role: "admin", lifetimeMillis };
+    const issued = await this.cluster.call(issuer, AccessService.createToken, request);
+    return this.cluster.present("bea", value(issued));
+  }
+
+  async revoke({ credential }: Holder): Promise<void> {
+    const id = credentialOf(credential);
+    value(await this.cluster.call(this.ann, AccessService.revokeCredential, { id }));
+  }
+
+  async store(owner: Holder): Promise<void> {
+    for (const [name, secrets] of Object.entries({ own: [], borrowing: [{ name: "db", variable: "" }] })) {
+      const jobs = [{ name, spec: specToMessage(specWith({ secrets })) }];
+      const schedule = { name, everyMillis: 300 * DAY, overlap: "allow", jobs };
+      const request = PutScheduleRequest.fromPartial({ schedule });
+      value(await this.cluster.call(owner, SchedulesService.putSchedule, request));
+    }
+  }
+
+  /** Starts each schedule that is not paused, and returns those that got a job. */
+  async running(): Promise<readonly string[]> {
+    const started: string[] = [];
+    for (const name of BOTH) {
+      const { state } = this.cluster.machine;
+      if (state.records(SCHEDULE).get(name)?.paused) continue;
+      const jobId = job(++this.#number * 10);
+      await this.cluster.call(this.ann, SchedulesService.runSchedule, { name, jobId });
+      if (state.jobs.has(jobId)) started.push(name);
+    }
+    return started;
+  }
+
+  /** Lets the time pass, and makes the cluster delete the records that have expired. */
+  async wait(millis: number): Promise<void> {
+    this.cluster.advance(millis);
+    await this.certificate("dan", "viewer");
+    this.cluster.changeLeader();
+  }
+
+  raise(): void {
+    const { machine } = this.cluster;
+    const featureLevel = FORMER_ADMIN_LEVEL;
+    machine.run({ kind: "register-node", node: { ...nodeInfo(1), featureLevel } });
+    machine.run({ kind: "raise-feature-level", featureLevel });
+  }
+}
+
+async function withBea(level?: number) {
+  const office = new Office(level);
+  const founder = await office.certificate("ann");
+  const bea = await office.certificate("bea");
+  await office.store(bea);
+  return { office, founder, bea };
+}
+
+describe("an owner without a record", () => {
+  test("loses an administrator's rights with her last such credential, for good", async () => {
+    const { office, bea } = await withBea();
+    const second = await office.certificate("bea");
+    await office.certificate("bea", "submitter");
+
+    await office.revoke(bea);
+    expect(await office.running()).toEqual(BOTH);
+    await office.revoke(second);
+    expect(await office.running()).toEqual(OWN);
+    await office.wait(YEARS);
+    expect(await office.running()).toEqual(OWN);
+  });
+
+  test("keeps them only until a token that was not revoked expires", async () => {
+    const { office, bea } = await withBea();
+    const token = await office.token(bea, 2 * DAY);
+
+    await office.revoke(bea);
+    await office.token(token, DAY);
+    expect(await office.running()).toEqual(BOTH);
+    await office.wait(2 * DAY);
+    expect(await office.running()).toEqual(OWN);
+  });
+
+  test("loses them with a short token from another administrator", async () => {
+    const office = new Office();
+    const token = await office.token(await office.certificate("ann"), HOUR);
+    await office.store(token);
+
+    await office.revoke(token);
+
+    expect(await office.running()).toEqual(OWN);
+  });
+
+  test("regains them with a certificate or a role, but not with an invitation", async () => {
+    const { office, founder, bea } = await withBea();
+    await office.revoke(bea);
+    const invitation = { name: "bea", role: "admin" };
+
+    value(await office.cluster.call(founder, AccessService.inviteUser, invitation));
+    expect(await office.running()).toEqual(OWN);
+    const next = await office.certificate("bea");
+    expect(await office.running()).toEqual(BOTH);
+    await office.revoke(next);
+    await office.cluster.administer(AccessService.setUser, invitation);
+    expect(await office.running()).toEqual(BOTH);
+  });
+
+  test("keeps them through the revocation of a token, expiry and a rotation", async () => {
+    const { office, bea } = await withBea();
+
+    await office.revoke(await office.token(bea, 30 * DAY));
+    office.cluster.finishRotation();
+    expect(await office.running()).toEqual(BOTH);
+    await office.wait(YEARS);
+    expect(await office.running()).toEqual(BOTH);
+  });
+
+  test("keeps them if they come from single sign-on, and her login is revoked", async () => {
+    const office = new Office();
+    await office.certificate("ann");
+    const login = await office.token(office.cluster.personal("bea", "admin", 12 * HOUR), HOUR);
+    await office.store(login);
+
+    await office.revoke(login);
+
+    expect(await office.running()).toEqual(BOTH);
+  });
+
+  test("keeps them if hers was the cluster's first certificate", async () => {
+    const office = new Office();
+    const founder = await office.certificate("bea");
+    await office.certificate("ann");
+    await office.store(founder);
+
+    await office.revoke(founder);
+
+    expect(await office.running()).toEqual(BOTH);
+  });
+
+  test.each([
+    ["bea", BOTH],
+    ["ann", OWN],
+  ])("if %s owns the servers, runs %p after a revocation", async (owner, expected) => {
+    const { office, bea } = await withBea();
+    const labels = { "nl.owner": `user/${owner}` };
+    const node = { ...nodeInfo(1), featureLevel: FORMER_ADMIN_LEVEL, labels };
+    office.cluster.machine.run({ kind: "register-node", node });
+
+    await office.revoke(bea);
+
+    expect(await office.running()).toEqual(expected);
+  });
+
+  test.each([
+    [true, OWN],
+    [false, BOTH],
+  ])("after an earlier revocation (%p), runs %p once the level has risen", async (is, expected) => {
+    const { office, bea } = await withBea(FORMER_ADMIN_LEVEL - 1);
+    await office.revoke(is ? bea : await office.token(bea, 30 * DAY));
+    expect(await office.running()).toEqual(BOTH);
+
+    office.raise();
+
+    expect(await office.running()).toEqual(expected);
+  });
+});
+
+describe("after a finished rotation, a certificate of the old CA", () => {
+  test.each([
+    [null, []],
+    ["submitter", OWN],
+    ["admin", BOTH],
+  ] as const)("does not count for nl user rm: with a new %p, %p run", async (role, expected) => {
+    const { office } = await withBea();
+    await office.cluster.administer(AccessService.setUser, { name: "bea", role: "admin" });
+    office.cluster.finishRotation();
+    if (role !== null) await office.certificate("bea", role);
+
+    await office.cluster.administer(AccessService.removeUser, { name: "bea" });
+
+    expect(await office.running()).toEqual([...expected]);
+  });
+
+  test("does not keep its user from an invitation with another role", async () => {
+    const { office } = await withBea();
+    office.cluster.finishRotation();
+    const request = { name: "bea", role: "submitter" };
+
+    const invited = await office.cluster.call(office.ann, AccessService.inviteUser, request);
+
+    expect(invited).toMatchObject({ value: { role: "submitter" } });
+  });
+
+  test("does not keep her rights when her new certificate is revoked", async () => {
+    const { office } = await withBea();
+    office.cluster.finishRotation();
+
+    await office.revoke(await office.token(office.ann, 30 * DAY));
+
+    expect(await office.running()).toEqual(OWN);
+  });
+});
