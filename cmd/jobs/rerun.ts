@@ -5,7 +5,6 @@ import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
 import { definitionOf } from "../../engine/records/definition.ts";
 import { TO_CHANGE_PRIORITY } from "../cli/alternatives.ts";
 import { switchFlag, valueFlag } from "../cli/command.ts";
-import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
@@ -15,17 +14,18 @@ import { jobToRerun, submitRerun } from "../flows/submit-rerun.ts";
 import { DATE_ARGS, runName } from "../schedules/named-run.ts";
 import { printRemarksOfJobs } from "../schedules/print-remarks.ts";
 import { Uploads } from "../uploads/uploads.ts";
+import { eachElementOnce } from "./each-element-once.ts";
 import { newId } from "./new-id.ts";
 import { withinParallelLimits } from "./parallel-reruns.ts";
 import { changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
 import { hasFilter, jobsOfRun, type RunSelection, selectRun } from "./select/run-selection.ts";
-import { isSelection, type Selected } from "./select/selection.ts";
+import { isSelection, type Selected, selectionOf } from "./select/selection.ts";
 import { withOwnValue } from "./submit/custom-flags.ts";
 import { parseSpec } from "./submit/spec-file.ts";
 import { pairs } from "./submit/spec-values.ts";
 import { SubmittedReruns } from "./submitted-reruns.ts";
-import { waitForIds } from "./wait.ts";
+import { waitForNew } from "./wait.ts";
 
 export const CURRENT_ARGS = {
   current: switchFlag("Use the present definition of the job's schedule"),
@@ -98,10 +98,12 @@ export const rerun = selectingCommand(RERUN, async (client, context) => {
   const changes = await readChanges(client, context);
   const reruns = new SubmittedReruns();
   let hasSlurmJob = false;
+  const repairs = new Set<string>();
   const continuing = new Set<string>();
   const call = async (_: Client, jobId: string) => {
     hasSlurmJob ||= /^sb\d{10}/.test(jobId);
-    const result = await rerunOne(client, jobId, { invocation, changes });
+    const onlyFailed = invocation.isSet("failed") || repairs.has(jobId);
+    const result = await rerunOne(client, jobId, { invocation, changes, onlyFailed });
     if (result.ok && continuing.has(jobId)) world.err(asTyped(bothRunWarning(jobId), world.env));
     return reruns.add(result);
   };
@@ -111,9 +113,21 @@ export const rerun = selectingCommand(RERUN, async (client, context) => {
     hasUpload ||= Boolean(job.spec?.upload) && !job.standing?.runChanges?.changedSteps.length;
     return invocation.isSet("failed") || invocation.isSet("current") ? null : partialRunNote(job);
   };
-  const code = await withinParallelLimits(context, invocation.isSet("failed"), (narrow) =>
-    changeJobs(client, context, { ...RERUN, call, note, jobs, narrow }),
-  );
+  const once = (selected: readonly Selected[]): readonly Selected[] => {
+    // Of a partly repaired array, `--state failed` must not repeat the repaired elements.
+    const { states = [] } = selectionOf(invocation, world, FINISHED_STATES);
+    const amended = states.includes("completed")
+      ? []
+      : selected.filter(({ job, replaced }) => replaced && job?.finishedAt);
+    for (const { id } of amended) repairs.add(id);
+    return eachElementOnce(selected);
+  };
+  // The dead-letter queue has no replaced jobs.
+  const omitsReplaced = !invocation.isSet("failed");
+  const code = await withinParallelLimits(context, invocation.isSet("failed"), (withinLimits) => {
+    const narrow = (selected: readonly Selected[]) => withinLimits(once(selected));
+    return changeJobs(client, context, { ...RERUN, call, note, jobs, narrow, omitsReplaced });
+  });
   if (hasSlurmJob) world.err(SLURM_NOTE);
   const { ids } = reruns;
   const isReplaced =
@@ -121,12 +135,7 @@ export const rerun = selectingCommand(RERUN, async (client, context) => {
   if (hasUpload && !isReplaced && ids.length > 0) world.err(UPLOAD_NOTE);
   await reruns.printRemainders(client, context);
   if (!invocation.isSet("wait") || ids.length === 0) return code;
-  // Standard output has only the new ids.
-  const waited = await waitForIds(client, ids, {
-    invocation: invocation.without("output").without("quiet"),
-    world: { ...world, out: world.err },
-    limit: createWaitLimit(world.interrupted),
-  });
+  const waited = await waitForNew(client, ids, context);
   await printRemarksOfJobs(client, ids, world);
   return code || waited;
 });
@@ -194,15 +203,21 @@ async function readChanges(client: Client, context: CommandContext): Promise<rea
   return [...changes, `upload=${hash}`];
 }
 
+type RerunOptions = {
+  readonly invocation: Invocation;
+  readonly changes: readonly string[];
+  readonly onlyFailed: boolean;
+};
+
 async function rerunOne(
   client: Client,
   jobId: string,
-  { invocation, changes }: { readonly invocation: Invocation; readonly changes: readonly string[] },
+  { invocation, changes, onlyFailed }: RerunOptions,
 ): ReturnType<Client["rerunJob"]> {
   const request = {
     jobId,
     newJobId: newId(),
-    onlyFailed: invocation.isSet("failed"),
+    onlyFailed,
     current: invocation.isSet("current"),
   };
   if (changes.length === 0) return client.rerunJob({ ...request, spec: null });

@@ -6,7 +6,6 @@ import { submit } from "./submit.ts";
 
 test.each([
   ["--id", "0123456789ab"],
-  ["--idempotency-key", "nightly"],
   ["--type", "report"],
   ["--param", "day=1"],
   ["--payload", "x"],

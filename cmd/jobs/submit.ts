@@ -18,10 +18,11 @@ import { reportEnd } from "./notes/report-end.ts";
 import { completeBatchJob, isSandboxedBatchJob } from "./submit/batch/batch-job.ts";
 import { openSource } from "./submit/job-lines.ts";
 import { reportWaiting } from "./submit/report-waiting.ts";
-import { completeSpec, idFor, printId, submitted } from "./submit/run-job.ts";
+import { completeSpec, idFor, keyedIds, printId, submitted } from "./submit/run-job.ts";
 import { parseSpec, readSpecFile } from "./submit/spec-file.ts";
 import { SPEC_ARGS, SPEC_REPEAT, specFlags } from "./submit/spec-flags.ts";
 import { submitLines } from "./submit/submit-lines.ts";
+import { waitForNew } from "./wait.ts";
 
 export const submit = command({
   name: "submit",
@@ -31,6 +32,7 @@ export const submit = command({
     "nl submit --here -- make test",
     "nl submit -f job.yaml --wait",
     "generate-jobs | nl submit --jsonl -f -",
+    "nl submit --jsonl -f jobs.jsonl --idempotency-key may-import --wait",
     "nl submit --type test_sleep -p seconds=5",
   ],
   args: {
@@ -42,7 +44,9 @@ export const submit = command({
       "f",
     ),
     jsonl: switchFlag("Submit many jobs, one JSON spec per line"),
-    wait: switchFlag("Wait for the job to finish and return its exit code"),
+    wait: switchFlag(
+      "Wait for the job and return its exit code; with --jsonl, exit as nl wait does",
+    ),
   },
   repeat: [...SPEC_REPEAT, ...TYPE_REPEAT],
   foreign: { "--at": TO_RUN_LATER, "--machine": TO_CHOOSE_MACHINE },
@@ -58,7 +62,6 @@ const SINGLE_JOB_FLAGS: Readonly<Record<string, string>> = {
   payload: 'put {"type": …, "payload": …} in each line',
   upload: 'put {"upload": "DIR"} in each line',
   id: 'put {"id": …} in each line',
-  "idempotency-key": 'put {"id": …} in each line',
 };
 
 async function submitMany(invocation: Invocation, world: World): Promise<number> {
@@ -66,12 +69,6 @@ async function submitMany(invocation: Invocation, world: World): Promise<number>
     throw new UsageError(
       "--jsonl cannot be used with a command",
       "each line is a complete job spec",
-    );
-  }
-  if (invocation.isSet("wait")) {
-    throw new UsageError(
-      "--jsonl cannot be used with --wait",
-      "nl submit --jsonl … > ids; nl wait - < ids",
     );
   }
   for (const [flag, hint] of Object.entries(SINGLE_JOB_FLAGS)) {
@@ -84,7 +81,7 @@ async function submitMany(invocation: Invocation, world: World): Promise<number>
   const file = invocation.text("file") ?? "-";
   const source = openSource(file, world);
   const [flags, format] = [specFlags(invocation, world), invocation.text("output")];
-  return withClient({ invocation, world }, (client) => {
+  return withClient({ invocation, world }, async (client) => {
     const withTypes = typesOfLines(client);
     const uploads = new Uploads({ invocation, world });
     const complete = {
@@ -92,7 +89,16 @@ async function submitMany(invocation: Invocation, world: World): Promise<number>
         uploads.packDocument(await withTypes(line), file, { hasId }),
       validated: (spec: JobSpec) => uploads.send(client, spec),
     };
-    return submitLines(client, { source, flags, complete, world, format });
+    const keyed = await keyedIds(invocation, client);
+    // No key that a user types for a single job contains a line break.
+    const idOfLine = keyed === null ? undefined : (line: number) => keyed(`\n${line}`);
+    const ids = new Set<string>();
+    const onSubmitted = invocation.isSet("wait") ? (id: string) => ids.add(id) : undefined;
+    const options = { source, flags, complete, idOfLine, onSubmitted, world, format };
+    const code = await submitLines(client, options);
+    if (ids.size === 0 || world.interrupted.aborted) return code;
+    const waited = await waitForNew(client, [...ids], { invocation, world });
+    return world.interrupted.aborted ? waited : code || waited;
   });
 }
 

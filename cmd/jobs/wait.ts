@@ -2,7 +2,7 @@ import type { Client, Job } from "../../engine/client/client.ts";
 import { isJobId } from "../../engine/model/ids.ts";
 import { formatCount } from "../../engine/ui/view/format.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
-import { type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
+import { createWaitLimit, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { CommandContext } from "../cli/world.ts";
@@ -15,12 +15,15 @@ import { jobExitCode } from "./job-exit-code.ts";
 import { type ElementReader, NotePrinter } from "./notes/note-printer.ts";
 import { reportEnd } from "./notes/report-end.ts";
 import { listLine } from "./select/call-each.ts";
+import { isCurrent, isReplacedElement } from "./select/current-jobs.ts";
+import { remainingState } from "./select/replacements.ts";
 import { checkStepName } from "./select/resolve-step.ts";
 import {
   isOneWord,
   isSelection,
   SELECT_ARGS,
   SELECT_REPEAT,
+  type Selected,
   SOME_JOBS,
   selectedJobs,
 } from "./select/selection.ts";
@@ -59,15 +62,31 @@ type Waiter = ElementReader &
   Pick<Client, "waitJob" | "waitJobs" | "getJob" | "listJobs" | "listNodes" | "getFlow">;
 type Waiting = CommandContext & {
   readonly limit: WaitLimit;
+  /** By id, the selected arrays of which reruns have replaced some elements. */
+  readonly amended?: ReadonlyMap<string, Selected>;
 };
 
 /** The timeout also applies while ids are still being read. */
 export async function waitForJobs(client: Waiter, waiting: Waiting): Promise<number> {
-  return waitForIds(client, await waiting.limit.within(idsToWaitFor(client, waiting)), waiting);
+  const awaited = await waiting.limit.within(jobsToWaitFor(client, waiting));
+  return waitForIds(client, awaited?.ids ?? null, { ...waiting, ...awaited });
+}
+
+/** For `--wait`. The records go to standard error, so that standard output has only the new ids. */
+export function waitForNew(
+  client: Waiter,
+  ids: readonly string[],
+  { invocation, world }: CommandContext,
+): Promise<number> {
+  return waitForIds(client, ids, {
+    invocation: invocation.without("output").without("quiet"),
+    world: { ...world, out: world.err },
+    limit: createWaitLimit(world.interrupted),
+  });
 }
 
 /** `ids` is null if the time limit has already passed. */
-export async function waitForIds(
+async function waitForIds(
   client: Waiter,
   ids: readonly string[] | null,
   waiting: Waiting,
@@ -87,20 +106,48 @@ export async function waitForIds(
   return EXIT_NOT_MET;
 }
 
-async function idsToWaitFor(client: Waiter, context: Waiting): Promise<readonly string[]> {
+type Awaiting = Pick<Waiting, "invocation" | "amended"> & { readonly ids: readonly string[] };
+
+async function jobsToWaitFor(client: Waiter, context: Waiting): Promise<Awaiting> {
+  const { invocation, world } = context;
   const ids: string[] = [];
-  for await (const page of selectedJobs(client, context, { states: [] }))
-    ids.push(...page.map(({ id }) => id));
-  if (ids.length === 0 && isSelection(context.invocation)) {
-    await checkStepName(client, context.invocation);
-    context.world.err("no jobs match\n");
+  const amended = new Map<string, Selected>();
+  for await (const page of selectedJobs(client, context, { states: [], marksReplaced: true })) {
+    for (const one of page.filter(isCurrent)) {
+      ids.push(one.id);
+      if (one.replaced !== undefined) amended.set(one.id, one);
+    }
   }
-  if (ids.length <= 1) return ids;
+  if (ids.length === 0 && isSelection(invocation)) {
+    await checkStepName(client, invocation);
+    world.err("no jobs match\n");
+  }
+  const [only = ""] = ids;
+  if (ids.length === 1 && invocation.positionals[0] === "-" && (await isFlowId(client, only))) {
+    const ofFlow = invocation.withPositionals([]).with(new Map([["flow", only]]));
+    return jobsToWaitFor(client, { ...context, invocation: ofFlow });
+  }
+  if (ids.length <= 1) return { invocation, amended, ids };
   // Standard input may contain id prefixes.
   const whole = ids.map(async (id) =>
     isJobId(id) ? id : (orFail(await client.getJob(id)).job?.id ?? id),
   );
-  return [...new Set(await Promise.all(whole))];
+  return { invocation, amended, ids: [...new Set(await Promise.all(whole))] };
+}
+
+/** `nl rerun` prints the id of a flow if it repeats a schedule's run that has several steps. */
+async function isFlowId(client: Waiter, id: string): Promise<boolean> {
+  if (!isJobId(id) || (await client.getJob(id)).ok) return false;
+  const found = await client.getFlow(id);
+  return found.ok && found.value.flow?.id === id;
+}
+
+/** An array has completed if all of its elements that no rerun has replaced have. */
+async function withoutReplaced(client: Waiter, ended: Job, { amended }: Waiting): Promise<Job> {
+  const { job, replaced } = amended?.get(ended.id) ?? {};
+  if (!job || typeof replaced !== "object") return ended;
+  const state = await remainingState(client, { ...ended, spec: job.spec }, replaced);
+  return state === ended.state ? ended : { ...ended, state, reason: "", detail: "" };
 }
 
 async function waitForOne(client: Waiter, id: string, waiting: Waiting): Promise<number | null> {
@@ -108,7 +155,7 @@ async function waitForOne(client: Waiter, id: string, waiting: Waiting): Promise
   const answer = await waiting.limit.within(client.waitJob(id, waiting.limit.signal));
   hasStarted();
   if (answer === null) return null;
-  const job = orFail(answer);
+  const job = await withoutReplaced(client, orFail(answer), waiting);
   record([job], waiting);
   await nameFailedRuns(client, [job], waiting);
   return reportEnd(job, { client, world: waiting.world });
@@ -128,7 +175,10 @@ async function waitForAll(
   const addNotes = async (jobs: readonly Job[]): Promise<void> => {
     for (const job of jobs) {
       notes.add(job);
-      await notes.addElements(client, job, awaited);
+      const array = waiting.amended?.get(job.id);
+      const isSkipped = (element: Job): boolean =>
+        awaited.has(element.id) || (array !== undefined && isReplacedElement(array, element));
+      await notes.addElements(client, job, isSkipped);
     }
   };
   let [over, failed] = [0, 0];
@@ -136,7 +186,8 @@ async function waitForAll(
     const next = await limit.within(ends.next());
     progress.clear();
     if (next === null || next.done === true) return null;
-    const jobs = orFail(next.value);
+    const ended = orFail(next.value);
+    const jobs = await Promise.all(ended.map((job) => withoutReplaced(client, job, waiting)));
     const [first] = jobs;
     if (invocation.isSet("any") && first !== undefined) {
       record([first], waiting);
@@ -179,7 +230,8 @@ async function isFlowCompleted(
   if (!invocation.isGiven("flow")) return false;
   // Found through a job, because a newer flow may have taken the name meanwhile.
   const job = await client.getJob(newest);
-  const found = job.ok ? await client.getFlow(job.value.job?.flow ?? "") : job;
+  const { flow, standing } = (job.ok && job.value.job) || {};
+  const found = job.ok ? await client.getFlow(flow || (standing?.flowId ?? "")) : job;
   return found.ok && found.value.flow?.state === "completed";
 }
 
@@ -192,8 +244,10 @@ function isRecorded({ invocation }: Waiting): boolean {
 function record(jobs: readonly Job[], waiting: Waiting): void {
   if (!isRecorded(waiting)) return;
   const format = outputFormat(waiting.invocation);
-  const lines = jobs.map(({ id, state, reason, exitCode = null, signal, detail }) => {
-    const data = { id, state, exitCode, reason, signal, detail };
+  const lines = jobs.map((job) => {
+    const { id, state, reason, exitCode = null, signal, detail } = job;
+    const name = job.spec?.name ?? job.name ?? null;
+    const data = { id, name, state, exitCode, reason, signal, detail };
     // Scripts read the second word as a state.
     const outcome = reason === "skipped" && waiting.world.outIsTerminal ? reason : state;
     return listLine(data, `${id} ${outcome} ${exitCode ?? "-"}`, format);

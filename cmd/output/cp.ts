@@ -1,7 +1,9 @@
 import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { resultName } from "../../engine/model/artifact-paths.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
@@ -9,16 +11,20 @@ import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
 import { resolveStep, STEP_ARGS } from "../jobs/select/resolve-step.ts";
+import { hasFilter } from "../jobs/select/run-selection.ts";
+import { SELECT_ARGS, SELECT_REPEAT } from "../jobs/select/selection.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { copyArrayArtifacts, listArrayArtifacts } from "./array-artifacts.ts";
+import { copyBatchArtifacts, listBatchArtifacts } from "./batch-artifacts.ts";
+import { selectBatch } from "./batch-jobs.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
 import { noteUnsuccessful } from "./note-unsuccessful.ts";
-import { writeArtifacts } from "./write-artifacts.ts";
+import { noArtifacts, writeArtifacts } from "./write-artifacts.ts";
 
 export const cp = command({
   name: "cp",
-  summary: "Copy the artifacts (--artifact) of a job or an array to this machine",
+  summary: "Copy the artifacts (--artifact) of jobs to this machine",
   operation: "Jobs.ReadArtifacts",
   examples: [
     "nl cp 01j9xk5a:out/report.csv .",
@@ -26,28 +32,35 @@ export const cp = command({
     "nl cp 01j9xk5a:out/report.csv - | head",
     "nl cp --flat 01j9xk5a: results/",
     "nl cp --ls 01j9xk5a:",
+    "nl cp -l batch=7 results/",
+    "nl cp -l batch=7 --state completed :out/report.csv results/",
     "nl cp --flow etl merge:report.csv .",
     "nl cp --flow etl --date yesterday merge:report.csv .",
     "nl cp pgdump:shop.dump . --date last-success",
   ],
   args: {
+    ...SELECT_ARGS,
     ...STEP_ARGS,
     ls: switchFlag("List the artifacts without copying them"),
-    flat: switchFlag("For an array: copy all files into DEST, instead of into DEST/INDEX"),
+    flat: switchFlag(
+      "Copy all files into DEST, instead of into a directory for each job or element",
+    ),
     attempt: valueFlag("N", "Attempt number (default: the latest finished attempt)"),
   },
-  positionals: { name: "JOB:PATH DEST", min: 1, max: 2 },
+  repeat: SELECT_REPEAT,
+  positionals: { name: "JOB:PATH DEST", min: 1, max: 2, orFlags: Object.keys(SELECT_ARGS) },
   run: usingClient(async (client, { invocation, world }) => {
+    if (isBatch(invocation)) return copyBatch(client, { invocation, world });
     const [from = "", target] = invocation.positionals;
     const list = invocation.isSet("ls");
     const [word = "", ...rest] = from.split(":");
     if (rest.length === 0 && !list) throw noPath(from);
     if (target === undefined && !list) throw noTarget();
-    const path = rest.join(":").replace(/^(\.(\/|$))+|\/+$/g, "");
+    const path = storedPath(rest.join(":"));
     const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
     const { id: jobId, isByName } = await resolveStep(
       client,
-      { word, fits: ({ artifacts }) => artifacts.length > 0, stepForm: "STEP:PATH" },
+      { word, fits: keepsFiles, stepForm: "STEP:PATH" },
       { invocation, world },
     );
     const { job } = orFail(await client.getJob(jobId));
@@ -67,6 +80,45 @@ export const cp = command({
     return isArray ? copyArray(copying, job) : copyJob(copying, { jobId, attempt });
   }),
 });
+
+type Spec = NonNullable<Job["spec"]>;
+
+const keepsFiles = ({ artifacts }: Spec): boolean => artifacts.length > 0;
+
+const storedPath = (path: string): string => path.replace(/^(\.(\/|$))+|\/+$/g, "");
+
+/** `--flow` is a filter only if no step is named. */
+function isBatch(invocation: Invocation): boolean {
+  const { positionals } = invocation;
+  const hasSource = positionals.length > (invocation.isSet("ls") ? 0 : 1);
+  const namesStep = hasSource || positionals.some((word) => word.includes(":"));
+  return hasFilter(invocation) || (invocation.isGiven("flow") && !namesStep);
+}
+
+/** The arguments are `[:PATH] DEST`, or `[:PATH]` for a list. */
+async function copyBatch(client: Client, given: CommandContext): Promise<number> {
+  const words = [...given.invocation.positionals];
+  const list = given.invocation.isSet("ls");
+  if (words.length === 1 && words[0]?.includes(":") && !list) throw noTarget();
+  const target = list && words.length < 2 ? undefined : words.pop();
+  if (target === undefined && !list) throw noTarget();
+  const [from = ""] = words;
+  if (from.indexOf(":") > 0) {
+    throw new UsageError("a job cannot be combined with filter flags", "for a path alone: :PATH");
+  }
+  if (given.invocation.isGiven("attempt")) {
+    throw new UsageError("--attempt applies to one job", "nl cp --attempt N ID: DEST");
+  }
+  const context = { ...given, invocation: given.invocation.withPositionals([]) };
+  const fits = (spec: Spec): boolean => keepsFiles(spec) || resultName(spec) !== "";
+  const batch = await selectBatch(client, context, fits);
+  if (batch.jobs.length === 0 && !batch.hasGaps && !list) throw noArtifacts("no selected job has");
+  const reading = { ...context, client, path: storedPath(from.replace(/^:/, "")) };
+  if (target !== undefined && !list) return copyBatchArtifacts(batch, reading, target);
+  const { files, code } = await listBatchArtifacts(batch, reading);
+  printRows(files, PRINTING, context);
+  return code;
+}
 
 type Copying = CommandContext & {
   readonly client: Client;
@@ -91,7 +143,7 @@ async function copyJob(
   { client, invocation, world, path, target }: Copying,
   { jobId, attempt }: { readonly jobId: string; readonly attempt: number },
 ): Promise<number> {
-  if (invocation.isSet("flat")) throw new UsageError("--flat applies only to arrays");
+  if (invocation.isSet("flat")) throw new UsageError("--flat applies only to arrays and filters");
   const request = {
     jobId,
     attempt,

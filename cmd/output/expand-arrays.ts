@@ -1,8 +1,11 @@
 import type { Job, JobSelection } from "../../engine/client/client.ts";
+import { isReplacedElement } from "../jobs/select/current-jobs.ts";
 import { collectJobs, type JobFinder } from "../jobs/select/job-pages.ts";
 import type { Selected } from "../jobs/select/selection.ts";
 
-/** Expands an array, which has no output of its own, to its elements in index order. */
+const AT_ONCE = 1_000;
+
+/** Expands an array, which has no output of its own, to its current elements in index order. */
 export async function expandArrays(
   client: JobFinder,
   one: Selected,
@@ -20,5 +23,23 @@ export async function expandArrays(
   const elements = await collectJobs(client, { ...selection, array: job.id });
   onJob(job, elements.length);
   elements.sort((a, b) => a.arrayIndex - b.arrayIndex);
-  return elements.map((element) => ({ id: element.id, job: element }));
+  return elements
+    .filter((element) => !isReplacedElement(one, element))
+    .map((element) => ({ id: element.id, job: element }));
+}
+
+/** Expands each group, and merges the elements of an array with those of its partial reruns. */
+export async function expandGroups(
+  groups: readonly (readonly Selected[])[],
+  expand: (one: Selected) => Promise<readonly Selected[]>,
+): Promise<readonly Selected[]> {
+  const merged: (readonly Selected[])[] = [];
+  const merge = async (group: readonly Selected[]): Promise<readonly Selected[]> =>
+    (await Promise.all(group.map(expand)))
+      .flat()
+      .sort((a, b) => (a.job?.arrayIndex ?? 0) - (b.job?.arrayIndex ?? 0));
+  for (let at = 0; at < groups.length; at += AT_ONCE) {
+    merged.push(...(await Promise.all(groups.slice(at, at + AT_ONCE).map(merge))));
+  }
+  return merged.flat();
 }

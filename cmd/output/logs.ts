@@ -8,11 +8,13 @@ import type { CommandContext, World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { NotePrinter } from "../jobs/notes/note-printer.ts";
+import { inSubmissionOrder } from "../jobs/select/current-jobs.ts";
 import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
 import { resolveSelection } from "../jobs/select/resolve-selection.ts";
 import { checkStepName } from "../jobs/select/resolve-step.ts";
 import { selectRun } from "../jobs/select/run-selection.ts";
 import {
+  isSelection,
   SELECT_ARGS,
   SELECT_REPEAT,
   type Selected,
@@ -24,7 +26,7 @@ import { outputFormat } from "../print/print.ts";
 import { DATE_ARGS, noteLastRun, noteOutcome } from "../schedules/named-run.ts";
 import { deletedElementsNote, deletedStepNotes } from "./deleted-notes.ts";
 import { eachAttempt } from "./each-attempt.ts";
-import { expandArrays } from "./expand-arrays.ts";
+import { expandArrays, expandGroups } from "./expand-arrays.ts";
 import { type NamedJob, noteFailures, withLabels, withNames } from "./log-labels.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
 import { type LogOptions, readLogs } from "./read-logs.ts";
@@ -35,6 +37,9 @@ const LINES_MAX = 10_000_000;
 
 /** In this command, time flags filter the output, not the jobs. */
 const { since: _since, until: _until, ...WHICH_ARGS } = SELECT_ARGS;
+
+/** With one of these flags, a filter also selects the jobs that a rerun has replaced. */
+const KEEPS_REPLACED = ["state", "all", "attempt"];
 
 export const logs = command({
   name: "logs",
@@ -88,7 +93,6 @@ async function selectJobs(client: Client, given: CommandContext): Promise<readon
   if (run === null) noteOutcome(await noteLastRun(client, invocation.text("flow"), world), world);
   const context = { invocation: run?.invocation ?? given.invocation, world };
   const states = defaultStates(invocation, run !== null);
-  const groups: (readonly Selected[])[] = [];
   const {
     flow = "",
     name,
@@ -102,22 +106,22 @@ async function selectJobs(client: Client, given: CommandContext): Promise<readon
   };
   const notes = new Set<string | null>(await deletedStepNotes(client, { flow, name }));
   const fetched = new Map<string, Job>();
-  const pages = run?.jobs ? [run.jobs] : selectedJobs(client, context, { states, selects });
-  for await (const page of pages) {
-    const writers = page.map((one) => {
-      const latestRuns = one.isByName ?? isNamed;
-      return expandArrays(client, one, { states: wanted, flow, latestRuns }, (job, found) => {
-        fetched.set(one.id, job);
-        if (!latestRuns) noteNewerRun(job, world);
-        notes.add(outOfDateNote(job));
-        if (hasAllFinished(wanted)) notes.add(deletedElementsNote(job, found, latestRuns));
-      });
+  const marksReplaced = !KEEPS_REPLACED.some((flag) => invocation.isGiven(flag));
+  const pages = run?.jobs
+    ? [run.jobs]
+    : await Array.fromAsync(selectedJobs(client, context, { states, selects, marksReplaced }));
+  const expand = (one: Selected): Promise<readonly Selected[]> => {
+    const latestRuns = one.isByName ?? isNamed;
+    return expandArrays(client, one, { states: wanted, flow, latestRuns }, (job, found) => {
+      fetched.set(one.id, job);
+      if (!latestRuns && one.replaced === undefined) noteNewerRun(job, world);
+      notes.add(outOfDateNote(job));
+      if (hasAllFinished(wanted)) notes.add(deletedElementsNote(job, found, latestRuns));
     });
-    groups.push(...(await Promise.all(writers)));
-  }
+  };
+  const isGrouped = marksReplaced && isSelection(context.invocation);
+  const jobs = await expandGroups(inOutputOrder(pages.flat(), { isGrouped, flow }), expand);
   printRepairNotes(notes, world);
-  // Lists start with the newest job, but a flow is read from its first step.
-  const jobs = (flow === "" ? groups : groups.toReversed()).flat();
   if (jobs.length === 0) {
     await checkStepName(client, context.invocation);
     world.err("no jobs match\n");
@@ -127,6 +131,15 @@ async function selectJobs(client: Client, given: CommandContext): Promise<readon
   }
   noteFailures(jobs, world);
   return withNames(jobs).map((one) => ({ ...one, job: one.job ?? fetched.get(one.id) ?? null }));
+}
+
+/** Lists start with the newest job, but a batch or a flow is read from its first one. */
+function inOutputOrder(
+  listed: readonly Selected[],
+  { isGrouped, flow }: { readonly isGrouped: boolean; readonly flow: string },
+): readonly (readonly Selected[])[] {
+  if (isGrouped) return inSubmissionOrder(listed);
+  return (flow === "" ? listed : listed.toReversed()).map((one) => [one]);
 }
 
 async function selectAllRuns(

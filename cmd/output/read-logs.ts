@@ -9,6 +9,7 @@ import type { Format } from "../print/print.ts";
 import { positionOfLastLines } from "./last-lines.ts";
 import { LogPrinter } from "./log-printer.ts";
 import { prefetched } from "./prefetched.ts";
+import { withJobId } from "./with-job-id.ts";
 
 export type LogOptions = {
   readonly follow: boolean;
@@ -75,7 +76,8 @@ export async function readLogs(
     const printer = new LogPrinter(printing, world, targets);
     const error = await printAll(chunks, printer);
     if (options.skipsDenied && error?.code === "forbidden") skipped.set(id, error);
-    else report(error);
+    else
+      report(error && jobs.length > 1 && error.code !== "forbidden" ? withJobId(error, id) : error);
   };
   const open = ({ id, attempt }: LoggedJob): Chunks =>
     prefetched(readChunks(client, id, { ...options, attempt: attempt ?? options.attempt }));

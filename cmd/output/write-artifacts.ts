@@ -14,7 +14,7 @@ type Wanted = {
   /** A file, a directory, or `-`. */
   readonly target: string;
   readonly world: Pick<World, "out" | "err">;
-  /** Called with each file's destination before it is written. */
+  /** Called with the destination of each file and link before it is written. */
   readonly claim?: (destination: string) => void;
 };
 
@@ -40,6 +40,9 @@ export async function writeFiles(chunks: Chunks, wanted: Wanted): Promise<number
     return count;
   }
   const entries = others.map((chunk): Entry => ({ chunk, destination: entryPath(chunk, wanted) }));
+  for (const { chunk, destination } of entries) {
+    if (chunk.kind === "link") wanted.claim?.(destination);
+  }
   const skipped = writeEntries(entries, wanted.target);
   for (const { chunk } of skipped) {
     const link = cleanLine(`${chunk.path} -> ${chunk.target}`);
@@ -163,9 +166,9 @@ const unsafePath = (path: string): NlFailure =>
     "to list the artifacts: nl cp --ls",
   );
 
-export const noArtifacts = (): NlFailure =>
+export const noArtifacts = (subject = "the job has no"): NlFailure =>
   nlFailure(
     "not_found",
-    "the job has no artifacts",
+    `${subject} artifacts`,
     "to keep files as artifacts: nl run --artifact 'out/*.csv'",
   );

@@ -31,6 +31,7 @@ const EXAMPLE_FILES = {
   "config.json": "{}",
   "query.sql": "",
   "job.yaml": "run: date",
+  "jobs.jsonl": '{"run": "date"}',
 };
 /** Another program, an existing object, or time. */
 const NEEDS_MORE = /make test|flac|generate-jobs|--secret|--attach|--type|sleep/;

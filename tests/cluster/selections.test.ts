@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { readdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -52,6 +53,38 @@ test.each(["ps -q", "ps -o jsonl", "inspect -q", "cancel --yes", "rm --yes", "si
     expect(stderr).toMatch(/leaves out array elements on n1.*--array \w{12}/);
   },
 );
+
+test("a filter collects the files and results of a repaired batch, each once", async () => {
+  const run = 'echo "[9007199254740993, $((FIX))]" >out; [ "$FIX$NL_ARRAY_INDEX" != "$BAD" ]';
+  const job = (name: string, BAD: string, more = {}) =>
+    JSON.stringify({ name, run, env: { BAD }, artifacts: ["out"], result: "out", ...more });
+  const lines = [job("ok", "-"), job("bad", ""), job("many", "1", { array: { count: 2 } })];
+  await Bun.write(lab.path("jobs"), [...lines, '{"run": "true"}'].join("\n"));
+  await nl("submit --jsonl -f jobs -l b=1 --wait");
+  const completed = await rows("cp --ls -q -l b=1 --state completed");
+  await nl("rerun --failed -l b=1 -e FIX=7 --wait");
+
+  const [copied, flat, results, none] = await Promise.all([
+    nl("cp -l b=1 all"),
+    nl("cp -l b=1 --flat :out flat"),
+    rows("result -l b=1"),
+    nl("cp -l b=2 none"),
+  ]);
+
+  const fixOf = (path: string) => JSON.parse(readFileSync(lab.path("all", path, "out"), "utf8"))[1];
+  expect(completed).toEqual(["ok/out", "many/0/out"]);
+  expect([copied.code, flat.code, none.code]).toEqual([0, 8, 3]);
+  expect(readdirSync(lab.path("all")).sort()).toEqual(["bad", "many", "ok"]);
+  expect(["ok", "bad", "many/0", "many/1"].map(fixOf)).toEqual([0, 7, 0, 7]);
+  expect(flat.stderr).toMatch(/jobs \w+ and \w+ both have flat.out/);
+  expect(results.map((line) => line.replace(/.*"name":/, ""))).toEqual([
+    '"ok","index":null,"result":[9007199254740993, 0]}',
+    '"bad","index":null,"result":[9007199254740993, 7]}',
+    '"many","index":0,"result":[9007199254740993, 0]}',
+    '"many","index":1,"result":[9007199254740993, 7]}',
+  ]);
+  await nl("rm -l b=1 --yes");
+});
 
 test("the audit table has the reason of a drain", async () => {
   await nl("drain n1 --detach --message bad-memory");

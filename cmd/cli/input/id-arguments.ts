@@ -27,10 +27,16 @@ function addAll(ids: Set<string>, more: readonly string[]): void {
 /** Matches table, JSON and YAML output, whose other words could be mistaken for ids. */
 const OTHER_OUTPUT = /^(?:ID\s+NAME\s|\s*[[{]|- api:)/;
 
+/** A line of `nl rerun`. */
+const SUBMITTED = /^(\w+) submitted\s*$/;
+
 /** Ignores the quotes, commas and dashes of a pasted list. */
 function idsIn(line: string): readonly string[] {
   if (OTHER_OUTPUT.test(line)) {
     throw new UsageError("standard input must contain only job ids", "nl ps -q lists only ids");
   }
-  return line.split(/[\s,;"']+/).filter((word) => word !== "" && word !== "-");
+  return line
+    .replace(SUBMITTED, "$1")
+    .split(/[\s,;"']+/)
+    .filter((word) => word !== "" && word !== "-");
 }

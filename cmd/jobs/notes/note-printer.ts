@@ -35,15 +35,15 @@ export class NotePrinter {
     if (notes.length > 0) this.#print(this.#groups.add(label ?? jobLabel(job), notes));
   }
 
-  /** Adds the elements, if the job is a finished array, except for those with an id in `skipped`. */
+  /** Adds the elements, if the job is a finished array, except for those that `isSkipped` accepts. */
   async addElements(
     client: ElementReader,
     array: Job,
-    skipped?: ReadonlySet<string>,
+    isSkipped: (element: Job) => boolean = () => false,
   ): Promise<void> {
     if (array.elements === undefined) return;
     for await (const jobs of this.#elementPages(client, array.id)) {
-      for (const job of jobs) if (!skipped?.has(job.id)) this.add(job);
+      for (const job of jobs) if (!isSkipped(job)) this.add(job);
     }
   }
 

@@ -21,19 +21,19 @@ type Calls<T> = {
   readonly line: (answer: T) => string;
   /** The error code for a job that changed state after selection and needs no action. */
   readonly movedOn?: ErrorCode | null;
+  readonly inFlightMax?: number;
   readonly format: Format;
   readonly world: World;
 };
 
 /** Makes the same call for many jobs, prints each result and returns the exit code. */
 export async function callEach<T>(calls: Calls<T>): Promise<number> {
-  const { waves, call, world } = calls;
+  const { world } = calls;
   const codes = new Set<number>();
   const failures = new Failures(calls);
   const progress = new ProgressLine(world);
   await bulkChange({
-    waves,
-    call,
+    ...calls,
     onProgress({ done, total, results }) {
       if (world.outIsTerminal || results.some(({ ok }) => !ok)) progress.clear();
       for (const answer of results) codes.add(answer.ok ? 0 : failures.add(answer.error));

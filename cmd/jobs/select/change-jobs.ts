@@ -16,6 +16,7 @@ import type { CommandContext, World } from "../../cli/world.ts";
 import { usingClient } from "../../connection/with-client.ts";
 import { outputFormat } from "../../print/print.ts";
 import { callEach, listLine } from "./call-each.ts";
+import { isCurrent } from "./current-jobs.ts";
 import { collectJobs } from "./job-pages.ts";
 import {
   isSelection,
@@ -42,6 +43,8 @@ type ChangeOptions<T> = {
   readonly states: readonly string[];
   /** An additional server-side filter for selections. `--node` selects elements only if it says so. */
   readonly selects?: (invocation: Invocation) => JobSelection;
+  /** A filter omits the jobs that a rerun has replaced. */
+  readonly omitsReplaced?: boolean;
   /** Flags of `args` that count as a selection on their own. */
   readonly selecting?: readonly string[];
   /** An additional client-side filter for selections. */
@@ -160,13 +163,16 @@ async function printNotes(
 async function jobsToChange<T>(
   client: Client,
   context: CommandContext,
-  { jobs, states, selects, takes = () => true }: Change<T>,
+  { jobs, states, selects, omitsReplaced = false, takes = () => true }: Change<T>,
 ): Promise<readonly Selected[]> {
   if (jobs) return jobs;
   const found: Selected[] = [];
   const selection = { states, selects: { withElements: false, ...selects?.(context.invocation) } };
-  for await (const page of selectedJobs(client, context, selection)) {
-    found.push(...page.filter(({ job }) => job === null || takes(job)));
+  for await (const page of selectedJobs(client, context, {
+    ...selection,
+    marksReplaced: omitsReplaced,
+  })) {
+    found.push(...page.filter(isCurrent).filter(({ job }) => job === null || takes(job)));
   }
   return found;
 }

@@ -18,7 +18,10 @@ import { type JobFinder, jobPages } from "./job-pages.ts";
 import { type RunFinder, runOfWord } from "./run-selection.ts";
 
 export const STEP_ARGS = {
-  flow: valueFlag("FLOW", "Use the latest run of the step with that name in this flow"),
+  flow: valueFlag(
+    "FLOW",
+    "Use the latest run of the named step in this flow, or else of all its steps",
+  ),
   ...DATE_ARGS,
 } as const satisfies ArgsDef;
 

@@ -8,7 +8,9 @@ import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { CommandContext, World } from "../../cli/world.ts";
 import { resolveJobId, resolveLatestRun } from "../submit/resolve-job-id.ts";
+import { markedPages } from "./current-jobs.ts";
 import { jobPages } from "./job-pages.ts";
+import type { Replaced } from "./replacements.ts";
 import { resolveSelection } from "./resolve-selection.ts";
 
 /** The flags that select jobs, shared by every command that takes a set of jobs. */
@@ -46,24 +48,33 @@ export type Selected = {
   readonly job: Job | null;
   /** It was specified by its name, and stands for the latest run of each of its elements. */
   readonly isByName?: boolean;
+  /** What reruns that match the same filter have replaced of it. Set only with `marksReplaced`. */
+  readonly replaced?: Replaced;
+};
+
+type Wanted = {
+  /** The states that the command applies to, and the default filter when --state is not given. */
+  readonly states: readonly string[];
+  readonly selects?: JobSelection;
+  readonly marksReplaced?: boolean;
 };
 
 type Finder = Pick<Client, "listJobs" | "listNodes" | "getFlow" | "getJob">;
 
-/**
- * The jobs that a command line specifies, a page at a time. `states` are those that the command
- * applies to, and the default filter when --state is not given.
- */
+/** The jobs that a command line specifies, a page at a time. */
 export async function* selectedJobs(
   client: Finder,
   context: CommandContext,
-  { states, selects = {} }: { readonly states: readonly string[]; readonly selects?: JobSelection },
+  { states, selects = {}, marksReplaced = false }: Wanted,
 ): AsyncGenerator<readonly Selected[]> {
   const { invocation, world } = context;
   if (isSelection(invocation)) {
     const given = { ...selectionOf(invocation, world, states), ...selects };
-    const pages = jobPages(client, await resolveSelection(client, given, world));
-    for await (const { jobs } of pages) yield jobs.map((job) => ({ id: job.id, job }));
+    const selection = await resolveSelection(client, given, world);
+    if (marksReplaced) return yield* markedPages(client, selection);
+    for await (const { jobs } of jobPages(client, selection)) {
+      yield jobs.map((job) => ({ id: job.id, job }));
+    }
     return;
   }
   const ids = await idArguments(invocation, world);

@@ -6,7 +6,7 @@ import { splitJobId } from "../../../engine/documents/returned-records.ts";
 import { isMapping } from "../../../engine/lib/is-mapping.ts";
 import { err, ok, type Result } from "../../../engine/lib/result.ts";
 import { ERROR_CODES } from "../../../engine/model/error-code.ts";
-import { isJobId } from "../../../engine/model/ids.ts";
+import { isJobId, type JobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
 import { splitLines } from "../../cli/input/read-lines.ts";
@@ -64,12 +64,15 @@ export type Completion = {
 
 /**
  * Parses one JSON spec. It may have an `id`, so that sending the file again creates no duplicates.
- * An invalid line returns a message; an unreachable cluster throws.
+ * `keyedId` serves the same purpose. An invalid line returns a message; an unreachable cluster throws.
  */
 export async function parseLine(
   text: string,
   flags: SpecChange,
-  complete?: Completion,
+  {
+    complete,
+    keyedId,
+  }: { readonly complete?: Completion | undefined; readonly keyedId?: JobId | undefined } = {},
 ): Promise<Result<Submission, string>> {
   const error = errorOfLine(text);
   if (error !== null) return err(error);
@@ -78,9 +81,8 @@ export async function parseLine(
   if (!document.ok) return err(withHint(document.error.sentence, document.error.suggestion));
   if (!isMapping(document.value.value)) return err("a job spec must be a mapping of fields");
   const { id, fields } = splitJobId(document.value.value);
-  if (id !== undefined && !(typeof id === "string" && isJobId(id))) {
-    return err("id: must be 12 characters of 0-9 a-z without i, l, o, u");
-  }
+  const jobId = idOfLine(id, keyedId);
+  if (!jobId.ok) return jobId;
   try {
     const { canonicalDocument } = await import("../../../engine/documents/canonical-document.ts");
     // The caller knows the line.
@@ -88,12 +90,19 @@ export async function parseLine(
     const { value, written } = (await complete?.document(line, id !== undefined)) ?? line;
     const spec = flags(await parseSpec(value, written));
     await complete?.validated(spec);
-    return ok({ jobId: id ?? newId(), spec });
+    return ok({ jobId: jobId.value, spec });
   } catch (cause) {
     if (cause instanceof NlFailure && isOfLine(cause))
       return err(withHint(cause.error.message, cause.error.hint));
     throw cause;
   }
+}
+
+function idOfLine(id: unknown, keyedId: JobId | undefined): Result<JobId, string> {
+  if (id === undefined) return ok(keyedId ?? newId());
+  if (keyedId !== undefined) return err("id: cannot be used with --idempotency-key");
+  const isValid = typeof id === "string" && isJobId(id);
+  return isValid ? ok(id) : err("id: must be 12 characters of 0-9 a-z without i, l, o, u");
 }
 
 /** Whether the line is at fault, rather than a temporarily unavailable cluster. */

@@ -194,14 +194,23 @@ export function chosenId(invocation: Invocation): JobId {
 
 /** The id from `--id` or `--idempotency-key`, or a new one. */
 export async function idFor(invocation: Invocation, client: Client): Promise<JobId> {
+  return (await keyedIds(invocation, client))?.("") ?? chosenId(invocation);
+}
+
+/** Derives ids from `--idempotency-key` followed by a suffix. Null without that flag. */
+export async function keyedIds(
+  invocation: Invocation,
+  client: Client,
+): Promise<((suffix: string) => JobId) | null> {
   const key = invocation.text("idempotency-key");
-  if (key === null) return chosenId(invocation);
+  if (key === null) return null;
   if (invocation.isGiven("id")) throw new UsageError("--id cannot be used with --idempotency-key");
   if (key === "" || key.length > KEY_LENGTH_MAX) {
     throw new UsageError(`--idempotency-key must have 1 to ${KEY_LENGTH_MAX} characters`);
   }
   // Use the user name that the cluster sees, so that the id is the same as over REST.
-  return idFromKey(`user/${orFail(await client.whoAmI()).user}`, key);
+  const author = `user/${orFail(await client.whoAmI()).user}`;
+  return (suffix) => idFromKey(author, key + suffix);
 }
 
 type Following = CommandContext & {

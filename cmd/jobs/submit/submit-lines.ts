@@ -1,6 +1,7 @@
 import type { Client, Submission } from "../../../engine/client/client.ts";
 import { isBetweenSpecs } from "../../../engine/documents/jobs/spec-line.ts";
 import { ERROR_CODES, type NlError } from "../../../engine/model/error-code.ts";
+import type { JobId } from "../../../engine/model/ids.ts";
 import { versioned } from "../../../engine/records/versioned.ts";
 import { formatCount } from "../../../engine/ui/view/format.ts";
 import { interruptible } from "../../cli/input/wait-timeout.ts";
@@ -23,6 +24,9 @@ type Options = {
   /** Flags override a line's own fields. */
   readonly flags: SpecChange;
   readonly complete?: Completion;
+  /** The id of the job on a line, so that sending the lines again creates no duplicates. */
+  readonly idOfLine?: ((line: number) => JobId) | undefined;
+  readonly onSubmitted?: ((id: string) => void) | undefined;
   readonly world: World;
   readonly format: string | null;
 };
@@ -76,9 +80,9 @@ class Submitting {
   /** Returns null if the line has no spec or was rejected. */
   async read(number: number, text: string): Promise<Line | null> {
     if (isBetweenSpecs(text)) return null;
-    const { flags, complete } = this.#options;
+    const { flags, complete, idOfLine } = this.#options;
     try {
-      const parsed = await parseLine(text, flags, complete);
+      const parsed = await parseLine(text, flags, { complete, keyedId: idOfLine?.(number) });
       if (parsed.ok) return { number, submission: parsed.value };
       this.#reject(number, "invalid_spec", parsed.error);
     } catch (cause) {
@@ -140,7 +144,8 @@ class Submitting {
 
   #accept(line: number, id: string): void {
     this.#submitted += 1;
-    const { world, format } = this.#options;
+    const { world, format, onSubmitted } = this.#options;
+    onSubmitted?.(id);
     if (world.outIsTerminal) this.#progress.clear();
     world.out(isJsonFormat(format) ? `${JSON.stringify(versioned({ line, id }))}\n` : `${id}\n`);
   }

@@ -267,7 +267,11 @@ export interface Job {
     | Approval
     | undefined;
   /** From GetJob, and from ListJobs with `with_standing`. An element has that of its array. */
-  standing?: JobStanding | undefined;
+  standing?:
+    | JobStanding
+    | undefined;
+  /** From WaitAny, whose jobs have no spec. Absent for a deleted job. */
+  name?: string | undefined;
 }
 
 /** What a job means for its run: the flow with its partial reruns, or the job with its reruns. */
@@ -2254,6 +2258,7 @@ function createBaseJob(): Job {
     origin: undefined,
     approval: undefined,
     standing: undefined,
+    name: undefined,
   };
 }
 
@@ -2372,6 +2377,9 @@ export const Job: MessageFns<Job> = {
     }
     if (message.standing !== undefined) {
       JobStanding.encode(message.standing, writer.uint32(2002).fork()).join();
+    }
+    if (message.name !== undefined) {
+      writer.uint32(2322).string(message.name);
     }
     return writer;
   },
@@ -2693,6 +2701,14 @@ export const Job: MessageFns<Job> = {
             message.standing = JobStanding.decode(reader, reader.uint32());
             continue;
           }
+          case 290: {
+            if (tag !== 2322) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2760,6 +2776,7 @@ export const Job: MessageFns<Job> = {
     message.standing = (object.standing !== undefined && object.standing !== null)
       ? JobStanding.fromPartial(object.standing)
       : undefined;
+    message.name = object.name ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,122 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { Repository } from "../../apply/testing/repository.ts";
+
+/** A task writes its variable ROW and its index. It fails if FAILS is `all` or has that index. */
+
+let repository: Repository;
+beforeAll(async () => {
+  repository = await Repository.start();
+  const { tasks } = repository;
+  tasks.runMillis = null;
+  tasks.onStart = ({ attemptId, spec: { env } }) => {
+    const { ROW = "", FAILS = "", NL_ARRAY_INDEX: index = "" } = env;
+    const code = FAILS === "all" || (index !== "" && FAILS.includes(index)) ? 3 : 0;
+    queueMicrotask(() => {
+      tasks.write(attemptId, `${ROW}${index}\n`);
+      tasks.exit(attemptId, code);
+    });
+  };
+});
+afterAll(() => repository.stop());
+
+async function nl(line: string, stdin = "") {
+  const printed: Uint8Array[] = [];
+  const write = async (bytes: Uint8Array) => void printed.push(bytes);
+  const ran = await repository.nl(line.split(" "), {
+    target: () => ({ write, truncate: () => false }),
+    async *inputLines() {
+      yield* stdin.split("\n");
+    },
+  });
+  const lines = `${ran.out}${Buffer.concat(printed)}`.split("\n").filter(Boolean);
+  return { ...ran, lines, rows: lines.map((one) => one.split("| ").at(-1)) };
+}
+
+const line = (name: string, env: object, more = {}) =>
+  JSON.stringify({ name, run: "work", env: { ROW: name, ...env }, ...more });
+
+const submit = (label: string, ...lines: string[]) =>
+  nl(`submit --jsonl -l ${label} --wait`, lines.join("\n"));
+
+test("a repaired batch has completed, and has each row once, in the order of submission", async () => {
+  const first = await submit("b=1", line("a", {}), line("b", { FAILS: "all" }), line("c", {}));
+  const repair = await nl("rerun --failed -l b=1 -e FAILS= -e ROW=fixed");
+
+  const waited = await nl("wait - -o jsonl", `${repair.out}${first.lines[0]}`);
+
+  expect([first.code, waited.code]).toEqual([8, 0]);
+  expect(waited.lines.map((one) => JSON.parse(one).name).sort()).toEqual(["a", "b"]);
+  expect((await nl("wait -l b=1")).code).toBe(0);
+  expect((await nl("logs -l b=1")).rows).toEqual(["a", "fixed", "c"]);
+  expect((await nl("rerun --state failed -l b=1")).lines).toEqual([]);
+  expect((await nl("rerun --state failed")).lines).toEqual([]);
+  expect((await nl(`wait ${first.lines[1]}`)).code).toBe(3);
+  expect((await nl("logs -l b=1 --state failed")).rows).toEqual(["b"]);
+  expect((await nl("logs -l b=1 --all")).rows).toEqual(["fixed", "c", "b", "a"]);
+  expect((await nl("ps -q --all -l b=1")).lines).toHaveLength(4);
+  expect((await nl("rm --yes -l b=1")).lines).toHaveLength(4);
+});
+
+test("only a rerun that matches the filter replaces a job, even if a later one does not", async () => {
+  const [id] = (await submit("b=2", line("a", { FAILS: "all" }))).lines;
+
+  await nl(`rerun ${id} -e FAILS= --set labels.b=other --wait`);
+  const unmatched = await nl("wait -l b=2");
+  await nl(`rerun ${id} -e FAILS= --wait`);
+  await nl(`rerun ${id} --set labels.b=other --wait`);
+
+  expect([unmatched.code, (await nl("wait -l b=2")).code]).toEqual([3, 0]);
+});
+
+test("an array counts by element", async () => {
+  const [id] = (await submit("b=3", line("e", { FAILS: "13" }, { array: { count: 4 } }))).lines;
+
+  await nl(`rerun ${id}/1 -e FAILS= -e ROW=fixed --wait`);
+  const partly = await nl("wait -l b=3");
+  const rest = await nl("rerun --state failed -l b=3 -e FAILS= -e ROW=later --wait");
+  const repaired = await nl("wait -l b=3");
+
+  expect([partly.code, rest.lines.length, repaired.code]).toEqual([8, 1, 0]);
+  expect(repaired.out + repaired.err).not.toContain("failed");
+  expect((await nl("logs -l b=3")).rows).toEqual(["e0", "fixed1", "e2", "later3"]);
+  expect((await nl("rerun --state failed -l b=3")).lines).toEqual([]);
+  await nl("rerun -l b=3 -e ROW=again --wait");
+  expect((await nl("logs -l b=3")).rows).toEqual(["again0", "again1", "again2", "again3"]);
+  expect((await nl("ps -q --all -l b=3")).lines).toHaveLength(4);
+});
+
+test("an element that never ran keeps its array from counting as repaired", async () => {
+  const array = { count: 3, max_parallel: 1, max_failures: 1 };
+  const [id] = (await submit("b=4", line("e", { FAILS: "0" }, { array }))).lines;
+
+  await nl(`rerun ${id}/0 -e FAILS= --wait`);
+  const partly = await nl("wait -l b=4");
+  await nl("rerun --failed -l b=4 -e FAILS= --wait");
+
+  expect([partly.code, (await nl("wait -l b=4")).code]).toEqual([8, 0]);
+});
+
+test("the rerun of a step counts for its flow, whose id nl wait reads from standard input", async () => {
+  const file = "jobs: {a: {run: a}, b: {run: b, env: {FAILS: all}}}";
+  const flow = (await repository.nl(["flow", "run", "-", "--wait"], { stdin: file })).out.trim();
+  const failed = await nl("wait -", flow);
+
+  await nl(`rerun --flow ${flow} --state failed -e FAILS=`);
+
+  expect([failed.code, (await nl("wait -", flow)).code]).toEqual([8, 0]);
+  expect((await nl(`rerun --flow ${flow} --state failed`)).lines).toEqual([]);
+});
+
+test("an idempotency key gives each line its own id, once", async () => {
+  const twice = [line("same", {}), line("same", {})].join("\n");
+
+  const first = await nl("submit --jsonl --idempotency-key may", twice);
+  const again = await nl("submit --jsonl --idempotency-key may", twice);
+  const changed = await nl("submit --jsonl --idempotency-key may", line("other", {}));
+  const withId = await nl("submit --jsonl --idempotency-key k", '{"run":"a","id":"0123456789ab"}');
+
+  expect(new Set(first.lines).size).toBe(2);
+  expect(again).toMatchObject({ code: 0, lines: first.lines });
+  expect([changed.code, withId.code]).toEqual([1, 1]);
+  expect(withId.err).toContain("line 1: id: cannot be used with --idempotency-key");
+});

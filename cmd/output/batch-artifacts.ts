@@ -1,0 +1,65 @@
+import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { err, ok } from "../../engine/lib/result.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { CommandContext } from "../cli/world.ts";
+import { type Batch, collect } from "./batch-jobs.ts";
+import { jobDirectories } from "./job-directories.ts";
+import { noArtifacts, writeFiles } from "./write-artifacts.ts";
+
+type Reading = CommandContext & {
+  readonly client: Pick<Client, "readArtifacts">;
+  /** Empty = everything. */
+  readonly path: string;
+};
+
+/** Copies into one directory for each job, or all into `target`, where no job may overwrite another's file. */
+export function copyBatchArtifacts(
+  batch: Batch,
+  reading: Reading,
+  target: string,
+): Promise<number> {
+  const { invocation, world, path } = reading;
+  if (target === "-") throw new UsageError("a filter has no single file", "specify a directory");
+  const directories = jobDirectories(batch.jobs);
+  const writers = new Map<string, string>();
+  const claimFor = (id: string, destination: string): void => {
+    const other = writers.getOrInsert(destination, id);
+    if (other === id) return;
+    const message = cleanLine(`jobs ${other} and ${id} both have ${destination}`);
+    throw nlFailure("refused", message, "leave out --flat to get one directory for each job");
+  };
+  const read = async ({ id }: Job) => {
+    const where = invocation.isSet("flat")
+      ? { target: `${target}/`, claim: (to: string) => claimFor(id, to) }
+      : { target: `${target}/${directories.get(id)}/` };
+    const count = await writeFiles(chunksOf(id, reading, false), { path, world, ...where });
+    return count > 0 ? ok(null) : err(noArtifacts().error);
+  };
+  return collect(batch, { invocation, world, read, line: () => "" });
+}
+
+/** The files of all jobs, each under its directory, and the exit code. */
+export async function listBatchArtifacts(batch: Batch, reading: Reading) {
+  const directories = jobDirectories(batch.jobs);
+  const lists = new Map<string, readonly ArtifactPiece[]>();
+  const read = async ({ id }: Job) => {
+    const files = await Array.fromAsync(chunksOf(id, reading, true), orFail);
+    const inDirectory = (path: string) => `${directories.get(id)}/${path.replace(/^\//, "")}`;
+    return ok(
+      lists.set(
+        id,
+        files.map((file) => ({ ...file, path: inDirectory(file.path) })),
+      ),
+    );
+  };
+  const code = await collect(batch, { ...reading, read, line: () => "" });
+  return { files: batch.jobs.flatMap(({ id }) => lists.get(id) ?? []), code };
+}
+
+const chunksOf = (jobId: string, { client, path }: Reading, list: boolean) =>
+  client.readArtifacts(
+    { jobId, attempt: 0, path, list, allKinds: !list },
+    new AbortController().signal,
+  );

@@ -1,0 +1,126 @@
+import type { Client, Job } from "../../engine/client/client.ts";
+import { err, type Result } from "../../engine/lib/result.ts";
+import { failWith, type NlError } from "../../engine/model/error-code.ts";
+import { counted, formatCount } from "../../engine/ui/view/format.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
+import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
+import type { CommandContext } from "../cli/world.ts";
+import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
+import { callEach } from "../jobs/select/call-each.ts";
+import { inSubmissionOrder } from "../jobs/select/current-jobs.ts";
+import { elementIndexes, isArray } from "../jobs/select/replacements.ts";
+import { selectRun } from "../jobs/select/run-selection.ts";
+import { type Selected, selectedJobs, selectionOf } from "../jobs/select/selection.ts";
+import { unknownFilterWarnings } from "../jobs/select/unknown-filters.ts";
+import { outputFormat } from "../print/print.ts";
+import { deletedStepNotes } from "./deleted-notes.ts";
+import { expandArrays, expandGroups } from "./expand-arrays.ts";
+import { withJobId } from "./with-job-id.ts";
+
+/** The jobs and array elements from which `nl cp` or `nl result` collects, oldest first. */
+export type Batch = {
+  readonly jobs: readonly Job[];
+  /** Some of its elements or steps are not stored, which has been reported. */
+  readonly hasGaps: boolean;
+};
+
+type Collecting<T> = CommandContext & {
+  readonly read: (job: Job) => Promise<Result<T, NlError>>;
+  /** The text for standard output. */
+  readonly line: (value: T) => string;
+};
+
+const READS_MAX = 8;
+
+/** Reads the filter flags. `fits` leaves out the jobs that have nothing to collect. */
+export async function selectBatch(
+  client: Client,
+  context: CommandContext,
+  fits: (spec: NonNullable<Job["spec"]>) => boolean,
+): Promise<Batch> {
+  const { world } = context;
+  const listed = await listedJobs(client, context);
+  const { states = [], name, flow = "" } = selectionOf(listed.invocation, world, []);
+  const gaps = [...(await deletedStepNotes(client, { flow, name }))];
+  const notes: (string | null)[] = [];
+  const expand = async (one: Selected): Promise<readonly Selected[]> => {
+    const job = one.job ?? orFail(await client.getJob(one.id)).job;
+    if (job?.spec === undefined || !fits(job.spec) || job.reason === "skipped") return [];
+    notes.push(outOfDateNote(job));
+    const found = await expandArrays(client, { ...one, job }, { latestRuns: one.isByName });
+    gaps.push(...absentElements({ ...one, job }, found, states.length > 0));
+    return found;
+  };
+  const all = await expandGroups(inSubmissionOrder(listed.jobs), expand);
+  const jobs = all.flatMap(({ job }) =>
+    job !== null && (states.length === 0 || states.includes(job.state)) ? job : [],
+  );
+  printRepairNotes([...notes, ...gaps], world);
+  if (listed.jobs.length === 0 || (all.length > 0 && jobs.length === 0)) {
+    world.err(await unknownFilterWarnings(client, context.invocation));
+    throw nlFailure("not_found", "no jobs match", "to list all jobs: nl ps --all");
+  }
+  return { jobs, hasGaps: gaps.length > 0 };
+}
+
+/** Reads from each job, prints what it gets in order, and returns the exit code. */
+export async function collect<T>(batch: Batch, collecting: Collecting<T>): Promise<number> {
+  const { invocation, world, read, line } = collecting;
+  const jobs = new Map(batch.jobs.map((job) => [job.id, job]));
+  const call = async (id: string): Promise<Result<T, NlError>> => {
+    const job = jobs.get(id) as Job;
+    if (job.finishedAt === 0) {
+      return failWith("wrong_state", `job ${id} has not finished`, "wait for it first: nl wait");
+    }
+    if (isArray(job)) return failWith("wrong_state", `array ${id} never ran`, `nl inspect ${id}`);
+    const result = await read(job).catch(asResult);
+    return result.ok ? result : err(withJobId(result.error, id));
+  };
+  const format = outputFormat(invocation);
+  const waves = [[...jobs.keys()].map((id) => ({ id }))];
+  const code = await callEach({ waves, call, line, inFlightMax: READS_MAX, format, world });
+  const failed = batch.jobs.filter(({ state }) => state === "failed" || state === "cancelled");
+  if (failed.length > 0) {
+    const count = `${formatCount(failed.length)} of ${counted(jobs.size, "job")}`;
+    world.err(
+      `nl: ${count} did not complete, so their files may be incomplete; to omit them, add --state completed\n`,
+    );
+  }
+  return code === 0 && batch.hasGaps ? EXIT_PARTLY_FAILED : code;
+}
+
+function asResult(cause: unknown): Result<never, NlError> {
+  if (cause instanceof NlFailure) return err(cause.error);
+  throw cause;
+}
+
+/** In all states, because `--state` selects among the elements of an array. */
+async function listedJobs(
+  client: Client,
+  context: CommandContext,
+): Promise<{ readonly jobs: readonly Selected[]; readonly invocation: Invocation }> {
+  const run = await selectRun(client, context);
+  const { invocation } = run ?? context;
+  if (run?.jobs) return { jobs: run.jobs, invocation };
+  const wanted = { states: [], selects: { states: [], withStanding: true }, marksReplaced: true };
+  const pages = selectedJobs(client, { ...context, invocation }, wanted);
+  return { jobs: (await Array.fromAsync(pages)).flat(), invocation };
+}
+
+/** An element that was never created has no state, so `--state` does not select it. */
+function absentElements(
+  { job, replaced }: Selected & { readonly job: Job },
+  found: readonly Selected[],
+  hasStates: boolean,
+): readonly string[] {
+  if (job.elements === undefined) return [];
+  const stored = new Set(found.map((one) => one.job?.arrayIndex));
+  const { length } = elementIndexes(job)
+    .slice(0, hasStates ? job.elements.created : undefined)
+    .filter(
+      (index) => !stored.has(index) && !(typeof replaced === "object" && replaced.has(index)),
+    );
+  const cause = job.finishedAt === 0 ? "have not started" : "never ran or have been deleted";
+  return length === 0 ? [] : [`${counted(length, "element")} of ${job.id} ${cause}`];
+}
