@@ -88,9 +88,11 @@ export type JobDocument = {
   readonly volumes?: ReadonlyArray<string>;
   /** `NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable */
   readonly secrets?: ReadonlyArray<string>;
-  /** Glob patterns of files to keep when the job finishes */
+  /** Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`) */
+  readonly outputs?: "" | "required" | "optional";
+  /** Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs` */
   readonly artifacts?: ReadonlyArray<string>;
-  /** With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`) */
+  /** Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`) */
   readonly resumes?: boolean;
   /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`) */
   readonly result?: string | {
@@ -498,9 +500,11 @@ export type StepDocument = {
   readonly volumes?: ReadonlyArray<string>;
   /** `NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable */
   readonly secrets?: ReadonlyArray<string>;
-  /** Glob patterns of files to keep when the job finishes */
+  /** Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`) */
+  readonly outputs?: "" | "required" | "optional" | Placeholder;
+  /** Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs` */
   readonly artifacts?: ReadonlyArray<string>;
-  /** With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`) */
+  /** Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`) */
   readonly resumes?: boolean | Placeholder;
   /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`) */
   readonly result?: string | {
@@ -653,6 +657,7 @@ export type JobSpec = {
     readonly name: string;
     readonly variable: string;
   }>;
+  readonly outputs: "" | "required" | "optional";
   readonly artifacts: ReadonlyArray<string>;
   readonly resumes?: boolean;
   readonly result: string;
@@ -800,9 +805,11 @@ export type JobDefinition = {
   readonly volumes?: ReadonlyArray<string>;
   /** `NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable */
   readonly secrets?: ReadonlyArray<string>;
-  /** Glob patterns of files to keep when the job finishes */
+  /** Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`) */
+  readonly outputs?: "" | "required" | "optional";
+  /** Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs` */
   readonly artifacts?: ReadonlyArray<string>;
-  /** With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`) */
+  /** Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`) */
   readonly resumes?: boolean;
   /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`) */
   readonly result?: string | {

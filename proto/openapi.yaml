@@ -3499,13 +3499,20 @@ components:
           type: array
           items:
             type: string
+        outputs:
+          description: "Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`)"
+          type: string
+          enum:
+            - ""
+            - required
+            - optional
         artifacts:
-          description: Glob patterns of files to keep when the job finishes
+          description: "Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs`"
           type: array
           items:
             type: string
         resumes:
-          description: "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)"
+          description: "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)"
           type: boolean
         result:
           description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)"
@@ -4277,6 +4284,12 @@ components:
               - name
               - variable
             additionalProperties: {}
+        outputs:
+          type: string
+          enum:
+            - ""
+            - required
+            - optional
         artifacts:
           type: array
           items:
@@ -4491,6 +4504,7 @@ components:
         - upload
         - volumes
         - secrets
+        - outputs
         - artifacts
         - result
         - resultFormat
@@ -4759,13 +4773,20 @@ components:
           type: array
           items:
             type: string
+        outputs:
+          description: "Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`)"
+          type: string
+          enum:
+            - ""
+            - required
+            - optional
         artifacts:
-          description: Glob patterns of files to keep when the job finishes
+          description: "Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs`"
           type: array
           items:
             type: string
         resumes:
-          description: "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)"
+          description: "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)"
           type: boolean
         result:
           description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)"
@@ -6376,13 +6397,22 @@ components:
           type: array
           items:
             type: string
+        outputs:
+          description: "Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`)"
+          anyOf:
+            - type: string
+              enum:
+                - ""
+                - required
+                - optional
+            - $ref: "#/components/schemas/Placeholder"
         artifacts:
-          description: Glob patterns of files to keep when the job finishes
+          description: "Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs`"
           type: array
           items:
             type: string
         resumes:
-          description: "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)"
+          description: "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)"
           anyOf:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
@@ -9100,13 +9130,20 @@ components:
           type: array
           items:
             type: string
+        outputs:
+          description: "Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`)"
+          type: string
+          enum:
+            - ""
+            - required
+            - optional
         artifacts:
-          description: Glob patterns of files to keep when the job finishes
+          description: "Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs`"
           type: array
           items:
             type: string
         resumes:
-          description: "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)"
+          description: "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)"
           type: boolean
         result:
           description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)"
@@ -11576,13 +11613,22 @@ components:
           type: array
           items:
             type: string
+        outputs:
+          description: "Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`)"
+          anyOf:
+            - type: string
+              enum:
+                - ""
+                - required
+                - optional
+            - $ref: "#/components/schemas/Placeholder"
         artifacts:
-          description: Glob patterns of files to keep when the job finishes
+          description: "Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs`"
           type: array
           items:
             type: string
         resumes:
-          description: "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)"
+          description: "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)"
           anyOf:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"

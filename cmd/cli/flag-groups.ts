@@ -5,7 +5,7 @@ const COMMON_TITLE = "Common flags";
 
 const JOB_FLAGS: Groups = {
   [COMMON_TITLE]: "here upload image name env cpu memory timeout retries max-parallel",
-  "Files and secrets": "artifact volume copy stdin secret env-file output-keep",
+  "Files and secrets": "outputs artifact volume copy stdin secret env-file output-keep",
   Resources: "memory-max gpus reserve device pids tmp shm",
   Placement: "require prefer placement priority concurrency after pending-timeout",
   Arrays: "array max-failures all-nodes unsafe-placeholders",

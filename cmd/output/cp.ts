@@ -1,6 +1,7 @@
 import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { resultName } from "../../engine/model/artifact-paths.ts";
+import { keepsFiles } from "../../engine/model/outputs.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -24,7 +25,7 @@ import { noArtifacts, writeArtifacts } from "./write-artifacts.ts";
 
 export const cp = command({
   name: "cp",
-  summary: "Copy the artifacts (--artifact) of jobs to this machine",
+  summary: "Copy the outputs or artifacts of jobs to this machine",
   operation: "Jobs.ReadArtifacts",
   examples: [
     "nl cp 01j9xk5a:out/report.csv .",

@@ -170,5 +170,5 @@ export const noArtifacts = (subject = "the job has no"): NlFailure =>
   nlFailure(
     "not_found",
     `${subject} artifacts`,
-    "to keep files as artifacts: nl run --artifact 'out/*.csv'",
+    "to keep files, write them to $NL_OUTPUTS in a job with --outputs required",
   );

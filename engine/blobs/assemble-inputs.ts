@@ -72,7 +72,11 @@ export async function assembleInputs(assembly: Assembly, manifest: Manifest): Pr
     await Promise.all(some.map(({ files }) => bytes.unbundle(files)));
   }
   parts.sort((a, b) => Number(a.isOptional) - Number(b.isOptional));
-  const staged: StagedInputs = { upload: manifest.upload?.id ?? null, parts };
+  const directories = unpacked
+    .flatMap((input) => input.parts)
+    .flatMap(({ isEmpty, directory }) => (isEmpty ? directory : []));
+  const upload = manifest.upload?.id ?? null;
+  const staged: StagedInputs = { upload, parts, ...(directories.length > 0 && { directories }) };
   const inputs = await bytes.write(
     writePack([], () => staged),
     "pack",

@@ -1,4 +1,5 @@
 import { type JobSpec, STDOUT_RESULT } from "./job-spec.ts";
+import { keepsFiles } from "./outputs.ts";
 import { plainPath } from "./plain-path.ts";
 
 /** Where a job finds its uploaded directory and leaves its artifacts. */
@@ -8,14 +9,29 @@ export const WORK_DIRECTORY = "/work";
 const ARTIFACT_ROOTS = [WORK_DIRECTORY, "/tmp"] as const;
 export type ArtifactPath = (typeof ARTIFACT_ROOTS)[number];
 
+export const OUTPUTS_NAME = ".nl-outputs";
+
+/** `$NL_OUTPUTS` in a sandbox. A mount of its own would prevent the reuse of sandboxes. */
+export function outputsPath({ volumes }: JobSpec): string {
+  const isWorkTaken = volumes.some(({ target }) => plainPath(target) === WORK_DIRECTORY);
+  return `${isWorkTaken ? "/tmp" : WORK_DIRECTORY}/${OUTPUTS_NAME}`;
+}
+
+/** Where a job leaves its files in a sandbox, which decides the directories that it needs. */
+export const sandboxPatterns = (spec: JobSpec): readonly string[] =>
+  spec.outputs ? [outputsPath(spec)] : spec.artifacts;
+
 /**
  * The job's working directory. Empty if the image decides it, or it does not matter. An image may
  * have its own working directory and still write to /work, with absolute artifact paths.
  */
-export function startDirectory({ workdir, image, upload, artifacts }: JobSpec): string {
+export function startDirectory(spec: JobSpec): string {
+  const { workdir, image, upload } = spec;
   const isHere = (glob: string): boolean =>
     !glob.startsWith("/") || (image === "" && artifactPath(plainPath(glob)) === WORK_DIRECTORY);
-  return workdir === "" && (upload !== "" || artifacts.some(isHere)) ? WORK_DIRECTORY : workdir;
+  return workdir === "" && (upload !== "" || sandboxPatterns(spec).some(isHere))
+    ? WORK_DIRECTORY
+    : workdir;
 }
 
 /** Whether an absolute path is /work or lies below it. */
@@ -23,8 +39,9 @@ export const isInWork = (path: string): boolean =>
   `${plainPath(path)}/`.startsWith(`${WORK_DIRECTORY}/`);
 
 /** Whether the job has a /work for its upload or its artifacts. */
-export const usesWork = ({ upload, artifacts, workdir }: JobSpec): boolean =>
-  upload !== "" || artifacts.some((glob) => isInWork(artifactPattern(glob, workdir)));
+export const usesWork = (spec: JobSpec): boolean =>
+  spec.upload !== "" ||
+  sandboxPatterns(spec).some((glob) => isInWork(artifactPattern(glob, spec.workdir)));
 
 /** Whether a command or a message contains an absolute path that starts with /work. */
 export const mentionsWork = (text: string): boolean =>
@@ -67,5 +84,4 @@ export function resultName({ result, workdir }: Pick<JobSpec, "result" | "workdi
 }
 
 /** Whether the job leaves artifacts or a result. */
-export const leavesFiles = ({ artifacts, result }: JobSpec): boolean =>
-  artifacts.length > 0 || result !== "";
+export const leavesFiles = (spec: JobSpec): boolean => keepsFiles(spec) || spec.result !== "";

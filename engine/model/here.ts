@@ -85,7 +85,7 @@ export function isShared(directory: string, labels: NodeLabels): boolean {
 
 /** Stores a path inside the job's directory as a relative one, as every reader of artifacts expects. */
 export function withRelativeFiles(spec: JobSpec): JobSpec {
-  if (spec.here === "") return spec;
+  if (spec.here === "" || spec.outputs) return spec;
   const start = plainPath(spec.here).replace(/\/?$/, "/");
   const relative = (path: string): string => {
     const isInside = path.startsWith("/") && `${plainPath(path)}/`.startsWith(start);

@@ -55,9 +55,11 @@ export type JobSpec = {
   readonly upload: string;
   readonly volumes: readonly Volume[];
   readonly secrets: readonly SpecSecret[];
-  /** Globs of files that are kept when the task has ended. */
+  /** Unless it is empty, the job keeps what it puts into `$NL_OUTPUTS`. */
+  readonly outputs: "" | "required" | "optional";
+  /** Globs of files to keep. `keepsFiles` and `keptPatterns` also cover `outputs`. */
   readonly artifacts: readonly string[];
-  /** With `here`: whether files that unsuccessful work has left count as the job's; absent = undeclared. */
+  /** Deprecated. With `here`: whether files that unsuccessful work has left count as the job's; absent = undeclared. */
   readonly resumes?: boolean | undefined;
   /** Devices of the node, such as /dev/fuse. */
   readonly devices: readonly string[];

@@ -1,9 +1,8 @@
+import { DEBUG_LABEL } from "../../model/debug-label.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { jobName } from "../history/spec-texts.ts";
 
-/** The label of a debug job. Its value is the id of the job that is being debugged. */
-export const DEBUG_LABEL = "nl.debug";
 export const DEBUG_NAME_PREFIX = "debug:";
 
 /** Checks the name first, so that a scan of all jobs decodes no other spec. */

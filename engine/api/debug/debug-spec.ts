@@ -1,3 +1,4 @@
+import { DEBUG_LABEL } from "../../model/debug-label.ts";
 import { commandLine } from "../../model/job-fields/item-rules.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
@@ -5,7 +6,7 @@ import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
 import { LESSER_LABEL, RESTRICTED_LABEL } from "../../model/restricted.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { PROJECT_LABEL } from "../../state/quotas/quota.ts";
-import { DEBUG_LABEL, DEBUG_NAME_PREFIX } from "./debug-mark.ts";
+import { DEBUG_NAME_PREFIX } from "./debug-mark.ts";
 
 const HOUR_MILLIS = 3_600_000;
 /** A job's own timeout may be seconds, which would end the shell. */

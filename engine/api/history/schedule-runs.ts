@@ -5,6 +5,7 @@ import type {
 } from "../../../proto/gen/nl/v1/history.ts";
 import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { JobId } from "../../model/ids.ts";
+import { keepsFiles } from "../../model/outputs.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -73,7 +74,7 @@ const hasArtifacts = (job: Job): boolean =>
   isJobFinished(job) &&
   durationOf(job, 0) !== undefined &&
   !isArray(job) &&
-  specOf(job.spec).artifacts.length > 0;
+  keepsFiles(specOf(job.spec));
 
 /** A step can give its job another name, and a step that was rerun by itself is in no flow. */
 function stepName(view: ClusterView, schedule: Schedule, job: Job): string {

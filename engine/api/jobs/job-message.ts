@@ -7,6 +7,7 @@ import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
 import { parseEnforcement } from "../../model/node/limit-enforcement.ts";
 import { parseReceiver, TO_NONE } from "../../model/notifications/receiver.ts";
+import { keptPatterns } from "../../model/outputs.ts";
 import { REDACTED, redactDetail } from "../../model/redacted.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { elementSpec } from "../../records/element-spec.ts";
@@ -218,7 +219,7 @@ function attemptMessage(attempt: Attempt, view: ClusterView, job: Job): AttemptM
 function attemptFiles({ fileReport }: Attempt, spec: SpecMessage): AttemptMessage["files"] {
   if (!fileReport?.patterns.length) return undefined;
   return {
-    patterns: [...spec.artifacts, spec.result].slice(0, fileReport.patterns.length),
+    patterns: [...keptPatterns(spec), spec.result].slice(0, fileReport.patterns.length),
     counts: [...fileReport.patterns],
     notWritten: fileReport.groups.map((group) => ({ ...group, names: [] })),
   };

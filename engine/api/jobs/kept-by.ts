@@ -1,3 +1,4 @@
+import { keepsFiles } from "../../model/outputs.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { hasKeep, newestMemberTest } from "../../state/retention/last-runs.ts";
@@ -12,7 +13,7 @@ export function keptBy(view: ClusterView, job: Job): string | undefined {
   const schedule = job.scheduled && presentSchedule(view, historyKey(job.scheduled));
   if (!schedule) return undefined;
   const isKept = hasKeep(schedule)
-    ? !isOfEmptyRun(view, job) || specOf(job.spec).artifacts.length > 0
+    ? !isOfEmptyRun(view, job) || keepsFiles(specOf(job.spec))
     : lastSuccess(view, schedule)?.at === job.scheduled?.at ||
       newestMemberTest(view, schedule)(job);
   return isKept ? schedule.id : undefined;

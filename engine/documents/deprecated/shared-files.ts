@@ -8,9 +8,9 @@ import type { Warning } from "../warnings.ts";
 
 /** `job` includes its defaults. `outer` is its schedule or flow, or else the job itself. */
 export function sharedFileWarnings(job: Fields, outer: Fields): FieldWarning[] {
-  const { here, artifacts, result, array, concurrency } = job;
+  const { here, outputs, artifacts, result, array, concurrency } = job;
   const field = [artifacts ?? []].flat().length > 0 ? "artifacts" : "result";
-  if (!here || (field === "result" && typeof result !== "string")) return [];
+  if (!here || outputs || (field === "result" && typeof result !== "string")) return [];
   const { overlap, webhook } = outer;
   const mayOverlap = !concurrency && (overlap === "allow" || Boolean(webhook));
   const hasElements = Boolean(array) && mapping(array)["max_parallel"] !== 1;

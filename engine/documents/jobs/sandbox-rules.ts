@@ -8,6 +8,7 @@ import {
 } from "../../model/job-spec.ts";
 import { hasIdOutOfRange, USER_ID_MAX } from "../../model/users/user-ids.ts";
 import { tooMany } from "./field-rules.ts";
+import { checkOutputs } from "./outputs-rules.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
 /** Validation of a job's sandbox: directories, files, user and devices. */
@@ -32,6 +33,7 @@ export const SANDBOX_RULES: readonly Rule[] = [
   checkFiles,
   checkVolumes,
   checkSecrets,
+  checkOutputs,
   checkArtifacts,
   checkResult,
   checkDevices,
@@ -159,12 +161,16 @@ function checkSecrets({ secrets, env }: JobSpec): SpecError | null {
   return null;
 }
 
-function checkResult({ result, resultFormat, workdir }: JobSpec): SpecError | null {
+function checkResult({ result, resultFormat, workdir, outputs }: JobSpec): SpecError | null {
   if (result === STDOUT_RESULT) return null;
   if (resultFormat !== "json") return specError("result.format", "requires from: stdout");
   if (result === "") return null;
   const isFile =
     !/[*?[\]{}]/.test(result) && !result.endsWith("/") && relativePathError(result) === null;
+  if (outputs)
+    return isFile
+      ? null
+      : specError("result", "must be a file in $NL_OUTPUTS", "result: summary.json");
   const isKept = isFile && artifactPath(artifactPattern(result, workdir)) !== null;
   if (isKept) return null;
   return specError("result", "must be a file under /work or /tmp", "result: /work/summary.json");

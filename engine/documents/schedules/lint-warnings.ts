@@ -60,7 +60,7 @@ function machineCopies(schedule: ScheduleDefinition): Warning[] {
     .flatMap((step) =>
       [
         mayReadEarlierStep(step, graph) &&
-          "a step can miss the files of an earlier one; pass them as artifacts, and read $NL_INPUTS",
+          "a step can miss the files of an earlier one; pass them as outputs, and read $NL_INPUTS",
         hasCursor(schedule) &&
           "the cursor can pass rows that only the other copy has; load into a database server",
         needs.length > 0 &&

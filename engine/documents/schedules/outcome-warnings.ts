@@ -1,5 +1,6 @@
 import type { Dependency } from "../../model/job-spec.ts";
 import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
+import { keepsFiles } from "../../model/outputs.ts";
 import { type NamedStep, StepGraph } from "../flows/step-graph.ts";
 import { stepWarnings } from "../flows/step-warnings.ts";
 import { type Warning, warningTexts } from "../warnings.ts";
@@ -167,7 +168,7 @@ function pollAfterPoll(poll: NamedStep, graph: StepGraph): readonly Warning[] {
 function emptyDespiteWork(graph: StepGraph, last: readonly NamedStep[]): readonly Warning[] {
   const isBeforePolls = (step: NamedStep): boolean => !graph.upstreamOf(step).some(isPoll);
   const independent = last.find((step) => !isPoll(step) && isBeforePolls(step));
-  const keeps = ({ spec }: NamedStep): boolean => spec.carry || spec.artifacts.length > 0;
+  const keeps = ({ spec }: NamedStep): boolean => spec.carry || keepsFiles(spec);
   return graph.steps.filter(isPoll).flatMap((poll) => {
     const working = graph.upstreamOf(poll).find(keeps) ?? independent;
     if (working === undefined || !isBeforePolls(poll)) return [];
@@ -220,7 +221,7 @@ function skippedRanges(skips: readonly Skip[], graph: StepGraph): readonly Warni
     const source = cause.spec.array?.itemsFrom;
     const first = source ? firstSkipped(skip, graph) : undefined;
     const isOtherInput = (one: NamedStep): boolean =>
-      one !== cause && !skipped.has(one) && (one.name !== source || one.spec.artifacts.length > 0);
+      one !== cause && !skipped.has(one) && (one.name !== source || keepsFiles(one.spec));
     if (first === undefined) return [];
     if (!hasRange && !graph.dependenciesOf(first, isNeed).some(isOtherInput)) return [];
     const sentence =

@@ -21,6 +21,8 @@ export type InputPart = {
   readonly result: string;
   /** The job waited for the success of a rerun of this element. See `isOptionalPart`. */
   readonly isAwaited?: boolean | undefined;
+  /** It completed with an empty `$NL_OUTPUTS`. Files that are only missing never count as that. */
+  readonly isEmpty?: boolean | undefined;
 };
 
 /** What a job receives from one dependency. */
@@ -77,6 +79,8 @@ export type StagedInputs = {
   readonly upload: BlobId | null;
   /** The optional ones come last. */
   readonly parts: readonly StagedPart[];
+  /** Those of the parts that are empty. Absent if there are none. */
+  readonly directories?: readonly string[];
 };
 
 export type StagedPart = {

@@ -1,5 +1,6 @@
 import type { JobSpec } from "../job-spec.ts";
 import { needsSandbox, sandboxOption } from "../needs-sandbox.ts";
+import { keepsFiles } from "../outputs.ts";
 import { gpusOfNode } from "./gpus.ts";
 import { RUNTIME_PATH } from "./runtime-path.ts";
 
@@ -126,7 +127,7 @@ export const isImageUser = (user: string): boolean => !/^(?:[\d:]*|nobody)$/.tes
 /** Whether nl mounts files of its own directory. Inputs and results imply an upload and artifacts. */
 export const needsOwnFiles = (spec: JobSpec): boolean =>
   spec.upload !== "" ||
-  spec.artifacts.length > 0 ||
+  keepsFiles(spec) ||
   spec.files.length > 0 ||
   spec.secrets.some(({ variable }) => variable === "") ||
   [...spec.entrypoint, ...spec.command].some((word) => word.includes(RUNTIME_PATH));

@@ -11,6 +11,7 @@ import {
   type NodeDrivers,
   neededCapabilities,
 } from "../../model/node/driver-capabilities.ts";
+import { keepsFiles } from "../../model/outputs.ts";
 import type { ClusterView, Job, NodeRecord } from "../../state/cluster-state.ts";
 import { SpecCache } from "../../state/jobs/spec-cache.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
@@ -74,7 +75,7 @@ export class DriverNodes {
     if (!run.spec.relates) return false;
     return jobSources(this.#view, run).some((source) => {
       const producer = producerJob(source);
-      return producer !== undefined && specOf(producer.spec).artifacts.length > 0;
+      return producer !== undefined && keepsFiles(specOf(producer.spec));
     });
   }
 }

@@ -3,6 +3,7 @@ import type { Input, StdoutInput } from "../../model/blobs/manifest.ts";
 import type { JobId } from "../../model/ids.ts";
 import { lacksItems } from "../../model/job-fields/items-from.ts";
 import { type Dependency, STDOUT_RESULT } from "../../model/job-spec.ts";
+import { keepsFiles } from "../../model/outputs.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
@@ -113,7 +114,7 @@ function stdoutInput({ runs }: Parts, listsItems: boolean): StdoutInput | undefi
   if (specs.some(({ result }) => result !== STDOUT_RESULT)) return undefined;
   return {
     isText: specs.at(-1)?.resultFormat === "text",
-    hasArtifacts: specs.some(({ artifacts }) => artifacts.length > 0),
+    hasArtifacts: specs.some(keepsFiles),
     listsItems,
   };
 }

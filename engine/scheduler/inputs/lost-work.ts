@@ -1,3 +1,4 @@
+import { leavesFiles } from "../../model/artifact-paths.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { Concurrency, JobSpec } from "../../model/job-spec.ts";
 import { rejectJobIds } from "../../state/access/id-owners.ts";
@@ -77,8 +78,7 @@ function lostOf(
 
 function mayRepeat(view: ClusterView, job: Job): boolean {
   const spec = specOf(job.spec);
-  const hasFiles = spec.artifacts.length > 0 || spec.result !== "";
-  return hasFiles && mayRecompute(spec) && rerunObstacle(view, job) === null;
+  return leavesFiles(spec) && mayRecompute(spec) && rerunObstacle(view, job) === null;
 }
 
 /** Its dependencies have finished, and its notifications were already sent. */

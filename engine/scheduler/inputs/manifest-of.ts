@@ -70,6 +70,8 @@ function collect(situation: Situation, job: Job, findUnrecorded: FindUnrecorded)
     const { directory, isCompleted, result, isAwaited } = producer;
     const part = { directory, isCompleted, result, ...(isAwaited && { isAwaited }) };
     const files = filesOf(situation, { input, producer }, findUnrecorded);
+    if (files === null && leftEmptyOutputs(situation, producer))
+      return { ...part, files, isEmpty: true };
     if (files === null || "id" in files) return { ...part, files };
     if (!isOptionalPart(input, producer) || files.status === "pending") problems.push(files);
     return { ...part, files: null };
@@ -82,6 +84,12 @@ function collect(situation: Situation, job: Job, findUnrecorded: FindUnrecorded)
   const problem = problems.find(({ status }) => status !== "pending") ?? problems[0];
   const upload = locateUpload(situation, hash);
   return problem ?? { status: "ready", manifest: { ...upload, inputs, isLastTry: false } };
+}
+
+function leftEmptyOutputs({ view }: Situation, { jobId, isCompleted, attempt }: Producer): boolean {
+  const job = view.jobs.get(jobId);
+  const hasOutputs = job !== undefined && specOf(job.spec).outputs !== "";
+  return hasOutputs && isCompleted && attempt?.fileReport?.patterns[0]?.storedCount === 0;
 }
 
 function locateUpload(situation: Situation, hash: string): Pick<Manifest, "upload" | "archives"> {

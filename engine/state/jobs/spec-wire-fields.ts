@@ -40,6 +40,7 @@ export const SPEC_FIELD = {
   carry: 64,
   emptyOnExit: 65,
   lostAfterMillis: 100,
+  outputs: 113,
 } as const;
 
 /**

@@ -80,9 +80,9 @@ function hasAdminRights(view: ClusterView, { id, principal, links, scheduled }: 
 /** Adds the values that distinguish the job from others with the same spec. */
 function withLinks(job: Job, spec: JobSpec): JobSpec {
   const { links } = job;
-  const { result, artifacts } = spec;
-  // The result file is stored like any other artifact.
-  if (result !== "" && result !== STDOUT_RESULT && !artifacts.includes(result)) {
+  const { result, artifacts, outputs } = spec;
+  // The result file is stored like any other artifact. With `outputs`, it is among them.
+  if (!outputs && result !== "" && result !== STDOUT_RESULT && !artifacts.includes(result)) {
     return withLinks(job, { ...spec, artifacts: [...artifacts, result] });
   }
   if (links === null) return spec;

@@ -1,4 +1,5 @@
 import { attemptId } from "../../model/ids.ts";
+import { keptPatterns } from "../../model/outputs.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { CONTENT_BYTES_MIN, missingPatterns, UNKNOWN_SHARE } from "../legacy/complete-steps.ts";
@@ -9,11 +10,12 @@ import type { SeriesMember, StoredFiles } from "./series-index.ts";
 export function storedFiles(view: ClusterView, jobs: readonly Job[]): StoredFiles {
   let lacksReport = false;
   const members = jobs.filter(isCompleted).flatMap((job): readonly SeriesMember[] => {
-    const { name: step, artifacts } = specOf(job.spec);
-    if (artifacts.length === 0) return [];
+    const step = specOf(job.spec).name;
+    const patterns = keptPatterns(specOf(job.spec));
+    if (patterns.length === 0) return [];
     const tasks = tasksOf(view, job)
       .filter(isCompleted)
-      .map((task) => filesOfTask(view, task, artifacts));
+      .map((task) => filesOfTask(view, task, patterns));
     lacksReport ||= tasks.some(({ hasReport }) => !hasReport);
     const member = (pattern: string, needsContent: boolean, has: (task: TaskFiles) => number) => {
       const count = tasks.reduce((sum, task) => sum + has(task), 0);
@@ -22,7 +24,7 @@ export function storedFiles(view: ClusterView, jobs: readonly Job[]): StoredFile
     };
     return [
       ...member("", true, ({ anyContent }) => anyContent),
-      ...artifacts.flatMap((pattern, at) => [
+      ...patterns.flatMap((pattern, at) => [
         ...member(pattern, false, ({ files }) => files[at] ?? 0),
         ...member(pattern, true, ({ content }) => content[at] ?? 0),
       ]),

@@ -118,4 +118,7 @@ export class ScheduledJobs {
 }
 
 const hasFiles = ({ state, spec }: Job): boolean =>
-  state === "completed" && wireFields(spec.bytes, SPEC_FIELD.artifacts).length > 0;
+  state === "completed" &&
+  [SPEC_FIELD.artifacts, SPEC_FIELD.outputs].some(
+    (field) => wireFields(spec.bytes, field).length > 0,
+  );

@@ -1,3 +1,4 @@
+import { leavesFiles } from "../../model/artifact-paths.ts";
 import type { JobId } from "../../model/ids.ts";
 import { secretsOf } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";
@@ -78,8 +79,7 @@ function allProducersOf(view: ClusterView, jobs: readonly Job[]): ReadonlySet<Jo
 }
 
 function hasOutputs(view: ClusterView, job: Job): boolean {
-  const { artifacts, result } = specOf(job.spec);
-  if (artifacts.length === 0 && result === "") return false;
+  if (!leavesFiles(specOf(job.spec))) return false;
   const elements = job.links?.elements ?? null;
   if (elements !== null) return elements.completed + elements.failed > 0;
   return isJobFinished(job) && view.attemptsOf(job.id).some(({ state }) => state === "exited");

@@ -1,6 +1,12 @@
 import { chmodSync, existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { artifactPath, artifactPattern, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
+import {
+  artifactPath,
+  artifactPattern,
+  sandboxPatterns,
+  WORK_DIRECTORY,
+} from "../../model/artifact-paths.ts";
+import { hasHerePatterns } from "../../model/deprecated/has-here-patterns.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { plainPath } from "../../model/plain-path.ts";
 import type { Mount } from "../drivers/task-driver.ts";
@@ -13,7 +19,9 @@ import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
  */
 export function artifactDirectories(spec: JobSpec, directory: string): readonly Mount[] {
   const taken = new Set(spec.volumes.map(({ target }) => plainPath(target)));
-  const mounts = spec.artifacts.map((glob) => artifactPath(artifactPattern(glob, spec.workdir)));
+  const mounts = sandboxPatterns(spec).map((glob) =>
+    artifactPath(artifactPattern(glob, spec.workdir)),
+  );
   return [...new Set(mounts)].flatMap((target) => {
     if (target === null || taken.has(target)) return [];
     const isUpload = target === WORK_DIRECTORY && spec.upload !== "" && spec.here === "";
@@ -25,8 +33,8 @@ export function artifactDirectories(spec: JobSpec, directory: string): readonly 
 /** The host directories that a task can fill: its upload, its /tmp and those of its artifacts. */
 export function workDirectories(spec: JobSpec, directory: string): readonly string[] {
   const upload = spec.upload === "" ? [] : [join(directory, UPLOAD_DIRECTORY)];
-  // The artifacts of a job with `here` arrive only after it has ended.
-  if (spec.here !== "") return upload;
+  // The matches in a `here` directory arrive only after the job has ended.
+  if (hasHerePatterns(spec)) return upload;
   const artifacts = artifactDirectories(spec, directory).map(({ source }) => source);
   const tmp = wantsDiskTmp({ spec }) ? [diskTmpPath(directory)].filter(existsSync) : [];
   return [...new Set([...upload, ...artifacts, ...tmp])];

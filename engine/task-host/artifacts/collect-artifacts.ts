@@ -1,25 +1,20 @@
 import { isUtf8 } from "node:buffer";
-import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { filesTrailer } from "../../blobs/formats/files-pack.ts";
 import { storedOffset } from "../../blobs/formats/pack.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { formatBytes } from "../../lib/format-bytes.ts";
-import { succeeds } from "../../lib/result.ts";
-import {
-  artifactName,
-  artifactPattern,
-  leavesFiles,
-  resultName,
-  STDOUT_RESULT_NAME,
-} from "../../model/artifact-paths.ts";
+import { leavesFiles, resultName, STDOUT_RESULT_NAME } from "../../model/artifact-paths.ts";
 import { skippedNote, unsavedNote } from "../../model/blobs/omitted-artifacts.ts";
 import { defaultSizeLimit, lackOfSpace } from "../../model/blobs/store-limits.ts";
+import { DEBUG_LABEL } from "../../model/debug-label.ts";
 import { describeWriteError } from "../../model/disk/low-disk-messages.ts";
 import { EMPTY_REPORT, type FileReport, NO_FILES } from "../../model/file-report.ts";
 import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../../model/job-spec.ts";
 import { privateName } from "../../model/notes/private-names.ts";
+import { keepsFiles, keptPatterns } from "../../model/outputs.ts";
 import {
   markedFailure,
   noteFailedWrite,
@@ -33,11 +28,11 @@ import type { HostSettings } from "../server/host-settings.ts";
 import { artifactDirectories } from "./artifact-directories.ts";
 import { ARTIFACTS_INDEX, type ArtifactFile, ENTRIES_INDEX } from "./artifact-index.ts";
 import { countFile, type FileTally, type Match } from "./file-tally.ts";
+import { candidatesIn } from "./find-candidates.ts";
+import { missingOutputs, outputsDamage } from "./outputs-directory.ts";
 import { unpackedTime } from "./unpacked-time.ts";
 
 export const FILES_MAX = 10_000;
-/** Limit on the entries scanned, so that a task cannot keep its host busy. */
-export const SCANNED_MAX = 1_000_000;
 /** A pack names its attempt. */
 const OWNER_BYTES_MAX = 128;
 const NAMES_MAX = 3;
@@ -73,8 +68,8 @@ type FinishedTask = {
 export type Collected = {
   /** A message about missing artifacts, or empty. The jobs that need them fail. Its names are marked. */
   readonly note: string;
-  /** Why the job itself fails. Only `unsaved` may be different in another attempt. */
-  readonly failure: "limit" | "unsaved" | null;
+  /** Why the job itself fails. After `limit`, another attempt would fail too. */
+  readonly failure: "limit" | "unsaved" | "missing" | null;
   /** An upper bound of the size of their pack. Absent if there is none. */
   readonly artifactBytes?: number | undefined;
   readonly fileReport?: FileReport | undefined;
@@ -89,7 +84,7 @@ export async function collectArtifacts(
   task: FinishedTask,
   printedResult: string | null = null,
 ): Promise<Collected> {
-  if (!leavesFiles(spec)) {
+  if (!leavesFiles(spec) || discardsOutputs(spec)) {
     task.onCollected?.();
     return { note: "", failure: null };
   }
@@ -106,6 +101,10 @@ export async function collectArtifacts(
     return { note: unsavedNote(describeWriteError(error)), failure: "unsaved" };
   }
 }
+
+/** What a user tries in `nl debug` is not the work of any step. */
+const discardsOutputs = ({ outputs, interactive, labels }: JobSpec): boolean =>
+  outputs !== "" && interactive && DEBUG_LABEL in labels;
 
 /** The other files there are not needed. What remains is removed with the task. */
 async function removeSources(spec: JobSpec, task: FinishedTask): Promise<void> {
@@ -129,23 +128,29 @@ async function collect(
 ): Promise<Collected> {
   const { target, hasFailed } = task;
   const limitBytes = task.limits?.artifactLimitBytes ?? defaultSizeLimit(null);
-  const kept: Kept = { files: [], others: [], bytes: 0, allocatedBytes: 0, limitBytes };
+  const rules = { limitBytes, copiesLinked: spec.outputs !== "" };
+  const kept: Kept = { files: [], others: [], bytes: 0, allocatedBytes: 0, ...rules };
+  // Before the files are moved, which can free their space.
+  const damage = spec.outputs ? outputsDamage(spec, task.directory) : null;
   if (printedResult !== null) kept.files.push(await writeResult(target, printedResult));
   const gaps = await copyIfNeeded(spec, task, limitBytes);
   await keepMatches(spec, task, { kept, gaps });
   if (kept.others.length > 0) writeIndex(join(target, ENTRIES_INDEX), kept.others);
   writeIndex(join(target, ARTIFACTS_INDEX), kept.files);
   if (hasFailed) Object.assign(gaps, { unused: new Set(), notes: [] });
+  const failure = failureOf(gaps);
+  const missing = damage ?? (hasFailed || failure ? null : missingOutputs(spec, kept.files));
   const notes = [
+    missing ?? "",
     ...leftOutNotes(gaps, kept),
     ...whatIsMissing(gaps),
     ...gaps.notes,
     ...largeResult(spec, kept.files),
   ];
-  const patterns = spec.artifacts.map((glob) => gaps.tally.get(glob) ?? NO_FILES);
+  const patterns = keptPatterns(spec).map((glob) => gaps.tally.get(glob) ?? NO_FILES);
   return {
-    note: notes.join("; "),
-    failure: failureOf(gaps),
+    note: notes.filter((note) => note !== "").join("; "),
+    failure: failure ?? (missing === null ? null : "missing"),
     artifactBytes: packedBytes(kept),
     fileReport: patterns.length > 0 ? { ...EMPTY_REPORT, ...gaps.report, patterns } : undefined,
   };
@@ -191,7 +196,7 @@ function packedBytes({ files, others }: Kept): number | undefined {
 
 async function fitsWhole(spec: JobSpec, task: FinishedTask, kept: Kept): Promise<boolean> {
   let [files, others, bytes] = [kept.files.length, 0, 0];
-  for await (const { entry } of entriesIn(spec, task.directory)) {
+  for await (const { entry } of candidatesIn(spec, task.directory)) {
     if (entry.kind === "file") {
       files += 1;
       bytes += entry.stats.size;
@@ -264,14 +269,8 @@ async function* readableMatches(
   { directory, ownerId }: FinishedTask,
   gaps: Gaps,
 ): AsyncGenerator<NamedMatch> {
-  const globs = [...new Set(spec.artifacts)].map((glob) => ({ glob, ...matcherOf(glob, spec) }));
-  const mayContain = ({ kind }: FoundEntry, path: string): boolean =>
-    kind !== "file" && globs.some(({ mayMatchBelow }) => mayMatchBelow(path));
-  for await (const { entry, path } of entriesIn(spec, directory)) {
-    const patterns = globs.filter(({ matches }) => matches(path)).map(({ glob }) => glob);
-    const mayContainMatches = mayContain(entry, path);
+  for await (const { entry, name, patterns, mayContainMatches } of candidatesIn(spec, directory)) {
     const isMatch = patterns.length > 0;
-    const name = artifactName(path, spec.workdir);
     if (!("stats" in entry)) {
       noteUnsearched(gaps, { name, isMatch, mayContainMatches });
       continue;
@@ -322,6 +321,7 @@ type Kept = {
   readonly files: ArtifactFile[];
   readonly others: ArtifactFile[];
   readonly limitBytes: number;
+  readonly copiesLinked: boolean;
   bytes: number;
   /** Less than `bytes` for sparse files, whose holes take up space in a pack. */
   allocatedBytes: number;
@@ -340,7 +340,7 @@ async function keep(
   { entry, name: path }: NamedMatch,
   task: FinishedTask,
 ): Promise<Cause | null> {
-  const { size, blocks, mode, mtimeMs } = entry.stats;
+  const { size, blocks, mode, mtimeMs, nlink } = entry.stats;
   const modifiedAt = Math.max(0, Math.floor(mtimeMs));
   const head = { path, executable: (mode & 0o100) !== 0, mode: mode & 0o777, modifiedAt };
   if (!isUtf8(entry.path)) return "other";
@@ -349,12 +349,14 @@ async function keep(
   }
   const file = `artifact-${kept.files.length}`;
   const bytes = kept.bytes + size;
-  const allocatedBytes = kept.allocatedBytes + Math.min(size, blocks * 512);
+  // Through another hard link, the stored file could still change.
+  const isCopy = kept.copiesLinked && nlink > 1;
+  const allocatedBytes = kept.allocatedBytes + (isCopy ? 0 : Math.min(size, blocks * 512));
   if (bytes > kept.limitBytes) return "size";
   if (kept.files.length >= FILES_MAX) return "count";
   // The store would make space by deleting these files, or those of other jobs.
   if (lackOfSpace(bytes, allocatedBytes, () => spareBytes(task)) !== null) return "space";
-  if (!(await entry.moveTo(join(task.target, file)))) return "other";
+  if (!(await entry.moveTo(join(task.target, file), isCopy))) return "other";
   Object.assign(kept, { bytes, allocatedBytes });
   kept.files.push({ ...head, file, sizeBytes: size });
   return null;
@@ -383,7 +385,7 @@ function keepOther(
 function largeResult(spec: JobSpec, kept: readonly ArtifactFile[]): readonly string[] {
   const name = resultName(spec);
   const sizeBytes = kept.find(({ path }) => path === name)?.sizeBytes ?? 0;
-  const received = spec.artifacts.length > 0 ? "the file but no" : "no";
+  const received = keepsFiles(spec) ? "the file but no" : "no";
   return sizeBytes > RESULT_VARIABLE_BYTES_MAX
     ? [`result: over 64 KiB, so dependent jobs get ${received} NL_RESULT variable`]
     : [];
@@ -420,37 +422,4 @@ function whatIsMissing({ unused, unreadable, foreign, unsearched }: Gaps): reado
   }
   if (unused.size > 0) notes.push(`artifacts: no files match ${[...unused].join(", ")}`);
   return notes;
-}
-
-/** A matching directory includes all its contents. */
-export function matcherOf(glob: string, { workdir }: Pick<JobSpec, "workdir">) {
-  const pattern = artifactPattern(glob, workdir);
-  const [whole, below] = [new Bun.Glob(pattern), new Bun.Glob(`${pattern}/**`)];
-  const leading = leadingSegments(pattern);
-  return {
-    matches: (path: string): boolean => whole.match(path) || below.match(path),
-    mayMatchBelow: (directory: string): boolean =>
-      directory.split("/").every((name, i) => name === "" || (leading[i]?.match(name) ?? true)),
-  };
-}
-
-/** The segments of a pattern before the first that may span several directories. */
-function leadingSegments(pattern: string): readonly Bun.Glob[] {
-  const segments = pattern.split("/");
-  const end = segments.findIndex((segment) => /\*\*|\{[^}]*$|^!/.test(segment));
-  return (end < 0 ? segments : segments.slice(0, end)).map((segment) => new Bun.Glob(segment));
-}
-
-type Found = { readonly entry: FoundEntry; readonly path: string };
-
-/** `path` is as the task sees it. */
-async function* entriesIn(spec: JobSpec, directory: string): AsyncGenerator<Found> {
-  for (const { source, target } of artifactDirectories(spec, directory)) {
-    // The job may have changed the mode of /work itself.
-    succeeds(() => chmodSync(source, 0o700));
-    using directory = JobDirectory.open(source);
-    for await (const entry of directory.files(SCANNED_MAX)) {
-      yield { entry, path: `${target}/${entry.path}` };
-    }
-  }
 }

@@ -2,8 +2,8 @@ import { accessSync, constants, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { orNull, succeeds } from "../../lib/result.ts";
 import { artifactPattern, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
-import { matcherOf, SCANNED_MAX } from "../artifacts/collect-artifacts.ts";
 import type { Match } from "../artifacts/file-tally.ts";
+import { matcherOf, SCANNED_MAX } from "../artifacts/find-candidates.ts";
 import { errorCode, type FoundEntry, JobDirectory } from "../files/job-directory.ts";
 
 /**

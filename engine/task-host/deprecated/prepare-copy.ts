@@ -27,7 +27,7 @@ export async function prepareCopy(
   copier: readonly string[],
 ): Promise<Result<CopyArtifacts | undefined, string>> {
   const target = artifactDirectories(spec, directory)[0]?.source;
-  if (target === undefined) return ok(undefined);
+  if (target === undefined || spec.outputs) return ok(undefined);
   const groups = account.uid === process.getuid?.() ? null : await accountGroups(account);
   if (groups?.ok === false) return groups;
   const user = groups && { uid: account.uid, gid: account.gid, groups: groups.value };

@@ -1,4 +1,5 @@
 import type { StopCause } from "../../model/disk/plan-host.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 import { LIMITS } from "../../model/limits.ts";
 import type { Ending } from "../tasks/task-end.ts";
 
@@ -15,8 +16,12 @@ const DETAILS: Readonly<Record<StopCause | "tmp", string>> = {
   tmp: `/tmp is limited to ${LIMITS.diskTmpBytes / 1024 ** 3}Gi: write larger files to /work or a volume`,
 };
 
+const OUTPUTS_GROWN =
+  "the node's disk is nearly full, and the job's files there, such as $NL_OUTPUTS, had grown the most: " +
+  "write less, or free disk space";
+
 /** How an attempt ends that the disk guard has stopped. */
-export const diskEnding = (cause: StopCause | "tmp"): Ending => ({
+export const diskEnding = (cause: StopCause | "tmp", { outputs }: JobSpec): Ending => ({
   end: "output-limit",
-  detail: DETAILS[cause],
+  detail: cause === "grown" && outputs ? OUTPUTS_GROWN : DETAILS[cause],
 });

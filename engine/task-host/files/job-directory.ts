@@ -44,7 +44,7 @@ export type FoundEntry =
       readonly path: Buffer;
       readonly stats: Stats;
       /** Valid until the walk continues. Returns false if its kind or its owner has changed. */
-      readonly moveTo: (target: string) => Promise<boolean>;
+      readonly moveTo: (target: string, mustCopy?: boolean) => Promise<boolean>;
       /** Valid until the walk continues. Returns false if only another user can read the file. */
       readonly makeReadable: () => boolean;
       /** Valid until the walk continues. Opens it for reading; null if that is not possible. */
@@ -234,7 +234,8 @@ export class JobDirectory {
     const stats = orNull(() => lstatSync(entry));
     const makeReadable = (): boolean => grantAccess(entry);
     if (stats?.isFile()) {
-      const moveTo = (to: string): Promise<boolean> => moveFile(entry, to, stats);
+      const moveTo = (to: string, mustCopy = false): Promise<boolean> =>
+        moveFile(entry, to, { uid: stats.uid, mustCopy });
       yield { kind: "file", path, stats, makeReadable, moveTo, open: () => openFile(entry) };
     }
     const target = stats?.isSymbolicLink() && orNull(() => readlinkSync(entry, "buffer"));
@@ -385,18 +386,24 @@ function grantAccess(entry: Buffer): boolean {
 const canAccess = (path: string, mode: number): boolean => succeeds(() => accessSync(path, mode));
 
 /** `target` is in a directory of the host, so the job cannot swap the file after the move. */
-async function moveFile(entry: Buffer, target: string, { uid }: Stats): Promise<boolean> {
+async function moveFile(
+  entry: Buffer,
+  target: string,
+  { uid, mustCopy }: { readonly uid: number; readonly mustCopy: boolean },
+): Promise<boolean> {
   const isAsFound = (now: Stats): boolean => now.isFile() && now.uid === uid;
-  let isCopy = false;
   const fd = orNull(() => openSync(entry, OPEN_ENTRY));
   if (fd === null) return false;
   using _file = closing(fd);
   if (!isAsFound(fstatSync(fd))) return false;
   // Renaming fails if a container created the directory as another user.
-  await rename(entry, target).catch(() => {
-    isCopy = true;
-    return copyFile(`/proc/self/fd/${fd}`, target);
-  });
+  const isCopy =
+    mustCopy ||
+    (await rename(entry, target).then(
+      () => false,
+      () => true,
+    ));
+  if (isCopy) await copyFile(`/proc/self/fd/${fd}`, target);
   const moved = lstatSync(target);
   if (!isCopy && !isAsFound(moved)) {
     await JobDirectory.remove(target);

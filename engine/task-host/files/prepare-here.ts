@@ -2,6 +2,8 @@ import { chmodSync } from "node:fs";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { INPUTS_VARIABLE } from "../../model/job-spec.ts";
+import { OUTPUTS_VARIABLE } from "../../model/outputs.ts";
+import { createOutputs } from "../artifacts/outputs-directory.ts";
 import { prepareCopy } from "../deprecated/prepare-copy.ts";
 import type { StartFailure } from "../drivers/task-driver.ts";
 import { prepareExternal } from "./prepare-plain.ts";
@@ -12,8 +14,8 @@ import { unpackWork } from "./unpack-work.ts";
 type Prepared = Result<PreparedSandbox, StartFailure>;
 
 /**
- * Prepares a job with `here`. Its inputs and the copies of its artifacts are in directories of
- * nl, and only the job's account reads the job's own (ADR-0101). Throws on a disk error.
+ * Prepares a job with `here`. Its inputs and outputs are in directories of nl, and only the job's
+ * account reads the job's own (ADR-0101). Throws on a disk error.
  */
 export async function prepareHere(
   preparing: Preparing,
@@ -26,8 +28,12 @@ export async function prepareHere(
   const copyArtifacts = await prepareCopy(preparing, account, copier);
   if (!copyArtifacts.ok) return err({ kind: "not-started", detail: copyArtifacts.error });
   const prepared = { ...checked.value, copyArtifacts: copyArtifacts.value };
-  if (spec.after.length === 0 && !preparing.request.inputs) return ok(prepared);
-  const unpack = (where: Preparing): Promise<Prepared> => withInputs(where, prepared);
+  const hasInputs = spec.after.length > 0 || Boolean(preparing.request.inputs);
+  if (!hasInputs && !spec.outputs) return ok(prepared);
+  const unpack = async (where: Preparing): Promise<Prepared> => {
+    const own = spec.outputs ? withOutputs(where, prepared) : ok(prepared);
+    return own.ok && hasInputs ? withInputs(where, own.value) : own;
+  };
   const isOwn = account.uid === process.getuid?.();
   let unpacked: Prepared | undefined;
   try {
@@ -36,6 +42,12 @@ export async function prepareHere(
   } finally {
     if (!unpacked?.ok) copyArtifacts.value?.close();
   }
+}
+
+function withOutputs({ directory }: Preparing, prepared: PreparedSandbox): Prepared {
+  const path = createOutputs(prepared.spec, directory, prepared);
+  if (!path.ok) return err({ kind: "not-started", detail: path.error });
+  return ok({ ...prepared, variables: { ...prepared.variables, [OUTPUTS_VARIABLE]: path.value } });
 }
 
 /** The directory exists even without inputs, so that a path below the variable is never in /. */

@@ -2,7 +2,7 @@ import { realpathSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, orNull, type Result } from "../../lib/result.ts";
-import { startDirectory, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
+import { outputsPath, startDirectory, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
 import {
   firstLack,
   isDirectory,
@@ -11,8 +11,9 @@ import {
   remedyFor,
 } from "../../model/constraints.ts";
 import { hereLabels, hereNeeds } from "../../model/here.ts";
-import type { JobSpec, Volume } from "../../model/job-spec.ts";
+import { INPUTS_VARIABLE, type JobSpec, type Volume } from "../../model/job-spec.ts";
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
+import { keepsFiles, OUTPUTS_VARIABLE } from "../../model/outputs.ts";
 import { type Owner, type Permissions, USER_CACHE } from "../../model/permissions.ts";
 import { plainPath } from "../../model/plain-path.ts";
 import { privilegedPrincipal } from "../../model/restricted.ts";
@@ -20,6 +21,7 @@ import { hasIdOutOfRange, USER_ID_MAX } from "../../model/users/user-ids.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { makeArtifactDirectories } from "../artifacts/artifact-directories.ts";
 import type { CopyArtifacts } from "../artifacts/collect-artifacts.ts";
+import { createOutputs } from "../artifacts/outputs-directory.ts";
 import { recordUnpackedTime } from "../artifacts/unpacked-time.ts";
 import { allowedIds } from "../drivers/allowed-ids.ts";
 import { storedInput } from "../drivers/standard-input.ts";
@@ -128,6 +130,8 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
   const sources = { upload: upload.value, artifacts, volumes: mounts.value };
   const written = writeFiles(spec.files, { ...sources, directory, user: fileOwner });
   if (!written.ok) return err({ kind: "not-started", detail: `files: ${written.error}` });
+  const paths = directoryVariables(preparing, fileOwner);
+  if (!paths.ok) return err({ kind: "not-started", detail: paths.error });
   const files = [...written.value, ...secrets.value.mounts];
   const runtime = await runtimeMounts(spec, preparing.hostDirectory);
   return ok({
@@ -140,9 +144,22 @@ async function prepare(preparing: Preparing): Promise<Result<PreparedSandbox, St
     allowedIds: allowedIds(request, permissions, ownUser(spec)),
     spec: { ...spec, user: name, workdir: startDirectory(spec) },
     mounts: [...mounts.value, ...upload.value, ...artifacts, ...files, ...runtime].sort(byDepth),
-    variables: secrets.value.variables,
+    variables: { ...secrets.value.variables, ...paths.value },
     stdin: stdinOf(spec),
   });
+}
+
+/** Creates `$NL_OUTPUTS`. Returns that variable and `$NL_INPUTS`, as far as the job has them. */
+function directoryVariables(
+  { request: { spec, inputs }, directory, hasSandbox }: Preparing,
+  owner: User,
+): Result<JobSpec["env"], string> {
+  const work = hasSandbox ? WORK_DIRECTORY : join(directory, UPLOAD_DIRECTORY);
+  const variables = inputs ? { [INPUTS_VARIABLE]: work } : {};
+  if (!spec.outputs) return ok(variables);
+  const source = createOutputs(spec, directory, owner);
+  if (!source.ok) return source;
+  return ok({ ...variables, [OUTPUTS_VARIABLE]: hasSandbox ? outputsPath(spec) : source.value });
 }
 
 /** Does not touch the directory of `here`: only the account itself may do that. */
@@ -220,10 +237,10 @@ function userOf(
  * A non-root nl cannot chown a directory, so a job that must write to one runs as nl's user.
  * Returns null if the job needs no particular user.
  */
-export function ownUser({ user, upload, artifacts }: JobSpec): User | null {
+export function ownUser(spec: JobSpec): User | null {
   const uid = process.getuid?.() ?? 0;
-  const writes = upload !== "" || artifacts.length > 0;
-  return uid !== 0 && user === "" && writes ? { uid, gid: process.getgid?.() ?? uid } : null;
+  const writes = spec.upload !== "" || keepsFiles(spec);
+  return uid !== 0 && spec.user === "" && writes ? { uid, gid: process.getgid?.() ?? uid } : null;
 }
 
 /** Only the image can resolve a name. ID 0 is used only if root is allowed. */

@@ -31,7 +31,8 @@ export async function unpackInputs(
   inputs: BlobId,
 ): Promise<Result<string, string>> {
   const pathOf = (id: BlobId): string => blobPath(dirname(unpacking.hostDirectory), id);
-  const { upload, parts } = (await openFile(pathOf(inputs)).index<StagedInputs>()).index;
+  const { index } = await openFile(pathOf(inputs)).index<StagedInputs>();
+  const { upload, parts, directories = [] } = index;
   const target =
     upload === null
       ? createWorkDirectory(unpacking)
@@ -42,8 +43,17 @@ export async function unpackInputs(
     const error = await unpackPart({ ...unpacking, directory, packPath: pathOf(part.files) }, part);
     if (error !== null) return err(`inputs: ${error}`);
   }
+  for (const path of directories) {
+    const error = await errorOf(path, () => directory.makeDirectory(path, creationFor(unpacking)));
+    if (error !== null) return err(`inputs: ${error}`);
+  }
   return target;
 }
+
+const creationFor = ({ user }: Pick<Unpacking, "user">): Creation => ({
+  owner: user,
+  directoryMode: 0o755,
+});
 
 type Part = Omit<Unpacking, "directory"> & {
   readonly directory: JobDirectory;
@@ -58,7 +68,7 @@ async function unpackPart(
   const unpacked: PackedFile[] = [];
   for await (const member of membersOf(part)) {
     const file = { ...member, path: `${prefix}/${member.path.replace(/^\/+/, "")}` };
-    const error = rejectLink(part, file) ?? (await tryUnpack(part, file));
+    const error = rejectLink(part, file) ?? (await errorOf(file.path, () => unpack(part, file)));
     if (error === null) unpacked.push(file);
     else if (!isOptional) return error;
   }
@@ -80,14 +90,14 @@ function rejectLink(
     : `the link ${privateName(JSON.stringify(path))} leads out of $NL_INPUTS: keep the file itself as the artifact, or run this job without here`;
 }
 
-async function tryUnpack(part: Part, file: Member<PackedFile>): Promise<string | null> {
+async function errorOf(path: string, create: () => Promise<void> | void): Promise<string | null> {
   try {
-    await unpack(part, file);
+    await create();
     return null;
   } catch (error) {
     const why = pathError(error);
     if (why === null) throw error;
-    return `cannot unpack ${privateName(JSON.stringify(file.path))}: ${why}: rename the file or the job`;
+    return `cannot unpack ${privateName(JSON.stringify(path))}: ${why}: rename the file or the job`;
   }
 }
 
@@ -127,7 +137,7 @@ async function* contentOf(pack: PackReader, file: PackedFile, onBytes: (bytes: n
 }
 
 async function unpack({ directory, user }: Part, file: Member<PackedFile>) {
-  const creation: Creation = { owner: user, directoryMode: 0o755 };
+  const creation = creationFor({ user });
   const { path, kind, target = "", executable, mode = executable ? 0o755 : 0o644 } = file;
   if (kind === "directory") return directory.makeDirectory(path, creation);
   if (directory.has(path, creation)) {

@@ -1,12 +1,13 @@
-import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { firstOf, whenAborted } from "../../lib/first-of.ts";
 import { formatBytes } from "../../lib/format-bytes.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { hasHerePatterns } from "../../model/deprecated/has-here-patterns.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { parseAttemptId } from "../../model/ids.ts";
 import { STDOUT_RESULT } from "../../model/job-spec.ts";
+import { NO_OUTPUTS, OUTPUTS_VARIABLE } from "../../model/outputs.ts";
 import { NOTHING_RAN } from "../../model/run-facts.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
 import { TRACE_VARIABLE, traceIdOf, traceParentOf } from "../../model/trace-ids.ts";
@@ -32,10 +33,9 @@ import {
   type TaskExit,
   type TaskLaunch,
 } from "../drivers/task-driver.ts";
-import { diskTmpPath, wantsDiskTmp } from "../files/disk-tmp.ts";
-import { JobDirectory } from "../files/job-directory.ts";
+import { wantsDiskTmp } from "../files/disk-tmp.ts";
 import type { ExternalFiles, PreparedSandbox, Preparing } from "../files/prepare-sandbox.ts";
-import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
+import { removeTaskFiles } from "../files/remove-task-files.ts";
 import { failureHint } from "../hints/failure-hint.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import { type InlineFiles, makeDurable } from "../output/durable-output.ts";
@@ -78,8 +78,11 @@ const SHUTDOWN_SIGNAL_MILLIS = 1000;
 /** A process that survives KILL is blocked in the kernel. The signal is repeated. */
 const KILL_AGAIN_MILLIS = 2000;
 
-/** Python holds its output back when it writes to a pipe, and loses it when it is killed. */
-const DEFAULT_VARIABLES = { PYTHONUNBUFFERED: "1" } as const;
+const DEFAULT_VARIABLES = {
+  // Python holds its output back when it writes to a pipe, and loses it when it is killed.
+  PYTHONUNBUFFERED: "1",
+  [OUTPUTS_VARIABLE]: NO_OUTPUTS,
+} as const;
 
 export type TaskWorld = {
   readonly ladder: DriverLadder;
@@ -358,7 +361,7 @@ export class Task {
     const hasFailed = outcome.end !== "exited" || outcome.exitCode !== 0;
     const own = { directory: this.#directory, copyArtifacts: this.#copyArtifacts };
     const files = {
-      ...(spec.here === "" ? (this.#externalFiles ?? own) : own),
+      ...(hasHerePatterns(spec) ? own : (this.#externalFiles ?? own)),
       target: this.output.directory,
       hasFailed,
       limits: this.#world.limits,
@@ -389,7 +392,7 @@ export class Task {
       startedAt: this.#preparedAt ?? began.at,
       processes: () => running.processes?.() ?? treeOf(running.pid),
       stop: (cause) => {
-        this.#stop(diskEnding(cause), 0);
+        this.#stop(diskEnding(cause, this.request.spec), 0);
         return this.ended;
       },
     };
@@ -449,16 +452,6 @@ export class Task {
     this.#world.onChange();
   }
 
-  /** The upload and /tmp may be large, and are not needed once the artifacts are collected. */
-  async #removeFiles(): Promise<void> {
-    if (wantsDiskTmp(this.request))
-      await JobDirectory.remove(diskTmpPath(this.#directory)).catch(() => undefined);
-    if (this.request.spec.upload === "" && this.#externalFiles === undefined) return;
-    const path = this.#externalFiles?.directory ?? join(this.#directory, UPLOAD_DIRECTORY);
-    // Anything that cannot be removed now is removed with the task, or by the next host.
-    await JobDirectory.remove(path).catch(() => undefined);
-  }
-
   async #end(marked: Outcome): Promise<void> {
     const outcome = withPrivateNames(marked, this.request);
     this.#copyArtifacts?.close();
@@ -480,7 +473,7 @@ export class Task {
     await this.#world.onEnd(status, saved.ok ? saved.value : undefined);
     this.#status = status;
     this.#world.onChange();
-    await this.#removeFiles();
+    await removeTaskFiles(this.request, this.#directory, this.#externalFiles);
     this.#whenEnded.resolve();
   }
 }

@@ -6,6 +6,7 @@ import {
 import { formatNumber } from "../../../../engine/model/job-fields/format-value.ts";
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
+import { keepsFiles } from "../../../../engine/model/outputs.ts";
 import { BATCH_SCRIPT_PATH } from "../../../../engine/model/script-file.ts";
 import type { World } from "../../../cli/world.ts";
 import { describeOutputFiles, outputCommand, STREAM_VARIABLES } from "./batch-output.ts";
@@ -47,13 +48,13 @@ export function completeBatchJob(
     return withOutputFiles(whole);
   }
   if (!isSandboxedBatchJob(spec)) return spec;
-  const keepsAll = spec.artifacts.length === 0 && startsInWorkDirectory(spec);
+  const keepsAll = !keepsFiles(spec) && startsInWorkDirectory(spec);
   const defaults = describeDefaultLimits(spec, cluster);
   world.err("the script does not run in your directory; to run it as sbatch does, add --here\n");
   if (defaults.length > 0) world.err(`the script runs with ${defaults.join(", ")}\n`);
   if (keepsAll) {
     world.err("its working directory is kept for nl cp; keep less with --artifact GLOB\n");
-  } else if (spec.artifacts.length === 0 && spec.volumes.length === 0 && spec.driver !== "plain") {
+  } else if (!keepsFiles(spec) && spec.volumes.length === 0 && spec.driver !== "plain") {
     world.err("the files that it writes are deleted; keep them with --artifact GLOB\n");
   }
   const whole = withVariables({ ...spec, env: { TMPDIR: "/tmp", ...spec.env } }, world);

@@ -3,6 +3,7 @@ import { cleanLine } from "../../../lib/clean-text.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { LIMITS } from "../../../model/limits.ts";
 import { longestKeepMillis } from "../../../model/node/server-settings.ts";
+import { keptPatterns } from "../../../model/outputs.ts";
 import type { ClusterView, Job } from "../../../state/cluster-state.ts";
 import { summarize } from "../../../state/log-command.ts";
 import { hasKeep, unfinishedTimes } from "../../../state/retention/last-runs.ts";
@@ -87,8 +88,8 @@ function endedSeries({ view, after: of }: Edit, ended: ReadonlySet<string>): Run
 
 const patternsOf = ({ jobs }: Schedule): ReadonlySet<string> =>
   new Set(
-    scheduledSpecs(jobs).flatMap(({ spec: { name: step, artifacts } }) =>
-      artifacts.map((pattern) => nameOf({ step, pattern })),
+    scheduledSpecs(jobs).flatMap(({ spec }) =>
+      keptPatterns(spec).map((pattern) => nameOf({ step: spec.name, pattern })),
     ),
   );
 

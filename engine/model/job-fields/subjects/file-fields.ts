@@ -71,14 +71,33 @@ export const FILE_FIELDS = {
       },
     ],
   },
+  outputs: {
+    type: "choice",
+    name: "outputs",
+    choices: ["", "required", "optional"],
+    default: "",
+    level: 14,
+    description:
+      "Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`)",
+    flag: {
+      name: "outputs",
+      value: "MODE",
+      description: "Keep what the job puts into $NL_OUTPUTS",
+    },
+  },
   artifacts: {
     type: "list",
     name: "artifacts",
     default: [],
     maxItems: 64,
     level: 2,
-    description: "Glob patterns of files to keep when the job finishes",
-    flag: { name: "artifact", value: "GLOB", description: "Files to keep after the job finishes" },
+    description:
+      "Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs`",
+    flag: {
+      name: "artifact",
+      value: "GLOB",
+      description: "Files to keep from a sandbox; deprecated with --here",
+    },
   },
   resumes: {
     type: "custom",
@@ -86,7 +105,7 @@ export const FILE_FIELDS = {
     default: undefined,
     level: 12,
     description:
-      "With `here`: `true` passes on the artifacts that failed attempts and runs have left, and `false` leaves them out (`nl help inputs`)",
+      "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)",
   },
   result: {
     type: "custom",

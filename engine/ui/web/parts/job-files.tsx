@@ -1,4 +1,5 @@
 import type { Job } from "../../../client/client.ts";
+import { keepsFiles } from "../../../model/outputs.ts";
 import { formatBytes, formatCount } from "../../view/format.ts";
 import { withBasePath } from "../base-path.ts";
 import { withoutOverrides } from "../for-display.ts";
@@ -14,7 +15,11 @@ type FilesProps = { readonly job: Job };
 
 /** An array has no files of its own, and a job that never started has none. */
 export const hasFiles = ({ startedAt, finishedAt, elements, spec }: Job): boolean =>
-  startedAt > 0 && finishedAt > 0 && elements === undefined && (spec?.artifacts ?? []).length > 0;
+  startedAt > 0 &&
+  finishedAt > 0 &&
+  elements === undefined &&
+  spec !== undefined &&
+  keepsFiles(spec);
 
 /** Download links for a job's artifacts. Renders nothing while it runs or if it declares none. */
 export const JobFiles = ({ job }: FilesProps) =>

@@ -178,7 +178,11 @@ export interface InputPart {
   isCompleted: boolean;
   result: string;
   /** The job does not start without these files, even if the input is optional. */
-  isAwaited?: boolean | undefined;
+  isAwaited?:
+    | boolean
+    | undefined;
+  /** The job completed with an empty $NL_OUTPUTS, so the dependent job gets an empty directory. */
+  isEmpty?: boolean | undefined;
 }
 
 export interface ReadBlobsRequest {
@@ -1517,7 +1521,7 @@ export const StdoutInput: MessageFns<StdoutInput> = {
 };
 
 function createBaseInputPart(): InputPart {
-  return { directory: "", files: undefined, isCompleted: false, result: "", isAwaited: undefined };
+  return { directory: "", files: undefined, isCompleted: false, result: "", isAwaited: undefined, isEmpty: undefined };
 }
 
 export const InputPart: MessageFns<InputPart> = {
@@ -1536,6 +1540,9 @@ export const InputPart: MessageFns<InputPart> = {
     }
     if (message.isAwaited !== undefined) {
       writer.uint32(40).bool(message.isAwaited);
+    }
+    if (message.isEmpty !== undefined) {
+      writer.uint32(48).bool(message.isEmpty);
     }
     return writer;
   },
@@ -1593,6 +1600,14 @@ export const InputPart: MessageFns<InputPart> = {
             message.isAwaited = reader.bool();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.isEmpty = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1617,6 +1632,7 @@ export const InputPart: MessageFns<InputPart> = {
     message.isCompleted = object.isCompleted ?? false;
     message.result = object.result ?? "";
     message.isAwaited = object.isAwaited ?? undefined;
+    message.isEmpty = object.isEmpty ?? undefined;
     return message;
   },
 };

@@ -122,10 +122,15 @@ export interface JobSpec {
    */
   resultFormat: string;
   description: string;
-  /** With `here`: whether the files of unsuccessful work count as the job's. Requires feature level 12. */
+  /**
+   * Deprecated. With `here`: whether the files of unsuccessful work count as the job's. Requires
+   * feature level 12.
+   */
   resumes?:
     | boolean
     | undefined;
+  /** "required", "optional"; empty = the job has no $NL_OUTPUTS. Requires feature level 14. */
+  outputs: string;
   /**
    * The following fields require `here` and feature level 14. This one is "process"; empty =
    * control-group.
@@ -308,6 +313,7 @@ function createBaseJobSpec(): JobSpec {
     resultFormat: "",
     description: "",
     resumes: undefined,
+    outputs: "",
     killMode: "",
     mailto: "",
     oversubscribe: false,
@@ -504,6 +510,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.resumes !== undefined) {
       writer.uint32(896).bool(message.resumes);
+    }
+    if (message.outputs !== "") {
+      writer.uint32(906).string(message.outputs);
     }
     if (message.killMode !== "") {
       writer.uint32(914).string(message.killMode);
@@ -1040,6 +1049,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.resumes = reader.bool();
             continue;
           }
+          case 113: {
+            if (tag !== 906) {
+              break;
+            }
+
+            message.outputs = reader.string();
+            continue;
+          }
           case 114: {
             if (tag !== 914) {
               break;
@@ -1166,6 +1183,7 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.resultFormat = object.resultFormat ?? "";
     message.description = object.description ?? "";
     message.resumes = object.resumes ?? undefined;
+    message.outputs = object.outputs ?? "";
     message.killMode = object.killMode ?? "";
     message.mailto = object.mailto ?? "";
     message.oversubscribe = object.oversubscribe ?? false;

@@ -1,0 +1,28 @@
+import { outputsPath } from "../../model/artifact-paths.ts";
+import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
+import { plainPath } from "../../model/plain-path.ts";
+import { type SpecError, specError } from "./spec-error.ts";
+
+export function checkOutputs(spec: JobSpec): SpecError | null {
+  const { outputs, artifacts, resumes, result, volumes } = spec;
+  if (outputs === "") return null;
+  if (artifacts.length > 0 || resumes !== undefined) {
+    const field = artifacts.length > 0 ? "artifacts" : "resumes";
+    return specError(
+      field,
+      "cannot be used with outputs",
+      "remove it, and copy the files to $NL_OUTPUTS",
+    );
+  }
+  if (result !== STDOUT_RESULT && /^(?:\/|\$\{?NL_OUTPUTS)/.test(result)) {
+    return specError("result", "must be relative to $NL_OUTPUTS", "result: summary.json");
+  }
+  const path = outputsPath(spec);
+  const volume = volumes.find(({ target }) => overlaps(`${plainPath(target)}/`, `${path}/`));
+  if (volume === undefined) return null;
+  const why = `${volume.target} overlaps $NL_OUTPUTS, which is ${path}`;
+  return specError("volumes", why, "mount it at another path");
+}
+
+const overlaps = (one: string, other: string): boolean =>
+  one.startsWith(other) || other.startsWith(one);
