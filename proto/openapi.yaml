@@ -9623,6 +9623,7 @@ components:
                   - empty-notify
                   - empty-retry
                   - held-cursor
+                  - here-artifacts
                   - ignored-file
                   - ignored-overlap
                   - missing-path

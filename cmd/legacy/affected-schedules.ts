@@ -1,8 +1,10 @@
 import type { Client } from "../../engine/client/client.ts";
+import { missingResumes } from "../../engine/documents/deprecated/pattern-warnings.ts";
 import {
   allOutcomeWarnings,
-  resumesWarnings,
+  type ReviewedSchedule,
 } from "../../engine/documents/schedules/outcome-warnings.ts";
+import { warningTexts } from "../../engine/documents/warnings.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { FLOWS_LEVEL, OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../engine/model/feature-level.ts";
 import { asFailure, orFail } from "../cli/nl-failure.ts";
@@ -19,11 +21,16 @@ export async function affectedSchedules(client: Reader, level: number): Promise<
     // Level 11 has printed the other warnings already, and only it had the alerts that end.
     const lines =
       level < SUCCESS_LEVEL
-        ? allOutcomeWarnings(schedules)
-        : [...schedules.flatMap(resumesWarnings), ...(await lostAlerts(client, schedules))];
-    return lines.map((line) => `at level ${OUTCOMES_LEVEL}, ${cleanLine(line)}`);
+        ? allOutcomeWarnings(schedules).filter((line) => !line.endsWith("[here-artifacts]"))
+        : await lostAlerts(client, schedules);
+    return [...schedules.flatMap(resumesWarnings), ...lines].map(
+      (line) => `at level ${OUTCOMES_LEVEL}, ${cleanLine(line)}`,
+    );
   } catch (error) {
     const { message } = asFailure(error);
     return [cleanLine(`cannot list the schedules that the upgrade affects: ${message}`)];
   }
 }
+
+const resumesWarnings = ({ name, jobs, accept }: ReviewedSchedule): readonly string[] =>
+  warningTexts(missingResumes(jobs), { accept }).map((text) => `schedule ${name}: ${text}`);

@@ -24,9 +24,9 @@ const HERE = { here: directory, artifacts: ["out"] };
 const UPLOAD = { upload: directory };
 const flow = (jobs: object): object => ({ defaults: { run: "true" }, jobs });
 
-/** The warnings that need a cluster are in `cmd/apply`. */
+/** The warnings that need a cluster are in `cmd/apply`, and that of an upgrade in `tests/lineage`. */
 const EXAMPLES: Record<
-  Exclude<WarningName, "no-failover" | "no-node" | "unenforced-memory">,
+  Exclude<WarningName, "missing-resumes" | "no-failover" | "no-node" | "unenforced-memory">,
   object
 > = {
   "approval-result": { jobs: { a: { approve: "Go?", result: "r.json" } } },
@@ -36,6 +36,7 @@ const EXAMPLES: Record<
   "empty-notify": { run: "true", notify: [] },
   "empty-retry": { run: "true", ...POLL, retries: 1 },
   "held-cursor": flow({ a: { ...LIST, carry: true }, b: ARRAY, c: { after: "b" } }),
+  "here-artifacts": flow({ a: HERE, b: { after: "a" } }),
   "ignored-file": { ...UPLOAD, run: "venv/bin/python" },
   "ignored-overlap": {
     cron: undefined,
@@ -44,7 +45,6 @@ const EXAMPLES: Record<
     run: "true",
   },
   "missing-path": { upload: join(directory, "absent"), run: "true" },
-  "missing-resumes": flow({ a: HERE, b: { ...LIST, carry: true, after: "a" } }),
   "not-failed-alone": flow({ a: {}, b: { after: [{ job: "a", when: "not_failed" }] } }),
   "parameter-syntax": { parameters: [{ name: "p", default: "v" }], jobs: { a: { run: "ls $p" } } },
   "partial-input": flow({ a: POLL, b: POLL, c: { after: ["a", "b"] } }),

@@ -194,6 +194,8 @@ export const PAUSE_END_LEVEL = 14;
 
 /** From this level on, a job can have `oversubscribe`, `mailto` and `kill_mode`. */
 export const CRON_FIELDS_LEVEL = 14;
+/** From this level on, `NL_PREVIOUS_AT` never moves back. */
+export const FORWARD_RANGE_LEVEL = 14;
 
 /** From this level on, the revocation of an administrator's credentials ends her rights as an owner. */
 export const FORMER_ADMIN_LEVEL = 14;

@@ -16,7 +16,7 @@ export type FileReport = {
   /**
    * How a later attempt recognizes the files that this one wrote. `change-time`: it changed no others.
    * `listed`: their modification or birth time is in the attempt, or they are in `movedIn`. Empty:
-   * only some can be recognized.
+   * only some can be recognized. `incomplete`: no time shows them, and `movedIn` has only the first.
    */
   readonly trace: string;
   /** Private: hashes of the paths of written files that have older times, as after `mv`. */

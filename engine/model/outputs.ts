@@ -8,7 +8,7 @@ export const OUTPUTS_VARIABLE = "NL_OUTPUTS";
 export const NO_OUTPUTS = "/dev/null/this-job-lacks-the-field-outputs";
 
 /** Stands for all of a job's outputs in its file report, and in the series of `keep`. */
-export const OUTPUTS_PATTERN = `$${OUTPUTS_VARIABLE}`;
+export const OUTPUTS_PATTERN = "$NL_OUTPUTS";
 
 /** Of a `JobSpec`, or of its message. */
 type FileFields = Pick<JobSpec, "artifacts"> & { readonly outputs: string };

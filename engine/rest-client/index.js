@@ -38,10 +38,6 @@ var SECRET_BYTES_MAX = 64 * 1024;
 var RESULT_VARIABLE_BYTES_MAX = 64 * 1024;
 var RESULT_PARSED_BYTES_MAX = 1024 * 1024;
 
-// engine/model/outputs.ts
-var OUTPUTS_VARIABLE = "NL_OUTPUTS";
-var OUTPUTS_PATTERN = `$${OUTPUTS_VARIABLE}`;
-
 // engine/model/plain-path.ts
 var plainPath = (path) => `/${path.split("/").filter((part) => part !== "" && part !== ".").join("/")}`;
 

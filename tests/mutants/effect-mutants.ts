@@ -18,8 +18,8 @@ const inCommands = mutantFor("cmd/schedules/schedule-parameters.test.ts");
 export const EFFECT_MUTANTS: readonly Mutant[] = [
   inFiles("EF1", "a retry drops the files of the earlier attempts", {
     file: "engine/task-host/deprecated/sort-matches.ts",
-    find: 'leftover.isCertain ? "resumed"',
-    replace: 'leftover.isCertain ? "omitted"',
+    find: 'isCertain ? "resumed"',
+    replace: 'isCertain ? "omitted"',
   }),
   inFiles("EF2", "unchanged matches are not named", {
     file: "engine/task-host/deprecated/sort-matches.ts",

@@ -31,10 +31,11 @@ export type Choice = {
 export const selectsAll = ({ onlyFailed, fromSteps, onlyStep }: StepSelection): boolean =>
   !onlyFailed && fromSteps.length === 0 && onlyStep === "";
 
-/** The steps that run, by name. `steps` are in topological order. */
+/** The steps that run, by name. `steps` are in topological order. `stale` ones have outdated files. */
 export function chooseSteps(
   steps: readonly WantedStep[],
   selection: StepSelection,
+  stale: ReadonlySet<string> = new Set(),
 ): ReadonlyMap<string, Choice> {
   if (selection.onlyStep !== "") return new Map([[selection.onlyStep, whole("selected")]]);
   if (selectsAll(selection))
@@ -45,6 +46,7 @@ export function chooseSteps(
     const upstream = step.spec.after.find(({ job }) => chosen.has(job));
     const reason =
       ownReason(step, selection) ??
+      (stale.has(step.name) ? "its files are older than the cursor" : undefined) ??
       (upstream && `after ${upstream.job}`) ??
       outOfDateReason(step, earlier);
     const choice = reason === undefined ? byOutcome(step, selection) : whole(reason);

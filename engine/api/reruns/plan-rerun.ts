@@ -32,10 +32,10 @@ import { needsSuccess } from "../approvals/missing-approval.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
 import type { Sliced } from "../history/slices.ts";
 import { largerFlow, rejectForeignJob } from "../legacy/earlier-flows.ts";
+import { chooseRepair } from "./choose-repair.ts";
 import {
   type Choice,
   changeText,
-  chooseSteps,
   meets,
   type StepSelection,
   selectsAll,
@@ -116,7 +116,7 @@ export function* planInSlices(
   const steps = wantedSteps(view, flow, { ...request, earlier });
   if (!steps.ok) return steps;
   const wanted = trial ? trialSteps(steps.value, request.onlyStep) : steps.value;
-  const chosen = chooseSteps(wanted, request);
+  const chosen = chooseRepair(view, wanted, request);
   const choice = { wanted, chosen, request };
   const rejection =
     rejectChoice(flow, choice) ??

@@ -7,6 +7,7 @@ const CARRY = { carry: true, result: { from: "stdout" } };
 const LIST = { result: { from: "stdout" } };
 const ARRAY = { array: { items_from: "a" } };
 const HERE = { here: "/data", artifacts: ["out"] };
+const OUTPUTS = { here: "/data", outputs: "required" };
 const optional = (job: string): object => ({ job, when: "not_failed" });
 
 function warnings(
@@ -24,7 +25,18 @@ function warnings(
 
 test.each<[string, object]>([
   ["a has empty_on_exit: 1,", { a: { empty_on_exit: 1 } }],
-  ["if a skips the files that a failed run", { a: HERE, b: { ...CARRY, after: "a" } }],
+  [
+    `remove artifacts, and write a: {outputs: required, run: 'echo ''x'' && cp -R --parents out *.csv r.json "$NL_OUTPUTS"'}`,
+    {
+      a: { ...HERE, run: "echo 'x'", artifacts: ["out/**", "*.csv"], result: "r.json" },
+      b: { after: "a" },
+    },
+  ],
+  [
+    `remove artifacts and resumes, and write a: {outputs: required, run: '… && cp -R --parents FILES`,
+    { a: { ...HERE, run: "x\ny", artifacts: ["**/*.csv"], resumes: true }, b: { after: "a" } },
+  ],
+  ["; change b too", { a: HERE, b: { ...HERE, after: "a" }, c: { after: "b" } }],
   ["a has empty_on_exit: 127,", { a: { empty_on_exit: 127 } }],
   ["b is skipped whenever a is", { a: POLL, b: { after: [optional("a")] } }],
   [
@@ -79,7 +91,7 @@ test.each<[string, object]>([
     "a and c can run at the same time",
     {
       a: { ...HERE, artifacts: ["out/z"] },
-      b: { ...HERE, artifacts: ["out/y"], after: "c" },
+      b: { ...HERE, artifacts: ["our"] },
       c: HERE,
     },
   ],
@@ -101,8 +113,7 @@ test.each<[string, object]>([
     { a: { ...LIST, run: "x $NL_PREVIOUS_AT" }, b: ARRAY, c: { after: ["a", optional("b")] } },
   ],
   ["a step with nested patterns", { a: { ...HERE, artifacts: ["out", "out/a"] } }],
-  ["resumes: true", { a: { ...HERE, resumes: true }, b: { ...CARRY, after: "a" } }],
-  ["resumes: false", { a: { ...HERE, resumes: false }, b: { ...CARRY, after: "a" } }],
+  ["parallel steps with outputs", { a: OUTPUTS, b: OUTPUTS, c: { ...CARRY, after: ["a", "b"] } }],
   ["a cursor with the files of a last step", { a: CARRY, b: { ...HERE, after: "a" } }],
   ["a cursor after a step without files", { a: { here: "/data" }, b: { ...CARRY, after: "a" } }],
   ["a cursor after a step in a sandbox", { a: { artifacts: ["x"] }, b: { ...CARRY, after: "a" } }],
@@ -127,16 +138,18 @@ test.each<[string, object]>([
     },
   ],
   [
-    "steps that share a directory in turn",
-    { a: HERE, b: { after: "a" }, c: { ...HERE, after: "b" } },
-  ],
-  [
     "steps with one concurrency key",
     { a: { ...HERE, concurrency: "k" }, b: { ...HERE, concurrency: "k" } },
   ],
   ["steps with their own patterns", { a: HERE, b: { ...HERE, artifacts: ["out2"] } }],
 ])("accepts %s", (_, jobs) => {
   expect(warnings({ etl: { jobs } })).toEqual([]);
+});
+
+test("accepts steps that share a directory in turn, once their patterns are accepted", () => {
+  const jobs = { a: HERE, b: { after: "a" }, c: { ...HERE, after: "b" } };
+
+  expect(warnings({ etl: { jobs, accept: ["here-artifacts", "missing-resumes"] } })).toEqual([]);
 });
 
 test("warns of a quiet need among several, also of an indirect one", () => {

@@ -1,6 +1,7 @@
 import type { Dependency } from "../../model/job-spec.ts";
 import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
 import { keepsFiles } from "../../model/outputs.ts";
+import { hereArtifacts } from "../deprecated/pattern-warnings.ts";
 import { type NamedStep, StepGraph } from "../flows/step-graph.ts";
 import { stepWarnings } from "../flows/step-warnings.ts";
 import { type Warning, warningTexts } from "../warnings.ts";
@@ -67,12 +68,9 @@ export function outcomeWarnings(
     ...polls.flatMap((poll) => pollAfterPoll(poll, graph)),
     ...ofEmptyRuns,
     ...ofRanges,
+    ...hereArtifacts(jobs),
   ];
-  return [
-    ...textsOf(schedule, warnings, isLint),
-    ...resumesWarnings(schedule),
-    ...quietNeedWarnings(schedule, mayBeEmpty),
-  ];
+  return [...textsOf(schedule, warnings, isLint), ...quietNeedWarnings(schedule, mayBeEmpty)];
 }
 
 export function allOutcomeWarnings(
@@ -84,22 +82,6 @@ export function allOutcomeWarnings(
   );
   const mayBeEmpty = mayBeEmptyAmong((name) => byName.get(name));
   return schedules.flatMap((schedule) => outcomeWarnings(schedule, mayBeEmpty, isLint));
-}
-
-/** The cursor of a later run can pass the rows in the files that a failed run has left. */
-export function resumesWarnings(schedule: ReviewedSchedule): readonly string[] {
-  if (!hasCursor(schedule)) return [];
-  const followers = schedule.jobs.filter(({ spec }) => !spec.isFinally);
-  const followed = new Set(followers.flatMap(({ spec }) => spec.after.map(({ job }) => job)));
-  const names = schedule.jobs
-    .filter(({ spec }) => spec.here !== "" && spec.artifacts.length > 0)
-    .filter(({ name, spec }) => spec.resumes === undefined && followed.has(name))
-    .map(({ name }) => name);
-  if (names.length === 0) return [];
-  const sentence =
-    `if ${names.join(" or ")} skips the files that a failed run has left, the cursor passes their ` +
-    "rows; set resumes: true if the step continues with such files, or false if it starts afresh";
-  return textsOf(schedule, [{ name: "missing-resumes", sentence }], false);
 }
 
 export function quietNeedWarnings(schedule: Settings, mayBeEmpty: MayBeEmpty): readonly string[] {

@@ -12,7 +12,7 @@ import {
   lastSuccessWithOwnValues,
   ownValuesTest,
 } from "../../state/retention/last-runs.ts";
-import { newestMembers } from "../../state/retention/newest-members.ts";
+import { newestMembers, successFinder } from "../../state/retention/newest-members.ts";
 import { keptTest, type RetentionInput } from "../../state/retention/retention-rule.ts";
 import { lastSuccess } from "../../state/runs/read-runs.ts";
 import { evictionOrder } from "../retention/eviction-order.ts";
@@ -97,6 +97,9 @@ class StoreReader {
     const isKept = keptTest(this.#input, source);
     const hasOwnValues = ownValuesTest(view, schedule);
     const successAt = lastSuccess(view, schedule)?.at ?? lastSuccessWithOwnValues(view, schedule);
+    // The newest files of a failed run must not outlast those of a success.
+    const isNewestSuccess = (at: UnixMillis): boolean =>
+      newestMembers(view, schedule).has(at) && successFinder(view, schedule)(at + 1) === at;
     return [...runs.values()].flatMap((run) => {
       const newest = run.blobs.newest();
       const job = newest && jobOfBlob(view, newest);
@@ -107,7 +110,7 @@ class StoreReader {
         at: run.at,
         isUnsuccessful: isUnsuccessfulTime(view, schedule, run.at),
         endedAt: finishTime(job),
-        isLastSuccess: run.at === successAt || newestMembers(view, schedule).has(run.at),
+        isLastSuccess: run.at === successAt || isNewestSuccess(run.at),
         hasOwnValues: hasOwnValues(run.at),
         items: () => [...run.blobs.values()].sort((a, b) => rank(a) - rank(b)).map(this.#item),
       };

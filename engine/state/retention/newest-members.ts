@@ -15,6 +15,9 @@ import { storedFiles } from "./stored-files.ts";
  *
  * Example: with `keep: 1`, a step writes its dump on Monday, an empty one on Tuesday, and none on
  * Wednesday. Monday and Tuesday are each the newest of a series, until it writes the next dump.
+ *
+ * The files of a completed step also count if its run has failed. They displace none of a success,
+ * because the step that failed may have been their verification.
  */
 
 /** The times of the newest members, with the series in which each is one. */
@@ -28,7 +31,8 @@ export function newestMembers(view: ClusterView, schedule: Schedule, count = 1):
   return cached(view).getOrInsertComputed(`${count} ${sourceName(schedule)}`, () => {
     const members = new Map<UnixMillis, SeriesName[]>();
     for (const series of readIndex(view, schedule).series()) {
-      for (const at of newestOf(series, successFinder(view, schedule), count))
+      const ofSuccesses = newestOf(series, successFinder(view, schedule), count);
+      for (const at of ofSuccesses.union(newestOf(series, regularRunFinder(view, schedule), count)))
         members.getOrInsert(at, []).push(series);
     }
     return members;
@@ -65,6 +69,16 @@ export function successFinder(view: ClusterView, schedule: Schedule): TimeBefore
     (Math.max(succeeded.before(at) ?? 0, reopened.before(at) ?? 0) as UnixMillis) || undefined;
 }
 
+/** Finds the latest run before a time that is neither empty nor a trial. */
+function regularRunFinder(view: ClusterView, schedule: Schedule): TimeBefore {
+  const { notEmpty, withOwnValues } = view.index(SCHEDULED_RUN).of(schedule);
+  return (before) => {
+    let at = notEmpty.before(before);
+    while (at !== undefined && withOwnValues.before(at + 1) === at) at = notEmpty.before(at);
+    return at;
+  };
+}
+
 /** Examines up to `countMax` of the times that the index lacks, and returns their number. */
 export function updateSeries(view: ClusterView, schedule: Schedule, countMax: number): number {
   const { series, byTime } = view.scheduledJobs(schedule);
@@ -81,27 +95,27 @@ function readIndex(view: ClusterView, schedule: Schedule) {
 /** An array in which fewer elements have stored a file displaces none in which more have. */
 function newestOf(
   { byShare }: Series,
-  successBefore: TimeBefore,
+  runBefore: TimeBefore,
   count: number,
 ): ReadonlySet<UnixMillis> {
   const retained = new Set<UnixMillis>();
   let newest: readonly UnixMillis[] = [];
   for (const { times } of [...byShare.values()].sort((a, b) => b.share - a.share)) {
-    const own = successesAmong(times, successBefore).take(count);
+    const own = runsAmong(times, runBefore).take(count);
     newest = [...new Set([...newest, ...own])].sort((a, b) => b - a).slice(0, count);
     for (const at of newest) retained.add(at);
   }
   return retained;
 }
 
-/** Newest first. It skips a long series of failures in one step. */
-function* successesAmong(
+/** Newest first. It skips a long series of other runs in one step. */
+function* runsAmong(
   times: { readonly before: TimeBefore },
-  successBefore: TimeBefore,
+  runBefore: TimeBefore,
 ): Generator<UnixMillis> {
   for (let at = times.before(Infinity); at !== undefined; ) {
-    const success = successBefore(at + 1);
-    if (success === at) yield at;
-    at = success && times.before(Math.min(at, success + 1));
+    const run = runBefore(at + 1);
+    if (run === at) yield at;
+    at = run && times.before(Math.min(at, run + 1));
   }
 }

@@ -1,4 +1,9 @@
-import { CARRY_LEVEL, OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
+import {
+  CARRY_LEVEL,
+  FORWARD_RANGE_LEVEL,
+  OUTCOMES_LEVEL,
+  SUCCESS_LEVEL,
+} from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
@@ -27,7 +32,8 @@ export function putRun(applying: Applying, run: ScheduledRun): void {
   const isReopened = known !== undefined && hasDoneWork(known) && !hasDoneWork(run);
   if (isReopened && applying.state.featureLevel >= SUCCESS_LEVEL)
     applying.put(EARLIER_SUCCESS, known);
-  const standing = applying.state.featureLevel >= OUTCOMES_LEVEL && standingFacts(run, known);
+  const standing =
+    applying.state.featureLevel >= OUTCOMES_LEVEL && standingFacts(applying.state, run, known);
   // The table keeps the string of the first id as its key.
   applying.put(SCHEDULED_RUN, compactRun({ ...run, ...standing, id: known?.id ?? run.id }));
   releaseValues(applying, historyKey(run), valueIdsOf(known));
@@ -35,14 +41,21 @@ export function putRun(applying: Applying, run: ScheduledRun): void {
   trimRuns(applying, historyKey(run), [run.at]);
 }
 
-/** An outcome stands until a rerun of its time ends, and a held rerun does not take `NL_PREVIOUS_AT` back. */
-function standingFacts(run: ScheduledRun, known: ScheduledRun | undefined): Partial<ScheduledRun> {
+/** An outcome stands until a rerun of its time ends, and no rerun takes `NL_PREVIOUS_AT` back. */
+function standingFacts(
+  view: ClusterView,
+  run: ScheduledRun,
+  known: ScheduledRun | undefined,
+): Partial<ScheduledRun> {
   const isOpen = run.state === "running";
   const hadAdvanced = run.hadAdvanced || (known !== undefined && advances(known));
+  // A plain success advances by itself. At earlier levels, a failed rerun moved the range back.
+  const staysAdvanced = isSuccess(run)
+    ? run.heldBy !== undefined
+    : isOpen || view.featureLevel >= FORWARD_RANGE_LEVEL;
   return {
     standing: isOpen ? outcomeOf(known) : undefined,
-    hadAdvanced:
-      (hadAdvanced && (isOpen || (isSuccess(run) && run.heldBy !== undefined))) || undefined,
+    hadAdvanced: (hadAdvanced && staysAdvanced) || undefined,
   };
 }
 

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, type Stats, writeFileSync } from "node:fs";
 import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { filesTrailer } from "../../blobs/formats/files-pack.ts";
@@ -128,8 +128,10 @@ async function collect(
 ): Promise<Collected> {
   const { target, hasFailed } = task;
   const limitBytes = task.limits?.artifactLimitBytes ?? defaultSizeLimit(null);
-  const rules = { limitBytes, copiesLinked: spec.outputs !== "" };
-  const kept: Kept = { files: [], others: [], bytes: 0, allocatedBytes: 0, ...rules };
+  // Through another hard link, or by a process that outlives the job and has it open.
+  const mayChange = ({ nlink }: Stats): boolean =>
+    spec.outputs !== "" && (nlink > 1 || spec.killMode === "process");
+  const kept: Kept = { files: [], others: [], bytes: 0, allocatedBytes: 0, limitBytes, mayChange };
   // Before the files are moved, which can free their space.
   const damage = spec.outputs ? outputsDamage(spec, task.directory) : null;
   if (printedResult !== null) kept.files.push(await writeResult(target, printedResult));
@@ -222,6 +224,7 @@ export type Cause =
   | "space"
   | "unchanged"
   | "unknown"
+  | "untraced"
   | "unsearched"
   | "link"
   | "other";
@@ -321,7 +324,8 @@ type Kept = {
   readonly files: ArtifactFile[];
   readonly others: ArtifactFile[];
   readonly limitBytes: number;
-  readonly copiesLinked: boolean;
+  /** Such a file is copied instead of moved, so that the stored one cannot change. */
+  readonly mayChange: (stats: Stats) => boolean;
   bytes: number;
   /** Less than `bytes` for sparse files, whose holes take up space in a pack. */
   allocatedBytes: number;
@@ -340,7 +344,7 @@ async function keep(
   { entry, name: path }: NamedMatch,
   task: FinishedTask,
 ): Promise<Cause | null> {
-  const { size, blocks, mode, mtimeMs, nlink } = entry.stats;
+  const { size, blocks, mode, mtimeMs } = entry.stats;
   const modifiedAt = Math.max(0, Math.floor(mtimeMs));
   const head = { path, executable: (mode & 0o100) !== 0, mode: mode & 0o777, modifiedAt };
   if (!isUtf8(entry.path)) return "other";
@@ -349,8 +353,7 @@ async function keep(
   }
   const file = `artifact-${kept.files.length}`;
   const bytes = kept.bytes + size;
-  // Through another hard link, the stored file could still change.
-  const isCopy = kept.copiesLinked && nlink > 1;
+  const isCopy = kept.mayChange(entry.stats);
   const allocatedBytes = kept.allocatedBytes + (isCopy ? 0 : Math.min(size, blocks * 512));
   if (bytes > kept.limitBytes) return "size";
   if (kept.files.length >= FILES_MAX) return "count";
@@ -399,6 +402,8 @@ function leftOutNotes({ leftOut }: Gaps, { limitBytes }: Kept): readonly string[
       "not enough disk space for the node to stay above min-free: free disk space, or write to a volume on another disk",
     unchanged: `unchanged since the upload, in a directory of over ${FILES_MAX} files or ${formatBytes(limitBytes)}`,
     unknown: "its directory was unreadable or too large before the attempt, so it may be older",
+    untraced:
+      "nl cannot determine which files the step wrote: repair the run that failed before, or use outputs (nl help deprecated)",
     unsearched: "the directory is unreadable, too deep or too large: put it in an archive",
     link: "the link leads into nl's own directories, or to a path that the job cannot open: change it",
     other: "the name is not UTF-8 (rename it), or the file was replaced or changed meanwhile",

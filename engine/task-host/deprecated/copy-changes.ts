@@ -73,7 +73,8 @@ export async function copyChanges(copying: Copying): Promise<Gaps> {
     succeeds(() => directory.finishDirectory(path, stats.mode, stats.mtimeMs));
   }
   const stale = [...unwritten.difference(gaps.unused)];
-  const { report } = copy.sorted;
+  const { report, untraced } = copy.sorted;
+  if (untraced !== undefined) noteOmission(untraced, "untraced", gaps);
   return { ...gaps, report, notes: hereNotes(report.groups, stale, copying) };
 }
 

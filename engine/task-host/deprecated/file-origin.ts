@@ -53,7 +53,14 @@ export function leftoverOf(match: Match, changedAt: number, work: EarlierWork): 
 export const isDatedIn = (period: AttemptPeriod, { stats }: Match): boolean =>
   isIn(period, stats.mtimeMs) || isIn(period, stats.birthtimeMs);
 
-function isIn({ from, to }: AttemptPeriod, millis: number): boolean {
+/** Whether the attempt that left this match wrote more files than its report could list. */
+export function isPartlyListed({ path }: Match, work: EarlierWork): boolean {
+  const lists = ({ trace, movedIn }: AttemptPeriod): boolean =>
+    trace === "incomplete" && movedIn?.includes(pathHash(path)) === true;
+  return NEAREST_FIRST.some((key) => work[key]?.some(lists));
+}
+
+export function isIn({ from, to }: AttemptPeriod, millis: number): boolean {
   // Some file systems round their times down to whole seconds.
   const lagMillis = millis % 1_000 === 0 ? 999 : 0;
   return from <= millis + lagMillis && Math.floor(millis) <= to;

@@ -8,7 +8,7 @@ import type { CopyArtifacts } from "../artifacts/collect-artifacts.ts";
 import { accountGroups } from "../drivers/process/account-groups.ts";
 import type { Preparing } from "../files/prepare-sandbox.ts";
 import { callCopier } from "./call-copier.ts";
-import { closeInstance, openInstance } from "./write-watch.ts";
+import { closeInstance, DRAIN_MILLIS, drainEvents, openInstance } from "./write-watch.ts";
 
 /** Relative to the task's directory. */
 const LISTING_FILE = "listing";
@@ -55,11 +55,18 @@ export async function prepareCopy(
   } finally {
     if (watchCount === 0) closeWatch();
   }
+  const events = new Set<string>();
+  const timer =
+    inotify === null ? undefined : setInterval(() => drainEvents(inotify, events), DRAIN_MILLIS);
   return ok({
-    close: closeWatch,
+    close() {
+      clearInterval(timer);
+      closeWatch();
+    },
     // A task that was stopped keeps its artifacts too, so the copy ignores the signal.
     async copy(limits) {
-      const copy = { target, ...rules, ...limits };
+      clearInterval(timer);
+      const copy = { target, ...rules, ...limits, events: [...events] };
       return deserialize(
         await callCopier({ ...request, copy }, { copier, inotify, onProgress: onCopied }),
       );

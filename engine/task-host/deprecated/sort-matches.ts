@@ -6,9 +6,26 @@ import {
   MOVED_IN_MAX,
 } from "../../model/file-report.ts";
 import type { EarlierWork } from "../../platform/task-host.ts";
-import { isDatedIn, type Listed, leftoverOf, pathHash, versionOf } from "./file-origin.ts";
+import {
+  isDatedIn,
+  isIn,
+  isPartlyListed,
+  type Leftover,
+  type Listed,
+  leftoverOf,
+  pathHash,
+  versionOf,
+} from "./file-origin.ts";
 import { type Entry, findMatches, type Search } from "./find-matches.ts";
-import { addWatch, readWrites, WATCHES_MAX, type WasWritten, type Watch } from "./write-watch.ts";
+import {
+  addWatch,
+  drainEvents,
+  hasOverflowed,
+  WATCHES_MAX,
+  type WasWritten,
+  type Watch,
+  writesIn,
+} from "./write-watch.ts";
 
 /** The matches before the attempt, by the bytes of their paths. */
 export type Listing = {
@@ -26,6 +43,8 @@ export type Sorting = EarlierWork & {
   readonly resumes?: boolean | undefined;
   /** The inotify instance that the listing has used, if there is one. */
   readonly watch: number | null;
+  /** What the task host has read from it. */
+  readonly events?: readonly string[];
 };
 
 export type Origin = "written" | Exclude<GroupKind, "link">;
@@ -65,11 +84,22 @@ export class SortedMatches {
   readonly #endedAt = Date.now();
   readonly #groups = new Map<GroupKind, { readonly names: string[]; count: number }>();
   readonly #movedIn: number[] = [];
+  /** Those of `#movedIn` that not even their change time shows. */
+  readonly #timeless: number[] = [];
+  readonly #hasOverflowed: boolean;
   #hasChangedOthers = false;
+  #untraced: string | undefined;
 
   constructor(sorting: Sorting) {
     this.#sorting = sorting;
-    this.#wasWritten = readWrites(sorting.watch);
+    const events = drainEvents(sorting.watch, new Set(sorting.events));
+    this.#wasWritten = writesIn(events);
+    this.#hasOverflowed = hasOverflowed(events);
+  }
+
+  /** The first match whose origin is unknown because the evidence ran out. It fails the attempt. */
+  get untraced(): string | undefined {
+    return this.#untraced;
   }
 
   get report(): Omit<FileReport, "patterns" | "detailNames"> {
@@ -83,18 +113,18 @@ export class SortedMatches {
         names: names.toSorted(),
       })),
       hadMatches: listed.some(({ version }) => version !== "directory"),
-      trace,
-      movedIn: isListed ? this.#movedIn : [],
+      trace: this.#timeless.length > MOVED_IN_MAX ? "incomplete" : trace,
+      movedIn: isListed ? this.#movedIn : this.#timeless.slice(0, MOVED_IN_MAX),
     };
   }
 
   add(entry: Entry): Origin {
     const origin = this.#originOf(entry);
     if (entry.kind === "directory") return origin;
-    const period = { from: this.#sorting.before.at, to: this.#endedAt };
-    if (origin !== "written") this.name(origin, entry.path);
-    else if (this.#movedIn.length <= MOVED_IN_MAX && !isDatedIn(period, entry))
-      this.#movedIn.push(pathHash(entry.path));
+    if (origin === "written") this.#noteWritten(entry);
+    else this.name(origin, entry.path);
+    if (origin === "resumed" && isPartlyListed(entry, this.#sorting))
+      this.#untraced ??= `${entry.path}`;
     return origin;
   }
 
@@ -104,8 +134,17 @@ export class SortedMatches {
     if (group.count <= GROUP_NAMES_MAX) group.names.push(shortName(`${path}`));
   }
 
+  #noteWritten(entry: Entry): void {
+    const period = { from: this.#sorting.before.at, to: this.#endedAt };
+    if (isDatedIn(period, entry)) return;
+    const lists = isIn(period, entry.stats.ctimeMs)
+      ? [this.#movedIn]
+      : [this.#movedIn, this.#timeless];
+    for (const list of lists) if (list.length <= MOVED_IN_MAX) list.push(pathHash(entry.path));
+  }
+
   #originOf(entry: Entry): Origin {
-    const { before, resumes } = this.#sorting;
+    const { before } = this.#sorting;
     const key = keyOf(entry);
     const listed = before.versions.get(key);
     if (listed?.version !== versionOf(entry.stats)) return "written";
@@ -114,12 +153,11 @@ export class SortedMatches {
     if (wasWritten) return "written";
     this.#hasChangedOthers ||= hasChanged;
     const leftover = leftoverOf(entry, listed.changedAt, this.#sorting);
+    if (leftover !== null) return originOfLeftover(leftover, this.#sorting.resumes);
+    if (wasWritten === false) return "unchanged";
+    if (this.#hasOverflowed) this.#untraced ??= `${entry.path}`;
     // Without a watch, `chmod -R` would otherwise pass on a whole archive.
-    if (leftover === null) return wasWritten === false ? "unchanged" : "touched";
-    if (resumes) return "resumed";
-    if (resumes === false) return "omitted";
-    if (leftover.of === "ignoredRuns") return "earlier";
-    return leftover.of === "earlierAttempts" && leftover.isCertain ? "resumed" : "omitted";
+    return "touched";
   }
 
   #wasRewritten(key: string): boolean | undefined {
@@ -128,6 +166,12 @@ export class SortedMatches {
     const directory = directoryOf(key);
     return this.#wasWritten(watches.get(directory), key.slice(directory.length));
   }
+}
+
+function originOfLeftover({ of, isCertain }: Leftover, resumes: boolean | undefined): Origin {
+  if (resumes !== undefined) return resumes ? "resumed" : "omitted";
+  if (of === "ignoredRuns") return "earlier";
+  return of === "earlierAttempts" && isCertain ? "resumed" : "omitted";
 }
 
 /** A semicolon would begin another note. */

@@ -6,8 +6,8 @@ import { addInotifyWatch, createInotify } from "../libc.ts";
  * Finds the files that were written again with the same size and times, as by `cp -p`. Their change
  * time alone does not show that, because `chmod` moves it too.
  *
- * The task host holds an inotify instance while the attempt runs. The copier adds the watches before
- * the attempt, and reads the events after it.
+ * The task host holds an inotify instance, and reads its events while the attempt runs. The copier
+ * adds the watches before the attempt, and reads the last events after it.
  */
 
 /** `isComplete` is false if another machine can write there, which causes no event. */
@@ -18,6 +18,11 @@ export type WasWritten = (watch: Watch | undefined, name: string) => boolean | u
 
 /** All programs of an account share the kernel's limit, which can be as low as 8,192. */
 export const WATCHES_MAX = 1_024;
+
+export const DRAIN_MILLIS = 50;
+/** More written names than this count as an overflow of the queue. */
+const EVENTS_MAX = 1_000_000;
+const OVERFLOW = "overflow";
 
 /** An account has 128 instances by default, and its other programs fail without one. */
 const INSTANCES_MAX = 64;
@@ -53,19 +58,24 @@ export function addWatch(instance: number, path: Buffer): Watch | undefined {
   return { id, isComplete: LOCAL_FILE_SYSTEMS.includes(type) };
 }
 
-/** Names are in Latin-1, and empty for the watch of a file. */
-export function readWrites(instance: number | null): WasWritten {
-  const [written, removed] = [new Set<string>(), new Set<number>()];
-  let hasOverflowed = false;
+/** Moves the kernel's queue, which holds only 16,384 events, to `events`. */
+export function drainEvents(instance: number | null, events: Set<string>): Set<string> {
   for (const { id, mask, name } of instance === null ? [] : queuedEvents(instance)) {
-    if (mask & IN_Q_OVERFLOW) hasOverflowed = true;
-    else if (mask & IN_IGNORED) removed.add(id);
-    else written.add(`${id}/${name}`);
+    if (mask & IN_Q_OVERFLOW || events.size >= EVENTS_MAX) events.add(OVERFLOW);
+    else events.add(mask & IN_IGNORED ? `${id}` : `${id}/${name}`);
   }
+  return events;
+}
+
+export const hasOverflowed = (events: ReadonlySet<string>): boolean => events.has(OVERFLOW);
+
+/** Names are in Latin-1, and empty for the watch of a file. */
+export function writesIn(events: ReadonlySet<string>): WasWritten {
   return (watch, name) => {
     if (watch === undefined) return undefined;
-    if (written.has(`${watch.id}/${name}`)) return true;
-    return watch.isComplete && !hasOverflowed && !removed.has(watch.id) ? false : undefined;
+    if (events.has(`${watch.id}/${name}`)) return true;
+    const isRemoved = events.has(`${watch.id}`);
+    return watch.isComplete && !hasOverflowed(events) && !isRemoved ? false : undefined;
   };
 }
 
@@ -80,5 +90,7 @@ function* queuedEvents(instance: number) {
       yield { id: events.readInt32LE(at), mask: events.readUInt32LE(at + 4), name };
       at = end;
     }
+    // The queue is empty for now. A busy job must not keep the task host in this loop.
+    if (size < events.length / 2) return;
   }
 }

@@ -35,7 +35,7 @@ import {
 } from "../drivers/task-driver.ts";
 import { wantsDiskTmp } from "../files/disk-tmp.ts";
 import type { ExternalFiles, PreparedSandbox, Preparing } from "../files/prepare-sandbox.ts";
-import { removeTaskFiles } from "../files/remove-task-files.ts";
+import { removeWorkDirectories } from "../files/remove-work-directories.ts";
 import { failureHint } from "../hints/failure-hint.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import { type InlineFiles, makeDurable } from "../output/durable-output.ts";
@@ -473,7 +473,7 @@ export class Task {
     await this.#world.onEnd(status, saved.ok ? saved.value : undefined);
     this.#status = status;
     this.#world.onChange();
-    await removeTaskFiles(this.request, this.#directory, this.#externalFiles);
+    await removeWorkDirectories(this.request, this.#directory, this.#externalFiles);
     this.#whenEnded.resolve();
   }
 }

@@ -20,12 +20,12 @@ const HOURLY = { cron: "0 * * * *", defaults: { run: "true" } };
 const POLL = { empty_on_exit: 99 };
 const CARRY = { result: "cursor.json", carry: true };
 
-/** Without `here`, which the CLI resolves, and `resumes`, which requires it. */
+/** Without `here`, which the CLI resolves, and `outputs`, which these levels lack. */
 function fromGuide(page: string, name: string): object {
   const text = readFileSync(join(import.meta.dir, `../../../cmd/help/${page}.md`), "utf8");
   const [, yaml = ""] = new RegExp(`\nschedules:\n(  ${name}:.*?)\`\`\``, "s").exec(text) ?? [];
   const json = JSON.stringify(Bun.YAML.parse(yaml));
-  const isOmitted = (key: string): boolean => key === "here" || key === "resumes";
+  const isOmitted = (key: string): boolean => key === "here" || key === "outputs";
   return JSON.parse(json, (key, value) => (isOmitted(key) ? undefined : value))[name];
 }
 
@@ -63,7 +63,7 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
   "the guide's inbox": {
     document: fromGuide("incremental", "inbox"),
     runs: [
-      [{ main: [99] }, "empty"],
+      [{ main: [1] }, "failed"],
       [{}, "completed, dependent"],
     ],
   },

@@ -10,7 +10,7 @@ import { UPLOAD_DIRECTORY } from "./unpack-upload.ts";
  * Removes the directories of a task that has ended, which may be large. Its outputs are still there
  * if it did not start, or died with its host. `directory` is the task's directory.
  */
-export async function removeTaskFiles(
+export async function removeWorkDirectories(
   request: TaskRequest,
   directory: string,
   external: ExternalFiles | undefined,

@@ -1,0 +1,52 @@
+import { keepsFiles } from "../../model/outputs.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { canStoreResult } from "../../state/runs/carry.ts";
+import { runForJob } from "../../state/runs/read-runs.ts";
+import { type Choice, chooseSteps, type StepSelection, type WantedStep } from "./choose-steps.ts";
+
+/**
+ * Like `chooseSteps`. If a later run has moved the cursor, `--failed` also repeats the steps whose
+ * stored files it would use, as running the whole script again would.
+ *
+ * For example, Monday's `extract` stores an order as open, and `load` fails. Tuesday's run loads it as
+ * paid. A repair of Monday's `load` alone would make it open again, and no later run would correct that.
+ */
+export function chooseRepair(
+  view: ClusterView,
+  steps: readonly WantedStep[],
+  selection: StepSelection,
+): ReadonlyMap<string, Choice> {
+  let chosen = chooseSteps(steps, selection);
+  if (!selection.onlyFailed || selection.onlyStep !== "" || !isOvertaken(view, steps))
+    return chosen;
+  const stale = new Set<string>();
+  // The other dependents of a repeated step run too, and may use further files.
+  for (let found = usedSteps(steps, chosen); found.length > 0; found = usedSteps(steps, chosen)) {
+    for (const name of found) stale.add(name);
+    chosen = chooseSteps(steps, selection, stale);
+  }
+  return chosen;
+}
+
+/** Whether the run has not stored its cursor, and a later one has. */
+function isOvertaken(view: ClusterView, steps: readonly WantedStep[]): boolean {
+  const job = steps.find(({ earlier }) => earlier?.job)?.earlier?.job;
+  const run = job && runForJob(view, job);
+  return run?.carry?.mayStore === true && run.storedId === undefined && !canStoreResult(view, run);
+}
+
+/** The steps that do not run, but whose files a chosen one receives. */
+function usedSteps(
+  steps: readonly WantedStep[],
+  chosen: ReadonlyMap<string, Choice>,
+): readonly string[] {
+  const receivers = steps.filter(({ name, spec }) => chosen.has(name) && !spec.isFinally);
+  const needed = new Set(receivers.flatMap(({ spec }) => spec.after.map(({ job }) => job)));
+  return steps
+    .filter(
+      ({ name, earlier }) =>
+        needed.has(name) && !chosen.has(name) && earlier?.status === "completed",
+    )
+    .filter(({ definition }) => definition !== null && keepsFiles(definition))
+    .map(({ name }) => name);
+}
