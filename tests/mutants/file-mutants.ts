@@ -54,7 +54,7 @@ export const FILE_MUTANTS: readonly Mutant[] = [
   }),
   ofLimits("FI8", "a full store gives up the newest files early", {
     file: "engine/leader/blobs/read-store.ts",
-    find: " || newestMembers(view, schedule).has(run.at)",
+    find: " || isNewestSuccess(run.at)",
     replace: "",
   }),
 ];
