@@ -84,8 +84,6 @@ export const cp = command({
 
 type Spec = NonNullable<Job["spec"]>;
 
-const keepsFiles = ({ artifacts }: Spec): boolean => artifacts.length > 0;
-
 const storedPath = (path: string): string => path.replace(/^(\.(\/|$))+|\/+$/g, "");
 
 /** `--flow` is a filter only if no step is named. */
