@@ -69,11 +69,16 @@ test("the logs of a misspelt schedule lead to the list of schedules", async () =
 test("a killed process is named wherever the run is read", async () => {
   await apply("web", { here: ".", run: "sleep 90 >/dev/null 2>&1 &" });
 
-  for (const line of ["schedule run web --follow", "logs web", "schedule history web"]) {
+  for (const line of [
+    "schedule run web --follow",
+    "logs web",
+    "schedule history web",
+    "schedule get web",
+  ]) {
     const { code, stdout, stderr } = await nl(line);
     expect([code, stdout + stderr], line).toEqual([
       0,
-      expect.stringMatching(/killed 1 background process.*systemctl --user/),
+      expect.stringMatching(/killed 1 background process.*kill_mode: process/),
     ]);
   }
 });

@@ -72,7 +72,8 @@ export function specWithoutSecrets(spec: SpecMessage): SpecMessage {
   const files = spec.files.map((file) => ({ ...file, content: REDACTED }));
   const stdin = spec.stdin === "" ? "" : REDACTED;
   const notify = spec.notify.map((one) => ({ ...one, to: hideAddress(one.to) }));
-  return { ...spec, env, files, stdin, notify, upload: hiddenUpload(spec) };
+  const mailto = spec.mailto === "" ? "" : REDACTED;
+  return { ...spec, env, files, stdin, notify, mailto, upload: hiddenUpload(spec) };
 }
 
 const hiddenUpload = ({ upload }: SpecMessage): string => (upload === "" ? "" : REDACTED);
@@ -146,7 +147,14 @@ function summary(spec: SpecRecord): SpecMessage {
   const known = summaries.get(spec);
   if (known !== undefined) return known;
   const whole = withoutRestriction(SpecMessage.decode(spec.bytes));
-  const nothing = { env: {}, files: [], stdin: "", notify: [], upload: hiddenUpload(whole) };
+  const nothing = {
+    env: {},
+    files: [],
+    stdin: "",
+    notify: [],
+    mailto: "",
+    upload: hiddenUpload(whole),
+  };
   const labels = firstOf(whole.labels);
   const array = whole.array && {
     ...whole.array,

@@ -7,7 +7,7 @@ const NOTE = /(?:^|; )killed (\d+ background \w+ \(.*?\)) after the command exit
 const NAMES_MAX = 5;
 
 export const BACKGROUND_REMEDY =
-  "end the script with wait, or start a service with systemctl --user or from cron (nl help jobs)";
+  "end the script with wait, or leave them running with here and kill_mode: process (nl help cron-rules)";
 
 export const backgroundNote = (processes: readonly string[]): string =>
   `killed ${processesText(processes)} after the command exited: ${BACKGROUND_REMEDY}`;

@@ -118,7 +118,7 @@ export interface RunningTask {
   readonly pid: number;
   /** The processes of a container as the host sees them. Empty if they are on another machine. */
   readonly processes?: () => readonly number[];
-  /** Resolves after all output has been delivered and all processes of the task have exited. */
+  /** Resolves after all output has been delivered and all processes have exited or left the task. */
   readonly exited: Promise<TaskExit>;
   /** True when the totals are a lower bound: the task was adopted. */
   readonly outputAtLeast: boolean;
@@ -128,7 +128,7 @@ export interface RunningTask {
   usage(): LiveUse;
   /**
    * Sends TERM. Returns false if the main process had already exited by itself; what it left
-   * running is then killed. Idempotent.
+   * running is then treated as `kill_mode` specifies, without a further wait. Idempotent.
    */
   terminate(): Promise<boolean>;
   /** Kills every process of the task, even those that left its session. Returns false as above. */
@@ -143,7 +143,17 @@ export interface RunningTask {
    * not outlive the task. An error is one sentence.
    */
   open(program: ExecLaunch): Promise<Result<RunningExec, string>>;
+  /** Set for a job with `here`. */
+  readonly account?: TaskAccount | undefined;
 }
+
+export type TaskAccount = {
+  readonly name: string;
+  /** Runs a program as that account, outside the task and also after it. An error is one sentence. */
+  readonly run: (program: AccountProgram) => Promise<Result<RunningExec, string>>;
+};
+
+export type AccountProgram = Omit<ExecLaunch, "terminal">;
 
 export type TerminalSize = { readonly columns: number; readonly rows: number };
 

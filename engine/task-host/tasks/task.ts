@@ -38,6 +38,7 @@ import type { ExternalFiles, PreparedSandbox, Preparing } from "../files/prepare
 import { removeWorkDirectories } from "../files/remove-work-directories.ts";
 import { failureHint } from "../hints/failure-hint.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
+import { mailOutput } from "../mail/mail-output.ts";
 import { type InlineFiles, makeDurable } from "../output/durable-output.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 import { treeOf } from "../usage/tree-usage.ts";
@@ -378,6 +379,7 @@ export class Task {
       ...killNotes(exit, outcome, spec),
       collected.note,
       this.output.lossNote,
+      await mailOutput({ spec, account: running.account, output: this.output, wasStopped }),
     ];
     await this.#end({ ...final, detail: notes.filter((note) => note !== "").join("; ") });
   }

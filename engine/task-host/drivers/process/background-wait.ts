@@ -1,4 +1,4 @@
-import { maySignal, processName } from "./process-table.ts";
+import { maySignal, processName, sendSignal } from "./process-table.ts";
 
 /** What a task has left running after its main process exited. */
 export type Background = {
@@ -10,6 +10,8 @@ export type Background = {
 const WAIT_MILLIS_MAX = 10_000;
 /** A process closes its output shortly before it exits, and should not count as killed. */
 const EXIT_MILLIS = 250;
+/** Between TERM and KILL. A program such as git needs it to remove its lock files. */
+const CLEANUP_MILLIS_MAX = 2_000;
 const PAUSE_MILLIS_MAX = 50;
 
 export const backgroundWaitMillis = (graceMillis: number): number =>
@@ -17,11 +19,12 @@ export const backgroundWaitMillis = (graceMillis: number): number =>
 
 /**
  * Gives processes such as the writer in `cmd > >(gzip >out)` time to finish, as the reader of a
- * pipe does (ADR-0051). The caller kills what remains.
+ * pipe does (ADR-0051). The caller kills what remains after TERM.
  */
 export class BackgroundWait {
   readonly #graceMillis: number;
   #isTerminated = false;
+  #isShortened = false;
   #isCancelled = false;
   #isWaiting = false;
 
@@ -29,26 +32,60 @@ export class BackgroundWait {
     this.#graceMillis = graceMillis;
   }
 
-  /** Returns the names of the processes that are left to kill when the wait ends. */
-  async run({ processes, holdsOutput }: Background): Promise<readonly string[]> {
+  /** Waits, and then sends TERM to the processes that are left. Returns their names. */
+  async run(background: Background): Promise<readonly string[]> {
+    this.#isWaiting = true;
+    await this.#awaitOutput(background);
+    const left = (): readonly number[] => background.processes().filter(maySignal);
+    const pids = left();
+    const names = pids.flatMap((pid) => processName(pid) ?? []);
+    // A second TERM may force a program to quit.
+    if (pids.length > 0 && !this.#isTerminated) await this.#terminate(pids, left);
+    this.#isWaiting = false;
+    return names;
+  }
+
+  /** Only waits, for a task whose processes are to keep running. */
+  async runWithoutSignals(background: Background): Promise<void> {
+    this.#isWaiting = true;
+    await this.#awaitOutput(background);
+    this.#isWaiting = false;
+  }
+
+  async #awaitOutput({ processes, holdsOutput }: Background): Promise<void> {
     // A scan misses a process whose parent forks and exits during it.
     const isEmpty = (): boolean => processes().length === 0 && processes().length === 0;
     let heldAt = performance.now();
     const deadline = heldAt + backgroundWaitMillis(this.#graceMillis);
     const graceEnd = heldAt + this.#graceMillis;
-    this.#isWaiting = true;
     for (let pause = 1; !this.#isCancelled; pause = Math.min(2 * pause, PAUSE_MILLIS_MAX)) {
       if (holdsOutput()) heldAt = performance.now();
       else if (isEmpty()) break;
-      const end = this.#isTerminated ? graceEnd : Math.min(deadline, heldAt + EXIT_MILLIS);
-      const leftMillis = end - performance.now();
+      const ownEnd = this.#isShortened ? 0 : Math.min(deadline, heldAt + EXIT_MILLIS);
+      const leftMillis = (this.#isTerminated ? graceEnd : ownEnd) - performance.now();
       if (leftMillis <= 0) break;
       await Bun.sleep(Math.min(pause, leftMillis));
     }
-    this.#isWaiting = false;
-    return processes()
-      .filter(maySignal)
-      .flatMap((pid) => processName(pid) ?? []);
+  }
+
+  async #terminate(pids: readonly number[], left: () => readonly number[]): Promise<void> {
+    if (this.#isCancelled || this.#graceMillis === 0) return;
+    for (const pid of pids) {
+      sendSignal(pid, "SIGTERM");
+      // A stopped process handles no signals until it is continued.
+      sendSignal(pid, "SIGCONT");
+    }
+    const deadline = performance.now() + Math.min(this.#graceMillis, CLEANUP_MILLIS_MAX);
+    for (let pause = 1; !this.#isCancelled; pause = Math.min(2 * pause, PAUSE_MILLIS_MAX)) {
+      const leftMillis = deadline - performance.now();
+      if (leftMillis <= 0 || left().length === 0) return;
+      await Bun.sleep(Math.min(pause, leftMillis));
+    }
+  }
+
+  /** Ends the wait for the output. The processes still get TERM. */
+  shorten(): void {
+    this.#isShortened = true;
   }
 
   /** A shell exits at once on TERM, but the programs that it started have the whole grace period. */

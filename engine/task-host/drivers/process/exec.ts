@@ -1,8 +1,8 @@
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { signalNumber } from "../exit-signal.ts";
-import type { ExecLaunch, RunningExec, TaskLaunch } from "../task-driver.ts";
+import type { AccountProgram, ExecLaunch, RunningExec, TaskLaunch } from "../task-driver.ts";
 import type { TaskCgroup } from "./cgroups.ts";
-import { launchProcess } from "./launch-process.ts";
+import { type LaunchedProcess, launchProcess } from "./launch-process.ts";
 import type { Sandbox } from "./sandbox.ts";
 
 type ExecTarget = {
@@ -33,14 +33,33 @@ export async function execInTask(
     signal: new AbortController().signal,
     terminal,
   });
-  if (!started.ok) return err(started.error.detail);
-  const { exited, kill, resize } = started.value;
-  return ok({
-    exited: exited.then(({ exitCode, signal }) => exitCode ?? 128 + signalNumber(signal)),
-    resize: async (size) => resize(size),
-    kill: async () => void (await kill()),
-  });
+  return started.ok ? ok(runningExec(started.value)) : err(started.error.detail);
 }
+
+/** Runs a program as the account of a job with `here`, but not as a part of its task. */
+export async function runAsAccount(
+  { sandbox, launch }: Pick<ExecTarget, "sandbox" | "launch">,
+  { command, ...streams }: AccountProgram,
+): Promise<Result<RunningExec, string>> {
+  // The job may have removed its directory. A mail server delivers in the background.
+  const own = { command, entrypoint: [], here: "/", killGraceMillis: 0 };
+  const spec = { ...launch.spec, ...own, killMode: "process" } as const;
+  // With the task's marks, its processes would count as the task's.
+  const env = { ...launch.env, NL_FENCE: "0" };
+  const started = await launchProcess({
+    sandbox,
+    launch: { ...launch, ...streams, spec, env, onNote: () => undefined },
+    cgroup: null,
+    signal: new AbortController().signal,
+  });
+  return started.ok ? ok(runningExec(started.value)) : err(started.error.detail);
+}
+
+const runningExec = ({ exited, kill, resize }: LaunchedProcess): RunningExec => ({
+  exited: exited.then(({ exitCode, signal }) => exitCode ?? 128 + signalNumber(signal)),
+  resize: async (size) => resize(size),
+  kill: async () => void (await kill()),
+});
 
 /** The command shares the task's limits, but does not own the task's other processes. */
 const joining = (cgroup: TaskCgroup | null): TaskCgroup => ({

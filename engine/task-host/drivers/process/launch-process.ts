@@ -22,6 +22,7 @@ import type {
 } from "../task-driver.ts";
 import { BackgroundWait } from "./background-wait.ts";
 import type { TaskCgroup } from "./cgroups.ts";
+import { endProcesses, type OutputPipes } from "./end-processes.ts";
 import { feedPipe, fillPipe } from "./feed-pipe.ts";
 import { entryEnvironment } from "./main-program.ts";
 import { setLimits } from "./process-limits.ts";
@@ -29,7 +30,7 @@ import { initBelow } from "./process-table.ts";
 import { ProcessTree } from "./process-tree.ts";
 import { type PipeReader, readPipe } from "./read-pipe.ts";
 import { giveToTask, marksOf, type Sandbox } from "./sandbox.ts";
-import { readStatus, type SandboxStatus, sandboxBackground } from "./sandbox-init.ts";
+import { readStatus, type SandboxStatus } from "./sandbox-init.ts";
 
 /** Maximum length of the error output kept from a sandbox that failed to start. */
 const ERROR_BYTES_MAX = 2000;
@@ -174,8 +175,7 @@ type Spawned = {
   /** The command's pid inside the sandbox, or null if the setup failed. */
   readonly mainPid: Promise<number | null>;
   readonly status: SandboxStatus;
-  /** The output pipes as `/proc` names them, and whether any process has one open. */
-  readonly output: { readonly pipes: readonly string[]; readonly isOpen: () => boolean };
+  readonly output: OutputPipes;
   /** What a program wrote before the command started. */
   readonly earlyText: () => string;
   readonly outputEnded: () => Promise<void>;
@@ -259,7 +259,7 @@ function spawnOn(
       child,
       mainPid,
       status: sandboxStatus,
-      output: { pipes: [], isOpen: () => false },
+      output: { names: [], readers: [] },
       earlyText: () => early.text(),
       outputEnded: () => drained([reader], TERMINAL_DRAIN_LIMITS),
       resize: ({ columns, rows }) => {
@@ -335,7 +335,7 @@ function watch(
     child,
     mainPid: releasing(early, status.mainPid),
     status,
-    output: { pipes, isOpen: () => !(stdout.hasEnded() && stderr.hasEnded()) },
+    output: { names: pipes, readers: [stdout, stderr] },
     earlyText: () => early.text(),
     outputEnded: () => drained([stdout, stderr]),
   };
@@ -358,7 +358,7 @@ function lastOf(logFile: string): string {
 
 /** Time spent under backpressure does not count towards the timeout. */
 async function drained(
-  readers: readonly Omit<PipeReader, "hasEnded">[],
+  readers: readonly Omit<PipeReader, "fd" | "hasEnded">[],
   most = PIPE_DRAIN_LIMITS,
 ): Promise<void> {
   let [seconds, silentSeconds, before] = [0, 0, -1];
@@ -397,8 +397,10 @@ function runningTask(
   });
   const scratch = sandbox.isNamespace ? watchScratch(launch, () => initBelow(child.pid)) : null;
   const wait = new BackgroundWait(launch.spec.killGraceMillis);
+  let wasStopped = false;
   const exited = async (): Promise<TaskExit> => {
-    const { exitCode, killedProcesses } = await endProcesses(sandbox, spawned, { tree, wait });
+    const ending = { ...start, ...spawned, tree, wait, wasStopped: () => wasStopped };
+    const { exitCode, killedProcesses } = await endProcesses(ending);
     await spawned.outputEnded();
     const exit = exitOf(exitCode, child, cgroup);
     const use = meter.finish();
@@ -413,37 +415,20 @@ function runningTask(
     usage: meter.live,
     terminate: async () => {
       const wasRunning = !hasEnded() && tree.terminate();
+      wasStopped ||= wasRunning;
       if (wasRunning) wait.onTerminated();
-      else wait.cancel();
+      else wait.shorten();
       return wasRunning;
     },
-    kill: async () => !wait.cancel() && !hasEnded() && tree.kill(),
+    kill: async () => {
+      const wasRunning = !wait.cancel() && !hasEnded() && tree.kill();
+      wasStopped ||= wasRunning;
+      return wasRunning;
+    },
     signal: async (signal) => !hasEnded() && tree.signal(signal),
     mainPid: () => (hasEnded() ? null : tree.mainPid()),
     resize: (size) => spawned.resize?.(size),
   };
-}
-
-/** Resolves when no process of the task is left. `exitCode` is null unless process 1 sent it. */
-async function endProcesses(
-  { isNamespace }: Sandbox,
-  { child, status, output }: Spawned,
-  { tree, wait }: { readonly tree: ProcessTree; readonly wait: BackgroundWait },
-): Promise<{ readonly exitCode: number | null; readonly killedProcesses: readonly string[] }> {
-  let killedProcesses: readonly string[] = [];
-  const exitCode = isNamespace ? await status.exitCode : null;
-  if (exitCode !== null) {
-    killedProcesses = await wait.run(sandboxBackground(child.pid, output.pipes));
-    status.close();
-  }
-  await child.exited;
-  if (!tree.hasRest()) return { exitCode, killedProcesses };
-  if (!isNamespace && tree.orphans().length > 0) {
-    const background = { processes: () => tree.orphans(), holdsOutput: output.isOpen };
-    killedProcesses = await wait.run(background);
-  }
-  await tree.killRest();
-  return { exitCode, killedProcesses };
 }
 
 function exitOf(

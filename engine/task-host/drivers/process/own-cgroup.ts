@@ -36,7 +36,7 @@ export function removeOwnCgroup(hostKey: string, root: string): void {
 }
 
 /** cgroup v2 has a single hierarchy; v1 has one for each controller. */
-function hierarchies(root: string): readonly string[] {
+export function hierarchies(root: string): readonly string[] {
   const names = orNull(() => readdirSync(root)) ?? [];
   if (names.includes("cgroup.controllers")) return [root];
   // `cpuset` accepts no process until its CPUs are configured.

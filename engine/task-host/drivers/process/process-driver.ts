@@ -19,7 +19,7 @@ import type { ReuseSettings } from "../warm/backlogs.ts";
 import { isOwnWarmName, isWarmName, WarmSandboxes } from "../warm/warm-sandboxes.ts";
 import { withAccountGroups } from "./account-groups.ts";
 import type { Cgroups, TaskCgroup } from "./cgroups.ts";
-import { execInTask } from "./exec.ts";
+import { execInTask, runAsAccount } from "./exec.ts";
 import { withHiddenPaths } from "./hidden-paths.ts";
 import { launchProcess } from "./launch-process.ts";
 import { bridgeError } from "./pasta.ts";
@@ -122,7 +122,14 @@ export class ProcessDriver implements TaskDriver {
 
   #watch(task: RunningTask, launch: TaskLaunch): RunningTask {
     this.#warm.backlogs.observe(launch, task);
-    return { ...task, exited: task.exited.finally(() => this.#sandbox.onExit?.(launch)) };
+    return {
+      ...task,
+      exited: task.exited.finally(() => this.#sandbox.onExit?.(launch)),
+      account: launch.account && {
+        name: launch.account.name,
+        run: (program) => runAsAccount({ sandbox: this.#sandbox, launch }, program),
+      },
+    };
   }
 
   /** Sandboxed tasks die with their host. This kills what a plain task left behind. */

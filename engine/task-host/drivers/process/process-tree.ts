@@ -89,6 +89,13 @@ export class ProcessTree {
     }
   }
 
+  /** Like `killRest`, but spares the `orphans`. */
+  killExecSessions(): void {
+    const left = new Set(this.#left());
+    if (left.size === 0) return;
+    for (const { pid } of descendantsOf(process.pid)) if (left.has(pid)) sendSignal(pid, "SIGKILL");
+  }
+
   /** The processes that the exited main process of a task without a namespace has left running. */
   orphans(): readonly number[] {
     const left = new Set(this.#left().filter((pid) => readProcess(pid)?.isZombie === false));

@@ -2,6 +2,8 @@ import { closeSync } from "node:fs";
 import { OutputThrottle } from "../output-throttle.ts";
 
 export type PipeReader = {
+  /** Open until the reader has ended. */
+  readonly fd: number;
   /** Resolves when every writer has closed the pipe, or after `cancel`. */
   readonly ended: Promise<void>;
   readonly hasEnded: () => boolean;
@@ -48,5 +50,5 @@ export function readPipe(
       closeSync(fd);
     });
   const cancel = () => void reader.cancel().catch(() => undefined);
-  return { ended, hasEnded: () => hasEnded, isHeld: () => isHeld, bytes: () => bytes, cancel };
+  return { fd, ended, hasEnded: () => hasEnded, isHeld: () => isHeld, bytes: () => bytes, cancel };
 }

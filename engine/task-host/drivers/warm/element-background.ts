@@ -41,6 +41,12 @@ export class ElementBackground {
     this.#wait.onTerminated();
   }
 
+  /** Like `cancel`, but processes that the starter has reported still get TERM. */
+  shorten(): void {
+    if (this.#state === "waiting") this.#wait.shorten();
+    else this.cancel();
+  }
+
   /** Releases the element even before the starter's report, which backpressure can delay. */
   cancel(): void {
     this.#wait.cancel();

@@ -222,7 +222,7 @@ export class WarmSandbox {
       terminate: async () => {
         const wasRunning = spend() && tree.terminate();
         if (wasRunning) background.onTerminated();
-        else if (!hasEnded) background.cancel();
+        else if (!hasEnded) background.shorten();
         return wasRunning;
       },
       kill: async () => {
