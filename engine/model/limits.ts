@@ -118,6 +118,11 @@ export const LIMIT_ROWS = {
   clusterEvents: { value: 1_000, counts: "Cluster events", atLimit: EVICTS },
   formerTemplateVersions: { value: 9, counts: "Previous versions of a template", atLimit: EVICTS },
   secretUpdates: { value: 16, counts: "Times of a secret's earlier updates", atLimit: EVICTS },
+  oversubscribedAttempts: {
+    value: 1_000,
+    counts: "Running jobs with `oversubscribe` on a node",
+    atLimit: "A further one waits",
+  },
 
   // Schedules.
   runRecords: {

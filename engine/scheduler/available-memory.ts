@@ -33,7 +33,7 @@ function availableMemory(view: ClusterView, job: Job): number | undefined {
     .map((capacities) => capacities.filter((one) => permanentObstacle(one, demand) === null))
     .find((capacities) => capacities.length > 0);
   if (suited === undefined) return undefined;
-  // The demand also includes the job's /tmp.
-  const otherBytes = demand.memoryBytes - memoryOf(job.spec);
+  // The demand also includes the job's /tmp. With `oversubscribe`, it is 0.
+  const otherBytes = Math.max(0, demand.memoryBytes - memoryOf(job.spec));
   return Math.max(...suited.map(({ node }) => node.memoryBytes)) - otherBytes;
 }

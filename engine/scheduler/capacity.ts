@@ -24,6 +24,7 @@ export type Capacity = {
   /** As if the node were alone on its machine. It ranks nodes; `memory` decides what fits. */
   freeMemoryBytes: number;
   readonly memory: MemoryPool;
+  oversubscribedCount: number;
   /** Higher than the value of every node whose last job was assigned earlier. */
   turn: number;
   /** A job further ahead in the queue that fits nowhere yet. */
@@ -82,6 +83,7 @@ export function capacitiesOf(
       freeCpuMillis: node.cpuMillis - held.cpuMillis,
       freeMemoryBytes: node.memoryBytes - held.memoryBytes,
       memory,
+      oversubscribedCount: held.oversubscribed,
       turn: held.turn,
       reservedFor: null,
       isExclusive: false,
@@ -102,6 +104,10 @@ export function capacitiesOf(
 }
 
 export function take(capacity: Capacity, demand: Demand): void {
+  if (demand.requirements.isOversubscribed) {
+    capacity.oversubscribedCount += 1;
+    return;
+  }
   capacity.freeSlots -= 1;
   capacity.freeCpuMillis -= demand.cpuMillis;
   capacity.freeMemoryBytes -= demand.memoryBytes;

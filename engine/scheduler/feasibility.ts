@@ -1,4 +1,5 @@
 import { firstLack, type Need } from "../model/constraints.ts";
+import { isFull } from "../model/limits.ts";
 import { isPlainReserved } from "../model/node/plain-access.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import { mayReceive } from "../state/nodes/personal-workers.ts";
@@ -36,12 +37,18 @@ export function obstacleFor(capacity: Capacity, demand: Demand): Obstacle | null
   return missing === null ? null : { kind: "full", missing };
 }
 
-const missingNow = (capacity: Capacity, demand: Demand): Missing | null =>
-  missingFrom(demand, {
+export const hasOversubscribedSlot = ({ oversubscribedCount }: Capacity): boolean =>
+  !isFull("oversubscribedAttempts", oversubscribedCount);
+
+function missingNow(capacity: Capacity, demand: Demand): Missing | null {
+  if (demand.requirements.isOversubscribed)
+    return hasOversubscribedSlot(capacity) ? null : { what: "slots", count: 1 };
+  return missingFrom(demand, {
     slots: capacity.freeSlots,
     cpuMillis: capacity.freeCpuMillis,
     memoryBytes: capacity.memory.freeBytes,
   });
+}
 
 /** An obstacle that would remain even if the node were idle. */
 export function permanentObstacle(capacity: Capacity, demand: Demand): Obstacle | null {

@@ -11,9 +11,10 @@ import { permanentObstacle } from "./feasibility.ts";
  * offer them only the slots of the largest.
  */
 export function machineSlots(job: Job, capacities: readonly Capacity[]): number {
-  const { here, array } = specOf(job.spec);
+  const { here, array, oversubscribe } = specOf(job.spec);
   const isMap = array !== null && (array.placeholders || hasLayout(array));
-  if (here === "" || !isMap || array.maxParallel > 0) return Number.POSITIVE_INFINITY;
+  if (here === "" || !isMap || array.maxParallel > 0 || oversubscribe)
+    return Number.POSITIVE_INFINITY;
   const demand = demandOf(job);
   const nodes = capacities
     .filter((capacity) => permanentObstacle(capacity, demand) === null)

@@ -7,7 +7,7 @@ import type { Demand } from "../state/store/demand.ts";
 import type { UpcomingRun } from "./ahead/awaited-nodes.ts";
 import { planAhead, type Turnover } from "./ahead/plan-ahead.ts";
 import { QueuedAttempts } from "./ahead/queued-attempts.ts";
-import { type Capacity, capacitiesOf, demandOf } from "./capacity.ts";
+import { type Capacity, capacitiesOf, demandOf, take } from "./capacity.ts";
 import { CountedUnits } from "./counted-units.ts";
 import { type Avoidance, AvoidedNodes, type AvoidInput } from "./failures/avoided-nodes.ts";
 import { FairShare } from "./fair-share.ts";
@@ -16,6 +16,7 @@ import { HeldBackJobs } from "./inputs/held-back-jobs.ts";
 import { type Head, JobsInOrder } from "./jobs-in-order.ts";
 import { bestOf, commonScore } from "./ranking.ts";
 import { Reservations } from "./reservation.ts";
+import { startOversubscribed } from "./start-oversubscribed.ts";
 import { Turns } from "./turns.ts";
 
 export type PlanInput = Pick<AvoidInput, "avoidances" | "retryWaitMillis"> & {
@@ -145,6 +146,13 @@ function fillSlots(input: PlanInput): Draft {
     passedCount: 0,
     reviewAt: Infinity,
   };
+  startOversubscribed(draft, (job, demand, nodes) => {
+    const capacity = bestAmong(draft, { job, demand }, nodes);
+    if (capacity === undefined) return false;
+    take(capacity, demand);
+    assign(draft, job, capacity);
+    return true;
+  });
   do fill(draft);
   while (shares.giveTheRest());
   return draft;
@@ -199,6 +207,7 @@ const isFull = ({ freeCapacity: capacities, assignments, input }: Draft): boolea
 
 /** False when no job with this demand can be placed or reserve a node. */
 function isOpen(draft: Draft, demand: Omit<Demand, "key">, isScheduled: boolean): boolean {
+  if (demand.requirements.isOversubscribed) return false;
   if (draft.units.areExhaustedFor(demand.requirements)) return false;
   const openings = draft.freeCapacity.for(demand.requirements, isScheduled);
   return openings.mayFit(demand) || (mayKeep(draft) && openings.mayReserve(demand));
@@ -253,6 +262,11 @@ function tryAssign(draft: Draft, job: QueuedJob, demand: Demand): boolean {
   const capacity = bestFor(draft, job, demand);
   if (capacity === undefined) return false;
   draft.freeCapacity.take(capacity, demand);
+  assign(draft, job, capacity);
+  return true;
+}
+
+function assign(draft: Draft, job: QueuedJob, capacity: Capacity): void {
   draft.shares.take(job);
   draft.units.take(job, capacity.node);
   draft.avoided.onAssigned(job, capacity.node.id);
@@ -264,7 +278,6 @@ function tryAssign(draft: Draft, job: QueuedJob, demand: Demand): boolean {
     cause: job.run?.cause ?? "first",
     grownMemoryBytes: grownMemoryOf(job.spec),
   });
-  return true;
 }
 
 function bestFor(draft: Draft, job: QueuedJob, demand: Demand): Capacity | undefined {
@@ -280,10 +293,17 @@ function bestFor(draft: Draft, job: QueuedJob, demand: Demand): Capacity | undef
     !draft.units.areClaimedBy(demand.requirements);
   const score = isLikeOthers ? commonScore(demand, policy) : null;
   if (score !== null) return openings.best(demand, score);
-  const fitting = draft.units.fitting(
-    openTo(draft, job, openings.fitting(demand)),
-    demand.requirements,
-  );
+  return bestAmong(draft, { job, demand }, openings.fitting(demand));
+}
+
+function bestAmong(
+  draft: Draft,
+  { job, demand }: Pick<Head, "job" | "demand">,
+  capacities: readonly Capacity[],
+): Capacity | undefined {
+  const { policy, unanswering } = draft.input;
+  const lastResorts = draft.avoided.lastResorts(job);
+  const fitting = draft.units.fitting(openTo(draft, job, capacities), demand.requirements);
   const answering = unlessAll(fitting, (id) => unanswering.has(id));
   const sound = unlessAll(answering, (id) => lastResorts.includes(id));
   const wanted = unlessAll(sound, (id) => id === job.run?.nodeId);

@@ -161,7 +161,8 @@ const holdersOn = (view: ClusterView, { node }: Capacity): readonly Holder[] =>
   holders.getOrInsertComputed(view.heldOn(node.id), () =>
     view.liveAttempts(node.id).flatMap((attempt) => {
       const job = isQueued(attempt) ? undefined : view.jobs.get(attempt.jobId);
-      return job ? { job, demand: demandOf(job), assignedAt: attempt.assignedAt } : [];
+      if (job === undefined || demandOf(job).requirements.isOversubscribed) return [];
+      return { job, demand: demandOf(job), assignedAt: attempt.assignedAt };
     }),
   );
 

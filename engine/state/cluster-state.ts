@@ -314,6 +314,8 @@ export interface ClusterView {
   ready(now: UnixMillis): IterableIterator<Job>;
   /** The ready jobs grouped by demand, for placement. */
   readyKinds(now: UnixMillis): ReadyKinds<QueuedJob>;
+  /** Those of them with `oversubscribe`. */
+  oversubscribedKinds(now: UnixMillis): ReadyKinds<QueuedJob>;
   countReady(now: UnixMillis): number;
   /** The number of ready jobs ahead of this job. */
   countAhead(id: JobId, now: UnixMillis): number;

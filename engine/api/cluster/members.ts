@@ -51,7 +51,7 @@ export const listMembers: Handler<"listMembers"> = async (context, _caller, { fo
       active: peer?.active ?? false,
       liveness: node.liveness,
       owner: node.owner,
-      running: view.heldOn(node.id).slots,
+      running: view.heldOn(node.id).slots + view.heldOn(node.id).oversubscribed,
       ...(isStandby(context, node, conf) && { standby: true }),
     };
   });

@@ -14,6 +14,7 @@ export function nodeMessage(
 ): NodeMessage {
   const live = view.liveAttempts(node.id);
   const running = live.filter((attempt) => attempt.state === "running").length;
+  const held = view.heldOn(node.id);
   const fields = {
     id: node.id,
     peerId: node.peerId,
@@ -28,7 +29,7 @@ export function nodeMessage(
     slots: node.slots,
     running,
     // Without queued attempts, because clients show the sum of both as the slots in use.
-    assigned: Math.max(0, view.heldOn(node.id).slots - running),
+    assigned: Math.max(0, held.slots + held.oversubscribed - running),
     drivers: [...node.drivers],
     labels: { ...node.labels },
     version: node.version,

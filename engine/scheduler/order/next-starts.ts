@@ -3,7 +3,7 @@ import type { ClusterView, Job, QueuedJob } from "../../state/cluster-state.ts";
 import { isQueued } from "../../state/jobs/attempts/assigned-ahead.ts";
 import { QUOTA } from "../../state/quotas/quota.ts";
 import { byQueuePosition, isBefore } from "../../state/store/pending-queue.ts";
-import { type Capacity, capacitiesOf } from "../capacity.ts";
+import { type Capacity, capacitiesOf, demandOf } from "../capacity.ts";
 import { FairShare } from "../fair-share.ts";
 import { closedTo, permanentObstacle } from "../feasibility.ts";
 import type { Head } from "../jobs-in-order.ts";
@@ -110,7 +110,8 @@ const runningJobs = (view: ClusterView, capacities: readonly Capacity[]): Job[] 
     .flatMap(({ node }) => view.liveAttempts(node.id))
     .filter((attempt) => !isQueued(attempt))
     .sort((a, b) => a.fence - b.fence)
-    .flatMap(({ jobId }) => view.jobs.get(jobId) ?? []);
+    .flatMap(({ jobId }) => view.jobs.get(jobId) ?? [])
+    .filter((job) => !demandOf(job).requirements.isOversubscribed);
 
 const openSlots = (capacities: readonly Capacity[]): number =>
   capacities.reduce((sum, one) => sum + (closedTo(one) === null ? one.node.slots : 0), 0);

@@ -49,6 +49,8 @@ export type NodeRequirements = {
   readonly hereLevel?: number | undefined;
   /** An administrator's lesser credential has submitted it, so no personal worker gets it. */
   readonly isLesser?: boolean;
+  /** The job holds no slot, and its demand has no CPU or memory. */
+  readonly isOversubscribed?: boolean;
 };
 
 /** It includes the job's size, because a machine that is too small is skipped. */
@@ -97,6 +99,7 @@ export function readDemand(spec: Uint8Array, principal: string): Demand {
     ? plainRequirements(spec, driver)
     : readRequirements(spec, driver, principal);
   const { requirements, key } = withTenure(read, readTenure(spec));
+  if (requirements.isOversubscribed) return remembered(key, 0, 0, requirements);
   return remembered(`${key} ${cpuMillis} ${memoryBytes}`, cpuMillis, memoryBytes, requirements);
 }
 
@@ -178,6 +181,7 @@ function readRequirements(
   const machines = machineList(decoded.value, bytes);
   const key = JSON.stringify([
     hereLevel,
+    decoded.value.oversubscribe,
     machines,
     prunes,
     driver,
@@ -204,14 +208,20 @@ function readRequirements(
     mayPruneCache: prunes,
     hereLevel,
     isLesser: isLesser(decoded.value),
+    isOversubscribed: decoded.value.oversubscribe,
   };
   recentRequirements.set(key, requirements);
   return { requirements, key };
 }
 
-function machineList({ machine }: JobSpec, bytes: Uint8Array): MachineList | undefined {
+function machineList(
+  { machine, oversubscribe }: JobSpec,
+  bytes: Uint8Array,
+): MachineList | undefined {
   if (!hasSeveralMachines(machine)) return undefined;
-  const { cpuMillis, memoryBytes } = placementOf(bytes);
+  const { cpuMillis, memoryBytes } = oversubscribe
+    ? { cpuMillis: 0, memoryBytes: 0 }
+    : placementOf(bytes);
   return { names: listedMachines(machine), cpuMillis, memoryBytes };
 }
 

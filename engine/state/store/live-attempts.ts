@@ -9,11 +9,13 @@ export type Held = {
   readonly slots: number;
   readonly cpuMillis: number;
   readonly memoryBytes: number;
+  /** The attempts with `oversubscribe`, which hold none of these. */
+  readonly oversubscribed: number;
   /** Orders nodes by their most recent assignment. Local to this process. */
   readonly turn: number;
 };
 
-const NOTHING: Held = { slots: 0, cpuMillis: 0, memoryBytes: 0, turn: 0 };
+const NOTHING: Held = { slots: 0, cpuMillis: 0, memoryBytes: 0, oversubscribed: 0, turn: 0 };
 
 type OnNode = { readonly attempts: Map<AttemptId, Attempt>; held: Held };
 
@@ -59,7 +61,8 @@ const holdsSlot = (attempt: Attempt | undefined): boolean =>
 
 const changed = (held: Held, demand: Demand, sign: 1 | -1): Held => ({
   ...held,
-  slots: held.slots + sign,
+  slots: held.slots + (demand.requirements.isOversubscribed ? 0 : sign),
+  oversubscribed: held.oversubscribed + (demand.requirements.isOversubscribed ? sign : 0),
   cpuMillis: held.cpuMillis + sign * demand.cpuMillis,
   memoryBytes: held.memoryBytes + sign * demand.memoryBytes,
 });

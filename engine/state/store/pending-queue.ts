@@ -88,11 +88,14 @@ export class PendingQueue<J extends Waiting> {
   readonly #parked = new SortedChunks<J, QueuePosition>(byQueuePosition);
   /** The jobs of `#ready`, grouped by demand. */
   readonly #kinds: WaitingKinds<J, QueuePosition>;
+  /** Those of them with `oversubscribe`, which must be found also behind a long queue. */
+  readonly #oversubscribed: WaitingKinds<J, QueuePosition>;
   readonly #demandOf: (job: J) => Demand;
 
   constructor(demandOf: (job: J) => Demand) {
     this.#demandOf = demandOf;
     this.#kinds = new WaitingKinds(byQueuePosition, demandOf);
+    this.#oversubscribed = new WaitingKinds(byQueuePosition, demandOf);
   }
 
   get size(): number {
@@ -112,7 +115,9 @@ export class PendingQueue<J extends Waiting> {
       return;
     }
     if (notBefore(job) > 0 && this.#delayed.remove(job)) return;
-    if (this.#ready.remove(job)) this.#kinds.remove(job);
+    if (!this.#ready.remove(job)) return;
+    this.#kinds.remove(job);
+    if (this.#isOversubscribed(job)) this.#oversubscribed.remove(job);
   }
 
   /** Advances replicated time. */
@@ -131,12 +136,13 @@ export class PendingQueue<J extends Waiting> {
 
   /** The ready jobs, grouped by demand. */
   kinds(now: UnixMillis): ReadyKinds<J> {
-    const due = this.#delayedUntil(now).map((job) => ({
-      demand: this.#demandOf(job),
-      first: job,
-      others: () => NONE,
-    }));
-    return { due, rows: this.#kinds.rows(), has: (demand, job) => this.#kinds.has(demand, job) };
+    return this.#grouped(this.#kinds, this.#delayedUntil(now));
+  }
+
+  /** Those of `kinds` with `oversubscribe`. */
+  oversubscribedKinds(now: UnixMillis): ReadyKinds<J> {
+    const delayed = this.#delayedUntil(now).filter((job) => this.#isOversubscribed(job));
+    return this.#grouped(this.#oversubscribed, delayed);
   }
 
   countReady(now: UnixMillis): number {
@@ -163,7 +169,22 @@ export class PendingQueue<J extends Waiting> {
   }
 
   #mayStart(job: J): void {
-    if (this.#ready.insert(job)) this.#kinds.insert(job);
+    if (!this.#ready.insert(job)) return;
+    this.#kinds.insert(job);
+    if (this.#isOversubscribed(job)) this.#oversubscribed.insert(job);
+  }
+
+  #isOversubscribed(job: J): boolean {
+    return this.#demandOf(job).requirements.isOversubscribed === true;
+  }
+
+  #grouped(kinds: WaitingKinds<J, QueuePosition>, delayed: readonly J[]): ReadyKinds<J> {
+    const due = delayed.map((job) => ({
+      demand: this.#demandOf(job),
+      first: job,
+      others: () => NONE,
+    }));
+    return { due, rows: kinds.rows(), has: (demand, job) => kinds.has(demand, job) };
   }
 
   #delayedUntil(now: number): readonly J[] {

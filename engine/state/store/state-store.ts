@@ -251,6 +251,10 @@ export class StateStore implements ClusterView {
     return this.#queue.kinds(now);
   }
 
+  oversubscribedKinds(now: UnixMillis): ReadyKinds<StoredJob> {
+    return this.#queue.oversubscribedKinds(now);
+  }
+
   countReady(now: UnixMillis): number {
     return this.#queue.countReady(now);
   }

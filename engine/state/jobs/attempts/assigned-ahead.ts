@@ -17,6 +17,7 @@ const SHORT_RUN_MILLIS = 500;
  */
 export const mayAssignAhead = (spec: JobSpec): boolean =>
   !spec.once &&
+  !spec.oversubscribe &&
   spec.onLost === "rerun" &&
   spec.lostAfterMillis === 0 &&
   spec.concurrency === null &&
