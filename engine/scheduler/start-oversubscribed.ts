@@ -14,7 +14,7 @@ type Assign = (job: QueuedJob, demand: Demand, nodes: readonly Capacity[]) => bo
  */
 export function startOversubscribed(draft: Draft, assign: Assign): void {
   const { input, assignments, shares, freeCapacity } = draft;
-  const jobs = new JobsInOrder(input.view.oversubscribedKinds(input.now));
+  const jobs = new JobsInOrder(input.view.readyKinds(input.now, "oversubscribed"));
   for (let head = jobs.next(); head !== undefined; head = jobs.next()) {
     if (assignments.length >= input.limits.assignmentsMax) return;
     const { job, demand } = head;

@@ -313,9 +313,7 @@ export interface ClusterView {
   /** Pending jobs that may start at `now`, in the same order. */
   ready(now: UnixMillis): IterableIterator<Job>;
   /** The ready jobs grouped by demand, for placement. */
-  readyKinds(now: UnixMillis): ReadyKinds<QueuedJob>;
-  /** Those of them with `oversubscribe`. */
-  oversubscribedKinds(now: UnixMillis): ReadyKinds<QueuedJob>;
+  readyKinds(now: UnixMillis, only?: "oversubscribed"): ReadyKinds<QueuedJob>;
   countReady(now: UnixMillis): number;
   /** The number of ready jobs ahead of this job. */
   countAhead(id: JobId, now: UnixMillis): number;

@@ -135,14 +135,12 @@ export class PendingQueue<J extends Waiting> {
   }
 
   /** The ready jobs, grouped by demand. */
-  kinds(now: UnixMillis): ReadyKinds<J> {
-    return this.#grouped(this.#kinds, this.#delayedUntil(now));
-  }
-
-  /** Those of `kinds` with `oversubscribe`. */
-  oversubscribedKinds(now: UnixMillis): ReadyKinds<J> {
-    const delayed = this.#delayedUntil(now).filter((job) => this.#isOversubscribed(job));
-    return this.#grouped(this.#oversubscribed, delayed);
+  kinds(now: UnixMillis, only?: "oversubscribed"): ReadyKinds<J> {
+    const kinds = only === undefined ? this.#kinds : this.#oversubscribed;
+    const due = this.#delayedUntil(now)
+      .filter((job) => only === undefined || this.#isOversubscribed(job))
+      .map((job) => ({ demand: this.#demandOf(job), first: job, others: () => NONE }));
+    return { due, rows: kinds.rows(), has: (demand, job) => kinds.has(demand, job) };
   }
 
   countReady(now: UnixMillis): number {
@@ -176,15 +174,6 @@ export class PendingQueue<J extends Waiting> {
 
   #isOversubscribed(job: J): boolean {
     return this.#demandOf(job).requirements.isOversubscribed === true;
-  }
-
-  #grouped(kinds: WaitingKinds<J, QueuePosition>, delayed: readonly J[]): ReadyKinds<J> {
-    const due = delayed.map((job) => ({
-      demand: this.#demandOf(job),
-      first: job,
-      others: () => NONE,
-    }));
-    return { due, rows: kinds.rows(), has: (demand, job) => kinds.has(demand, job) };
   }
 
   #delayedUntil(now: number): readonly J[] {

@@ -247,12 +247,8 @@ export class StateStore implements ClusterView {
     return this.#queue.ready(now);
   }
 
-  readyKinds(now: UnixMillis): ReadyKinds<StoredJob> {
-    return this.#queue.kinds(now);
-  }
-
-  oversubscribedKinds(now: UnixMillis): ReadyKinds<StoredJob> {
-    return this.#queue.oversubscribedKinds(now);
+  readyKinds(now: UnixMillis, only?: "oversubscribed"): ReadyKinds<StoredJob> {
+    return this.#queue.kinds(now, only);
   }
 
   countReady(now: UnixMillis): number {

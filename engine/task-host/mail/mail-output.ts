@@ -49,8 +49,8 @@ export async function mailOutput(ended: Ended, mailer?: Mailer): Promise<string>
   const code = await Promise.race([started.value.exited, timeout.promise]);
   cancelTimeout();
   if (code === 0) return "";
-  const said = error.trim() === "" ? "" : ` (${cleanLine(error.trim())})`;
-  if (code !== null) return notMailed(`sendmail exited with ${code}${said}`);
+  const reason = error.trim() === "" ? "" : ` (${cleanLine(error.trim())})`;
+  if (code !== null) return notMailed(`sendmail exited with ${code}${reason}`);
   const slow = `after ${limitMillis / 1000} s`;
   if (isWritten) return `the output may not have been mailed: sendmail was still running ${slow}`;
   // The stored output is about to move, and sendmail would send a part of it as the whole.

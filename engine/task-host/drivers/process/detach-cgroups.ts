@@ -31,7 +31,7 @@ export async function detachCgroups(pids: Pids): Promise<boolean> {
 
 /**
  * An ordinary user gets a new cgroup only from systemd, and only for a new process. The scope lasts
- * as long as any process is in it, and a shutdown sends them SIGTERM.
+ * until its last process exits, and a shutdown sends them SIGTERM.
  */
 async function moveToNewScope(pids: Pids): Promise<boolean> {
   const unit = `nl-detached-${crypto.randomUUID().slice(0, 8)}.scope`;
