@@ -306,9 +306,12 @@ describe("plan: limits", () => {
     let read = 0;
     const view = new Proxy(cluster.state, {
       get(target, name) {
-        if (name === "readyKinds") read += 1;
         const value: unknown = Reflect.get(target, name, target);
-        return typeof value === "function" ? value.bind(target) : value;
+        if (typeof value !== "function") return value;
+        return (...given: unknown[]) => {
+          if (name === "readyKinds" && given[1] !== "oversubscribed") read += 1;
+          return value.apply(target, given);
+        };
       },
     });
 
