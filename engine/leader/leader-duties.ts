@@ -6,7 +6,7 @@ import type { Impairments, Losses } from "../model/node/losses.ts";
 import type { Done } from "../platform/completion.ts";
 import type { Heartbeat, HeartbeatAnswer } from "../platform/control-link.ts";
 import type { HostBeat } from "../platform/host-link.ts";
-import type { LeaderCalls, Orders } from "../platform/leader-calls.ts";
+import type { LeaderCalls, Orders, Origin } from "../platform/leader-calls.ts";
 import type { Applied } from "../replica/replica.ts";
 import { NodeFailures } from "../scheduler/failures/node-failures.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
@@ -138,9 +138,9 @@ class RunningDuties implements LeaderDuties {
     else this.#duties.reports.receive(reports, done);
   }
 
-  register(node: RegisterNode, done: Done<Index, NlError>): void {
+  register(node: RegisterNode, done: Done<Index, NlError>, origin?: Origin): void {
     const duties = this.#duties;
-    const rejection = duties?.instances.rejectRegistration(node);
+    const rejection = duties?.instances.rejectRegistration(node, origin);
     if (duties === null || rejection) {
       this.#reject(done, rejection);
       return;
@@ -177,6 +177,7 @@ class RunningDuties implements LeaderDuties {
     const inactive = inactivePeers(replica);
     const reports = this.#failures.reports(replica.time());
     for (const { nodeId, agoMillis, beat } of duties.nodes.heard()) {
+      const copyReport = duties.instances.copyReport(nodeId);
       contacts.set(nodeId, {
         lastHeardMillis: agoMillis,
         suspect: duties.nodes.suspects.has(nodeId),
@@ -187,7 +188,8 @@ class RunningDuties implements LeaderDuties {
             : duties.disks.causeOf(nodeId),
         isPeerDown: inactive.has(nodeId),
         failures: reports.get(nodeId),
-        hasCopy: duties.instances.hasCopy(nodeId),
+        hasCopy: copyReport !== undefined,
+        copyReport,
         beat,
       });
     }

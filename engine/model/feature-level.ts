@@ -199,6 +199,8 @@ export const FORWARD_RANGE_LEVEL = 14;
 
 /** From this level on, the revocation of an administrator's credentials ends her rights as an owner. */
 export const FORMER_ADMIN_LEVEL = 14;
+/** From this level on, a clone of a worker gives way to the machine at the recorded address. */
+export const COPY_LEVEL = 14;
 
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;

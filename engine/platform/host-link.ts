@@ -10,6 +10,8 @@ export type HostBeat = {
   readonly nodeId: NodeId;
   /** The caller's instance of the node. Absent for an earlier version. */
   readonly instance?: string | undefined;
+  /** The IP address of the caller's connection. The server that receives the call adds it. */
+  readonly source?: string | undefined;
   /** Running tasks, and finished ones whose result the cluster may not know yet. */
   readonly tasks: readonly TaskStatus[];
   /** Null when the caller is a task host whose agent is down. It gets no new work. */

@@ -1,8 +1,9 @@
 import type { BlobOrders, BlobReport } from "../model/blobs/blob-sync.ts";
 import type { NlError } from "../model/error-code.ts";
-import type { NodeId } from "../model/ids.ts";
+import type { Index, NodeId } from "../model/ids.ts";
 import type { Impairments, Losses } from "../model/node/losses.ts";
 import type { FailureReport } from "../model/node/node-status.ts";
+import type { RegisterNode } from "../state/command.ts";
 import type { Done } from "./completion.ts";
 import type { ControlLink } from "./control-link.ts";
 import type { HostBeat, HostOrders } from "./host-link.ts";
@@ -27,11 +28,15 @@ export type NodeContact = {
   readonly hasCopy?: boolean | undefined;
 };
 
+/** The IP address from which a worker registers, and those that its recorded address stands for. */
+export type Origin = { readonly source: string; readonly recorded: readonly string[] };
+
 /**
  * The leader functions that API calls use. While this node is not the leader, every call fails
  * with `no_leader` and every query is empty.
  */
 export interface LeaderCalls extends ControlLink {
+  register(node: RegisterNode, done: Done<Index, NlError>, origin?: Origin): void;
   /** Renews a worker node's lease, reports its finished tasks and returns orders without secrets. */
   holdTasks(beat: HostBeat, done: Done<Orders, NlError>): void;
   /** Records the changes of a holder's store, and returns what it should copy and delete. */

@@ -13,6 +13,8 @@ export type ForwardedCall = {
     readonly endsWith: string;
     readonly maxRole?: string | undefined;
   } | null;
+  /** The IP address from which a node has called, if it is known. */
+  readonly source?: string | undefined;
   /** Full method name: `/nl.v1.Jobs/SubmitJob`. */
   readonly method: string;
   readonly request: Uint8Array;

@@ -205,6 +205,8 @@ export type NodeRecord = {
   readonly adoptedBackupKeep?: number | undefined;
   /** `user/NAME`, for a personal worker. It comes from the join token, and never changes. */
   readonly owner?: string | undefined;
+  /** The registered instance was rejected as a copy. The next registration clears this. */
+  readonly isCopy?: boolean | undefined;
 };
 
 export type DrainIntent = {

@@ -46,6 +46,7 @@ import { DRAIN_NODE } from "./nodes/drain-node.ts";
 import { END_EXEMPTION } from "./nodes/lease-exemption.ts";
 import { LOSE_ATTEMPTS, MARK_NODE } from "./nodes/mark-node.ts";
 import { REGISTER_NODE } from "./nodes/register-node.ts";
+import { REJECT_INSTANCE } from "./nodes/reject-instance.ts";
 import { UNDRAIN_NODE } from "./nodes/undrain-node.ts";
 import { DROP_NOTIFICATIONS } from "./notifications/drop-notifications.ts";
 import { RECORD_DELIVERY } from "./notifications/record-delivery.ts";
@@ -141,6 +142,7 @@ export const COMMANDS = {
 
   registerNode: REGISTER_NODE,
   markNode: MARK_NODE,
+  rejectInstance: REJECT_INSTANCE,
   loseAttempts: LOSE_ATTEMPTS,
   endExemption: END_EXEMPTION,
   drainNode: DRAIN_NODE,

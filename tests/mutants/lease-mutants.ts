@@ -91,7 +91,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   }),
   tested(INSTANCE_TESTS, "LE14", "a new instance does not wait for live attempts", {
     file: INSTANCES,
-    find: " && this.#receivedAttempts(known.id).length === 0",
+    find: " && this.#receivedAttempts(nodeId).length === 0",
     replace: "",
   }),
   tested(INSTANCE_TESTS, "LE15", "a replaced instance gets the orders of its open poll", {
@@ -101,7 +101,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   }),
   tested(INSTANCE_TESTS, "LE16", "a new instance starts what the previous one received", {
     file: INSTANCES,
-    find: "[...starts, registration]",
-    replace: "[registration]",
+    find: "[...starts, command]",
+    replace: "[command]",
   }),
 ];

@@ -1,4 +1,6 @@
+import { isIP } from "node:net";
 import type { ServerUnaryCall } from "@grpc/grpc-js";
+import { hostOf } from "../../lib/host-of.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { parseTraceParent, TRACE_HEADER } from "../../model/trace-ids.ts";
@@ -13,7 +15,7 @@ const DEADLINE_MILLIS_MAX = 10 * 60_000;
 
 type AnyCall = Pick<
   ServerUnaryCall<unknown, unknown>,
-  "getAuthContext" | "getDeadline" | "getPath" | "metadata"
+  "getAuthContext" | "getDeadline" | "getPath" | "getPeer" | "metadata"
 >;
 
 export type IdentifyingNode = {
@@ -34,7 +36,15 @@ export function callerOf(call: AnyCall, node: IdentifyingNode): Result<Caller, N
   }
   const traceId = sentTraceId(call);
   const deadlineMillis = node.clock.monotonicMillis() + timeoutOf(call, node.clock);
-  return ok({ ...identified.value, deadlineMillis, signal: null, forwarded: false, traceId });
+  const source = identified.value.principal.kind === "node" ? sourceOf(call) : undefined;
+  const context = { deadlineMillis, signal: null, forwarded: false, traceId, source };
+  return ok({ ...identified.value, ...context });
+}
+
+/** A listener on `::` sees an IPv4 caller as `::ffff:10.0.0.2`. */
+function sourceOf(call: AnyCall): string | undefined {
+  const host = hostOf(call.getPeer()).replace(/^::ffff:(?=.*\.)/, "");
+  return isIP(host) === 0 ? undefined : host;
 }
 
 /** Reports a call whose credential was rejected, and returns its error. */

@@ -20,7 +20,8 @@ export const holdTasks: Handler<"holdTasks"> = async (context, caller, request) 
   if (!tasks.ok) return tasks;
   const nodeId = request.nodeId as NodeId;
   const agent = request.agent && { ...request.agent, queued: request.agent.queued as AttemptId[] };
-  const beat = { nodeId, instance: request.instance, tasks: tasks.value, agent: agent ?? null };
+  const sender = { nodeId, instance: request.instance, source: caller.source };
+  const beat = { ...sender, tasks: tasks.value, agent: agent ?? null };
   const ordered = await new Promise<Parameters<HoldDone>[0]>((resolve) =>
     context.duties.holdTasks(beat, resolve),
   );

@@ -10,6 +10,7 @@ import { registerFromWire } from "../../state/nodes/register-node.ts";
 import type { Handler } from "../operations/handler.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
+import { originOf } from "./origin-of.ts";
 
 /** Runs on the leader. A node may send heartbeats only for itself. */
 export const heartbeat: Handler<"heartbeat"> = async (context, caller, request) => {
@@ -49,9 +50,12 @@ export const register: Handler<"register"> = async (context, caller, request) =>
     return failWith("refused", sentence, "remove labels, and start it again");
   }
   if (!mayHaveRoles(context, node.value)) return rejectServer(node.value.nodeId);
+  const origin = await originOf(context, caller, node.value);
   return new Promise((resolve) =>
-    context.duties.register(node.value, (done) =>
-      resolve(done.ok ? ok({ index: done.value }) : done),
+    context.duties.register(
+      node.value,
+      (done) => resolve(done.ok ? ok({ index: done.value }) : done),
+      origin,
     ),
   );
 };

@@ -32,6 +32,8 @@ export type Caller = {
   readonly signal: AbortSignal | null;
   /** True if another node forwarded the call; it is never forwarded again. */
   readonly forwarded: boolean;
+  /** Only for a node: the IP address of its connection, if that is known. */
+  readonly source?: string | undefined;
   /** From the request's `traceparent`, if it has a valid one. */
   readonly traceId?: string | undefined;
   /** The caller will not receive a denial of this call, so none is audited or counted. */

@@ -16,9 +16,10 @@ import type { Caller } from "./caller.ts";
 export function forwardedAs({
   principal,
   credential,
-}: Caller): Pick<ForwardedCall, "principal" | "credential"> {
+  source,
+}: Caller): Pick<ForwardedCall, "principal" | "credential" | "source"> {
   if (principal.kind === "node" || credential === null) {
-    return { principal: formatPrincipal(principal), credential: null };
+    return { principal: formatPrincipal(principal), credential: null, source };
   }
   return {
     principal: formatPrincipal({ ...principal, role: credential.role }),
@@ -42,7 +43,7 @@ export async function answerForwarded(
   if (request === null || original === null) {
     return failWith("invalid_argument", "a forwarded call must specify the caller and the method");
   }
-  const caller = { ...hop, ...original, forwarded: true };
+  const caller = { ...hop, ...original, source: request.source, forwarded: true };
   const answer = await call(request.method, caller, asBuffer(request.request));
   if (!answer.ok) return answer;
   return ok(ForwardResponse.encode({ response: answer.value }).finish());

@@ -12,6 +12,7 @@ export const ALERT_KINDS = [
   "clock",
   "clocks_disagree",
   "diverged",
+  "copy",
 ] as const;
 
 /** For each kind of alert: the problem in words, empty if there is none, or absent if unknown. */

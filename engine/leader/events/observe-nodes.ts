@@ -1,4 +1,4 @@
-import { CLOCK_ALERTS_LEVEL, DIVERGED_ALERT_LEVEL } from "../../model/feature-level.ts";
+import { CLOCK_ALERTS_LEVEL, COPY_LEVEL, DIVERGED_ALERT_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { isUp, type NodeStatus } from "../../model/node/node-status.ts";
 import type { Heartbeat } from "../../platform/control-link.ts";
@@ -17,6 +17,8 @@ import { ALERT_KINDS, clockProblems, type NodeProblems, nodeProblems } from "./n
 export type HeardNode = NodeContact & {
   /** Null until the node has sent a heartbeat to this leader. */
   readonly beat: Heartbeat | null;
+  /** With `hasCopy`: what has happened, in words. */
+  readonly copyReport?: string | undefined;
 };
 
 /** What is read once for all nodes. */
@@ -114,6 +116,7 @@ export class ObserveNodes {
       ...(this.#view.featureLevel >= CLOCK_ALERTS_LEVEL &&
         clockProblems(node.peerId, contact, clocks)),
       ...diverged(nodeId),
+      ...(this.#view.featureLevel >= COPY_LEVEL && { copy: contact.copyReport ?? "" }),
     });
     const isSame = alerts === before && observed.status === recorded?.status;
     return isSame ? null : { nodeId, ...observed, alerts };
@@ -141,13 +144,17 @@ export class ObserveNodes {
       const since = this.#differsSince.get(key) ?? this.#polls;
       this.#differsSince.delete(key);
       if (detail === undefined || isFiring === (detail !== "")) continue;
-      if ((this.#polls - since) * watchMillis < nodeAlertMillis) this.#differsSince.set(key, since);
+      const hasLasted = (this.#polls - since) * watchMillis >= nodeAlertMillis;
+      if (!hasLasted && !beginsAtOnce(kind, detail)) this.#differsSince.set(key, since);
       else if (isFiring) alerts = alerts.filter((alert) => alert.kind !== kind);
       else alerts = [...alerts, { kind, detail }];
     }
     return alerts;
   }
 }
+
+/** The rejection of a copy is certain, and the next leader would not know of it. */
+const beginsAtOnce = (kind: string, detail: string): boolean => kind === "copy" && detail !== "";
 
 /** One alert is enough, however many servers are in contact with another copy of the cluster. */
 function divergedProblems(

@@ -9,11 +9,13 @@ import { INSTANCE_IS_COPY, INSTANCE_LABEL, INSTANCE_MUST_WAIT } from "../../mode
 import { BOOT_LABEL } from "../../model/node/machine-id.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { Orders } from "../../platform/leader-calls.ts";
+import { NODE_HEALTH } from "../../state/events/node-health.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specWith } from "../../state/testing/test-cluster.ts";
 import { LedCluster, numbered, registration } from "../testing/led-cluster.ts";
 
 const W1 = "w1" as NodeId;
+const [RECORDED, ROUTER] = ["10.0.0.2", "10.0.0.1"];
 const IDLE = { memoryUsedBytes: 0, cpuUsedMillis: 0, version: "", lowDisk: false, queued: [] };
 
 /** The calls of one instance of w1. That of an earlier version names only its boot. */
@@ -21,10 +23,12 @@ class Instance {
   readonly #cluster: LedCluster;
   readonly #boot: string;
   readonly #instance: string | undefined;
+  readonly #source: string;
   #challenge: string | undefined;
 
-  constructor(cluster: LedCluster, boot: string, { isEarlier = false } = {}) {
+  constructor(cluster: LedCluster, boot: string, { isEarlier = false, source = ROUTER } = {}) {
     this.#cluster = cluster;
+    this.#source = source;
     this.#boot = boot;
     this.#instance = isEarlier ? undefined : `${boot} directory`;
   }
@@ -34,7 +38,9 @@ class Instance {
     const labels = { [BOOT_LABEL]: this.#boot, ...instance };
     const worker = { peerId: NOBODY, roles: ["worker"], labels } as const;
     const node = { ...registration(W1, FEATURE_LEVEL), ...worker };
-    const answer = this.#call((done) => this.#cluster.leading().duties.register(node, done));
+    const origin = { source: this.#source, recorded: [RECORDED] };
+    const { duties } = this.#cluster.leading();
+    const answer = this.#call((done) => duties.register(node, done, origin));
     return answer.ok ? "registered" : answer.error.code;
   }
 
@@ -56,7 +62,7 @@ class Instance {
 
   send(caller: "agent" | "task host", waitMillis: number, done: Done<Orders, NlError>): void {
     const agent = caller === "agent" ? { ...IDLE, waitMillis, challenge: this.#challenge } : null;
-    const beat = { nodeId: W1, instance: this.#instance, tasks: [], agent };
+    const beat = { nodeId: W1, instance: this.#instance, source: this.#source, tasks: [], agent };
     this.#cluster.leading().duties.holdTasks(beat, done);
   }
 
@@ -154,6 +160,69 @@ describe("a copy", () => {
     second.keepRegistering();
 
     expect(second.beat()).toMatchObject({ starts: [], declines: [{ end: "agent-fault" }] });
+  });
+});
+
+describe("a newcomer at the recorded address", () => {
+  function upgraded(options = {}) {
+    const { cluster, first } = running(options);
+    for (const { nodeId } of cluster.nodes) {
+      const server = { ...registration(nodeId, FEATURE_LEVEL), roles: ["server"] } as const;
+      cluster.leading().duties.register(server, () => {});
+    }
+    cluster.world.advance(1_000);
+    return { cluster, first };
+  }
+
+  /** Returns its answer once the registered instance has shown that it runs. */
+  function contest(cluster: LedCluster, first: Instance) {
+    const original = new Instance(cluster, "second", { source: RECORDED });
+    original.register();
+    first.beat();
+    first.beat();
+    return { original, answer: original.register() };
+  }
+
+  test("replaces an idle copy at once, which raises an alert", () => {
+    const { cluster, first } = upgraded();
+
+    const { original } = contest(cluster, first);
+
+    expect([first.beat(), first.register()]).toEqual([null, INSTANCE_IS_COPY]);
+    expect(original.register()).toBe("registered");
+    cluster.world.advance(1_000);
+    expect(cluster.leader().replica.view.records(NODE_HEALTH).get(W1)?.alerts).toMatchObject([
+      { kind: "copy", detail: expect.stringContaining(`the one at ${ROUTER} was stopped`) },
+    ]);
+  });
+
+  test.each([["rerun"], ["wait"]] as const)(
+    "does not repeat the copy's job with on_lost: %s, also under the next leader",
+    (onLost) => {
+      const { cluster, first } = upgraded();
+      submit(cluster, { onLost });
+      first.beat();
+      const { original } = contest(cluster, first);
+
+      changeLeader(cluster);
+
+      expect(first.beat("task host")).toBeNull();
+      expect(original.keepRegistering()).toBeWithin(28, 32);
+      expect(original.beat()?.starts).toEqual([]);
+      expect(cluster.leader().replica.view.jobs.get(numbered(1))?.state).toBe("failed");
+    },
+  );
+
+  test("is the copy below the feature level of that rule", () => {
+    const { cluster, first } = running();
+
+    expect(contest(cluster, first).answer).toBe(INSTANCE_IS_COPY);
+  });
+
+  test("is the copy if the registered instance calls from that address too", () => {
+    const { cluster, first } = upgraded({ source: RECORDED });
+
+    expect(contest(cluster, first).answer).toBe(INSTANCE_IS_COPY);
   });
 });
 

@@ -2,6 +2,7 @@ import { phaseReport, reportCalls } from "../../executor/report.ts";
 import { assert } from "../../lib/assert.ts";
 import { err } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { COPY_LEVEL } from "../../model/feature-level.ts";
 import type { Index, NodeId } from "../../model/ids.ts";
 import {
   INSTANCE_IS_COPY,
@@ -11,7 +12,7 @@ import {
 } from "../../model/node/instance.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { HostBeat } from "../../platform/host-link.ts";
-import type { Orders } from "../../platform/leader-calls.ts";
+import type { Orders, Origin } from "../../platform/leader-calls.ts";
 import type { Attempt, NodeRecord } from "../../state/cluster-state.ts";
 import type { CommandBody, RegisterNode } from "../../state/command.ts";
 import type { Leadership } from "../leadership.ts";
@@ -22,7 +23,8 @@ import type { WatchNodes } from "../watch-nodes.ts";
  *
  * Invariants: only the registered instance gets a lease. Another replaces it only when none of its
  * fenced tasks can run. It is called a copy only if the registered agent has repeated a challenge
- * that was issued after its claim, so no delay makes a reboot look like a copy.
+ * that was issued after its claim, so no delay makes a reboot look like a copy. The registered
+ * instance is the copy instead if only the newcomer calls from the node's recorded address.
  *
  * Example: a worker reboots while it runs a job, and returns after 8 s. Nothing repeats the
  * challenge, so the node is lost after 30 s, and the new instance registers.
@@ -33,7 +35,21 @@ type Proposed = Parameters<Leadership["propose"]>[1];
 /** The registrations of other instances that wait. */
 type Contest = {
   challenge: string;
-  readonly claims: Map<string, { claimedAtMillis: number; isCopy: boolean }>;
+  readonly claims: Map<string, Claim>;
+};
+
+type Claim = {
+  claimedAtMillis: number;
+  /** The registered agent's heartbeat with the challenge. It proves that both instances run. */
+  rival?: Pick<HostBeat, "source">;
+};
+
+type Copy = { readonly atMillis: number; readonly report: string };
+
+type Replacement = {
+  readonly known: NodeRecord;
+  readonly caller: RegisterNode;
+  readonly command: CommandBody;
 };
 
 /** At the limit, a node's claims start again. */
@@ -44,7 +60,7 @@ export class NodeInstances {
   readonly #leadership: Leadership;
   readonly #nodes: WatchNodes;
   readonly #contests = new Map<NodeId, Contest>();
-  readonly #copyAtMillis = new Map<NodeId, number>();
+  readonly #copies = new Map<NodeId, Copy>();
   /** The index up to which a new instance may still be applied; null if not known yet. */
   readonly #replacing = new Map<NodeId, Index | null>();
   /** The node has not received attempts from later entries. */
@@ -62,9 +78,10 @@ export class NodeInstances {
     return this.#leadership.options.replica.view;
   }
 
-  hasCopy(nodeId: NodeId): boolean {
-    const atMillis = this.#copyAtMillis.get(nodeId);
-    return atMillis !== undefined && this.#now() - atMillis < COPY_REPORTED_MILLIS;
+  copyReport(nodeId: NodeId): string | undefined {
+    const copy = this.#copies.get(nodeId);
+    if (copy && this.#now() - copy.atMillis < COPY_REPORTED_MILLIS) return copy.report;
+    return this.#view.nodes.get(nodeId)?.isCopy ? reportOf({ hasActed: true }) : undefined;
   }
 
   /** Null if the caller may act as the node. */
@@ -72,7 +89,7 @@ export class NodeInstances {
     const node = this.#view.nodes.get(nodeId);
     const registered = node && instanceOf(node);
     const isOwn = registered === undefined || registered === instance;
-    if (isOwn && !this.#isReplacing(nodeId)) return null;
+    if (isOwn && !node?.isCopy && !this.#isReplacing(nodeId)) return null;
     return nlError("refused", `another instance of node ${nodeId} has registered`);
   }
 
@@ -93,7 +110,7 @@ export class NodeInstances {
     }
     const contest = this.#contests.get(nodeId);
     if (contest !== undefined && contest.challenge === agent?.challenge) {
-      for (const claim of contest.claims.values()) claim.isCopy = true;
+      for (const claim of contest.claims.values()) claim.rival = { source: beat.source };
     }
     serve((orders) => {
       const late = this.rejectCall(nodeId, instance);
@@ -106,17 +123,14 @@ export class NodeInstances {
   }
 
   /** Null if the caller may register now. */
-  rejectRegistration(caller: RegisterNode): NlError | null {
+  rejectRegistration(caller: RegisterNode, origin?: Origin): NlError | null {
     const known = this.#view.nodes.get(caller.nodeId);
     // Apply rejects the registration of a removed or wiped node, and gives the reason.
     if (known === undefined || known.storeId !== caller.storeId) return null;
     if (this.#isReplacing(known.id)) return mustWait(known.id);
-    if (instanceOf(known) === undefined || isSameInstance(known, caller)) return null;
-    if (known.liveness === "lost" || this.#hasRebooted(known)) return null;
-    const isSilent = this.#nodes.suspects.has(known.id);
-    if (isSilent && this.#receivedAttempts(known.id).length === 0) return null;
-    const isCopy = this.#claim(known.id, instanceOf(caller) ?? "");
-    return isCopy && !isSilent ? this.#rejectCopy(caller) : mustWait(known.id);
+    if (instanceOf(known) === undefined || known.liveness === "lost") return null;
+    if (isSameInstance(known, caller)) return known.isCopy ? isCopy(caller) : null;
+    return this.#hasRebooted(known) ? null : this.#contest(known, caller, origin);
   }
 
   /** Proposes a registration that was not rejected. */
@@ -128,22 +142,47 @@ export class NodeInstances {
       this.#leadership.propose(registration, done);
       return;
     }
+    this.#replace({ known, caller: node, command: registration }, done);
+  }
+
+  onNodeRemoved(nodeId: NodeId): void {
+    for (const table of [this.#contests, this.#copies, this.#replacing, this.#orderedIndex])
+      table.delete(nodeId);
+  }
+
+  /** Null if the registered instance has stopped. */
+  #contest(known: NodeRecord, caller: RegisterNode, origin?: Origin): NlError | null {
+    const { id: nodeId } = known;
+    const isSilent = this.#nodes.suspects.has(nodeId);
+    if (isSilent && this.#receivedAttempts(nodeId).length === 0) return null;
+    const { rival } = this.#claim(nodeId, instanceOf(caller) ?? "");
+    if (rival === undefined || isSilent || known.isCopy) return mustWait(nodeId);
+    if (this.#view.featureLevel < COPY_LEVEL || !isOnlyAtRecordedAddress(origin, rival.source))
+      return this.#rejectNewcomer(caller, origin);
+    const command = { kind: "reject-instance", nodeId, instance: instanceOf(known) ?? "" } as const;
+    this.#replace({ known, caller, command }, (proposed) => {
+      if (!proposed.ok) return;
+      this.#noteCopy(nodeId, reportOf({ source: rival.source, hasActed: true }));
+      // As after an announced stop, the node gets no more jobs.
+      this.#nodes.hearHost(nodeId);
+    });
+    return mustWait(nodeId);
+  }
+
+  /** Proposes the command that ends the registered instance, which gets no orders meanwhile. */
+  #replace({ known, caller, command }: Replacement, done: Proposed): void {
+    const { id: nodeId } = known;
     this.#replacing.set(nodeId, null);
     this.#contests.delete(nodeId);
-    const starts = reportCalls(this.#possibleStarts(known, node)).map(
+    const starts = reportCalls(this.#possibleStarts(known, caller)).map(
       (reports) => ({ kind: "report-attempts", reports }) as const,
     );
-    this.#proposeInOrder([...starts, registration], (proposed) => {
+    this.#proposeInOrder([...starts, command], (proposed) => {
       const isSettled = proposed.ok || proposed.error.kind !== "indefinite";
       if (isSettled) this.#replacing.delete(nodeId);
       else this.#replacing.set(nodeId, this.#leadership.options.replica.status().raft.lastIndex);
       done(proposed);
     });
-  }
-
-  onNodeRemoved(nodeId: NodeId): void {
-    for (const table of [this.#contests, this.#copyAtMillis, this.#replacing, this.#orderedIndex])
-      table.delete(nodeId);
   }
 
   /** Stops at the first failure. A later term may have another registered instance. */
@@ -182,40 +221,64 @@ export class NodeInstances {
     return settledAt !== undefined && (settledAt === null || this.#view.appliedIndex < settledAt);
   }
 
-  /** Returns whether the registered agent has run since the claim. One that is not repeated expires. */
-  #claim(nodeId: NodeId, instance: string): boolean {
+  /** A claim that is not repeated expires. */
+  #claim(nodeId: NodeId, instance: string): Claim {
     const { suspectMillis } = this.#leadership.options.settings;
     const contest = this.#contests.getOrInsert(nodeId, { challenge: "", claims: new Map() });
     const claim = contest.claims.get(instance);
     if (claim !== undefined && this.#now() - claim.claimedAtMillis < suspectMillis) {
       claim.claimedAtMillis = this.#now();
-      return claim.isCopy;
+      return claim;
     }
     if (contest.claims.size >= CLAIMS_MAX) contest.claims.clear();
-    contest.claims.set(instance, { claimedAtMillis: this.#now(), isCopy: false });
+    const fresh = { claimedAtMillis: this.#now() };
+    contest.claims.set(instance, fresh);
     this.#challenges += 1;
     contest.challenge = `${this.#leadership.term}.${this.#challenges}`;
-    return false;
+    return fresh;
   }
 
-  #rejectCopy(caller: RegisterNode): NlError {
+  #rejectNewcomer(caller: RegisterNode, origin: Origin | undefined): NlError {
     const [nodeId, instance] = [caller.nodeId, instanceOf(caller)];
-    this.#leadership.options.logger.log("warn", "rejected a copy of a node", { nodeId });
-    this.#copyAtMillis.set(nodeId, this.#now());
+    this.#noteCopy(nodeId, reportOf({ source: origin?.source, hasActed: false }));
     // The user may stop the original, and start this copy again. An earlier version repeats its
     // call through each server, and stops only if the last one answers `refused`.
     if (instance !== undefined) this.#contests.get(nodeId)?.claims.delete(instance);
-    return nlError(
-      instance === undefined ? "refused" : INSTANCE_IS_COPY,
-      `node ${nodeId} is already running from another copy of this data directory`,
-      "to add this machine, delete the directory and join again",
-    );
+    return isCopy(caller);
+  }
+
+  #noteCopy(nodeId: NodeId, report: string): void {
+    this.#leadership.options.logger.log("warn", "rejected a copy of a node", { nodeId });
+    this.#copies.set(nodeId, { atMillis: this.#now(), report });
   }
 
   #now(): number {
     return this.#leadership.options.clock.monotonicMillis();
   }
 }
+
+const isOnlyAtRecordedAddress = (origin: Origin | undefined, other: string | undefined): boolean =>
+  origin !== undefined &&
+  other !== undefined &&
+  origin.recorded.includes(origin.source) &&
+  !origin.recorded.includes(other);
+
+/** `hasActed`: the rejected instance was the registered one. */
+function reportOf(copy: {
+  readonly source?: string | undefined;
+  readonly hasActed: boolean;
+}): string {
+  const which = copy.source === undefined ? "one" : `the one at ${copy.source}`;
+  const jobs = copy.hasActed ? "; until then it ran the node's jobs, so check their results" : "";
+  return `two machines have its identity, and ${which} was stopped as a copy${jobs} (nl help nodes)`;
+}
+
+const isCopy = (caller: RegisterNode): NlError =>
+  nlError(
+    instanceOf(caller) === undefined ? "refused" : INSTANCE_IS_COPY,
+    `node ${caller.nodeId} is already running from another copy of this data directory`,
+    "to add this machine, delete the directory and join again",
+  );
 
 const mustWait = (nodeId: NodeId): NlError =>
   nlError(

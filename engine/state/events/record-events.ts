@@ -27,6 +27,7 @@ type RecordEvents = {
 const RESOLUTIONS: Readonly<Record<string, string>> = {
   clock: "its clock agrees with the other servers",
   clocks_disagree: "its clock no longer makes schedules wait",
+  copy: "it no longer reports a second machine with its identity",
   diverged: "it no longer reports another copy of the cluster",
 };
 

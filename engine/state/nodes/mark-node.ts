@@ -71,9 +71,19 @@ function applyMarkNode(applying: Applying, command: MarkNode): Outcome {
   if (node === undefined) return applying.reject({ kind: "unknown-node", nodeId });
   if (node.liveness === liveness) return applying.done(true);
   applying.putNode({ ...node, liveness });
-  if (liveness === "lost") lose(applying, nodeId, (attempt) => !outlivesLease(state, attempt));
+  if (liveness === "lost") loseStoppedAttempts(applying, nodeId);
   return applying.done();
 }
+
+/** Call for a lost node. A copy stops all its tasks when it is rejected. */
+export function loseStoppedAttempts(applying: Applying, nodeId: NodeId): void {
+  const { state } = applying;
+  lose(applying, nodeId, (attempt) => ranOnCopy(state, attempt) || !outlivesLease(state, attempt));
+}
+
+/** Such a job may have had its effect, so it fails instead of running again (ADR-0144). */
+const ranOnCopy = (view: ClusterView, { nodeId, state }: Attempt): boolean =>
+  state !== "assigned" && view.nodes.get(nodeId)?.isCopy === true;
 
 /** Ends attempts that outlived the loss of their node. A node that is back reports them itself. */
 function applyLoseAttempts(applying: Applying, { nodeId, attemptIds }: LoseAttempts): Outcome {
@@ -85,8 +95,10 @@ function applyLoseAttempts(applying: Applying, { nodeId, attemptIds }: LoseAttem
 
 function lose(applying: Applying, nodeId: NodeId, hasStopped: (attempt: Attempt) => boolean): void {
   const stopped = applying.state.liveAttempts(nodeId).filter(hasStopped);
-  const detail = `node ${nodeId} was lost`;
-  for (const attempt of stopped) loseAttempt(applying, attempt, { kind: "node-lost", detail });
+  const lost = { kind: "node-lost", detail: `node ${nodeId} was lost` } as const;
+  const copied = { kind: "node-removed", detail: `it ran on a copy of node ${nodeId}` } as const;
+  for (const attempt of stopped)
+    loseAttempt(applying, attempt, ranOnCopy(applying.state, attempt) ? copied : lost);
   // A bound attempt stays in its queue, where it may wait for the slot of one that was not bound.
   if (applying.state.featureLevel >= BOUND_LEVEL) {
     for (const attempt of stopped) if (!isQueued(attempt)) passSlotOn(applying, attempt);

@@ -1,4 +1,4 @@
-import { MACHINES_LEVEL, PERSONAL_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { COPY_LEVEL, MACHINES_LEVEL, PERSONAL_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import type { DrainIntent, NodeRecord, NodeRole } from "../cluster-state.ts";
 import {
   choice,
@@ -84,6 +84,7 @@ const kind = recordKind<NodeRecord>({
     adoptedKeepMillis: omittable(MACHINES_LEVEL, number()),
     owner: omittable(PERSONAL_LEVEL, word()),
     adoptedBackupKeep: omittable(MACHINES_LEVEL, number()),
+    isCopy: omittable(COPY_LEVEL, flag()),
   },
   hashedAs: {
     tag: 3,

@@ -73,13 +73,14 @@ type Hop = {
 
 function send(client: Client, hop: Hop, done: Done<Uint8Array, NlError>): void {
   const { path, responseDeserialize } = ForwardService.call;
-  const { principal, credential, method, request, timeoutMillis } = hop.call;
+  const { principal, credential, source, method, request, timeoutMillis } = hop.call;
   client.makeUnaryRequest(
     path,
     bulkEncoder(ForwardRequest),
     responseDeserialize,
     {
       principal,
+      source,
       method,
       request,
       deadlineMillis: Math.round(timeoutMillis),

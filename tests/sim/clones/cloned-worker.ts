@@ -1,6 +1,7 @@
+import { COPY_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { instanceOf } from "../../../engine/model/node/instance.ts";
-import type { ClusterView } from "../../../engine/state/cluster-state.ts";
+import type { Attempt, ClusterView } from "../../../engine/state/cluster-state.ts";
 import { must } from "../checker.ts";
 import type { Fleet } from "../machines/fleet.ts";
 import { type SiteNode, siteInstance } from "../machines/site.ts";
@@ -14,12 +15,20 @@ export class ClonedWorker {
   readonly nodeId: NodeId;
   /** Those that have booted, and were not rejected. */
   readonly machines = new Set<SiteNode>();
+  /** The attempts that a copy was running as the registered instance when it was rejected. */
+  readonly interrupted: Attempt[] = [];
   readonly #fleet: Fleet;
+  readonly #hasOwnAddresses: boolean;
+  /** The first machine, while nothing may replace it. */
+  readonly #favoured: SiteNode | undefined;
   #installed = 0;
 
-  constructor(fleet: Fleet) {
+  /** Without addresses of their own, all machines call through one router. */
+  constructor(fleet: Fleet, hasOwnAddresses: boolean) {
     this.#fleet = fleet;
+    this.#hasOwnAddresses = hasOwnAddresses;
     const original = this.#install({});
+    if (hasOwnAddresses && fleet.installedLevel >= COPY_LEVEL) this.#favoured = original;
     this.nodeId = original.nodeId;
     this.boot(original);
   }
@@ -50,9 +59,11 @@ export class ClonedWorker {
   }
 
   #install(options: { readonly copyOf?: NodeId }): SiteNode {
+    const source = this.#hasOwnAddresses ? `10.0.0.${this.#installed}` : "10.0.1.1";
+    const origin = { source, recorded: ["10.0.0.0"] };
     const site = { name: HOST, bootCount: BOOTS_MAX * this.#installed++, isLost: true };
     const onCopy = () => this.#fleet.cluster.time.soon(() => this.#reject(node));
-    const node: SiteNode = this.#fleet.installWorker(site, { ...options, onCopy });
+    const node: SiteNode = this.#fleet.installWorker(site, { ...options, onCopy, origin });
     return node;
   }
 
@@ -61,8 +72,20 @@ export class ClonedWorker {
     if (!this.machines.delete(node)) return;
     const { observer } = this.#fleet.cluster;
     must(this.machines.size > 0, "no false alarm", () => "the last machine is rejected as a copy");
+    must(node !== this.#favoured, "the recorded address wins", () => "the original is rejected");
+    this.#noteInterrupted(node);
     observer.coverage.rejectedCopies += 1;
     if (node === oldest) observer.coverage.admittedCopies += 1;
     node.worker?.retire();
+  }
+
+  #noteInterrupted({ site }: SiteNode): void {
+    const leader = this.#fleet.leader();
+    const view = leader === null ? undefined : this.#fleet.cluster.driver(leader)?.replica.view;
+    const record = view?.nodes.get(this.nodeId);
+    if (!view || !record || instanceOf(record) !== siteInstance(site, this.nodeId)) return;
+    const started = view.liveAttempts(this.nodeId).filter(({ state }) => state !== "assigned");
+    this.interrupted.push(...started);
+    this.#fleet.cluster.observer.coverage.interruptedByOriginal += started.length;
   }
 }

@@ -4,6 +4,8 @@ export const CLONES_MINIMA = {
   rejectedCopies: 200,
   /** Copies that replaced a machine that was off or cut off. */
   admittedCopies: 50,
+  /** Attempts of a copy that had to give way to the machine at the recorded address. */
+  interruptedByOriginal: 50,
   workerReboots: 200,
 } as const;
 

@@ -48,13 +48,15 @@ export const createClonesWorld: CreateWorld = (seed, trace) => {
     },
     run() {
       fleet.restoreAll();
-      const [client, worker] = [new FleetClient(fleet), new ClonedWorker(fleet)];
+      const client = new FleetClient(fleet);
+      const worker = new ClonedWorker(fleet, random.chance(0.6));
       const scene = { fleet, client, random, worker, hasBoundJobs, snapshots: [] };
       disturb(scene, [restartAgent, reboot, reboot, changeLeader]);
       bootNextToOriginal(scene, awaitOneMachine(scene));
       const copying = [takeSnapshot, bootCopy, bootCopyDuringOutage, bootCopyDuringOutage];
       disturb(scene, [...copying, restartAgent, reboot, reboot, changeLeader, upgrade, disconnect]);
       awaitOneMachine(scene);
+      mustRepeatNothing(scene);
       return { seed, hash: observer.hash, millis: time.now, coverage: observer.coverage };
     },
   };
@@ -158,6 +160,7 @@ function bootCopyDuringOutage(scene: Scene, node: SiteNode): void {
   else fleet.disconnect(node.site);
   worker.boot(copy);
   client.wait(random.between(500, 5_000));
+  submit(scene);
   fleet.cluster.network.heal();
   worker.resume(node);
 }
@@ -174,6 +177,13 @@ function bootNextToOriginal(scene: Scene, original: SiteNode): void {
   if (!hasBoundJobs) return;
   must(remaining === original, "the original stays", () => "the copy has replaced it");
   must(hasCopy(), "a copy is reported", () => "the leader reports none");
+}
+
+function mustRepeatNothing({ client, worker }: Scene): void {
+  for (const { id, jobId } of worker.interrupted) {
+    const last = client.view().attemptsOf(jobId).at(-1);
+    must(last?.id === id, "a job that a copy has started is not repeated", () => jobId);
+  }
 }
 
 function awaitOneMachine({ client, worker }: Scene): SiteNode {

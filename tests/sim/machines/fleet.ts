@@ -1,6 +1,7 @@
 import { assert } from "../../../engine/lib/assert.ts";
 import { ok } from "../../../engine/lib/result.ts";
 import type { Index, NodeId, PeerId } from "../../../engine/model/ids.ts";
+import type { Origin } from "../../../engine/platform/leader-calls.ts";
 import type { LocalTasks } from "../../../engine/platform/local-tasks.ts";
 import { FakeSnapshotNetwork } from "../../../engine/replica/testing/fake-snapshot-network.ts";
 import { bootstrapBytes } from "../bootstrap.ts";
@@ -32,6 +33,7 @@ type WorkerOptions = {
   readonly personal?: PersonalParts | undefined;
   readonly copyOf?: NodeId;
   readonly onCopy?: () => void;
+  readonly origin?: Origin;
 };
 
 /** Whole nodes on machines that they may share. It begins as `nl up` does, on one machine. */
@@ -111,7 +113,7 @@ export class Fleet {
   }
 
   /** With `copyOf`, the machine has the certificate of that node. */
-  installWorker(site: Site, { personal, copyOf, onCopy }: WorkerOptions): SiteNode {
+  installWorker(site: Site, { personal, copyOf, onCopy, origin }: WorkerOptions): SiteNode {
     const { cluster, store } = this;
     const ids = workerIds(this.#nodes.filter(({ worker }) => worker).length);
     const [nodeId, peerId] = [copyOf ?? ids.nodeId, ids.peerId];
@@ -123,6 +125,7 @@ export class Fleet {
       machine,
       personal,
       onCopy,
+      origin,
       random: new SimRandom(this.#seed, ids.nodeId),
       logger: traceLogger(cluster.observer, nodeId),
       get labels() {

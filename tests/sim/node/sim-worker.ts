@@ -10,6 +10,7 @@ import { INSTANCE_IS_COPY, instanceOf } from "../../../engine/model/node/instanc
 import type { Clock } from "../../../engine/platform/clock.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { HostBeat, HostLink, HostOrders } from "../../../engine/platform/host-link.ts";
+import type { Origin } from "../../../engine/platform/leader-calls.ts";
 import type { Logger } from "../../../engine/platform/logger.ts";
 import type { RegisterNode } from "../../../engine/state/command.ts";
 import { type Member, PropertyViolated } from "../checker.ts";
@@ -59,6 +60,7 @@ type Options = {
   readonly personal?: PersonalParts | undefined;
   /** The leader has rejected it as a copy. */
   readonly onCopy?: (() => void) | undefined;
+  readonly origin?: Origin | undefined;
 };
 
 /** The leader's orders, and what a checker expects the node to learn from them. */
@@ -114,6 +116,7 @@ export class SimWorker {
     if (this.#process !== null || this.#isRetired) return;
     const { cluster, peerId, machine, store, random, logger, temporary, personal } = this.#options;
     const { nodeId, clock } = machine;
+    const { origin } = this.#options;
     const process = new SimProcess({ time: cluster.time, afterTurn() {}, onSelfKill() {} });
     this.#process = process;
     cluster.observer.traceLine(() => `${nodeId} starts`);
@@ -134,7 +137,8 @@ export class SimWorker {
           if (answer.ok) personal?.onOrders(answer.value);
           done(answer);
         },
-        (leader, answer) => serve(leader, personal?.forgeBeat(beat) ?? beat, answer),
+        (leader, answer) =>
+          serve(leader, personal?.forgeBeat(beat) ?? { ...beat, source: origin?.source }, answer),
       );
     this.#executor = new RemoteExecutor({
       ...shared,
@@ -150,7 +154,7 @@ export class SimWorker {
       controlLink: {
         register: (node, done) =>
           call(done, ({ duties }, answer) =>
-            duties.register(personal?.forgeRegistration(node) ?? node, answer),
+            duties.register(personal?.forgeRegistration(node) ?? node, answer, origin),
           ),
       },
       stats: () => ({ memoryUsedBytes: 0, cpuUsedMillis: 0, lowDisk: false }),

@@ -60,6 +60,7 @@ export interface Command {
     | { $case: "registerNode"; value: RegisterNode }
     | { $case: "markNode"; value: MarkNode }
     | { $case: "loseAttempts"; value: LoseAttempts }
+    | { $case: "rejectInstance"; value: RejectInstance }
     | { $case: "endExemption"; value: EndExemption }
     | { $case: "drainNode"; value: DrainNode }
     | { $case: "undrainNode"; value: UndrainNode }
@@ -479,6 +480,12 @@ export interface LoseAttempts {
   attemptIds: string[];
 }
 
+/** The registered instance of a worker is a copy. Requires feature level 14. */
+export interface RejectInstance {
+  nodeId: string;
+  instance: string;
+}
+
 /** The node's task hosts enforce a lease that was granted at `index`. Requires feature level 7. */
 export interface EndExemption {
   nodeId: string;
@@ -750,6 +757,9 @@ export const Command: MessageFns<Command> = {
         break;
       case "loseAttempts":
         LoseAttempts.encode(message.kind.value, writer.uint32(1442).fork()).join();
+        break;
+      case "rejectInstance":
+        RejectInstance.encode(message.kind.value, writer.uint32(3018).fork()).join();
         break;
       case "endExemption":
         EndExemption.encode(message.kind.value, writer.uint32(1450).fork()).join();
@@ -1058,6 +1068,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "loseAttempts", value: LoseAttempts.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 377: {
+            if (tag !== 3018) {
+              break;
+            }
+
+            message.kind = { $case: "rejectInstance", value: RejectInstance.decode(reader, reader.uint32()) };
             continue;
           }
           case 181: {
@@ -1665,6 +1683,12 @@ export const Command: MessageFns<Command> = {
       case "loseAttempts": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "loseAttempts", value: LoseAttempts.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "rejectInstance": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "rejectInstance", value: RejectInstance.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -5516,6 +5540,73 @@ export const LoseAttempts: MessageFns<LoseAttempts> = {
     const message = createBaseLoseAttempts();
     message.nodeId = object.nodeId ?? "";
     message.attemptIds = object.attemptIds?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseRejectInstance(): RejectInstance {
+  return { nodeId: "", instance: "" };
+}
+
+export const RejectInstance: MessageFns<RejectInstance> = {
+  encode(message: RejectInstance, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== "") {
+      writer.uint32(10).string(message.nodeId);
+    }
+    if (message.instance !== "") {
+      writer.uint32(18).string(message.instance);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RejectInstance {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRejectInstance();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.instance = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RejectInstance>): RejectInstance {
+    return RejectInstance.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RejectInstance>): RejectInstance {
+    const message = createBaseRejectInstance();
+    message.nodeId = object.nodeId ?? "";
+    message.instance = object.instance ?? "";
     return message;
   },
 };

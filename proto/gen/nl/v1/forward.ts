@@ -40,6 +40,8 @@ export interface ForwardRequest {
   shownEndsWith: string;
   /** The highest role of the identity provider that the credential comes from, or empty. */
   shownMaxRole: string;
+  /** The IP address from which a node has called, if it is known. */
+  source?: string | undefined;
 }
 
 export interface ForwardResponse {
@@ -56,6 +58,7 @@ function createBaseForwardRequest(): ForwardRequest {
     shownUntil: 0,
     shownEndsWith: "",
     shownMaxRole: "",
+    source: undefined,
   };
 }
 
@@ -84,6 +87,9 @@ export const ForwardRequest: MessageFns<ForwardRequest> = {
     }
     if (message.shownMaxRole !== "") {
       writer.uint32(1242).string(message.shownMaxRole);
+    }
+    if (message.source !== undefined) {
+      writer.uint32(1250).string(message.source);
     }
     return writer;
   },
@@ -165,6 +171,14 @@ export const ForwardRequest: MessageFns<ForwardRequest> = {
             message.shownMaxRole = reader.string();
             continue;
           }
+          case 156: {
+            if (tag !== 1250) {
+              break;
+            }
+
+            message.source = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -190,6 +204,7 @@ export const ForwardRequest: MessageFns<ForwardRequest> = {
     message.shownUntil = object.shownUntil ?? 0;
     message.shownEndsWith = object.shownEndsWith ?? "";
     message.shownMaxRole = object.shownMaxRole ?? "";
+    message.source = object.source ?? undefined;
     return message;
   },
 };
