@@ -249,6 +249,17 @@ describe("votes by machine", () => {
     expect(planOn("Ab", { 1: LEAVING })).toBe("voter 2");
   });
 
+  test("stay only on the leader's machine when the third machine leaves", () => {
+    expect(planOn("ABC", { 3: LEAVING })).toBe("remove 3, learner 2");
+    expect(planOn("AaBC", { 4: LEAVING })).toBe("voter 2, remove 4, learner 3");
+    expect(planOn("BAaC", { 4: LEAVING })).toBe("remove 4, learner 2");
+    expect(planOn("ABC", { 3: LEAVING }, down(3))).toBe("remove 3, learner 2");
+    expect(planOn("ABC", { 3: LEAVING }, { working: [3] })).toBe("wait");
+    expect(planOn("ABC", { 1: LEAVING })).toBe("wait");
+    expect(planOn("ABC", { 1: PROMOTED, 3: LEAVING })).toBe("remove 3, learner 2");
+    expect(planOn("ABC", { 2: PROMOTED, 3: LEAVING })).toBe("remove 3");
+  });
+
   test("count the machine of a learner on which the cluster was recovered", () => {
     const recovered = { 1: { seat: "learner" } } as const;
 

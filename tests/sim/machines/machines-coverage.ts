@@ -12,6 +12,8 @@ export const MACHINES_MINIMA = {
   risesWithOutage: 10,
   /** Silent voters that a standby replaced. */
   replacedVoters: 10,
+  /** Removals of one of three machines with servers. */
+  shrinksToTwo: 5,
 } as const;
 
 export type MachinesCounter = keyof typeof MACHINES_MINIMA;

@@ -14,6 +14,7 @@ import {
   promoteServer,
   rebootSlowly,
   removeServer,
+  shrinkToTwo,
   silenceVoter,
   upgradeWithOutage,
 } from "./operator-steps.ts";
@@ -41,6 +42,7 @@ export const createMachinesWorld: CreateWorld = (seed, trace, limits) => {
       grow(scene, createNemesis(fleet, new SimRandom(seed, "nemesis"), limits));
       maintain(scene);
       loseEachMachine(scene);
+      if (random.chance(0.5)) shrinkToTwo(scene);
       probes.mustKnowEveryJob();
       return { seed, hash: observer.hash, millis: time.now, coverage: observer.coverage };
     },

@@ -37,6 +37,20 @@ export function removeServer({ fleet, client, random }: Scene): void {
   client.write({ kind: "leave-node", nodeId, deadlineMillis: 200 });
 }
 
+/** Removes the servers of one of three machines. Promotions are left to the tests of `planMembers`. */
+export function shrinkToTwo(scene: Scene): void {
+  const { fleet, client, random, promoted } = scene;
+  const sites = sitesOf(fleet.servers);
+  if (sites.length !== 3 || promoted.size > 0 || client.view().featureLevel < MACHINES_LEVEL) return;
+  const leaving = random.pick(sites);
+  for (const { nodeId } of fleet.servers.filter(({ site }) => site === leaving))
+    client.write({ kind: "leave-node", nodeId, deadlineMillis: 200 });
+  awaitRest(scene);
+  const voting = sitesOf(client.voters()).map(({ name }) => name);
+  must(voting.length === 1, "one of two machines votes", () => `${voting} have votes`);
+  fleet.cluster.observer.coverage.shrinksToTwo += 1;
+}
+
 export function drainBriefly({ fleet, client, random }: Scene): void {
   const { nodeId } = random.pick(fleet.servers);
   client.write({ kind: "drain-node", nodeId, deadlineMillis: 200, message: "" });
