@@ -220,7 +220,10 @@ class RunningDuties implements LeaderDuties {
       placing.planSoon();
       schedules.onNodesChanged();
     });
-    const disks = new NodeDisks(() => placing.planSoon());
+    const disks = new NodeDisks(() => {
+      placing.planSoon();
+      schedules.onNodesChanged();
+    });
     const { nodeId, isDiskLow } = this.#options;
     const lowOnDisk = () => (isDiskLow() ? new Set([...disks.low, nodeId]) : disks.low);
     const suspects = () => nodes.suspects;
@@ -247,7 +250,11 @@ class RunningDuties implements LeaderDuties {
     const handOver = new HandOver(leadership, nodes, disks);
     const members = new ReconcileMembers(leadership);
     const level = new RaiseLevel(leadership);
-    const schedules = new FireSchedules(leadership, nodes, this.#sleeps);
+    const schedules = new FireSchedules(
+      leadership,
+      { suspects, heard: () => nodes.heard(), lowOnDisk },
+      this.#sleeps,
+    );
     const alerts = new WatchSchedules(leadership);
     const backfills = new RunBackfills(leadership);
     new CollectJobs(leadership).start();

@@ -202,6 +202,9 @@ export const FORMER_ADMIN_LEVEL = 14;
 /** From this level on, a clone of a worker gives way to the machine at the recorded address. */
 export const COPY_LEVEL = 14;
 
+/** From this level on, a node that was removed or renamed, or has a full disk, is away too. */
+export const AWAY_LEVEL = 14;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

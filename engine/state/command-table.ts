@@ -65,6 +65,7 @@ import { PAUSE_SCHEDULE } from "./schedules/pause-schedule.ts";
 import { PUT_SCHEDULE } from "./schedules/put-schedule.ts";
 import { REJECT_DELIVERY } from "./schedules/reject-delivery.ts";
 import { START_DELIVERY } from "./schedules/start-delivery.ts";
+import { WITHDRAW_RUN } from "./schedules/withdraw-run.ts";
 import { REMOVE_SECRET } from "./secrets/remove-secret.ts";
 import { RESEAL_SECRET } from "./secrets/reseal-secret.ts";
 import { SET_SECRET } from "./secrets/set-secret.ts";
@@ -120,6 +121,7 @@ export const COMMANDS = {
   reviewAlerts: REVIEW_ALERTS,
   setAlerts: SET_ALERTS,
   noteAbsence: NOTE_ABSENCE,
+  withdrawRun: WITHDRAW_RUN,
 
   putTemplate: PUT_TEMPLATE,
   removeTemplate: REMOVE_TEMPLATE,

@@ -51,13 +51,13 @@ export const ABSENCE_MUTANTS: readonly Mutant[] = [
   mutant("AB6", "a time waits for a temporary worker", {
     tests: EXAMPLES,
     file: ABSENCES,
-    find: " && !isTemporary",
+    find: " || nodes.some(({ node }) => node.isTemporary)",
     replace: "",
   }),
   mutant("AB7", "a new leader assumes a return", {
     tests: "engine/leader/schedules/absences.test.ts",
     file: ABSENCES,
-    find: "survey.absent.union(survey.unheard)",
-    replace: "survey.absent",
+    find: "? survey.silentOrUnheard",
+    replace: "? survey.silent",
   }),
 ];

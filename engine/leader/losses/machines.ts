@@ -20,11 +20,11 @@ export class Machines {
   /** The servers that can read object storage. An added server does not inherit that setting. */
   readonly storeReaders: readonly NodeId[];
   readonly #view: ClusterView;
-  readonly #impairments: Impairments;
+  readonly impairments: Impairments;
 
   constructor(view: ClusterView, impairments: Impairments) {
     this.#view = view;
-    this.#impairments = impairments;
+    this.impairments = impairments;
     const readers = publishedSettings(view).filter(({ store }) => store !== "" && store !== "off");
     this.storeReaders = isReachable(view, OBJECT_STORE) ? readers.map(({ node }) => node.id) : [];
     const groups = groupByMachine(
@@ -45,11 +45,11 @@ export class Machines {
   }
 
   isUp(id: NodeId): boolean {
-    return this.#view.nodes.get(id)?.liveness === "alive" && !this.#impairments.down.has(id);
+    return this.#view.nodes.get(id)?.liveness === "alive" && !this.impairments.down.has(id);
   }
 
   hasSpace(id: NodeId): boolean {
-    return !this.#impairments.lowOnDisk?.has(id);
+    return !this.impairments.lowOnDisk?.has(id);
   }
 
   /** The machine of a permanent node that is up. A personal worker has one only if it shares it. */

@@ -1,6 +1,7 @@
 import { addToSet } from "../../lib/set-map.ts";
 import { offersAccount } from "../../model/here.ts";
 import type { StoppedSchedule } from "../../model/node/losses.ts";
+import { type AwayCause, type AwayNode, awayNodes } from "../../scheduler/away.ts";
 import { missingWorker } from "../../scheduler/missing-worker.ts";
 import { strandedJobs, strandedText } from "../../scheduler/stranded-jobs.ts";
 import { type IdleNodes, idleNodes } from "../../scheduler/unmet-demands.ts";
@@ -152,16 +153,12 @@ function withWorkerRemedy(view: ClusterView, demand: Demand, dependency: Depende
 function nodeDependency(step: Step, idle: IdleNodes, machines: Machines): Dependency {
   const suitable = idle.suitableFor(step.demand);
   if (suitable.length === 0) return unavailable(idle.unmet(step.demand) || "no node runs jobs");
+  const away = awayNodes({ ...machines.impairments, idle }, step.demand);
+  if (away !== null) return unavailable(awayText(away));
   const open = suitable.filter(({ drain }) => drain === null);
-  const down = open.filter(({ id }) => !machines.isUp(id));
-  if (open.length === 0) return unavailable(`${subject(suitable)} drained`);
-  if (down.length >= (step.isOnAllNodes ? 1 : open.length)) {
-    const remedy = down.some(({ owner }) => owner)
-      ? " (to start a personal worker: nl worker up)"
-      : "";
-    return unavailable(`${subject(down)} down${remedy}`);
-  }
   if (step.isOnAllNodes) {
+    const down = open.filter(({ id }) => !machines.isUp(id));
+    if (down.length > 0) return unavailable(downText(down));
     return { reason: "", machines: open.flatMap(({ id }) => machines.of(id) ?? []) };
   }
   // A node that is low on disk space takes no jobs, so it replaces no other.
@@ -172,6 +169,21 @@ function nodeDependency(step: Step, idle: IdleNodes, machines: Machines): Depend
     owner !== undefined && machines.isUp(id) && machines.of(id) === undefined;
   if (step.demand.requirements.machines && usable.some(isWorkstation)) return dependsOn(undefined);
   return dependsOn(machines.onlyOneWith(usable.map(({ id }) => id)));
+}
+
+/** Names the first cause that nobody has intended. */
+function awayText(away: readonly AwayNode[]): string {
+  const nodesThatAre = (wanted: AwayCause): readonly NodeRecord[] =>
+    away.filter(({ cause }) => cause === wanted).map(({ node }) => node);
+  const [down, full] = [nodesThatAre("offline"), nodesThatAre("low on disk space")];
+  if (down.length > 0) return downText(down);
+  if (full.length > 0) return `${subject(full)} low on disk space`;
+  return `${subject(nodesThatAre("drained"))} drained`;
+}
+
+function downText(down: readonly NodeRecord[]): string {
+  const isPersonal = down.some(({ owner }) => owner);
+  return `${subject(down)} down${isPersonal ? " (to start a personal worker: nl worker up)" : ""}`;
 }
 
 const subject = (nodes: readonly NodeRecord[]): string =>

@@ -1,16 +1,23 @@
-import { DEFERRAL_LEVEL } from "../../model/feature-level.ts";
+import { AWAY_LEVEL, DEFERRAL_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
+import { type AwayNode, awayNodes, namesMissingNode } from "../../scheduler/away.ts";
+import { withdrawnTimes } from "../../scheduler/stranded-jobs.ts";
 import { type IdleNodes, idleNodes } from "../../scheduler/unmet-demands.ts";
-import type { NodeRecord } from "../../state/cluster-state.ts";
+import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
+import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { summarize } from "../../state/log-command.ts";
 import type { NoteAbsence } from "../../state/schedules/absence.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
+import type { WithdrawRun } from "../../state/schedules/withdraw-run.ts";
 import { type Demand, readDemand } from "../../state/store/demand.ts";
 import type { Leadership } from "../leadership.ts";
 import type { WatchNodes } from "../watch-nodes.ts";
 
-export type Contacts = Pick<WatchNodes, "suspects" | "heard">;
+export type Contacts = Pick<WatchNodes, "heard"> & {
+  readonly suspects: () => ReadonlySet<NodeId>;
+  readonly lowOnDisk: () => ReadonlySet<NodeId>;
+};
 
 type Step = {
   readonly demand: Demand;
@@ -19,18 +26,26 @@ type Step = {
   readonly limitsItsWait: boolean;
 };
 
+/** `nodes` is empty if the step's nodes were removed or renamed. */
+type AwayStep = { readonly demand: Demand; readonly nodes: readonly AwayNode[] };
+
 type Survey = {
   readonly atMillis: number;
-  readonly absent: ReadonlySet<NodeId>;
-  /** A new leader cannot tell yet whether these are silent. */
-  readonly unheard: ReadonlySet<NodeId>;
+  readonly silent: ReadonlySet<NodeId>;
+  /** A new leader cannot tell yet whether the others are silent or full, so no absence ends for them. */
+  readonly silentOrUnheard: ReadonlySet<NodeId>;
+  readonly lowOnDisk: ReadonlySet<NodeId>;
+  readonly hasClosedNode: boolean;
+  readonly removedAt: number;
+  /** By the key of a demand: whether it names a node that the cluster does not have. */
+  readonly missing: Map<string, boolean>;
   idle?: IdleNodes;
 };
 
 /** Which nodes suit a step also depends on records that announce no change of a node. */
 const SURVEY_MILLIS = 1_000;
 
-/** Finds the steps that are away: every node that suits them is silent, lost or drained. */
+/** Finds the steps that are away: no node could start them, even if it were idle. */
 export class Absences {
   readonly #leadership: Leadership;
   readonly #contacts: Contacts;
@@ -48,10 +63,14 @@ export class Absences {
     this.#survey = null;
   }
 
-  /** Null if the schedule's record is current. */
-  changeOf(schedule: Schedule): NoteAbsence | null {
-    const { id: name, absence } = schedule;
-    if (this.#leadership.options.replica.view.featureLevel < DEFERRAL_LEVEL) return null;
+  /** Null if the schedule's record is current. An absence that concerns no run costs no entry. */
+  changeOf(schedule: Schedule, isDue: boolean): NoteAbsence | WithdrawRun | null {
+    const { id: name, absence, revision } = schedule;
+    const { view } = this.#leadership.options.replica;
+    const hasJobs = view.scheduledJobs(schedule).unfinished.size > 0;
+    if (view.featureLevel < DEFERRAL_LEVEL || !(isDue || absence || hasJobs)) return null;
+    const [instant] = hasJobs ? withdrawnTimes(view, schedule) : [];
+    if (instant !== undefined) return { kind: "withdraw-run", name, revision, instant };
     const { awaited, holdsFirstSteps } = this.#observe(schedule);
     const isCurrent =
       awaited === (absence?.awaited ?? "") &&
@@ -60,41 +79,74 @@ export class Absences {
   }
 
   #observe(schedule: Schedule): Pick<NoteAbsence, "awaited" | "holdsFirstSteps"> {
-    const survey = this.#currentSurvey();
-    const absent = schedule.absence ? survey.absent.union(survey.unheard) : survey.absent;
-    const startsEveryTime = schedule.overlap === "allow" && schedule.catchUpMax > 0;
-    if (absent.size === 0 || startsEveryTime) return { awaited: "", holdsFirstSteps: false };
-    survey.idle ??= idleNodes(this.#leadership.options.replica.view);
-    const { idle } = survey;
-    const awaitedBy = ({ demand, limitsItsWait }: Step): readonly NodeRecord[] => {
-      const nodes = limitsItsWait ? [] : idle.suitableFor(demand);
-      // A temporary worker does not return. A waiting job is what causes another to be started.
-      return nodes.every(({ id, isTemporary }) => absent.has(id) && !isTemporary) ? nodes : [];
-    };
+    if (schedule.overlap === "allow" && schedule.catchUpMax > 0)
+      return { awaited: "", holdsFirstSteps: false };
     const steps = this.#steps.getOrInsertComputed(schedule.jobs, () => stepsOf(schedule));
+    const awaitedBy = (step: Step): AwayStep | null => this.#awaited(schedule, step);
     const first = steps.filter(({ isFirst }) => isFirst).map(awaitedBy);
-    const holdsFirstSteps = first.length > 0 && first.every((nodes) => nodes.length > 0);
-    const nodes = new Set(holdsFirstSteps ? first.flat() : steps.flatMap(awaitedBy));
-    return { awaited: describe([...nodes]), holdsFirstSteps };
+    const holdsFirstSteps = first.length > 0 && !first.includes(null);
+    const awaited = (holdsFirstSteps ? first : steps.map(awaitedBy)).flatMap((one) => one ?? []);
+    return { awaited: describe(awaited), holdsFirstSteps };
+  }
+
+  /** Null if the step is submitted on time. */
+  #awaited(schedule: Schedule, { demand, limitsItsWait }: Step): AwayStep | null {
+    if (limitsItsWait) return null;
+    const { view } = this.#leadership.options.replica;
+    const survey = this.#currentSurvey();
+    const isMissing = survey.missing.getOrInsertComputed(
+      demand.key,
+      () => view.featureLevel >= AWAY_LEVEL && namesMissingNode(view, demand),
+    );
+    if (isMissing) return { demand, nodes: [] };
+    const down = schedule.absence ? survey.silentOrUnheard : survey.silent;
+    const mayBeRemoved = survey.removedAt > lastWorkedAt(view, schedule);
+    if (down.size === 0 && !survey.hasClosedNode && !mayBeRemoved) return null;
+    survey.idle ??= idleNodes(view);
+    const nodes = awayNodes({ idle: survey.idle, down, lowOnDisk: survey.lowOnDisk }, demand);
+    // A temporary worker does not return. A waiting job is what causes another to be started.
+    if (nodes === null || nodes.some(({ node }) => node.isTemporary)) return null;
+    return nodes.length > 0 || mayBeRemoved ? { demand, nodes } : null;
   }
 
   #currentSurvey(): Survey {
     const { replica, clock, settings } = this.#leadership.options;
+    const { view } = replica;
     const atMillis = clock.monotonicMillis();
     if (this.#survey && atMillis - this.#survey.atMillis < SURVEY_MILLIS) return this.#survey;
-    const closed = replica.view.nodes
-      .values()
-      .filter(({ liveness, drain }) => liveness === "lost" || drain !== null);
     const isNew = atMillis - this.#startedAtMillis < settings.suspectMillis;
     const unheard = isNew ? this.#contacts.heard().filter(({ beat }) => beat === null) : [];
+    const silent = this.#contacts.suspects();
+    const lowOnDisk =
+      view.featureLevel < AWAY_LEVEL ? new Set<NodeId>() : this.#contacts.lowOnDisk();
+    const isClosed = ({ liveness, drain }: NodeRecord): boolean =>
+      liveness === "lost" || drain !== null;
     this.#survey = {
       atMillis,
-      absent: new Set([...this.#contacts.suspects, ...closed.map(({ id }) => id)]),
-      unheard: new Set(unheard.map(({ nodeId }) => nodeId)),
+      silent,
+      silentOrUnheard: silent.union(new Set(unheard.map(({ nodeId }) => nodeId))),
+      lowOnDisk,
+      hasClosedNode: lowOnDisk.size > 0 || view.nodes.values().some(isClosed),
+      removedAt: lastRemovalAt(view),
+      missing: new Map(),
     };
     return this.#survey;
   }
 }
+
+/**
+ * A job that requires a label does not show which node had it. If no node suits it any more, and one
+ * was removed since it last worked, it is away. A cluster with temporary workers may get the label
+ * from the next of them, so there it is 0.
+ */
+function lastRemovalAt(view: ClusterView): number {
+  const hasTemporary = view.joinTokens.values().some((one) => one.isTemporary && !one.revoked);
+  if (view.featureLevel < AWAY_LEVEL || hasTemporary) return 0;
+  return view.formerNodes.values().reduce((last, { removedAt }) => Math.max(last, removedAt), 0);
+}
+
+const lastWorkedAt = (view: ClusterView, { id, updatedAt }: Schedule): number =>
+  view.records(SCHEDULE_HEALTH).get(id)?.lastSuccessAt ?? updatedAt;
 
 const stepsOf = ({ jobs, principal }: Schedule): readonly Step[] =>
   jobs.flatMap(({ spec }) => {
@@ -109,10 +161,18 @@ const stepsOf = ({ jobs, principal }: Schedule): readonly Step[] =>
     };
   });
 
-function describe(nodes: readonly NodeRecord[]): string {
-  if (nodes.length === 0) return "";
-  const names = summarize(nodes, ({ id }) => id);
-  const states = [...new Set(nodes.map(({ drain }) => (drain ? "drained" : "offline")))];
-  const subject = nodes.length === 1 ? `node ${names}, which is` : `nodes ${names}, which are`;
-  return `${subject} ${states.join(" or ")}`;
+function describe(awaited: readonly AwayStep[]): string {
+  const [first] = awaited;
+  if (first === undefined) return "";
+  const away = [
+    ...new Map(awaited.flatMap(({ nodes }) => nodes).map((one) => [one.node.id, one])).values(),
+  ];
+  if (away.length === 0) {
+    const machine = first.demand.requirements.needs.find((need) => need.machine)?.machine;
+    return `a node${machine ? ` on ${machine.replaceAll(",", " or ")}` : ""} that can run it`;
+  }
+  const names = summarize(away, ({ node }) => node.id);
+  const causes = [...new Set(away.map(({ cause }) => cause))];
+  const subject = away.length === 1 ? `node ${names}, which is` : `nodes ${names}, which are`;
+  return `${subject} ${causes.join(" or ")}`;
 }

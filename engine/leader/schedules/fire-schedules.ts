@@ -16,6 +16,7 @@ import { isIdle } from "../../state/schedules/overlap.ts";
 import type { PauseSchedule } from "../../state/schedules/pause-schedule.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
+import type { WithdrawRun } from "../../state/schedules/withdraw-run.ts";
 import type { Leadership } from "../leadership.ts";
 import type { SleepLog } from "../leases/sleep-log.ts";
 import { Absences, type Contacts } from "./absences.ts";
@@ -73,7 +74,7 @@ export class FireSchedules {
       this.onNodesChanged();
   }
 
-  /** Call it also when the set of silent nodes changes. */
+  /** Call it also when the set of silent or full nodes changes. */
   onNodesChanged(): void {
     this.#absences.onNodesChanged();
     for (const name of this.#waiting.queued) this.#checkIn(name, 0);
@@ -120,10 +121,8 @@ export class FireSchedules {
     const next = this.#next(schedule, now);
     // The polls of all schedules coincide, so that an idle leader wakes up rarely.
     const pollMillis = POLL_MILLIS_MAX - (clock.monotonicMillis() % POLL_MILLIS_MAX);
-    const change = this.#absences.changeOf(schedule);
-    // An absence that concerns no run costs no entry.
-    if (change && (next.kind === "fire" || schedule.absence || !isIdle(replica.view, schedule)))
-      this.#propose(change);
+    const change = this.#absences.changeOf(schedule, next.kind === "fire");
+    if (change) this.#propose(change);
     else if (next.kind === "fire") this.#fire(schedule, next);
     else if (schedule.pausedUntil !== undefined)
       this.#endPause(schedule, schedule.pausedUntil, now);
@@ -191,7 +190,7 @@ export class FireSchedules {
     return job.submittedAt < this.#startedAt && (lastStartOf(view, job) ?? 0) >= this.#startedAt;
   }
 
-  #propose(command: FireSchedule | NoteAbsence | PauseSchedule): void {
+  #propose(command: FireSchedule | NoteAbsence | PauseSchedule | WithdrawRun): void {
     const { name } = command;
     this.#proposed.add(name);
     this.#leadership.propose(command, (proposed) => {

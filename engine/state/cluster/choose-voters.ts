@@ -40,11 +40,15 @@ export function chooseVoters(choice: VoterChoice): ReadonlySet<PeerId> {
   // A recovery also gives a vote to a server that joined as a learner.
   const isCandidate = (node: NodeRecord): boolean =>
     votes(node) ? node.seat !== "leaving" : node.seat === "voter" && choice.ready.has(node.peerId);
-  const all = groupByMachine(choice.servers)
-    .map((nodes) => ({ candidates: nodes.filter(isCandidate), voters: nodes.filter(votes) }));
+  const all = groupByMachine(choice.servers).map((nodes) => ({
+    candidates: nodes.filter(isCandidate),
+    voters: nodes.filter(votes),
+  }));
   const machines = all.filter(({ candidates }) => candidates.length > 0);
   if (machines.length < SPREAD_MACHINES_MIN) {
-    const isShrinking = all.some(({ candidates, voters }) => voters.length > 0 && candidates.length === 0);
+    const isShrinking = all.some(
+      ({ candidates, voters }) => voters.length > 0 && candidates.length === 0,
+    );
     const yielding = isShrinking ? yieldingMachines(machines, choice.leader) : [];
     const voting = votingMachines(machines).flatMap(({ candidates }) => candidates);
     const standbys = yielding.flatMap(({ candidates }) => candidates);

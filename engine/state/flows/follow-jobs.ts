@@ -12,6 +12,7 @@ import { endJob } from "../jobs/end-job.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { addNotifications } from "../notifications/add-notifications.ts";
 import { recordJobEnd } from "../runs/follow-run.ts";
+import { wasWithdrawn } from "../schedules/withdraw-run.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { advanceFlow, runningStep } from "./advance-flow.ts";
 import { failStranded } from "./fail-stranded.ts";
@@ -56,7 +57,8 @@ function followEnd(applying: Applying, job: StoredJob): void {
   recordJobEnd(applying, job);
   const isAlerted = noteJobEnd(applying, job);
   if (job.state === "failed" && !mayFail(job)) addDeadLetter(applying, job);
-  if (!isSkipped(job)) addNotifications(applying, job, isAlerted);
+  if (!isSkipped(job) && !wasWithdrawn(applying.state, job))
+    addNotifications(applying, job, isAlerted);
   followDependents(applying, job);
 }
 

@@ -42,7 +42,8 @@ export function surplusTimes(
   const times = deferredTimes(schedule);
   const forgone = times.filter((at) => at < missedBefore(schedule, now));
   if (forgone.length > 0) return forgone;
-  if (times.length === 0 || catchUpMax === CATCH_UP_ALL || overlap === "allow") return [];
+  const keepsAll = catchUpMax === CATCH_UP_ALL || (overlap === "allow" && catchUpMax > 0);
+  if (times.length === 0 || keepsAll) return [];
   if (catchUpMax === 0)
     return times.filter((at) => at !== times.at(-1) || now - at > LATE_MILLIS_MAX + jitterMillis);
   // A higher number implies `queue`, and still counts. The queue keeps an entry free for the next time.

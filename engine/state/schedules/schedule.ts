@@ -66,7 +66,7 @@ export type NeededTime = {
 /** A scheduled time that waits for the schedules in `needs`. It has no jobs yet. */
 export type BlockedRun = RecordOf<typeof BLOCKED_RUN>;
 
-/** Steps of a schedule are away: every node that suits them is silent, lost or drained. */
+/** Steps of a schedule are away: no node could start them, even if it were idle. */
 export type Absence = RecordOf<typeof ABSENCE>;
 
 /** The part of a schedule that its owner defines. */

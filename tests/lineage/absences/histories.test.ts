@@ -9,6 +9,7 @@ import {
   Laptop,
   MINUTE,
   numberOf,
+  ON_LAPTOP,
   time,
 } from "./laptop.ts";
 
@@ -41,7 +42,12 @@ async function generate(seed: number, level: number): Promise<History> {
   const [catchUp, keeps] = random.pick(CATCH_UPS);
   const overlap = random.pick(["skip", "skip", "skip", "queue", "replace", "allow"]);
   const [absences, outages]: [History["absences"], Period[]] = [[], []];
-  await laptop.cluster.apply("load", { ...EVERY_INTERVAL, overlap, catch_up: catchUp });
+  await laptop.cluster.apply("load", {
+    ...EVERY_INTERVAL,
+    ...ON_LAPTOP,
+    overlap,
+    catch_up: catchUp,
+  });
   // A run takes less than the interval, so cron would neither overlap nor skip one.
   laptop.workMillis = ["skip", "queue"].includes(overlap) ? random.pick([0, 3 * MINUTE]) : 0;
   // No event is so close to a time, or to a minute after it, that their order is open.

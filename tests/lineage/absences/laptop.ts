@@ -1,14 +1,15 @@
 import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
+import { HOST_LABEL } from "../../../engine/model/constraints.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
 import { isJobFinished } from "../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
-import { node } from "../../../engine/state/testing/test-cluster.ts";
+import { node, nodeInfo } from "../../../engine/state/testing/test-cluster.ts";
 import { ALICE } from "../api-cluster.ts";
 import { type Exit, LoadCluster, type Task } from "../loads/load-cluster.ts";
 
-/** A `silent` or `drained` node keeps its task, which makes no progress. A `lost` one starts it again. */
-export const ABSENCES = ["silent", "lost", "drained"] as const;
+/** A `lost` node starts its task again. Any other keeps it, and it makes no progress. */
+export const ABSENCES = ["silent", "lost", "drained", "full", "renamed"] as const;
 export type Absence = (typeof ABSENCES)[number];
 
 /** One attempt. `previousAt` is 0 without `NL_PREVIOUS_AT`. */
@@ -22,6 +23,8 @@ export type Start = Pick<Task, "schedule" | "at"> & {
 export const MINUTE = 60_000;
 export const INTERVAL = 5 * MINUTE;
 export const EVERY_INTERVAL = { cron: "*/5 * * * *", run: "./load", notify: "command" };
+/** Only such a schedule is away from a `renamed` node. */
+export const ON_LAPTOP = { require: { [HOST_LABEL]: "laptop" } };
 const MIDNIGHT = Date.UTC(2027, 0, 4);
 
 /** The scheduled times count from 1. */
@@ -34,6 +37,7 @@ export class Laptop {
   readonly starts: Start[] = [];
   /** Such as `load stuck firing`. */
   readonly messages: string[] = [];
+  jobMessages = 0;
   /** How long the node must be present to finish the next run of `load`. */
   workMillis = 0;
   #leftMillis = 0;
@@ -48,11 +52,15 @@ export class Laptop {
       run: (task) => this.#run(task),
       listItems: () => [],
       onMessage: (subject) => {
-        if (subject.kind !== "alert") return;
+        if (subject.kind !== "alert") {
+          this.jobMessages += 1;
+          return;
+        }
         const { schedule, kind, state } = subject.alert;
         this.messages.push(`${schedule} ${kind} ${state}`);
       },
     });
+    this.rename("laptop");
   }
 
   get isBusy(): boolean {
@@ -83,6 +91,8 @@ export class Laptop {
     [this.#absence, cluster.isAway] = [absence, true];
     if (absence === "silent") cluster.setSilent(true);
     else if (absence === "lost") cluster.nl.apply({ kind: "mark-node", nodeId, liveness: "lost" });
+    else if (absence === "full") cluster.setFull(true);
+    else if (absence === "renamed") this.rename("other");
     else cluster.nl.apply({ kind: "drain-node", nodeId, deadlineMillis: 1e9, message: "" });
   }
 
@@ -92,7 +102,15 @@ export class Laptop {
     [this.#absence, cluster.isAway] = [null, false];
     if (absence === "silent") cluster.setSilent(false);
     else if (absence === "lost") cluster.nl.apply({ kind: "mark-node", nodeId, liveness: "alive" });
+    else if (absence === "full") cluster.setFull(false);
+    else if (absence === "renamed") this.rename("laptop");
     else cluster.nl.apply({ kind: "undrain-node", nodeId });
+  }
+
+  rename(host: string): void {
+    const { nl } = this.cluster;
+    const change = { featureLevel: nl.state.featureLevel, labels: { [HOST_LABEL]: host } };
+    nl.apply({ kind: "register-node", node: nodeInfo(1, change) });
   }
 
   pause(paused: boolean): void {

@@ -88,6 +88,7 @@ export class LoadCluster {
   #leader: Leader;
   #lastId = 0;
   #isSilent = false;
+  #isFull = false;
 
   constructor(options: ClusterOptions) {
     this.#options = options;
@@ -156,6 +157,12 @@ export class LoadCluster {
     this.#leader.setSuspects(isSilent ? [node(1)] : []);
   }
 
+  /** Whether the node reports a low disk. */
+  setFull(isFull: boolean): void {
+    this.#isFull = isFull;
+    this.#leader.setLowOnDisk(isFull ? [node(1)] : []);
+  }
+
   changeLeader(fromSnapshot = true): void {
     if (fromSnapshot) this.nl.reload();
     this.#leader = this.#newLeader();
@@ -198,6 +205,7 @@ export class LoadCluster {
   #newLeader(): Leader {
     const leader = new Leader(this.nl, this.#random, this.#options.settings);
     if (this.#isSilent) leader.setSuspects([node(1)]);
+    if (this.#isFull) leader.setLowOnDisk([node(1)]);
     return leader;
   }
 

@@ -25,7 +25,13 @@ const TURNS_MAX = 100_000;
 export class Leader {
   readonly #nl: ApiCluster;
   readonly #timers = new Set<Timer>();
-  readonly #nodes = { suspects: new Set<NodeId>(), heard: () => [] };
+  #suspects = new Set<NodeId>();
+  #lowOnDisk = new Set<NodeId>();
+  readonly #nodes = {
+    suspects: () => this.#suspects,
+    lowOnDisk: () => this.#lowOnDisk,
+    heard: () => [],
+  };
   readonly #schedules: FireSchedules;
   readonly #duties: readonly (FireSchedules | RunBackfills | WatchSchedules)[];
 
@@ -65,7 +71,12 @@ export class Leader {
   }
 
   setSuspects(nodeIds: readonly NodeId[]): void {
-    this.#nodes.suspects = new Set(nodeIds);
+    this.#suspects = new Set(nodeIds);
+    this.#schedules.onNodesChanged();
+  }
+
+  setLowOnDisk(nodeIds: readonly NodeId[]): void {
+    this.#lowOnDisk = new Set(nodeIds);
     this.#schedules.onNodesChanged();
   }
 

@@ -2,6 +2,7 @@ import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { warningTexts } from "../../../documents/warnings.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { pickTriggers } from "../../../model/triggers/triggers.ts";
+import { withdrawnTimes } from "../../../scheduler/stranded-jobs.ts";
 import { unenforcedMemory } from "../../../scheduler/unenforced-memory.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { unfinishedTimes } from "../../../state/retention/last-runs.ts";
@@ -165,7 +166,10 @@ function leftRunning({ view, before, after }: Edit): readonly RunEffect[] {
     definitionVersion(before) !== definitionVersion(after) && "with the previous definition",
     after.paused && !before.paused && "during the pause",
   ].find(Boolean);
-  return how ? effectOn(unfinishedRuns(view, before), "running", `will keep running ${how}`) : [];
+  if (!how) return [];
+  const withdrawn = withdrawnTimes(view, after);
+  const instants = [...unfinishedTimes(view, before)].filter((at) => !withdrawn.includes(at));
+  return effectOn({ of: before, instants }, "running", `will keep running ${how}`);
 }
 
 const unfinishedRuns = (view: ClusterView, of: Schedule) => ({

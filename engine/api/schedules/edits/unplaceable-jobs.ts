@@ -2,7 +2,7 @@ import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { warningTexts } from "../../../documents/warnings.ts";
 import { machineName } from "../../../model/here.ts";
 import { missingWorker } from "../../../scheduler/missing-worker.ts";
-import { strandedJobs, strandedText } from "../../../scheduler/stranded-jobs.ts";
+import { strandedJobs, strandedText, withdrawnTimes } from "../../../scheduler/stranded-jobs.ts";
 import type { IdleNodes } from "../../../scheduler/unmet-demands.ts";
 import { idleNodes } from "../../../scheduler/unmet-demands.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
@@ -12,7 +12,7 @@ import { removedHistory } from "../../../state/runs/run-history.ts";
 import { SCHEDULE_CHANGE } from "../../../state/schedules/changes/schedule-change.ts";
 import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
 import { type Demand, readDemand } from "../../../state/store/demand.ts";
-import type { Edit } from "./run-effect.ts";
+import { type Edit, effectOn } from "./run-effect.ts";
 
 /** The jobs that no present node could run even if it were idle, grouped by the reason. */
 export function unplaceableJobs(
@@ -75,9 +75,14 @@ export function unusableMachines(
 
 export function strandedRun({ view, after }: Pick<Edit, "view" | "after">): readonly RunEffect[] {
   const [job] = strandedJobs(view, after, idleNodes(view));
-  if (job === undefined) return [];
+  const withdrawn = effectOn(
+    { of: after, instants: withdrawnTimes(view, after) },
+    "replaced",
+    "will stop waiting for the former machine, and follow catch_up",
+  );
+  if (job === undefined) return withdrawn;
   const message = `schedule ${after.id}: later runs cannot start, because ${strandedText(job)}`;
-  return [{ kind: "unplaceable", schedule: after.id, instants: [], message }];
+  return [...withdrawn, { kind: "unplaceable", schedule: after.id, instants: [], message }];
 }
 
 /** A new schedule continues the runs of a removed one with its name. */

@@ -33,6 +33,7 @@ import {
   SetAlerts,
   StartBackfill,
   StartDelivery,
+  WithdrawRun,
 } from "./schedule_command.ts";
 
 export const protobufPackage = "nl.v1";
@@ -119,6 +120,7 @@ export interface Command {
     | { $case: "reviewAlerts"; value: ReviewAlerts }
     | { $case: "setAlerts"; value: SetAlerts }
     | { $case: "noteAbsence"; value: NoteAbsence }
+    | { $case: "withdrawRun"; value: WithdrawRun }
     | { $case: "maintainRuns"; value: MaintainRuns }
     | { $case: "feedItems"; value: FeedItems }
     | { $case: "recallAttempts"; value: RecallAttempts }
@@ -935,6 +937,9 @@ export const Command: MessageFns<Command> = {
       case "noteAbsence":
         NoteAbsence.encode(message.kind.value, writer.uint32(1858).fork()).join();
         break;
+      case "withdrawRun":
+        WithdrawRun.encode(message.kind.value, writer.uint32(3026).fork()).join();
+        break;
       case "maintainRuns":
         MaintainRuns.encode(message.kind.value, writer.uint32(2322).fork()).join();
         break;
@@ -1542,6 +1547,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "noteAbsence", value: NoteAbsence.decode(reader, reader.uint32()) };
             continue;
           }
+          case 378: {
+            if (tag !== 3026) {
+              break;
+            }
+
+            message.kind = { $case: "withdrawRun", value: WithdrawRun.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 290: {
             if (tag !== 2322) {
               break;
@@ -2037,6 +2050,12 @@ export const Command: MessageFns<Command> = {
       case "noteAbsence": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "noteAbsence", value: NoteAbsence.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "withdrawRun": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "withdrawRun", value: WithdrawRun.fromPartial(object.kind.value) };
         }
         break;
       }

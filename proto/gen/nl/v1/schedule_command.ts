@@ -250,6 +250,13 @@ export interface NoteAbsence {
   holdsFirstSteps: boolean;
 }
 
+/** Returns the time of a run that has not started to the queue. Requires feature level 14. */
+export interface WithdrawRun {
+  name: string;
+  revision: number;
+  instant: number;
+}
+
 export interface NeededTime {
   schedule: string;
   /** Absent if it has no such time. */
@@ -2078,6 +2085,85 @@ export const NoteAbsence: MessageFns<NoteAbsence> = {
     message.name = object.name ?? "";
     message.awaited = object.awaited ?? "";
     message.holdsFirstSteps = object.holdsFirstSteps ?? false;
+    return message;
+  },
+};
+
+function createBaseWithdrawRun(): WithdrawRun {
+  return { name: "", revision: 0, instant: 0 };
+}
+
+export const WithdrawRun: MessageFns<WithdrawRun> = {
+  encode(message: WithdrawRun, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.revision !== 0) {
+      writer.uint32(16).uint64(message.revision);
+    }
+    if (message.instant !== 0) {
+      writer.uint32(24).uint64(message.instant);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WithdrawRun {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWithdrawRun();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.revision = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.instant = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<WithdrawRun>): WithdrawRun {
+    return WithdrawRun.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<WithdrawRun>): WithdrawRun {
+    const message = createBaseWithdrawRun();
+    message.name = object.name ?? "";
+    message.revision = object.revision ?? 0;
+    message.instant = object.instant ?? 0;
     return message;
   },
 };
