@@ -81,7 +81,7 @@ export function loseStoppedAttempts(applying: Applying, nodeId: NodeId): void {
   lose(applying, nodeId, (attempt) => ranOnCopy(state, attempt) || !outlivesLease(state, attempt));
 }
 
-/** Such a job may have had its effect, so it fails instead of running again (ADR-0144). */
+/** Such a job may have had its effect, so it fails instead of running again (ADR-0146). */
 const ranOnCopy = (view: ClusterView, { nodeId, state }: Attempt): boolean =>
   state !== "assigned" && view.nodes.get(nodeId)?.isCopy === true;
 

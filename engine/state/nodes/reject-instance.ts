@@ -6,7 +6,7 @@ import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { loseStoppedAttempts } from "./mark-node.ts";
 
-/** Stores that the registered instance of a worker is a copy, until another registers (ADR-0144). */
+/** Stores that the registered instance of a worker is a copy, until another registers (ADR-0146). */
 type RejectInstance = {
   readonly kind: "reject-instance";
   readonly nodeId: NodeId;

@@ -47,7 +47,8 @@ test.each([
     nl.apply({ kind: "register-node", node: workerInfo("db" as NodeId, "db", change) });
     remove(laptop, "db" as NodeId);
   }
-  if (cause.includes("temporary")) nl.apply(joinCommands("temporary", {})[0]);
+  const [createToken] = joinCommands("temporary", {});
+  if (createToken && cause.includes("temporary")) nl.apply(createToken);
 
   laptop.cluster.isAway = true;
   laptop.until(1.5);
