@@ -37,6 +37,7 @@ export const ALL_NODES_READERS: Readonly<Record<string, readonly string[]>> = {
     "leader/schedules/absences",
     "leader/watch-nodes",
     "node/object-store/store-session",
+    "scheduler/away",
     "state/cluster/redeem-join-token",
   ],
   "They or their callers check the owner": [

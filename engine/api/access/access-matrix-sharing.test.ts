@@ -39,7 +39,7 @@ const FIELDS: Readonly<Record<string, { readonly choice: string; readonly owner?
   },
   // `rejectValues` denies every other field, whatever its name.
   "Schedules.RunSchedule": { choice: "name job_id", owner: "*" },
-  "Schedules.PauseSchedule": { choice: "name paused" },
+  "Schedules.PauseSchedule": { choice: "name paused until no_catch_up" },
   "Schedules.BackfillSchedule": {
     choice: "name backfill_id from to max_parallel rerun dry_run from_step only_step",
   },
