@@ -97,6 +97,7 @@ export const tree: NlGroup = group(
           ls: async () => (await import("./schedules/schedule-ls.ts")).scheduleLs,
           get: async () => (await import("./schedules/schedule-get.ts")).scheduleGet,
           export: async () => (await import("./schedules/schedule-export.ts")).scheduleExport,
+          edit: async () => (await import("./schedules/edit/schedule-edit.ts")).scheduleEdit,
           next: async () => (await import("./schedules/schedule-next.ts")).scheduleNext,
           history: async () => (await import("./schedules/schedule-history.ts")).scheduleHistory,
           run: async () => (await import("./schedules/schedule-run.ts")).scheduleRun,

@@ -40,6 +40,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "cmd/jobs/select/current-jobs.test.ts",
     "cmd/ordinary-messages.test.ts",
     "cmd/schedules/changes/schedule-undo.test.ts",
+    "cmd/schedules/edit/schedule-edit.test.ts",
     "cmd/schedules/schedule-export.test.ts",
     "cmd/schedules/schedule-parameters.test.ts",
     "cmd/schedules/schedule-pause.test.ts",

@@ -3,6 +3,7 @@ import { PROJECT_NAME_HINT, projectNameError } from "../../engine/documents/proj
 import { isScheduleRecord } from "../../engine/documents/returned-records.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
+import { hasUsedShell } from "../jobs/submit/here.ts";
 import { inputName, lineSuffix } from "../jobs/submit/locate-error.ts";
 import { clusterTemplates } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
@@ -10,6 +11,7 @@ import { readEach } from "../validate/all-errors.ts";
 import { type NamedResource, type Section, subjectOf } from "./desired-resource.ts";
 import {
   type FileDocument,
+  type InputFile,
   inputDirectories,
   inputFiles,
   readStream,
@@ -33,16 +35,40 @@ export type DesiredFiles = DesiredSet & {
   readonly directories: readonly string[];
   /** One document without a project, whose prune keeps the behaviour of version 1.0.0. */
   readonly isSingleFile: boolean;
+  /** False if no job takes values from the caller's shell. Absent if that is unknown. */
+  readonly usesShell?: boolean;
 };
 
 /** Reads all files of the command line. Throws their errors with the locations. */
-export async function readDesiredFiles(context: CommandContext): Promise<DesiredFiles> {
+export function readDesiredFiles(context: CommandContext): Promise<DesiredFiles> {
+  const read = (file: string): Promise<string> => readStream(file, context.world);
+  const directories = inputDirectories(context);
+  return readDesired({ files: inputFiles(context), directories, read }, context);
+}
+
+/** Reads a text as if it were that file. */
+export function readDesiredText(
+  { file, text }: { readonly file: string; readonly text: string },
+  context: CommandContext,
+): Promise<DesiredFiles> {
+  const files = [{ file, isInDirectory: false }];
+  return readDesired({ files, directories: [], read: async () => text }, context);
+}
+
+type Inputs = Pick<DesiredFiles, "directories"> & {
+  readonly files: readonly InputFile[];
+  readonly read: (file: string) => Promise<string>;
+};
+
+async function readDesired(
+  { files, directories, read }: Inputs,
+  context: CommandContext,
+): Promise<DesiredFiles> {
   const { invocation, world } = context;
-  const files = inputFiles(context);
   const uploads = new Uploads(context, "fixed-times");
   const sources: FileDocument[] = [];
   for (const one of files) {
-    for (const source of await sourcesIn(await readStream(one.file, world), one)) {
+    for (const source of await sourcesIn(await read(one.file), one)) {
       sources.push(await withPaths(source, { uploads, world }));
     }
   }
@@ -54,8 +80,8 @@ export async function readDesiredFiles(context: CommandContext): Promise<Desired
   const resources = (await readEach(sources, (source) => resourcesIn(source, find))).flat();
   const set = desiredSet(sources, resources, invocation.text("project"));
   const isOne = sources.length === 1 && !files.some(({ isInDirectory }) => isInDirectory);
-  const directories = inputDirectories(context);
-  return { ...set, uploads, directories, isSingleFile: isOne && set.project === undefined };
+  const isSingleFile = isOne && set.project === undefined;
+  return { ...set, uploads, directories, isSingleFile, usesShell: hasUsedShell(invocation) };
 }
 
 /** Checks what no single resource shows: duplicates, cycles, and the name of the project. */

@@ -22,7 +22,11 @@ const KEEP_DIRECTORY = "to keep it there, apply the files in the earlier directo
  * A job with `here` takes its directory from the location of the file, and variables from the
  * caller's shell. An unchanged file can therefore break a schedule, and no review shows it.
  */
-export function hereEffects(schedule: string, fields: Versions, shell: World["env"]): RunEffect[] {
+export function hereEffects(
+  schedule: string,
+  fields: Versions,
+  { shell, usesShell }: { readonly shell: World["env"]; readonly usesShell: boolean },
+): RunEffect[] {
   const all = hereJobs(fields);
   const jobs = all.filter(({ before }) => before["here"]);
   const newDirectories = all.flatMap(({ before, after: { here } }) =>
@@ -32,11 +36,13 @@ export function hereEffects(schedule: string, fields: Versions, shell: World["en
     const message = `schedule ${schedule} ${verb} ${[...new Set(parts)].join(", ")}; ${remedy}`;
     return parts.length === 0 ? [] : [{ kind, schedule, instants: [], message }];
   };
-  const lost = jobs.flatMap((job) => lostVariables(job, shell));
+  // A job that names its machine has only the values of the file, even if the shell has the same.
+  const inheriting = usesShell ? jobs : [];
+  const lost = inheriting.flatMap((job) => lostVariables(job, shell));
   return [
     ...effect("moved", "moves", jobs.flatMap(moves), KEEP_DIRECTORY),
     ...effect("environment", "loses", lost, KEEP_VARIABLES),
-    ...effect("umask", "loses", jobs.flatMap(lostUmask), KEEP_UMASK),
+    ...effect("umask", "loses", inheriting.flatMap(lostUmask), KEEP_UMASK),
     ...effect("machine", "no longer gets your", jobs.flatMap(lostWithList), WRITE_VARIABLES),
     ...linkEffects(schedule, newDirectories, shell),
   ];

@@ -35,7 +35,7 @@ export type PrintedStep = Change & {
   readonly values: readonly FieldChange[];
   /** What a removal loses. */
   readonly loses: readonly string[];
-  /** The new values come from the cluster, so none is from the caller's shell. */
+  /** The new values come from the cluster or the files, and none from the caller's shell. */
   readonly isStored?: boolean;
 };
 
@@ -192,14 +192,16 @@ async function planChange(
     project: stored.project,
     ...(await section.describe(client, name)).fields,
   };
+  const { usesShell = true } = planning.files;
   const versions = { before: before ?? {}, after };
   const here = [
-    ...hereEffects(name, versions, planning.shell),
+    ...hereEffects(name, versions, { shell: planning.shell, usesShell }),
     ...takeOverEffects(step, versions, planning.shell),
   ];
   return {
     ...step,
     values: fieldChanges(before ?? {}, { project, ...after }),
+    isStored: !usesShell,
     effects: [...(step.effects ?? []), ...here],
     take: async () => [...((await take()) ?? []), ...here],
   };

@@ -9,8 +9,11 @@ import type { PrintedStep } from "./plan.ts";
 import { effectLines, withNetEffects } from "./run-effects.ts";
 
 /** Prints one row for each step. A preview also has the values, in the form of a diff. */
-export function printSteps(all: readonly PrintedStep[], context: CommandContext): void {
-  const { invocation, world } = context;
+export function printSteps(
+  all: readonly PrintedStep[],
+  context: CommandContext & { readonly withValues?: boolean },
+): void {
+  const { invocation, world, withValues = invocation.isSet("dry-run") } = context;
   const steps = withNetEffects(all);
   printRows(steps, printing(world), context);
   noteDefaultZone(
@@ -18,7 +21,7 @@ export function printSteps(all: readonly PrintedStep[], context: CommandContext)
     world,
   );
   const warnings = effectLines(steps.flatMap(({ effects = [] }) => effects));
-  if (!invocation.isSet("dry-run") || !isForPeople(outputFormat(invocation))) {
+  if (!withValues || !isForPeople(outputFormat(invocation))) {
     world.err(warnings);
     return;
   }

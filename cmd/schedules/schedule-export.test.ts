@@ -144,3 +144,24 @@ test.each([
   expect<unknown>(warnings).toEqual(warning && [expect.stringContaining(warning)]);
   expect([first.code, second.err]).toEqual([0, "nothing to change\n"]);
 });
+
+test("--all prints every schedule that the user may read, in documents that can be applied", async () => {
+  const value = "x".repeat(3_500);
+  const env = JSON.stringify(Object.fromEntries([..."ABCDEFGH"].map((key) => [key, value])));
+  const large = [..."0123456789"].map(
+    (n) => `schedules: {all${n}: {cron: "@yearly", run: a, env: ${env}}}`,
+  );
+  await apply(large.join("\n---\n"));
+  const names = (await repository.nl(["schedule", "ls", "-q"])).out.trim().split("\n");
+
+  const all = await repository.nl(["schedule", "export", "--all"]);
+  const partly = await repository.nl(["schedule", "export", "--all"], { user: "viewer" });
+
+  const applied = await repository.nl(["apply", "-q", "--dry-run", "--exit-code", "-"], {
+    stdin: all.out,
+  });
+  expect([all.code, applied.code, partly.code]).toEqual([0, 0, 8]);
+  expect(applied.out.trim().split("\n").sort()).toEqual(names.sort());
+  expect(partly.err).toContain("schedule all0 has values that are hidden from you");
+  expect(partly.out).toContain("tidy:");
+});

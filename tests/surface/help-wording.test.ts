@@ -3,7 +3,7 @@ import { listCommands } from "./command-tree.ts";
 
 /** Add a verb when a new command needs one. */
 const VERBS = new Set(
-  `Add Approve Back Cancel Check Convert Copy Create Delete Disable Drain Enable Explain Hold Install Issue
+  `Add Approve Back Cancel Check Convert Copy Create Delete Disable Drain Edit Enable Explain Hold Install Issue
   Kill List Log Manage Monitor Name Pause Print Promote Read Recover Reject Release Reload Remove Rerun
   Restore Resume Retry Revoke Rotate Run Save Send Set Show Start Stop Submit Transfer Undo Validate
   Restart Upgrade Verify Wait`.split(/\s+/),

@@ -36,6 +36,9 @@ const checkedCounts = new WeakMap<Invocation, number>();
 export const noteCallersMachine = (invocation: Invocation, directory: string): void =>
   void callersDirectories.getOrInsert(invocation, new Set()).add(directory);
 
+/** Whether a job of this command has taken its variables and its machine from the caller. */
+export const hasUsedShell = (invocation: Invocation): boolean => callersDirectories.has(invocation);
+
 /** Throws if a job that took its machine from the caller would run on another with that name. */
 export async function checkCallersMachine(
   client: Pick<Client, "listNodes" | "whoAmI">,

@@ -25,6 +25,9 @@ export async function manageSchedules(r: Runner): Promise<void> {
   await r.nl(["schedule", "add", "leap", "--cron", "0 4 29 2 *", "--", "echo", "leapt"], "leap");
   await r.nl("schedule next leap 1 --after 2030-01-01", "2032-02-29");
   await r.nl("schedule export leap", 'cron: "0 4 29 2 *"');
+  await r.nl("schedule edit leap", /changed +schedule +leap +timezone/, {
+    env: { EDITOR: "sed -i '$a\\    timezone: Europe/London'" },
+  });
   await r.nl("schedule run leap --follow", "leapt");
   await r.nl("schedule backfill leap --from 2024-02-29 --to 2024-02-29 --wait", "completed");
   await r.nl("schedule history leap", /2024-02-29.*completed/);
@@ -33,7 +36,7 @@ export async function manageSchedules(r: Runner): Promise<void> {
   await r.nl("schedule resume leap", "resumed");
   await r.nl("schedule ls", /imported +0 3 29 2.*leap +0 4 29 2 \* +\d{4}-02-29/s);
   await r.remove("schedule rm leap", '"leap"', () => r.client.listSchedules());
-  await r.nl("schedule changes leap", /1 .* removed/);
+  await r.nl("schedule changes leap", /2 .* removed/);
   await r.nl("schedule undo leap", /created +schedule +leap/);
   await r.nl("schedule rm leap", "nl schedule undo leap");
 }

@@ -1,0 +1,15 @@
+import type { Schedule } from "../../../engine/client/client.ts";
+
+/** `nl crontab adopt` names its projects in this way. */
+const CRONTAB_PROJECT = /^crontab-/;
+
+/** Where a schedule is defined. Null if nl cannot know, because a file has no project and one job. */
+export function originNote({ definition, parameters }: Schedule): string | null {
+  const { name, project, jobs = [] } = definition ?? {};
+  if (project !== undefined && CRONTAB_PROJECT.test(project)) {
+    return `schedule ${name} comes from a crontab, whose line can revert this edit; to change the line: nl crontab edit`;
+  }
+  if (project === undefined && jobs.length <= 1 && parameters.length === 0) return null;
+  const source = project === undefined ? "a file" : `a file of the project ${project}`;
+  return `schedule ${name} comes from ${source}; change that too, or the next nl apply reverts this edit`;
+}
