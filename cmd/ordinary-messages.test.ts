@@ -57,3 +57,19 @@ test("a short flag is not mistaken for an unrelated one", async () => {
 
   expect(JSON.stringify(error)).toContain("see --help");
 });
+
+test.each([
+  ["", "in a sandbox, without your files"],
+  ["--image alpine ", "in a container of alpine, without your files"],
+  ["--here ", `in ${process.cwd()} on `],
+])("a new schedule says where it will run: %s", async (flags, expected) => {
+  const { err } = await nl(`schedule add where --cron @yearly --replace ${flags}-- true`, "admin");
+
+  expect(err).toContain(`nl: the command will run ${expected}`);
+});
+
+test("the name of a schedule without runs is not called unknown", async () => {
+  await nl("schedule add newsletter --cron @yearly -- true");
+
+  expect((await nl("logs newsletter")).err).toContain("newsletter is a schedule");
+});

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import type {
   Client,
   FlowInfo,
@@ -6,6 +7,7 @@ import type {
   Job,
 } from "../../engine/client/client.ts";
 import { clip } from "../../engine/lib/clean-text.ts";
+import { notFoundHints } from "../../engine/model/notes/not-found-hints.ts";
 import { REPLACED_TEXT, withVersions } from "../../engine/model/notes/run-changes.ts";
 import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { runDate } from "../../engine/ui/view/runs/run-text.ts";
@@ -98,7 +100,16 @@ export async function printFailedJobs(
   for (const job of await failedJobs(client, steps)) {
     if (!job.schedule && !job.array) continue;
     world.err(`${displayLine(`nl: failed: ${failureLine(job)}`, world.errIsTerminal)}\n`);
+    const hint = unseenFileHint(job);
+    if (hint) world.err(`${displayLine(`hint: ${hint}`, world.errIsTerminal)}\n`);
   }
+}
+
+/** "Not found" is misleading if the caller has the program. An array's notes already have the hint. */
+function unseenFileHint(job: Job): string | undefined {
+  const { spec, array } = job;
+  const hints = spec && !array ? notFoundHints({ ...job, spec, driver: "" }) : [];
+  return hints.find(({ localFile }) => localFile.startsWith("/") && existsSync(localFile))?.text;
 }
 
 export function printRepairHint(

@@ -1,5 +1,6 @@
 import type { ArgsDef } from "citty";
 import { parseTime } from "../../engine/documents/parse-time.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../engine/model/schedule.ts";
@@ -18,12 +19,13 @@ import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
 import { completeSpec } from "../jobs/submit/run-job.ts";
 import { FIELD_ARGS, SPEC_REPEAT } from "../jobs/submit/spec-flags.ts";
 import { orReject } from "../jobs/submit/spec-values.ts";
-import { printRows } from "../print/print.ts";
+import { isForPeople, outputFormat, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "../templates/type-flags.ts";
 import { typedSpec } from "../templates/typed-spec.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { noteDefaultZone, setsZone } from "./note-default-zone.ts";
+import { whereItRuns } from "./where-it-runs.ts";
 
 const FLAG_FIELDS = Object.entries<ScheduleField>(SCHEDULE_FIELDS).filter(([, { flag }]) => flag);
 
@@ -75,7 +77,7 @@ export const scheduleAdd = command({
       const isPaused = await willBePaused(client, schedule);
       printChange({ ...schedule, change, nextAt, isPaused }, { invocation, world });
       world.err(effectLines(effects));
-      if (change !== "same") world.err(effectLines(linkEffects(name, [spec.here], world.env)));
+      if (change !== "same") printLocation(name, spec, { invocation, world });
       if (hasDefaultZone && setsZone(planned)) noteDefaultZone([name], world);
       if (change === "created") warnUnlessAtBoot({ invocation, world });
     });
@@ -100,6 +102,11 @@ function printChange(
   ];
   const data = { name, change, nextAt: nextAt === 0 ? null : new Date(nextAt).toISOString() };
   printRows([data], { columns, data: () => data, name: () => name }, io);
+}
+
+function printLocation(name: string, spec: JobSpec, { invocation, world }: CommandContext): void {
+  if (isForPeople(outputFormat(invocation))) world.err(`nl: ${cleanLine(whereItRuns(spec))}\n`);
+  world.err(effectLines(linkEffects(name, [spec.here], world.env)));
 }
 
 function commandSpec({ command: words }: Invocation): JobSpec {

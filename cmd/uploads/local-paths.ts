@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
@@ -89,10 +89,21 @@ function programProblem(job: Fields, program: Program): string | null {
 function fileProblem(directory: string, { path, isRun }: Program): string | null {
   if (!tryStat(directory)?.isDirectory()) return null;
   const found = tryStat(resolve(directory, path));
+  if (found === null && isDenied(resolve(directory, path)))
+    return `you lack permission to read ${resolve(directory, path)}`;
   if (found === null)
     return `${path} does not exist${path.startsWith("/") ? "" : ` in ${directory}`}`;
   const isExecutable = !isRun || (found.mode & 0o111) !== 0;
   return isExecutable ? null : `${path} is not executable: chmod +x ${join(directory, path)}`;
+}
+
+function isDenied(path: string): boolean {
+  try {
+    statSync(path);
+    return false;
+  } catch (cause) {
+    return (cause as NodeJS.ErrnoException).code === "EACCES";
+  }
 }
 
 function pathProblem({ env }: Fields, program: string, cwd: string): string | null {

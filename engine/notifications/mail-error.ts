@@ -10,6 +10,8 @@ type Session = Pick<MailSettings, "tls"> & {
   readonly isSilent: boolean;
   /** The connection and the login have succeeded. */
   readonly isSending?: boolean;
+  /** The lookup of the server's name has not returned. */
+  readonly isResolving?: boolean;
 };
 
 const LINE_LENGTH_MAX = 200;
@@ -37,12 +39,7 @@ export function mailError(error: SMTPError | "timeout", session: Session): Deliv
     const hint = "if its port starts with TLS, use smtps:// in notify-smtp";
     return temporaryError(`the mail server sent no greeting (${hint})`);
   }
-  if (error === "timeout" && session.isSending)
-    return {
-      ...temporaryError("the mail server did not confirm the email in time"),
-      isUnconfirmed: true,
-    };
-  if (error === "timeout") return temporaryError("the mail server timed out");
+  if (error === "timeout") return timeoutError(session);
   const { responseCode, response, command = "" } = error;
   if (!response) return temporaryError(connectionProblem(error, session));
   const reply = clip(cleanLine(withoutPassword(response, session)), REPLY_LENGTH_MAX);
@@ -56,6 +53,13 @@ export function mailError(error: SMTPError | "timeout", session: Session): Deliv
   const problem = `the mail server rejected ${rejected} with status ${status.replace("-", " ")}${hint}`;
   const isAboutContent = verb === "DATA" && responseCode !== SHUTTING_DOWN;
   return { ...temporaryError(problem), reply, isAboutContent };
+}
+
+function timeoutError({ isSending, isResolving }: Session): DeliveryError {
+  if (isResolving) return temporaryError("the DNS lookup of the mail server timed out");
+  if (!isSending) return temporaryError("the mail server timed out");
+  const error = temporaryError("the mail server did not confirm the email in time");
+  return { ...error, isUnconfirmed: true };
 }
 
 export const hasUnknownCa = (error: SMTPError | "timeout"): boolean =>

@@ -160,3 +160,12 @@ test("a timeout after the server has received the email does not blame the conne
 
   expect(await sending).toMatchObject({ isUnconfirmed: true, isPermanent: false });
 });
+
+test("a timeout during the lookup of its name does not blame the mail server", async () => {
+  await using server = await startMailServer();
+  using _lookup = spyOn(dns, "lookup").mockImplementation((() => {}) as never);
+
+  const result = await send(server, { host: "localhost", timeoutMillis: 1 });
+
+  expect(result).toMatchObject({ problem: "the DNS lookup of the mail server timed out" });
+});

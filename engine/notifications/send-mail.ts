@@ -45,10 +45,17 @@ async function sendTrusting(
   const connection = createConnection(socket, settings, trusted);
   const { promise, resolve } = Promise.withResolvers<DeliveryError | number | "untrusted">();
   let isSending = false;
+  let isResolving = isIP(settings.host) === 0;
+  for (const event of ["lookup", "connect"])
+    socket.once(event, () => {
+      isResolving = false;
+    });
   const fail = (error: SMTPError | "timeout"): void => {
     const isSilent = connection.stage === "connected" && !connection.lastServerResponse;
     const mayRetry = ca !== undefined && hasUnknownCa(error);
-    resolve(mayRetry ? "untrusted" : mailError(error, { tls, auth, isSilent, isSending }));
+    resolve(
+      mayRetry ? "untrusted" : mailError(error, { tls, auth, isSilent, isSending, isResolving }),
+    );
   };
   const timer = setTimeout(fail, timeoutMillis, "timeout");
   const onSuccess = (next: () => void) => (error?: SMTPError | null) =>

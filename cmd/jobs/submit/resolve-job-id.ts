@@ -1,3 +1,4 @@
+import type { Client } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { isJobId } from "../../../engine/model/ids.ts";
 import { renameItemsSource } from "../../../engine/model/job-fields/items-from.ts";
@@ -45,7 +46,7 @@ async function resolve(client: JobFinder, word: string, latestRuns: boolean): Pr
     idOfName(client, { name: word, latestRuns }),
   ]);
   if (!found.ok) {
-    if (named === null && found.error.code === "invalid_argument") throw noSuchName(word);
+    if (named === null && found.error.code === "invalid_argument") throw await noJob(client, word);
     return { id: named ?? word, isByName: named !== null };
   }
   const id = found.value.job?.id ?? word;
@@ -74,6 +75,20 @@ const ambiguous = (
   message: string,
   hint = "use a full id, or --name if the command has that flag",
 ): NlFailure => nlFailure("ambiguous_id", message, hint);
+
+async function noJob(
+  client: JobFinder & Partial<Pick<Client, "getSchedule">>,
+  word: string,
+): Promise<NlFailure> {
+  return (await client.getSchedule?.(word))?.ok ? notAJob(word) : noSuchName(word);
+}
+
+const notAJob = (name: string): NlFailure =>
+  nlFailure(
+    "not_found",
+    `${name} is a schedule, and no stored job has that name`,
+    `for its runs: nl schedule history ${name}; to start one: nl schedule run ${name}`,
+  );
 
 const noSuchName = (word: string): NlFailure => {
   const message = `no job matches the name or id prefix ${cleanLine(word)}`;

@@ -1,6 +1,8 @@
 import type { JobHistory } from "../../../proto/gen/nl/v1/history.ts";
+import { enforcedLimit } from "../../model/here.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { numberIn } from "../../state/jobs/spec-codec.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
 import { SPEC_FIELD } from "../../state/jobs/spec-wire-fields.ts";
 import { median, percentile } from "./median.ts";
 
@@ -35,7 +37,8 @@ function memoryFit(runs: readonly Run[]): Partial<JobHistory> {
     peakMemoryBytes: peak,
     oomKills: runs.flatMap(({ attempts }) => attempts.filter(isOomKill)).length,
     reservedMemoryBytes: memoryLimitOf(runs[0]),
-    suggestedMemoryBytes: needed === 0 ? undefined : roundedMemory(needed),
+    suggestedMemoryBytes:
+      needed === 0 || !hasMemoryLimit(runs[0]) ? undefined : roundedMemory(needed),
   };
 }
 
@@ -54,6 +57,12 @@ function limitThatKills(runs: readonly Run[]): number {
 /** With `memory_max`, the limit is that of the last attempt. */
 const memoryLimitOf = (run: Run | undefined): number | undefined =>
   run?.attempts.at(-1)?.memoryBytes ?? reserved(run, SPEC_FIELD.memoryBytes);
+
+/** For a job with `here` and no limit, `--memory` would not lower a limit but impose one. */
+function hasMemoryLimit(run: Run | undefined): boolean {
+  const spec = run && specOf(run.job.spec);
+  return !!spec && Number.isFinite(enforcedLimit(spec, "memoryBytes", spec.resources.memoryBytes));
+}
 
 const isOomKill = ({ end }: Attempt): boolean => end === "oom-killed";
 

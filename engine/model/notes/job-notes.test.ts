@@ -28,7 +28,9 @@ const notFound = (command: string[], spec: Partial<HintSpec> = {}): Partial<Note
 });
 
 const sentences = (job: NotedJob): string[] =>
-  jobNotes(job, (path) => path === "LICENSE").map((note) => noteSentence("a", note));
+  jobNotes(job, (path) => ["LICENSE", "/home/ann/dump.sh"].includes(path)).map((note) =>
+    noteSentence("a", note),
+  );
 
 test.each<[Partial<NotedJob>, string]>([
   [{ detail: "a child was killed" }, "a completed: a child was killed"],
@@ -42,6 +44,10 @@ test.each<[Partial<NotedJob>, string]>([
   [notFound(["LICENSE"]), "./LICENSE"],
   [notFound(["./build.sh", "all"]), "--upload ."],
   [notFound(["python3", "-V"]), "--image NAME"],
+  [notFound(["/home/ann/dump.sh"]), "/home/ann/dump.sh exists, but a sandbox"],
+  [notFound(["sh", "-c", "/home/ann/dump.sh all"]), "use --here"],
+  [notFound(["/home/ann/typo.sh"]), "--image NAME"],
+  [{ signal: "SIGKILL", attempts: [{ ...attempt(1), end: "cancelled" }] }, "killed with SIGKILL"],
 ])("a job has the same note with and without its spec and attempts: %#", (change, text) => {
   const job = { ...COMPLETED, ...change };
   const brief = { ...job, spec: null, attempts: [], attemptNotes: { notes: attemptNotes(job) } };

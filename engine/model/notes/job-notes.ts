@@ -28,6 +28,8 @@ export type NotedJob = {
 
 type NotedAttempt = AttemptEnding & { readonly number: number };
 
+const KILLED = "did not exit within its grace period (--grace), and was killed with SIGKILL";
+
 /** All notes of a finished job. Every command and client that reports on a job calls this. */
 export function jobNotes(
   job: NotedJob,
@@ -54,6 +56,8 @@ export function attemptNotes(job: NotedJob): Note[] {
   if (tries.length > 1) {
     notes.push(note("restart", `was restarted, and ended with attempt ${last.number}`));
   }
+  // The exit code of a cancelled job is 143 in any case.
+  if (last.end === "cancelled" && job.signal === "SIGKILL") notes.push(note("outcome", KILLED));
   if (last.driver === "plain" && reason !== "not-started" && !spec?.here) {
     notes.push(note("isolation", "ran as a plain process, without isolation"));
   }

@@ -18,6 +18,9 @@ type Hint = { readonly text: string; readonly localFile: string };
 /** The shell's exit code for a program that was not found. */
 const EXIT_NOT_FOUND = 127;
 
+/** An absolute path outside the system's directories, at the start of a command. */
+const OWN_PATH = /^\/(?!(?:usr|s?bin|lib\w*|etc|run)\/)[\w./-]+(?=\s|$)/;
+
 /** The possible hints for a job whose program was not found, best first. */
 export function notFoundHints(ended: Ended): readonly Hint[] {
   const { exitCode, spec, driver } = ended;
@@ -39,9 +42,16 @@ export function notFoundHints(ended: Ended): readonly Hint[] {
     "the job ran in the node's default image: choose another with --image NAME, or use the " +
     "node's programs with --driver process";
   return [
+    ...unseenPathHints(spec.command),
     ...(program.includes("/") ? [] : [hint(local, program)]),
     ...(spec.image === "" && driver === "docker" ? [hint(image)] : []),
   ];
+}
+
+function unseenPathHints([program = "", flag, line = ""]: readonly string[]): readonly Hint[] {
+  const [path] = OWN_PATH.exec(program === "sh" && flag === "-c" ? line : program) ?? [];
+  if (path === undefined) return [];
+  return [hint(`${path} exists, but a sandbox does not see your files: use --here`, path)];
 }
 
 const hint = (text: string, localFile = ""): Hint => ({ text, localFile });

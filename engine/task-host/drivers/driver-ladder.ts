@@ -246,8 +246,13 @@ export class DriverLadder {
 function summaryOf(failures: readonly StartFailure[]): StartFailure {
   const [only] = failures;
   if (only !== undefined && failures.length === 1) return only;
-  const detail = failures.map((failure) => failure.detail).join("; ");
-  return { kind: "not-started", detail: `no driver on this node can run this job: ${detail}` };
+  const detail = [...new Set(failures.map((failure) => failure.detail))].join("; ");
+  const isExcluded = failures.every((failure) => failure.detail.startsWith(OTHER_CHOICE));
+  const remedy = isExcluded ? "; to allow every driver, start the node with --driver auto" : "";
+  return {
+    kind: "not-started",
+    detail: `no driver on this node can run this job: ${detail}${remedy}`,
+  };
 }
 
 /** The drivers that a job can use, best first. A job with an image never falls back. */

@@ -129,9 +129,12 @@ const range = (usual: number | undefined, worst: number | undefined): Line =>
 
 function memoryUse(history: JobHistory): Line {
   const { usualMemoryBytes: usual, peakMemoryBytes: peak, reservedMemoryBytes, oomKills } = history;
+  const reserved = bytes(reservedMemoryBytes);
+  // Only a job with a limit gets a suggestion.
+  const hasLimit = history.suggestedMemoryBytes !== undefined;
   return [
     ...(peak === undefined ? UNKNOWN : plainLine(`usual ${bytes(usual)}, peak ${bytes(peak)}`)),
-    span(`  of ${bytes(reservedMemoryBytes)}`, "muted"),
+    span(hasLimit ? `  of ${reserved}` : `  ${reserved} reserved`, "muted"),
     span(oomKills === 0 ? "" : `  ${counted(oomKills, "OOM kill")}`, "error"),
   ];
 }
