@@ -177,7 +177,7 @@ test("a secret's new list of users names those that it leaves out", async () => 
 });
 
 test("a doubtful outcome is named by apply, validate, an upgrade and nl doctor", async () => {
-  const stdin = file("empty_on_exit: 1, alert: {done_by: '07:00'}");
+  const stdin = file("notify: none, empty_on_exit: 1, alert: {done_by: '07:00'}");
   const warning = expect.stringContaining("schedule a: a has empty_on_exit: 1");
 
   expect(await warnings(stdin)).toContainEqual(warning);
@@ -190,7 +190,7 @@ test("a doubtful outcome is named by apply, validate, an upgrade and nl doctor",
 });
 
 test("an accepted warning is omitted by the server and by nl doctor", async () => {
-  const fields = "empty_on_exit: 1, require: [zone=none]";
+  const fields = "notify: none, empty_on_exit: 1, require: [zone=none]";
   expect(await warnings(file(fields))).toHaveLength(2);
 
   const found = await warnings(file(`${fields}, accept: [no-node, common-exit-code]`));
@@ -198,6 +198,17 @@ test("an accepted warning is omitted by the server and by nl doctor", async () =
   expect(found).toEqual([]);
   await repository.call(async (client) => {
     expect(await findSchedules({ client, status: orFail(await client.getStatus()) })).toEqual([]);
+  });
+});
+
+test("nl doctor names the schedules whose failures reach nobody", async () => {
+  const yearly = "cron: '@yearly', run: x";
+  await warnings(`schedules: {a: {${yearly}}, b: {${yearly}, notify: none}, c: {${yearly}}}`);
+
+  await repository.call(async (client) => {
+    const findings = await findSchedules({ client, status: orFail(await client.getStatus()) });
+    const detail = expect.stringContaining("the failures of schedules a, c reach nobody");
+    expect(findings).toMatchObject([{ check: "receivers", state: "warning", detail }]);
   });
 });
 

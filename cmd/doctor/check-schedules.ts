@@ -7,11 +7,13 @@ import {
 import { warningTexts } from "../../engine/documents/warnings.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import { listedMachines } from "../../engine/model/machine-list.ts";
-import { storedDefinitions } from "../schedules/stored-definitions.ts";
+import { type StoredDefinition, storedDefinitions } from "../schedules/stored-definitions.ts";
 import { type Finding, warning } from "./finding.ts";
 import type { ReachedCluster } from "./reach-cluster.ts";
 
-/** The warnings of `nl apply` about outcomes that the schedules have not accepted. */
+const NAMED_MAX = 10;
+
+/** The warnings of `nl apply` that the schedules have not accepted, and failures that reach nobody. */
 export async function findSchedules({
   client,
   status,
@@ -23,11 +25,22 @@ export async function findSchedules({
     return [
       ...allOutcomeWarnings(stored.value).map((text) => warning("outcomes", text)),
       ...stored.value.flatMap(missingDirectories),
+      ...missingReceivers(stored.value),
     ];
   }
   const { code, message } = stored.error;
   // A node's own certificate cannot read schedules, and that is no problem of its machine.
   return code === "forbidden" ? [] : [warning("outcomes", `schedules not checked: ${message}`)];
+}
+
+function missingReceivers(schedules: readonly StoredDefinition[]): readonly Finding[] {
+  const names = schedules.filter(({ lacksReceiver }) => lacksReceiver).map(({ name }) => name);
+  if (names.length === 0) return [];
+  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
+  const subject = `${names.length === 1 ? "schedule" : "schedules"} ${names.slice(0, NAMED_MAX).join(", ")}${more}`;
+  const remedy =
+    "as the owner, run nl notify default RECEIVER (nl help alerts), or set notify: none";
+  return [warning("receivers", `the failures of ${subject} reach nobody; ${remedy}`)];
 }
 
 /** A moved project or virtual environment would otherwise show only at the next run. */

@@ -8,6 +8,8 @@ import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
 export type StoredDefinition = ReviewedSchedule & {
   readonly timezone: string;
   readonly except: readonly string[];
+  /** Its failures reach nobody. A server of 1.5.0 or earlier does not report that. */
+  readonly lacksReceiver?: boolean | undefined;
 };
 
 type Reader = Pick<Client, "listSchedules" | "getScheduleHistory">;
@@ -46,5 +48,7 @@ async function readDefinition(
     jobs.push({ name: job.name, spec: spec.value });
   }
   const { needs, except = [] } = definition?.triggers ?? {};
-  return ok({ ...definition, name, jobs, needs, except, timezone: definition?.timezone || "UTC" });
+  const timezone = definition?.timezone || "UTC";
+  const lacksReceiver = read.value.schedule?.lacksReceiver;
+  return ok({ ...definition, name, jobs, needs, except, timezone, lacksReceiver });
 }

@@ -8,6 +8,7 @@ import { err, ok } from "../../lib/result.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { HISTORY_PAGE_MAX } from "../../model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { lacksReceiver } from "../../state/notifications/named-receivers.ts";
 import { valueText } from "../../state/runs/carried-value.ts";
 import { historyOf } from "../../state/runs/run-history.ts";
 import { isAway } from "../../state/schedules/absence.ts";
@@ -62,7 +63,12 @@ function scheduleResponse(
     foldsEmpty: foldEmpty,
   });
   const carried = detail === "all" ? carriedMessage(view, schedule) : undefined;
-  const message = { ...scheduleMessage(schedule, view, detail), history, carried };
+  const message = {
+    ...scheduleMessage(schedule, view, detail),
+    history,
+    carried,
+    lacksReceiver: lacksReceiver(view, schedule) || undefined,
+  };
   const incompleteUntil = historyOf(view, schedule)?.unknownUntil || undefined;
   const blocked = (schedule.blocked ?? []).map(({ at }) => at);
   const queued = isAway(schedule) ? schedule.waiting : [];

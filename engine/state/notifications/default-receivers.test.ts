@@ -2,11 +2,13 @@ import { expect, test } from "bun:test";
 import { reviewSchedule } from "../../leader/schedules/due-alerts.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec, Notify } from "../../model/job-spec.ts";
-import { overrideLimits } from "../../model/limits.ts";
+import { LIMITS, overrideLimits } from "../../model/limits.ts";
 import { NO_ALERT_RULES } from "../../model/schedule.ts";
 import { healthOf, SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import { putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
 import { DEFAULT_RECEIVERS } from "./default-receivers.ts";
+import { failingReceivers, receiverId } from "./failing-receiver.ts";
+import { lacksReceiver } from "./named-receivers.ts";
 import { NOTIFICATION, storedContent } from "./notification.ts";
 
 const MAIL = "mailto:data@example.com";
@@ -50,6 +52,42 @@ test.each([
   ["allow_failure", { allowFailure: true }, []],
 ])("the failure of a scheduled job with %s reaches the right receivers", (_, spec, expected) => {
   expect(afterRun(withDefault(spec)).map((one) => one?.target.to)).toEqual(expected);
+});
+
+test.each([
+  ["no receiver", {}, true],
+  ["a receiver of successes", own("success"), true],
+  ["a receiver of failures", own("failure"), false],
+  ["mailto", { mailto: "ann" }, false],
+])("a schedule with %s lacks a receiver: %j %p", (_, spec, expected) => {
+  const cluster = withDefault(spec);
+  expect(lacksReceiver(cluster.state, cluster.schedule)).toBe(false);
+
+  cluster.run(setDefaults());
+
+  expect(lacksReceiver(cluster.state, cluster.schedule)).toBe(expected);
+});
+
+test("a receiver that has dropped a message is reported for as long as something names it", () => {
+  const cluster = withDefault(own("failure"));
+  const { principal: owner } = cluster.schedule;
+  const fail = (to: string, dropped: number): void => {
+    const failure = { owner, host: to, problem: "status 410", retryAfterMillis: 0, dropped };
+    const receiver = receiverId(owner, { to, secret: "" });
+    cluster.run({ kind: "record-delivery", receiver, ...failure });
+  };
+  const reported = () => failingReceivers(cluster.state, cluster.now).map(({ host }) => host);
+  cluster.run(setDefaults(MAIL, "mailto:late@example.com"));
+  for (const to of [MAIL, "command", "mailto:once@example.com"]) fail(to, 1);
+  fail("mailto:late@example.com", 0);
+  expect(reported()).toHaveLength(4);
+
+  cluster.wait(LIMITS.failingReceiverMillis);
+  expect(reported().toSorted()).toEqual(["command", MAIL]);
+  cluster.run(setDefaults());
+  expect(reported()).toEqual(["command"]);
+  cluster.run(putNightly());
+  expect(reported()).toEqual([]);
 });
 
 test("a success, and the failure of an unscheduled job, are not reported", () => {

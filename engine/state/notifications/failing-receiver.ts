@@ -7,6 +7,7 @@ import { hashBytes } from "../snapshot/record-hash.ts";
 import type { RecordOf } from "../store/record-fields.ts";
 import { number, omittable, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
+import { namedReceivers } from "./named-receivers.ts";
 
 /** A receiver whose last delivery failed. The next successful delivery removes the record. */
 type FailingReceiver = RecordOf<typeof FIELDS>;
@@ -43,8 +44,19 @@ export function receiverId(owner: string, { to, secret }: Pick<Notify, "to" | "s
   return `${owner}/${(high >>> 0).toString(36)}-${(low >>> 0).toString(36)}`;
 }
 
-/** The receivers that `nl status` and the metrics report, most recent failure first. */
-export const failingReceivers = (view: ClusterView, now: UnixMillis): readonly FailingReceiver[] =>
-  [...view.records(FAILING_RECEIVER).values()]
-    .filter(({ failedAt }) => now - failedAt < LIMITS.failingReceiverMillis)
+/**
+ * The receivers that `nl status` and the metrics report, most recent failure first. One that has
+ * lost messages stays while it is in use: the next failure may be a month away, and be lost too.
+ */
+export function failingReceivers(view: ClusterView, now: UnixMillis): readonly FailingReceiver[] {
+  const idsByOwner = new Map<string, ReadonlySet<string>>();
+  const isNamed = ({ id, owner }: FailingReceiver): boolean => {
+    const find = () => new Set(namedReceivers(view, owner).map((one) => receiverId(owner, one)));
+    return idsByOwner.getOrInsertComputed(owner, find).has(id);
+  };
+  const isRecent = ({ failedAt }: FailingReceiver): boolean =>
+    now - failedAt < LIMITS.failingReceiverMillis;
+  return [...view.records(FAILING_RECEIVER).values()]
+    .filter((one) => isRecent(one) || (one.dropped > 0 && isNamed(one)))
     .sort((a, b) => b.failedAt - a.failedAt);
+}

@@ -376,7 +376,11 @@ export interface Schedule {
     | number
     | undefined;
   /** When its pause ends by itself. */
-  pausedUntil?: number | undefined;
+  pausedUntil?:
+    | number
+    | undefined;
+  /** Set if no step names a receiver of failures, and its owner has no default. Only from GetSchedule. */
+  lacksReceiver?: boolean | undefined;
 }
 
 export interface CarriedResult {
@@ -2860,6 +2864,7 @@ function createBaseSchedule(): Schedule {
     stateReason: undefined,
     pausedAt: undefined,
     pausedUntil: undefined,
+    lacksReceiver: undefined,
   };
 }
 
@@ -2922,6 +2927,9 @@ export const Schedule: MessageFns<Schedule> = {
     }
     if (message.pausedUntil !== undefined) {
       writer.uint32(1128).uint64(message.pausedUntil);
+    }
+    if (message.lacksReceiver !== undefined) {
+      writer.uint32(1136).bool(message.lacksReceiver);
     }
     return writer;
   },
@@ -3093,6 +3101,14 @@ export const Schedule: MessageFns<Schedule> = {
             message.pausedUntil = longToNumber(reader.uint64());
             continue;
           }
+          case 142: {
+            if (tag !== 1136) {
+              break;
+            }
+
+            message.lacksReceiver = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3134,6 +3150,7 @@ export const Schedule: MessageFns<Schedule> = {
     message.stateReason = object.stateReason ?? undefined;
     message.pausedAt = object.pausedAt ?? undefined;
     message.pausedUntil = object.pausedUntil ?? undefined;
+    message.lacksReceiver = object.lacksReceiver ?? undefined;
     return message;
   },
 };
