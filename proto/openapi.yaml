@@ -3200,6 +3200,34 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/attention:
+    get:
+      operationId: getAttention
+      tags:
+        - attention
+      summary: "Get the schedules and jobs that need attention now, and the paused schedules"
+      parameters:
+        - name: limit
+          in: query
+          required: false
+          description: the length of each list
+          schema:
+            type: integer
+            minimum: 0
+            maximum: 100
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Attention"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -13103,4 +13131,96 @@ components:
         - differences
         - unpublished
         - loopback
+      additionalProperties: {}
+    Attention:
+      type: object
+      properties:
+        schedules:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              state:
+                type: string
+                description: "failed, alerting or paused"
+              reason:
+                type: string
+              since:
+                anyOf:
+                  - type: string
+                    format: date-time
+                    pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                  - type: "null"
+                description: "When the run failed, or the alert or pause began"
+              job:
+                anyOf:
+                  - $ref: "#/components/schemas/Job"
+                  - type: "null"
+                description: The job that made the run fail
+              alerts:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    schedule:
+                      type: string
+                    kind:
+                      type: string
+                    since:
+                      type: string
+                      format: date-time
+                      pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                    detail:
+                      type: string
+                  required:
+                    - schedule
+                    - kind
+                    - since
+                    - detail
+                  additionalProperties: {}
+              paused:
+                type: boolean
+              pausedUntil:
+                anyOf:
+                  - type: string
+                    format: date-time
+                    pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                  - type: "null"
+              timezone:
+                type: string
+            required:
+              - name
+              - state
+              - reason
+              - since
+              - job
+              - alerts
+              - paused
+              - pausedUntil
+              - timezone
+            additionalProperties: {}
+        schedulesTotal:
+          type: number
+          description: Failed or alerting schedules
+        pausedTotal:
+          type: number
+          description: Other schedules that are paused
+        jobs:
+          type: array
+          items:
+            $ref: "#/components/schemas/Job"
+          description: Other failures of the last day that no later run has ended
+        jobsTotal:
+          type: number
+        index:
+          type: number
+      required:
+        - schedules
+        - schedulesTotal
+        - pausedTotal
+        - jobs
+        - jobsTotal
+        - index
       additionalProperties: {}

@@ -50,6 +50,7 @@ export const OPERATIONS = {
   "Flows.RerunFlow": {"roles":{"admin":"all","operator":"all","submitter":"own"},"runsOn":"leader","retry":"idempotent"},
   "Flows.SubmitFlow": {"roles":{"admin":"all","operator":"all","submitter":"all"},"runsOn":"leader","retry":"idempotent"},
   "Forward.Call": {"roles":{"server":"all"},"runsOn":"any","retry":"never"},
+  "History.GetAttention": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "History.GetChanges": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "History.GetHistory": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},
   "History.GetOverview": {"roles":{"admin":"all","operator":"all","submitter":"all","viewer":"all"},"runsOn":"any","retry":"safe"},

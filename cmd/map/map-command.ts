@@ -1,4 +1,4 @@
-import { nameOfProgram } from "../../engine/documents/jobs/plain-spec.ts";
+import { nameOfProgram } from "../../engine/model/default-name.ts";
 import { codeArguments } from "../../engine/model/job-fields/code-readers.ts";
 import {
   formatPlaceholder,

@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
-import { nameOfProgram } from "../../engine/documents/jobs/plain-spec.ts";
 import type { SpecError } from "../../engine/documents/jobs/spec-error.ts";
 import { TOO_LARGE_HINT } from "../../engine/documents/jobs/spec-rules.ts";
+import { nameOfProgram } from "../../engine/model/default-name.ts";
 import { SLURM_ID_MAX } from "../../engine/model/ids.ts";
 import type { Dependency, JobSpec } from "../../engine/model/job-spec.ts";
 import type { NlFailure } from "../cli/nl-failure.ts";

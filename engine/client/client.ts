@@ -46,6 +46,7 @@ export type {
 export type { FlowInfo, FlowStep, RerunPlan } from "../../proto/gen/nl/v1/flows.ts";
 export type {
   Comparison,
+  GetAttentionResponse,
   GetHistoryResponse,
   GetOverviewResponse,
   GetTimelineResponse,

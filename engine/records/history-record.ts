@@ -1,5 +1,6 @@
 import type {
   Comparison,
+  GetAttentionResponse,
   GetHistoryResponse,
   GetOverviewResponse,
   GetTimelineResponse,
@@ -10,6 +11,7 @@ import type {
 } from "../../proto/gen/nl/v1/history.ts";
 import { flowRecord, remarkFields } from "./flow-record.ts";
 import type {
+  AttentionRecord,
   ChangesRecord,
   HistoryRecord,
   JobHistoryRecord,
@@ -115,6 +117,18 @@ export const overviewRecord = ({
   overdue: overview.overdue.map(lateJobRecord),
   lateSchedules: overview.lateSchedules.map((alert) => ({ ...alert, since: isoTime(alert.since) })),
   buckets: overview.buckets.map((bucket) => ({ ...bucket, from: isoTime(bucket.from) })),
+});
+
+export const attentionRecord = (attention: GetAttentionResponse): AttentionRecord => ({
+  ...attention,
+  schedules: attention.schedules.map((schedule) => ({
+    ...schedule,
+    since: timeOrNull(schedule.since ?? 0),
+    job: schedule.job === undefined ? null : jobRecord(schedule.job),
+    alerts: schedule.alerts.map((alert) => ({ ...alert, since: isoTime(alert.since) })),
+    pausedUntil: timeOrNull(schedule.pausedUntil ?? 0),
+  })),
+  jobs: attention.jobs.map(jobRecord),
 });
 
 const lateJobRecord = ({ job, since, usualMillis }: LateJob) => ({

@@ -185,6 +185,29 @@ export const overview = z
   })
   .meta({ id: "Overview" });
 
+export const attention = z
+  .strictObject({
+    schedules: z.array(
+      z.strictObject({
+        name: text,
+        state: text.describe("failed, alerting or paused"),
+        reason: text,
+        since: time.nullable().describe("When the run failed, or the alert or pause began"),
+        job: job.nullable().describe("The job that made the run fail"),
+        alerts: lateSchedules,
+        paused: boolean,
+        pausedUntil: time.nullable(),
+        timezone: text,
+      }),
+    ),
+    schedulesTotal: number.describe("Failed or alerting schedules"),
+    pausedTotal: number.describe("Other schedules that are paused"),
+    jobs: z.array(job).describe("Other failures of the last day that no later run has ended"),
+    jobsTotal: number,
+    index: number,
+  })
+  .meta({ id: "Attention" });
+
 const scheduleRun = z.strictObject({
   scheduledAt: time,
   outcome: text,
@@ -257,6 +280,7 @@ export type ScheduleSummariesRecord = z.infer<typeof scheduleSummaries>;
 export type JobHistoryRecord = z.infer<typeof jobHistory>;
 export type HistoryRecord = z.infer<typeof history>;
 export type TimelineRecord = z.infer<typeof timeline>;
+export type AttentionRecord = z.infer<typeof attention>;
 export type OverviewRecord = z.infer<typeof overview>;
 export type ScheduleRunsRecord = z.infer<typeof scheduleRuns>;
 export type ChangesRecord = z.infer<typeof changes>;

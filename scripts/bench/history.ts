@@ -1,3 +1,4 @@
+import { attention } from "../../engine/api/history/attention.ts";
 import { history } from "../../engine/api/history/job-history.ts";
 import { overview } from "../../engine/api/history/overview.ts";
 import { DAY_MILLIS } from "../../engine/api/history/period.ts";
@@ -28,6 +29,8 @@ export async function benchHistory(_lab: unknown, { rounds }: BenchOptions): Pro
     "history NAME": () => history(view, { ...day, name: "job-7" }),
     "history '*'": () => history(view, { ...day, name: "*" }),
     timeline: () => periodTimeline(view, { ...day, now: NOW, name: "", nodeId: "" }),
+    attention: () =>
+      attention(view, { limit: 100, now: NOW }, (job) => jobSummaryMessage(job, view)),
     overview: () => overview(view, day, (job) => jobSummaryMessage(job, view)),
   };
   console.log(`${view.jobs.size} jobs; the worst of ${rounds} rounds, in milliseconds`);

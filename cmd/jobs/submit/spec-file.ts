@@ -4,10 +4,10 @@ import {
   type SpecDocument,
   type Written,
 } from "../../../engine/documents/document-error.ts";
-import { nameOfProgram } from "../../../engine/documents/jobs/plain-spec.ts";
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { isMapping } from "../../../engine/lib/is-mapping.ts";
+import { nameOfProgram } from "../../../engine/model/default-name.ts";
 import { JOB_FIELDS } from "../../../engine/model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";

@@ -2,6 +2,7 @@ import { z } from "zod";
 import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
 import { LIMITS } from "../../model/limits.ts";
 import {
+  attentionRecord,
   changesRecord,
   historyRecord,
   overviewRecord,
@@ -10,6 +11,7 @@ import {
   timelineRecord,
 } from "../../records/history-record.ts";
 import {
+  attention,
   changes,
   history,
   overview,
@@ -25,6 +27,7 @@ import { HISTORY_LIMIT_MAX } from "./job-history.ts";
 import { OVERVIEW_LIMIT_MAX } from "./overview.ts";
 import { BUCKETS_MAX } from "./period.ts";
 import {
+  getAttention,
   getHistory,
   getOverview,
   getTimeline,
@@ -95,6 +98,17 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
     }),
     response: overview,
     toJson: overviewRecord,
+  }),
+  read(HistoryService.getAttention, inSlices(getAttention), {
+    roles: USERS,
+    route: "GET /v1/attention",
+    summary: "Get the schedules and jobs that need attention now, and the paused schedules",
+    query: z.strictObject({
+      limit: count(OVERVIEW_LIMIT_MAX).default(0).describe("the length of each list"),
+    }),
+    request: ({ query }) => ({ ...query, stale: false }),
+    response: attention,
+    toJson: attentionRecord,
   }),
   read(HistoryService.listScheduleRuns, inSlices(listScheduleRuns), {
     roles: USERS,

@@ -25,7 +25,10 @@ import { TopList } from "./top-list.ts";
 export const OVERVIEW_LIMIT_MAX = 100;
 const LIMIT_DEFAULT = 20;
 /** The cost of a row, in records: it decodes a spec and explains a wait. */
-const ROW_RECORDS = 100;
+export const ROW_RECORDS = 100;
+
+export const listLength = (limit: number): number =>
+  Math.min(limit || LIMIT_DEFAULT, OVERVIEW_LIMIT_MAX);
 
 type Request = Omit<GetOverviewRequest, "since"> & Period;
 type Late = { readonly job: Job; readonly since: number; readonly usualMillis?: number };
@@ -37,7 +40,7 @@ export function* overview(
   summarize: (job: Job) => JobMessage | undefined,
 ): Sliced<GetOverviewResponse> {
   const { since, until: now } = request;
-  const limit = Math.min(request.limit || LIMIT_DEFAULT, OVERVIEW_LIMIT_MAX);
+  const limit = listLength(request.limit);
   const lists = new JobLists(view, now, limit);
   const charts = new Charts(view, request);
   const longRuns = yield* findLongRuns(view, now);
@@ -76,7 +79,7 @@ export function* overview(
   };
 }
 
-function* rows<T, R>(list: TopList<T>, convert: (item: T) => R | undefined): Sliced<R[]> {
+export function* rows<T, R>(list: TopList<T>, convert: (item: T) => R | undefined): Sliced<R[]> {
   const converted = yield* mapInSlices(list.items(), () => ROW_RECORDS, convert);
   return converted.filter((row) => row !== undefined);
 }

@@ -1,9 +1,10 @@
 import type { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
+import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { ANY_STATE, isScheduleState, SCHEDULE_STATES } from "../../model/schedule-state.ts";
 import { SCHEDULE_STATUSES } from "../../model/schedule-status.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { findFlow } from "../flows/flows.ts";
@@ -16,6 +17,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { latestRow, wasStoppedByTimeout } from "../reruns/latest-row.ts";
 import { mayListFiles } from "../schedules/remark-messages.ts";
+import { attention } from "./attention.ts";
 import { history } from "./job-history.ts";
 import { overview } from "./overview.ts";
 import { DAY_MILLIS, periodOf } from "./period.ts";
@@ -34,9 +36,9 @@ type Reading = {
 type Work<Req, Res> = (reading: Reading, request: Req) => Sliced<Result<Res, NlError>>;
 type Report<Name extends keyof HistoryService> = Work<RequestOf<Name>, ResponseOf<Name>>;
 
-export function inSlices<Req, Res>(report: Work<Req, Res>) {
+export function inSlices<Req extends object, Res>(report: Work<Req, Res>) {
   return async (context: ApiContext, caller: Caller, request: Req) => {
-    const reading = await readView(context, caller, false);
+    const reading = await readView(context, caller, "stale" in request && request.stale === true);
     if (!reading.ok) return reading;
     const { view } = reading.value;
     // The leader's clock may be ahead of this node's.
@@ -71,24 +73,27 @@ export const getTimeline: Report<"getTimeline"> = function* ({ caller, view, now
   return ok(yield* periodTimeline(view, { ...request, ...period.value, now }));
 };
 
-export const getOverview: Report<"getOverview"> = function* (
-  { context, caller, view, now },
-  request,
-) {
+export const getOverview: Report<"getOverview"> = function* (reading, request) {
+  const { view, now } = reading;
   const period = periodOf(request.since || Math.max(0, now - DAY_MILLIS), now);
   if (!period.ok) return period;
-  const answer = yield* overview(view, { ...request, ...period.value }, (job) => {
-    // The job may have changed or been deleted since the scan passed it.
-    const current = view.jobs.get(job.id);
-    if (current === undefined) return undefined;
-    const waitingFor = whyWaiting(context).inWords(job.id);
-    const latest = latestRow(view, current);
-    const row = { ...jobSummaryMessage(current, view), ...latest, waitingFor };
-    const cause = wasStoppedByTimeout(view, current) && { detail: "the flow timed out" };
-    return redactJob({ caller, view }, job, { ...row, ...cause });
-  });
-  return ok(answer);
+  return ok(yield* overview(view, { ...request, ...period.value }, (job) => rowOf(reading, job)));
 };
+
+export const getAttention: Report<"getAttention"> = function* (reading, { limit }) {
+  const { view, now } = reading;
+  return ok(yield* attention(view, { limit, now }, (job) => rowOf(reading, job)));
+};
+
+function rowOf({ context, caller, view }: Reading, job: Job): JobMessage | undefined {
+  // The job may have changed or been deleted since the scan passed it.
+  const current = view.jobs.get(job.id);
+  if (current === undefined) return undefined;
+  const waitingFor = whyWaiting(context).inWords(job.id);
+  const row = { ...jobSummaryMessage(current, view), ...latestRow(view, current), waitingFor };
+  const cause = wasStoppedByTimeout(view, current) && { detail: "the flow timed out" };
+  return redactJob({ caller, view }, job, { ...row, ...cause });
+}
 
 export const listScheduleRuns: Report<"listScheduleRuns"> = function* (
   { view, now, caller },

@@ -49,7 +49,7 @@ export const isRegular = ({ hasOwnValues }: ScheduledRun): boolean => hasOwnValu
  * A failure stands until a later run has completed. A cancellation stands only until the next run
  * starts, because `overlap: replace` cancels a run for that purpose.
  */
-function standingFailure(view: ClusterView, schedule: Schedule): ScheduledRun | undefined {
+export function standingFailure(view: ClusterView, schedule: Schedule): ScheduledRun | undefined {
   const tried = () =>
     regularRuns(view, schedule).filter(({ state }) => state !== "skipped" && state !== "missed");
   const decisive = tried().find((run) => run.state !== "cancelled" && outcomeOf(run));
@@ -58,7 +58,7 @@ function standingFailure(view: ClusterView, schedule: Schedule): ScheduledRun | 
   return latest?.state === "cancelled" ? latest : undefined;
 }
 
-function failureText({ state, failedStep, detail = "" }: ScheduledRun): string {
+export function failureText({ state, failedStep, detail = "" }: ScheduledRun): string {
   if (state === "refused") return `rejected: ${rejectionText(detail)}`;
   if (state === "failed") return failedStep === undefined ? "" : `step ${failedStep}`;
   return state === "cancelled" ? state : "being rerun";

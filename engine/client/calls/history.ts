@@ -1,4 +1,5 @@
 import {
+  GetAttentionRequest,
   GetChangesRequest,
   GetHistoryRequest,
   GetOverviewRequest,
@@ -20,6 +21,8 @@ export const historyCalls = (calls: UnaryCalls) => ({
     calls.call(HistoryService.getTimeline, GetTimelineRequest.fromPartial(request)),
   getOverview: (request: Partial<GetOverviewRequest> = {}) =>
     calls.call(HistoryService.getOverview, GetOverviewRequest.fromPartial(request)),
+  getAttention: (request: Partial<GetAttentionRequest> = {}) =>
+    calls.call(HistoryService.getAttention, GetAttentionRequest.fromPartial(request)),
   listScheduleRuns: (request: Partial<ListScheduleRunsRequest> & { readonly name: string }) =>
     calls.call(HistoryService.listScheduleRuns, ListScheduleRunsRequest.fromPartial(request)),
 });

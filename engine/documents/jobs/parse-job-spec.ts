@@ -2,6 +2,7 @@ import type { z } from "zod";
 import { isMapping } from "../../lib/is-mapping.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { nameOfProgram } from "../../model/default-name.ts";
 import { type Limit, withGivenLimits } from "../../model/here.ts";
 import { type Defaultable, withExplicit } from "../../model/job-fields/explicit-fields.ts";
 import {
@@ -21,7 +22,6 @@ import { FIELD_DESCRIPTIONS } from "./field-descriptions.ts";
 import { parseNumberField } from "./field-rules.ts";
 import { HERE_HAS_NETWORK } from "./here-rules.ts";
 import { jobFileSchema } from "./job-file-schema.ts";
-import { nameOfProgram } from "./plain-spec.ts";
 import { parseResult } from "./relation-syntax.ts";
 import { notOneOf, type SpecError, specError } from "./spec-error.ts";
 import { PLAIN_HAS_NETWORK, validateSpec } from "./spec-rules.ts";

@@ -1,3 +1,4 @@
+import { nameOfProgram } from "../../model/default-name.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 
@@ -10,11 +11,3 @@ export const plainSpec = (command: readonly string[]): JobSpec => ({
   env: {},
   labels: {},
 });
-
-const NAME_LENGTH_MAX = 40;
-
-/** The default job name: the program's base name if it is a plain word. */
-export function nameOfProgram(line: string): string {
-  const program = line.trim().split(/\s/, 1)[0]?.split("/").at(-1) ?? "";
-  return /^[\w.+-]+$/.test(program) ? program.slice(0, NAME_LENGTH_MAX) : "job";
-}

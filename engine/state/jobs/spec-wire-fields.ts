@@ -36,6 +36,7 @@ export const SPEC_FIELD = {
   after: 50,
   artifacts: 31,
   array: 51,
+  allowFailure: 60,
   isFinally: 61,
   carry: 64,
   emptyOnExit: 65,

@@ -267,6 +267,44 @@ export interface JobBucket {
   repaired?: number | undefined;
 }
 
+export interface GetAttentionRequest {
+  /** The length of each list; 0 = 20, at most 100. */
+  limit: number;
+  /** Read this node's state, without contacting the leader. */
+  stale: boolean;
+}
+
+export interface GetAttentionResponse {
+  /** Failed, then alerting, then paused schedules; each group by name. */
+  schedules: ScheduleAttention[];
+  /** The number of failed or alerting schedules, and of the other paused ones. */
+  schedulesTotal: number;
+  pausedTotal: number;
+  /** Summaries of the last day's other failures that no later run has ended, latest first. */
+  jobs: Job[];
+  jobsTotal: number;
+  index: number;
+}
+
+export interface ScheduleAttention {
+  name: string;
+  /** "failed", "alerting" or "paused". */
+  state: string;
+  /** As `state_reason` in Schedule, without the alerts. */
+  reason: string;
+  /** When the run failed, or the oldest alert or the pause began. Absent if unknown. */
+  since?:
+    | number
+    | undefined;
+  /** A summary of the job that made the run fail, while it is stored. */
+  job?: Job | undefined;
+  alerts: ScheduleAlert[];
+  /** A failed or alerting schedule can be paused too. */
+  paused: boolean;
+  pausedUntil?: number | undefined;
+  timezone: string;
+}
+
 export interface ListScheduleRunsRequest {
   name: string;
   /** 0 = 30, at most 100. */
@@ -2617,6 +2655,349 @@ export const JobBucket: MessageFns<JobBucket> = {
   },
 };
 
+function createBaseGetAttentionRequest(): GetAttentionRequest {
+  return { limit: 0, stale: false };
+}
+
+export const GetAttentionRequest: MessageFns<GetAttentionRequest> = {
+  encode(message: GetAttentionRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.limit !== 0) {
+      writer.uint32(8).uint32(message.limit);
+    }
+    if (message.stale !== false) {
+      writer.uint32(16).bool(message.stale);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetAttentionRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetAttentionRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.limit = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.stale = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetAttentionRequest>): GetAttentionRequest {
+    return GetAttentionRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetAttentionRequest>): GetAttentionRequest {
+    const message = createBaseGetAttentionRequest();
+    message.limit = object.limit ?? 0;
+    message.stale = object.stale ?? false;
+    return message;
+  },
+};
+
+function createBaseGetAttentionResponse(): GetAttentionResponse {
+  return { schedules: [], schedulesTotal: 0, pausedTotal: 0, jobs: [], jobsTotal: 0, index: 0 };
+}
+
+export const GetAttentionResponse: MessageFns<GetAttentionResponse> = {
+  encode(message: GetAttentionResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.schedules) {
+      ScheduleAttention.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.schedulesTotal !== 0) {
+      writer.uint32(16).uint32(message.schedulesTotal);
+    }
+    if (message.pausedTotal !== 0) {
+      writer.uint32(24).uint32(message.pausedTotal);
+    }
+    for (const v of message.jobs) {
+      Job.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.jobsTotal !== 0) {
+      writer.uint32(40).uint32(message.jobsTotal);
+    }
+    if (message.index !== 0) {
+      writer.uint32(48).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetAttentionResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetAttentionResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.schedules.push(ScheduleAttention.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.schedulesTotal = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.pausedTotal = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.jobs.push(Job.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.jobsTotal = reader.uint32();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetAttentionResponse>): GetAttentionResponse {
+    return GetAttentionResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetAttentionResponse>): GetAttentionResponse {
+    const message = createBaseGetAttentionResponse();
+    message.schedules = object.schedules?.map((e) => ScheduleAttention.fromPartial(e)) || [];
+    message.schedulesTotal = object.schedulesTotal ?? 0;
+    message.pausedTotal = object.pausedTotal ?? 0;
+    message.jobs = object.jobs?.map((e) => Job.fromPartial(e)) || [];
+    message.jobsTotal = object.jobsTotal ?? 0;
+    message.index = object.index ?? 0;
+    return message;
+  },
+};
+
+function createBaseScheduleAttention(): ScheduleAttention {
+  return {
+    name: "",
+    state: "",
+    reason: "",
+    since: undefined,
+    job: undefined,
+    alerts: [],
+    paused: false,
+    pausedUntil: undefined,
+    timezone: "",
+  };
+}
+
+export const ScheduleAttention: MessageFns<ScheduleAttention> = {
+  encode(message: ScheduleAttention, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.state !== "") {
+      writer.uint32(18).string(message.state);
+    }
+    if (message.reason !== "") {
+      writer.uint32(26).string(message.reason);
+    }
+    if (message.since !== undefined) {
+      writer.uint32(32).uint64(message.since);
+    }
+    if (message.job !== undefined) {
+      Job.encode(message.job, writer.uint32(42).fork()).join();
+    }
+    for (const v of message.alerts) {
+      ScheduleAlert.encode(v!, writer.uint32(50).fork()).join();
+    }
+    if (message.paused !== false) {
+      writer.uint32(56).bool(message.paused);
+    }
+    if (message.pausedUntil !== undefined) {
+      writer.uint32(64).uint64(message.pausedUntil);
+    }
+    if (message.timezone !== "") {
+      writer.uint32(74).string(message.timezone);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ScheduleAttention {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseScheduleAttention();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.state = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.since = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.job = Job.decode(reader, reader.uint32());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.alerts.push(ScheduleAlert.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.paused = reader.bool();
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.pausedUntil = longToNumber(reader.uint64());
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ScheduleAttention>): ScheduleAttention {
+    return ScheduleAttention.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ScheduleAttention>): ScheduleAttention {
+    const message = createBaseScheduleAttention();
+    message.name = object.name ?? "";
+    message.state = object.state ?? "";
+    message.reason = object.reason ?? "";
+    message.since = object.since ?? undefined;
+    message.job = (object.job !== undefined && object.job !== null) ? Job.fromPartial(object.job) : undefined;
+    message.alerts = object.alerts?.map((e) => ScheduleAlert.fromPartial(e)) || [];
+    message.paused = object.paused ?? false;
+    message.pausedUntil = object.pausedUntil ?? undefined;
+    message.timezone = object.timezone ?? "";
+    return message;
+  },
+};
+
 function createBaseListScheduleRunsRequest(): ListScheduleRunsRequest {
   return { name: "", limit: 0, before: 0 };
 }
@@ -4285,6 +4666,17 @@ export const HistoryService = {
     responseSerialize: (value: GetOverviewResponse): Buffer => Buffer.from(GetOverviewResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetOverviewResponse => GetOverviewResponse.decode(value),
   },
+  /** The schedules and jobs that need attention now, and the paused schedules. */
+  getAttention: {
+    path: "/nl.v1.History/GetAttention" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetAttentionRequest): Buffer => Buffer.from(GetAttentionRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetAttentionRequest => GetAttentionRequest.decode(value),
+    responseSerialize: (value: GetAttentionResponse): Buffer =>
+      Buffer.from(GetAttentionResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetAttentionResponse => GetAttentionResponse.decode(value),
+  },
   /** The latest runs of a schedule, with the state and duration of each step. */
   listScheduleRuns: {
     path: "/nl.v1.History/ListScheduleRuns" as const,
@@ -4328,6 +4720,8 @@ export interface HistoryServer extends UntypedServiceImplementation {
   getTimeline: handleUnaryCall<GetTimelineRequest, GetTimelineResponse>;
   /** What failed, what is late and what is running, with counts over time. */
   getOverview: handleUnaryCall<GetOverviewRequest, GetOverviewResponse>;
+  /** The schedules and jobs that need attention now, and the paused schedules. */
+  getAttention: handleUnaryCall<GetAttentionRequest, GetAttentionResponse>;
   /** The latest runs of a schedule, with the state and duration of each step. */
   listScheduleRuns: handleUnaryCall<ListScheduleRunsRequest, ListScheduleRunsResponse>;
   /** Schedules with a status, the runs of the last day and the times of the next. Problems first. */
@@ -4384,6 +4778,22 @@ export interface HistoryClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetOverviewResponse) => void,
+  ): ClientUnaryCall;
+  /** The schedules and jobs that need attention now, and the paused schedules. */
+  getAttention(
+    request: GetAttentionRequest,
+    callback: (error: ServiceError | null, response: GetAttentionResponse) => void,
+  ): ClientUnaryCall;
+  getAttention(
+    request: GetAttentionRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetAttentionResponse) => void,
+  ): ClientUnaryCall;
+  getAttention(
+    request: GetAttentionRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetAttentionResponse) => void,
   ): ClientUnaryCall;
   /** The latest runs of a schedule, with the state and duration of each step. */
   listScheduleRuns(

@@ -1,0 +1,82 @@
+import type { GetAttentionResponse, ScheduleAttention } from "../../../proto/gen/nl/v1/history.ts";
+import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { jobsOfRun } from "../../state/runs/run-jobs.ts";
+import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import { healthMessage } from "../schedules/alerts.ts";
+import { failureText, standingFailure } from "../schedules/schedule-state.ts";
+import { listLength, ROW_RECORDS, rows } from "./overview.ts";
+import { mapInSlices, type Sliced } from "./slices.ts";
+import { TopList } from "./top-list.ts";
+import { isOwnFailure, unrepairedFailures } from "./unrepaired-failures.ts";
+
+/** The cost of a schedule's state, in records. */
+const SCHEDULE_RECORDS = 20;
+const WORST_FIRST = ["failed", "alerting", "paused"];
+
+type Request = { readonly limit: number; readonly now: number };
+type Finding = Omit<ScheduleAttention, "job"> & { readonly cause: Job | undefined };
+
+/**
+ * What is wrong now. `nl status`, `nl top` and the dashboard all begin with this answer.
+ * `summarize` renders a job as the caller may see it, unless it was deleted.
+ */
+export function* attention(
+  view: ClusterView,
+  request: Request,
+  summarize: (job: Job) => JobMessage | undefined,
+): Sliced<GetAttentionResponse> {
+  const limit = listLength(request.limit);
+  const findings = yield* mapInSlices(
+    [...view.records(SCHEDULE).values()],
+    () => SCHEDULE_RECORDS,
+    (schedule) => findingOf(view, schedule),
+  );
+  const rank = ({ state }: Finding): number => WORST_FIRST.indexOf(state);
+  const schedules = findings
+    .filter((finding) => finding !== undefined)
+    .sort((a, b) => rank(a) - rank(b) || (a.name < b.name ? -1 : 1));
+  const pausedTotal = schedules.filter(({ state }) => state === "paused").length;
+  const jobs = new TopList<Job>(limit);
+  for (const job of yield* unrepairedFailures(view, request.now)) {
+    jobs.add(job, job.run?.finishedAt ?? 0);
+  }
+  return {
+    schedules: yield* mapInSlices(
+      schedules.slice(0, limit),
+      () => ROW_RECORDS,
+      ({ cause, ...finding }) => ({ ...finding, job: cause && summarize(cause) }),
+    ),
+    schedulesTotal: schedules.length - pausedTotal,
+    pausedTotal,
+    jobs: yield* rows(jobs, summarize),
+    jobsTotal: jobs.total,
+    index: view.appliedIndex,
+  };
+}
+
+function findingOf(view: ClusterView, schedule: Schedule): Finding | undefined {
+  const { id: name, paused, pausedAt, pausedUntil, timezone } = schedule;
+  const { alerts } = healthMessage(view, name);
+  const common = { name, alerts, paused, pausedUntil, timezone, reason: "", cause: undefined };
+  const run = standingFailure(view, schedule);
+  if (run !== undefined) {
+    const since = run.finishedAt ?? run.at;
+    return {
+      ...common,
+      state: "failed",
+      reason: failureText(run),
+      since,
+      cause: causeOf(view, run),
+    };
+  }
+  if (alerts.length > 0) {
+    return { ...common, state: "alerting", since: Math.min(...alerts.map(({ since }) => since)) };
+  }
+  return paused ? { ...common, state: "paused", since: pausedAt } : undefined;
+}
+
+function causeOf(view: ClusterView, run: ScheduledRun): Job | undefined {
+  return jobsOfRun(view, run).find((job) => isOwnFailure(view, job));
+}

@@ -1,0 +1,88 @@
+import { isUnnamed } from "../../model/default-name.ts";
+import { isPastTime } from "../../model/past-time.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { isElement } from "../../state/flows/job-relations.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { numberIn } from "../../state/jobs/spec-codec.ts";
+import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
+import { runForJob } from "../../state/runs/read-runs.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { TRIAL_RUN_INDEX } from "../../state/schedules/schedule-link.ts";
+import { isCurrentFailure, jobOrigin } from "../reruns/latest-row.ts";
+import { standingFailure } from "../schedules/schedule-state.ts";
+import { wasLeftOut } from "./job-times.ts";
+import { DAY_MILLIS } from "./period.ts";
+import { filterInSlices, type Sliced, scanJobs } from "./slices.ts";
+import { jobName } from "./spec-texts.ts";
+
+/** A job that failed because of a dependency would only repeat that failure. */
+export const isOwnFailure = (view: ClusterView, job: Job): boolean =>
+  isCurrentFailure(view, job) &&
+  !wasLeftOut(job) &&
+  numberIn(job.spec.bytes, SPEC_FIELD.allowFailure) === 0;
+
+/**
+ * The failures of the last day that no later run has ended, except those that the state of a
+ * schedule shows.
+ *
+ * A later run is a rerun, or the same work if it was submitted after the failure and has completed
+ * or failed. So a nightly script that keeps failing is listed once, but the success of another
+ * job of the same batch ends no failure.
+ */
+export function* unrepairedFailures(view: ClusterView, now: number): Sliced<Job[]> {
+  const failures: Job[] = [];
+  yield* scanJobs(view, (job) => {
+    const isRecent = (job.run?.finishedAt ?? 0) > now - DAY_MILLIS;
+    if (isRecent && !isElement(job) && isOwnFailure(view, job)) failures.push(job);
+    return true;
+  });
+  const names = new Set<string>();
+  let earliest = now;
+  const open = yield* filterInSlices(failures, (job) => {
+    if (isLeftToSchedule(view, job)) return false;
+    names.add(jobName(job));
+    earliest = Math.min(earliest, job.run?.finishedAt ?? 0);
+    return true;
+  });
+  const submittedAt = new Map<string, number>();
+  yield* scanJobs(view, (job) => {
+    const hasResult = isJobFinished(job) && job.state !== "cancelled" && !wasLeftOut(job);
+    if (hasResult && names.has(jobName(job)) && !isElement(job)) {
+      submittedAt.getOrInsert(workOf(view, job), job.submittedAt);
+    }
+    return job.submittedAt > earliest;
+  });
+  return yield* filterInSlices(
+    open,
+    (job) => (submittedAt.get(workOf(view, job)) ?? 0) <= (job.run?.finishedAt ?? 0),
+  );
+}
+
+/**
+ * The state of a schedule decides about its runs, and a removed schedule has no problem. Only the
+ * failed days of a backfill and runs with other parameter values need rows of their own.
+ */
+function isLeftToSchedule(view: ClusterView, job: Job): boolean {
+  const { scheduled, submittedAt } = job;
+  if (scheduled === null || scheduled.createdIndex === TRIAL_RUN_INDEX) return false;
+  const schedule = view.records(SCHEDULE).get(scheduled.schedule);
+  if (schedule?.createdIndex !== scheduled.createdIndex) return true;
+  if (runForJob(view, job)?.hasOwnValues === true) return false;
+  if (!isPastTime(scheduled.at, submittedAt)) return true;
+  return standingFailure(view, schedule)?.at === scheduled.at;
+}
+
+const decoder = new TextDecoder();
+
+/** Equal for the runs of the same work. Jobs without a name of their own differ by command. */
+function workOf(view: ClusterView, job: Job): string {
+  const { principal, scheduled, submittedAt, spec } = job;
+  const name = jobName(job);
+  const command = wireFields(spec.bytes, SPEC_FIELD.command).map((word) => decoder.decode(word));
+  return JSON.stringify([
+    principal,
+    jobOrigin(view, job)?.name,
+    scheduled !== null && isPastTime(scheduled.at, submittedAt) && scheduled.at,
+    isUnnamed({ name, command }) ? command : name,
+  ]);
+}
