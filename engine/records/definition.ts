@@ -24,9 +24,12 @@ export function definitionOf(spec: JobSpec): Values {
   return printFields(JOB_FIELDS, spec.interactive ? { ...spec, once: false } : { ...spec });
 }
 
+/** A list of 5,000 jobs prints every field 5,000 times. */
+const entries = new WeakMap<Fields, readonly (readonly [string, Field])[]>();
+
 function printFields(fields: Fields, message: Values): Values {
   const printed: Record<string, unknown> = {};
-  for (const [key, field] of Object.entries(fields)) {
+  for (const [key, field] of entries.getOrInsertComputed(fields, Object.entries)) {
     if (field.name === undefined) continue;
     const value = printField(key, field, message);
     if (isEmpty(value) && !isExplicit(field, message)) continue;

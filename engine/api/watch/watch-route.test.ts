@@ -5,7 +5,7 @@ import { SharedFrame } from "./frames.ts";
 import type { WatchSink } from "./subscriber.ts";
 import { watchRoute } from "./watch-route.ts";
 
-test("a reader that stops reading is reported as behind, and again once caught up", async () => {
+test("a reader that stops reading is reported as behind, and as caught up in a later turn", async () => {
   const { sink, response, drained } = await opened();
   const frame = new SharedFrame({ $case: "resync", value: { reason: "x".repeat(10_000) } });
 
@@ -13,9 +13,11 @@ test("a reader that stops reading is reported as behind, and again once caught u
   while (sink.send(frame)) sent += 1;
   const reader = response.body?.getReader();
   for (let i = 0; i <= sent; i++) await reader?.read();
+  const inSameTurn = drained();
+  await new Promise(setImmediate);
 
   expect(sent).toBeLessThan(10);
-  expect(drained()).toBe(1);
+  expect([inSameTurn, drained()]).toEqual([0, 1]);
   expect(sink.send(frame)).toBe(true);
 });
 

@@ -109,7 +109,9 @@ class Reader implements WatchSink {
   #onDrained(): void {
     if (!this.#isBehind) return;
     this.#isBehind = false;
-    this.#session?.drained();
+    // A fast reader requests the next frame within the same turn of the event loop. A whole
+    // snapshot would then keep the server from answering its peers.
+    setImmediate(() => this.#controller && this.#session?.drained());
   }
 }
 
