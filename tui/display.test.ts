@@ -1,4 +1,5 @@
-import { afterEach, expect, test } from "bun:test";
+import { afterEach, expect, jest, test } from "bun:test";
+import { listedJobs } from "../engine/ui/view/selection.ts";
 import { busyModel } from "../engine/ui/view/testing/busy-model.ts";
 import { type Display, openDisplay } from "./display.tsx";
 import { TopStore } from "./store.ts";
@@ -75,4 +76,34 @@ test("draws nothing while suspended, and the current state afterwards", async ()
 
   expect(during).toBe("");
   expect(terminal.take()).toContain("meanwhile");
+});
+
+test("a click selects a row, the wheel moves on, and closing releases the mouse", async () => {
+  const { store, terminal } = await open();
+  const ids = listedJobs(store.ui, store.model).map(({ id }) => id);
+
+  terminal.type("\u001b[<0;20;8M\u001b[<0;20;8m");
+  await terminal.nextFrame();
+  const clicked = store.ui.jobId;
+  terminal.type("\u001b[<65;20;8M");
+  await terminal.nextFrame();
+  display.close();
+
+  expect([clicked, store.ui.jobId]).toEqual(ids.slice(3, 5));
+  expect(terminal.take()).toContain("\u001b[?1000l");
+});
+
+test("a result expires, but the sign of an outstanding change does not", async () => {
+  const { store } = await open();
+  const after = (text: string): string | undefined => {
+    store.showMessage({ text, tone: "plain" });
+    jest.advanceTimersByTime(10_000);
+    return store.ui.message?.text;
+  };
+
+  jest.useFakeTimers();
+  const left = [after("leadership transferred"), after("…")];
+  jest.useRealTimers();
+
+  expect(left).toEqual([undefined, "…"]);
 });

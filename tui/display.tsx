@@ -2,6 +2,7 @@ import { render, useApp, useInput, usePaste } from "ink";
 import { frame } from "../engine/ui/view/frame.ts";
 import type { Line } from "../engine/ui/view/line.ts";
 import { keyNames } from "./keys.ts";
+import { mouseSwitch } from "./mouse.ts";
 import { Screen } from "./screen.tsx";
 import type { TopStore } from "./store.ts";
 
@@ -37,6 +38,9 @@ export function openDisplay(store: TopStore, { stdin, stdout, useColor }: Option
   let suspend: Suspend = (work) => work();
   let isScheduled = false;
   let isClosed = false;
+  let isSuspended = false;
+  const setMouse = mouseSwitch({ stdin, stdout }, (key) => store.press(key));
+  const syncMouse = (): void => setMouse(store.ui.hasMouse && !isSuspended && !isClosed);
   const view = (lines: readonly Line[]) => (
     <>
       <Input store={store} onSuspend={(given) => (suspend = given)} />
@@ -47,6 +51,7 @@ export function openDisplay(store: TopStore, { stdin, stdout, useColor }: Option
     isScheduled = false;
     // A slow terminal skips frames, and gets the newest one on "drain".
     if (isClosed || stdout.writableNeedDrain) return;
+    syncMouse();
     const { model, ui } = store;
     ink.rerender(view(frame({ model, ui, size: ui.size, now: Date.now() })));
   };
@@ -65,9 +70,19 @@ export function openDisplay(store: TopStore, { stdin, stdout, useColor }: Option
   stdout.on("resize", resize).on("drain", schedule);
   resize();
   return {
-    suspend: (work) => suspend(work),
+    async suspend(work) {
+      isSuspended = true;
+      syncMouse();
+      try {
+        await suspend(work);
+      } finally {
+        isSuspended = false;
+        syncMouse();
+      }
+    },
     close() {
       isClosed = true;
+      syncMouse();
       unsubscribe();
       stdout.off("resize", resize).off("drain", schedule);
       ink.unmount();

@@ -1,4 +1,5 @@
 import type { Client } from "../engine/client/client.ts";
+import { failedArrayId } from "../engine/ui/view/failed-job.ts";
 import { createModel, reduce } from "../engine/ui/view/model.ts";
 import { followedJob } from "../engine/ui/view/ui-state.ts";
 import type { TopStore } from "./store.ts";
@@ -21,7 +22,7 @@ export function followJob(client: Client, store: TopStore): StreamFollower {
   return new StreamFollower(() => followedJob(store.ui), open);
 }
 
-/** Keeps the elements of the open array up to date in the store. */
+/** Keeps the elements of the open array, or of a failed one that the page explains, up to date in the store. */
 export function followElements(client: Client, store: TopStore): StreamFollower {
   const open = (array: string, signal: AbortSignal): void => {
     const elements = createModel(Date.now(), ELEMENTS_MAX);
@@ -35,5 +36,5 @@ export function followElements(client: Client, store: TopStore): StreamFollower 
       store.setElements(null);
     });
   };
-  return new StreamFollower(() => store.ui.arrayId, open);
+  return new StreamFollower(() => store.ui.arrayId || failedArrayId(store.ui, store.model), open);
 }

@@ -1,6 +1,8 @@
-import type { Client, OutputChunk } from "../engine/client/client.ts";
-import { lastWritten } from "../engine/ui/view/logs/output-text.ts";
-import { followedJob, type LogState } from "../engine/ui/view/ui-state.ts";
+import type { Client } from "../engine/client/client.ts";
+import { counted } from "../engine/ui/view/format.ts";
+import { Excerpts } from "../engine/ui/view/logs/excerpts.ts";
+import { LineSplitter, type TimedLine } from "../engine/ui/view/logs/line-splitter.ts";
+import { followedJob, type LogState, type UiState } from "../engine/ui/view/ui-state.ts";
 import type { TopStore } from "./store.ts";
 import { StreamFollower } from "./stream-follower.ts";
 
@@ -8,52 +10,110 @@ const LINES_MAX = 5_000;
 const LINE_CHARACTERS_MAX = 4_096;
 const TAIL_BYTES = 256 * 1024;
 
+/** Attempt 0 is the latest. `search` is empty unless the whole output must be searched. */
+type Wanted = { readonly jobId: string; readonly attempt: number; readonly search: string };
+type Reading = Wanted & { readonly signal: AbortSignal };
+
 /** Streams the output of the open or previewed job into the store. */
 export function followOutput(client: Client, store: TopStore): StreamFollower {
   return new StreamFollower(
-    () => followedJob(store.ui),
-    (jobId, signal) => void readOutput(client, store, { jobId, signal }),
+    () => (followedJob(store.ui) === "" ? "" : JSON.stringify(wantedBy(store.ui))),
+    (_, signal) => {
+      const reading = { ...wantedBy(store.ui), signal };
+      void (reading.search === "" ? readEnd : searchAll)(client, store, reading);
+    },
   );
 }
 
-async function readOutput(
-  client: Client,
-  store: TopStore,
-  { jobId, signal }: { readonly jobId: string; readonly signal: AbortSignal },
-): Promise<void> {
-  let log: LogState = { jobId, lines: [], partial: "", dropped: 0, state: "reading", note: "" };
-  const decoder = new TextDecoder();
-  const put = (next: LogState) => {
+function wantedBy(ui: UiState): Wanted {
+  const jobId = followedJob(ui);
+  if (ui.view !== "job") return { jobId, attempt: 0, search: "" };
+  return { jobId, attempt: ui.logAttempt, search: ui.search?.readsAll ? ui.search.text : "" };
+}
+
+const emptyLog = (jobId: string): LogState => ({
+  jobId,
+  lines: [],
+  partial: "",
+  dropped: 0,
+  state: "reading",
+  note: "",
+});
+
+async function readEnd(client: Client, store: TopStore, reading: Reading): Promise<void> {
+  const { jobId, attempt, signal } = reading;
+  let log = emptyLog(jobId);
+  const put = (next: LogState): void => {
     log = next;
     if (!signal.aborted) store.setLog(log);
   };
   put(log);
-  let attempt = 1;
-  const request = { jobId, follow: true, untilJobOver: true, tailBytes: TAIL_BYTES };
+  let hasCutLines = false;
+  const splitter = new LineSplitter((text) => {
+    hasCutLines ||= text.length > LINE_CHARACTERS_MAX;
+    return text.slice(0, LINE_CHARACTERS_MAX);
+  });
+  let current = attempt || 1;
+  const untilJobOver = attempt === 0;
+  const request = { jobId, attempt, follow: true, untilJobOver, tailBytes: TAIL_BYTES };
   for await (const chunk of client.readOutput(request, signal)) {
     if (signal.aborted) return;
     if (!chunk.ok) return put({ ...log, state: "failed", note: chunk.error.message });
     const { value } = chunk;
-    if (value.attempt > attempt && value.data.length > 0) {
-      attempt = value.attempt;
-      put(append(log, `${log.partial === "" ? "" : "\n"}… attempt ${attempt} …\n`));
-    }
-    put(append(log, decodeChunk(value, decoder)));
+    const isLater = value.attempt > current && value.data.length > 0;
+    if (isLater) current = value.attempt;
+    const hasEarlier = log.hasEarlier ?? value.offset > 0;
+    const lines = [
+      ...(isLater ? splitter.mark(`attempt ${current}`) : []),
+      ...splitter.take(value),
+    ];
+    put(append({ ...log, hasEarlier, hasCutLines }, lines, splitter.partial));
   }
   put({ ...log, state: "ended" });
 }
 
-function decodeChunk({ data, skippedBytes }: OutputChunk, decoder: TextDecoder): string {
-  const skipped = skippedBytes > 0 ? `… ${skippedBytes} bytes truncated …\n` : "";
-  return skipped + decoder.decode(data, { stream: true });
+function append(log: LogState, added: readonly TimedLine[], partial: TimedLine): LogState {
+  const excess = Math.max(0, log.lines.length + added.length - LINES_MAX);
+  const times = (log.times ?? []).slice(0, log.lines.length);
+  return {
+    ...log,
+    lines: [...log.lines, ...added.map(({ text }) => text)].slice(excess),
+    times: [...times, ...added.map(({ at }) => at), partial.at].slice(excess),
+    partial: partial.text,
+    dropped: log.dropped + excess,
+    hasEarlier: log.hasEarlier === true || excess > 0,
+  };
 }
 
-function append(log: LogState, text: string): LogState {
-  const lines = `${log.partial}${text}`.split("\n").map(cutLine);
-  const partial = lines.pop() ?? "";
-  const all = [...log.lines, ...lines];
-  const excess = Math.max(0, all.length - LINES_MAX);
-  return { ...log, lines: all.slice(excess), partial, dropped: log.dropped + excess };
+/** The lines on the screen stay until the search has ended. */
+async function searchAll(client: Client, store: TopStore, reading: Reading): Promise<void> {
+  const { jobId, attempt, search, signal } = reading;
+  const before = store.ui.log ?? emptyLog(jobId);
+  const excerpts = new Excerpts(search);
+  const searched = (): string => counted(excerpts.total, "line");
+  const showProgress = (): void =>
+    store.setLog({ ...before, state: "searching", note: searched() });
+  showProgress();
+  for await (const chunk of client.readOutput({ jobId, attempt }, signal)) {
+    if (signal.aborted) return;
+    if (!chunk.ok) {
+      return store.endSearch({ text: `cannot search: ${chunk.error.message}`, tone: "error" });
+    }
+    excerpts.take(chunk.value);
+    showProgress();
+  }
+  if (signal.aborted) return;
+  const found = excerpts.end();
+  if (found.length === 0) {
+    return store.endSearch({ text: `no matches for "${search}" in ${searched()}`, tone: "warn" });
+  }
+  store.showExcerpts({
+    ...emptyLog(jobId),
+    lines: found.map(({ text }) => text),
+    times: found.map(({ at }) => at),
+    hasEarlier: excerpts.hasEarlier,
+    excerptsOf: search,
+    state: "ended",
+    note: searched(),
+  });
 }
-
-const cutLine = (line: string): string => lastWritten(line).slice(0, LINE_CHARACTERS_MAX);

@@ -27,7 +27,7 @@ const CONTROLS: Readonly<Record<string, string>> = {
   [DELETE]: "backspace",
 };
 
-/** Mouse reports arrive as text and are ignored. */
+/** A mouse report that reaches Ink as text is no key; `mouse.ts` reads those. */
 const MOUSE = /\[<\d+;\d+;\d+[Mm]|\[M.../;
 
 /** Translates Ink's input into keymap names. Returns several if keys arrived together. */

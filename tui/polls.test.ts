@@ -18,6 +18,7 @@ test("an older server leaves usage unknown without an error", async () => {
   const client: Partial<Client> = {
     getLiveUsage: rejected,
     getLosses: rejected,
+    getAttention: rejected,
     getOverview: rejected,
     getTimeZones: rejected,
     listQueue: rejected,

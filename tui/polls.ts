@@ -2,7 +2,7 @@ import type { Client } from "../engine/client/client.ts";
 import { zoneRules } from "../engine/lib/zone-rules.ts";
 import { adoptZoneTable } from "../engine/lib/zone-table.ts";
 import { LOSSES_MILLIS, lossesKey } from "../engine/ui/view/losses-key.ts";
-import { TEXT_VIEWS, type View } from "../engine/ui/view/ui-state.ts";
+import { FIRST_PAGE, TEXT_VIEWS, type View } from "../engine/ui/view/ui-state.ts";
 import { eventsPoll, nodeLoadPoll, nodeLogPoll, type SpecText, specPoll } from "./detail-polls.ts";
 import { listPolls, setReasons } from "./list-polls.ts";
 import type { Poll } from "./poller.ts";
@@ -18,6 +18,7 @@ const OVERVIEW_ROWS = 100;
 export const createPolls = (client: Client, store: TopStore, specText: SpecText): readonly Poll[] =>
   [
     usagePoll(client, store),
+    attentionPoll(client, store),
     overviewPoll(client, store),
     lossesPoll(client, store),
     reasonsPoll(client, store),
@@ -48,10 +49,20 @@ const usagePoll = (client: Client, store: TopStore): Poll => ({
   },
 });
 
-/** Without an overview, failures are counted from the watch. */
+/** An older server rejects the call. Nothing is then listed, and nothing is called well. */
+const attentionPoll = (client: Client, store: TopStore): Poll => ({
+  isWanted: () => isOpen(store, ...FIRST_PAGE, "jobs"),
+  // With a key, the pause grows if the server needs long to read every job.
+  key: () => "attention",
+  async read() {
+    const answer = await client.getAttention({ limit: OVERVIEW_ROWS, stale: true });
+    store.setAttention(answer.ok ? answer.value : null);
+  },
+});
+
 const overviewPoll = (client: Client, store: TopStore): Poll => ({
   pauseMillis: OVERVIEW_PAUSE_MILLIS,
-  isWanted: () => isOpen(store, "cluster", "activity", "jobs"),
+  isWanted: () => isOpen(store, ...FIRST_PAGE, "jobs"),
   async read() {
     const answer = await client.getOverview({ buckets: 1, limit: OVERVIEW_ROWS });
     store.setPolled({ overview: answer.ok ? answer.value : null });
@@ -61,7 +72,7 @@ const overviewPoll = (client: Client, store: TopStore): Poll => ({
 /** An older server rejects the call, and the screen then has no line about machines. */
 const lossesPoll = (client: Client, store: TopStore): Poll => ({
   pauseMillis: LOSSES_MILLIS,
-  isWanted: () => isOpen(store, "cluster"),
+  isWanted: () => isOpen(store, "problems", "cluster"),
   key: () => lossesKey(store.model),
   async read() {
     const answer = await client.getLosses({ stale: true });

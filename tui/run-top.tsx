@@ -21,22 +21,25 @@ import { TopStore } from "./store.ts";
 type TopOptions = {
   readonly useColor: boolean;
   readonly isReadOnly: boolean;
+  readonly hasMouse: boolean;
   readonly specText: SpecText;
   readonly newId: () => JobId;
   /** Opens a shell in a job. It owns the terminal until the promise settles. */
   readonly openShell: (jobId: string) => CallResult<number>;
+  /** Shows output in the user's pager, which also owns the terminal. Resolves to an error, or to "". */
+  readonly openPager: (output: Extract<Effect, { kind: "pager" }>) => Promise<string>;
   readonly exitReport: ExitReport;
 };
 
 /** Runs `nl top` until the user quits, and returns the exit code. stdin and stdout must be terminals. */
 export async function runTop(
   client: Client,
-  { useColor, isReadOnly, specText, newId, openShell, exitReport }: TopOptions,
+  { useColor, isReadOnly, hasMouse, specText, newId, openShell, openPager, exitReport }: TopOptions,
 ): Promise<number> {
   Bun.plugin(nativeWidth);
   const { openDisplay } = await import("./display.tsx");
   const store = new TopStore((effect) => perform(host, effect));
-  store.ui = { ...store.ui, isReadOnly };
+  store.ui = { ...store.ui, isReadOnly, hasMouse };
   const followers = [
     followOutput(client, store),
     followJob(client, store),
@@ -56,7 +59,7 @@ export async function runTop(
     store.onWatch(event),
   );
   const changes = new OpenChanges(store);
-  const host: Host = { client, newId, openShell, store, display, watching, changes };
+  const host: Host = { client, newId, openShell, openPager, store, display, watching, changes };
   try {
     await display.closed;
   } finally {
@@ -69,7 +72,7 @@ export async function runTop(
   return changes.finish(exitReport);
 }
 
-type Host = Pick<TopOptions, "newId" | "openShell"> & {
+type Host = Pick<TopOptions, "newId" | "openShell" | "openPager"> & {
   readonly client: Client;
   readonly store: TopStore;
   readonly display: Display;
@@ -77,7 +80,7 @@ type Host = Pick<TopOptions, "newId" | "openShell"> & {
   readonly changes: OpenChanges;
 };
 
-type Change = Exclude<Effect, { kind: "quit" | "reconnect" | "copy" | "check-run" }>;
+type Change = Exclude<Effect, { kind: "quit" | "reconnect" | "copy" | "pager" | "check-run" }>;
 
 function perform(host: Host, effect: Effect): void {
   const { client, store } = host;
@@ -94,6 +97,12 @@ function perform(host: Host, effect: Effect): void {
       store.showMessage({
         text: "copied (if the terminal allows clipboard access)",
         tone: "plain",
+      });
+      return;
+    case "pager":
+      void host.display.suspend(async () => {
+        const text = await host.openPager(effect);
+        if (text !== "") store.showMessage({ text, tone: "error" });
       });
       return;
     case "check-run":

@@ -1,7 +1,11 @@
 import type { WatchEvent } from "../engine/client/client.ts";
 import type { Size } from "../engine/ui/view/line.ts";
+import { toList } from "../engine/ui/view/lists/list-filters.ts";
+import { search, withoutSearch } from "../engine/ui/view/logs/log-search.ts";
 import { createModel, type Model, type Polled, reduce } from "../engine/ui/view/model.ts";
 import { paste, press } from "../engine/ui/view/press.ts";
+import type { Attention } from "../engine/ui/view/problems.ts";
+import { withValidList } from "../engine/ui/view/selection.ts";
 import {
   type Effect,
   INITIAL_UI,
@@ -15,6 +19,8 @@ import {
 const DATA_FRAME_MILLIS = 250;
 /** Redraw interval that keeps ages and durations current. */
 const CLOCK_MILLIS = 1_000;
+/** How long a message stays. An error may need to be read twice. */
+const [MESSAGE_MILLIS, ERROR_MILLIS] = [8_000, 30_000];
 
 /** Holds the model, which watch events update in place, and the UI state. Notifies on changes. */
 export class TopStore {
@@ -22,6 +28,9 @@ export class TopStore {
   ui: UiState = INITIAL_UI;
   readonly #perform: (effect: Effect) => void;
   readonly #listeners = new Set<() => void>();
+  /** Neither a key nor the first list of problems has arrived. */
+  #isUntouched = true;
+  #messageTimer: ReturnType<typeof setTimeout> | undefined;
   #dataTimer: ReturnType<typeof setTimeout> | undefined;
   #clock: ReturnType<typeof setInterval> | undefined;
 
@@ -36,6 +45,7 @@ export class TopStore {
 
   stop(): void {
     clearInterval(this.#clock);
+    clearTimeout(this.#messageTimer);
     clearTimeout(this.#dataTimer);
   }
 
@@ -53,6 +63,7 @@ export class TopStore {
   }
 
   press(key: string): void {
+    this.#isUntouched = false;
     const { ui, effects } = press(this.ui, key, this.model);
     this.#change(ui);
     for (const effect of effects) this.#perform(effect);
@@ -82,6 +93,24 @@ export class TopStore {
     this.#notifySoon();
   }
 
+  /** Shows the result of a search of the whole output, at its newest match. */
+  showExcerpts(log: LogState): void {
+    this.#change(search({ ...this.ui, log, logScroll: 0 }, log.excerptsOf ?? ""));
+  }
+
+  endSearch(message: Message): void {
+    this.#change({ ...withoutSearch(this.ui), message });
+  }
+
+  /** `nl top` opens with the cursor on the first problem. Later problems do not move it. */
+  setAttention(attention: Attention | null): void {
+    this.setPolled({ attention });
+    const isFirst =
+      this.#isUntouched && attention && attention.schedulesTotal + attention.jobsTotal > 0;
+    this.#isUntouched = false;
+    this.#change(isFirst ? toList(this.ui, "problems") : this.ui);
+  }
+
   /** Stores what was read from the cluster. It can wait for the next frame. */
   setFetched(fetched: Partial<UiState>): void {
     this.ui = { ...this.ui, ...fetched };
@@ -104,10 +133,22 @@ export class TopStore {
     this.#notifySoon();
   }
 
-  #change(ui: UiState): void {
+  #change(next: UiState): void {
+    const ui = withValidList(next, this.model);
     if (ui === this.ui) return;
+    if (ui.message !== this.ui.message) this.#expire(ui.message);
     this.ui = ui;
     this.#notify();
+  }
+
+  /** An outstanding change keeps its "…", and an invalid filter keeps its explanation. */
+  #expire(message: Message | null): void {
+    clearTimeout(this.#messageTimer);
+    if (message === null || message.text.endsWith("…")) return;
+    this.#messageTimer = setTimeout(
+      () => this.ui.draft === null && this.#change({ ...this.ui, message: null }),
+      message.tone === "error" ? ERROR_MILLIS : MESSAGE_MILLIS,
+    ).unref();
   }
 
   #notifySoon(): void {

@@ -11,7 +11,6 @@ import { survivalText } from "../../engine/ui/view/loss-text.ts";
 import { NODE_NOTES_MAX, nodeNotes } from "../../engine/ui/view/node-notes.ts";
 import { nodeNames, statusCounts } from "../../engine/ui/view/node-order.ts";
 import { isSingleServer, quorumOf } from "../../engine/ui/view/peer-rows.ts";
-import { alertText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
@@ -28,6 +27,7 @@ import { bootFields } from "../dev-cluster/at-boot/boot-state.ts";
 import { localNodeIds, restartHint } from "../dev-cluster/restart-hint.ts";
 import { printStatusWord } from "../jobs/status-word.ts";
 import { isForPeople, outputFormat, printRecord } from "../print/print.ts";
+import { problemNotes } from "./problem-notes.ts";
 import { lossNotes, readLosses } from "./report-losses.ts";
 
 export const status = command({
@@ -53,6 +53,18 @@ export const status = command({
     const isHealthy = found.leaderId !== "" && down.length === 0;
     const where = isLocal ? ([["data", forPeople(root, world.env)]] as const) : [];
     const losses = isForPeople(format) ? await readLosses(client, found) : null;
+    if (isForPeople(format)) {
+      const problems = await problemNotes(client, found, world);
+      // A node that is down gets the command that starts it instead.
+      const others = nodes.filter(({ id }) => !down.includes(id));
+      const notes = [
+        ...capacityNotes(nodes, down),
+        ...nodeNotes(others, world.now()),
+        ...lossNotes(losses, world),
+      ];
+      printNotes({ found, nodes, down, notes, here, world });
+      world.err(problems.map((note) => `${note}\n`).join(""));
+    }
     printRecord(
       {
         fields: [
@@ -73,16 +85,7 @@ export const status = command({
       },
       { invocation, world },
     );
-    if (format === "table" || format === "wide") {
-      // A node that is down gets the command that starts it instead.
-      const others = nodes.filter(({ id }) => !down.includes(id));
-      const notes = [
-        ...capacityNotes(nodes, down),
-        ...nodeNotes(others, world.now()),
-        ...lossNotes(losses, world),
-      ];
-      printNotes({ found, nodes, down, notes, here, world });
-    }
+    if (isForPeople(format)) printNextStep({ found, down, here, world });
     return isHealthy ? 0 : EXIT_FAILED;
   }),
 });
@@ -124,11 +127,14 @@ function printNotes({ found, nodes, down, notes, here, world }: More): void {
     ...downNotes,
     ...(quorum.isAtRisk && found.leaderId !== "" ? [quorum.text] : []),
     ...withoutHints(found.warnings).map((warning) => `${found.nodeId}: ${warning}`),
-    ...found.alerts.map(alertText),
     ...notes,
     ...(approvals === "" ? [] : [`${approvals}: ${nl} ps --state pending`]),
   ];
   for (const note of worstFirst) world.err(`! ${note}\n`);
+}
+
+function printNextStep({ found, down, here, world }: Omit<More, "nodes" | "notes">): void {
+  const nl = programName(world.env);
   const isUnused = found.counts === undefined || totalJobCount(found.counts) === 0;
   if (down.some((id) => here.includes(id))) world.err(`next: ${nl} up starts the stopped nodes\n`);
   else if (isUnused) world.err(`next: ${nl} run -- echo hello; ${nl} top\n`);

@@ -9,13 +9,17 @@ import { noteMembers } from "../connection/known-members.ts";
 import { runExecSession, SHELL } from "../jobs/exec-session.ts";
 import { newId } from "../jobs/new-id.ts";
 import { ProgressLine } from "../print/progress-line.ts";
+import { type PagedOutput, pageOutput } from "./page-output.ts";
 
 export const top = command({
   name: "top",
   summary: "Monitor and manage jobs and nodes in a live terminal view",
   operation: "Watch.Watch",
   examples: ["nl top", "nl top --addr 127.0.0.1:7172"],
-  args: { "read-only": switchFlag("Disable the keys that change the cluster or open a shell") },
+  args: {
+    "read-only": switchFlag("Disable the keys that change the cluster or open a shell"),
+    "no-mouse": switchFlag("Leave the mouse to the terminal, for selecting text"),
+  },
   async run(invocation, world) {
     if (!(world.outIsTerminal && world.inIsTerminal)) {
       throw new UsageError("nl top needs a terminal", "use: nl status, or nl ps -o jsonl");
@@ -35,7 +39,10 @@ export const top = command({
       const specText = ({ spec }: Job): string =>
         spec ? stringify(definitionOf(spec), { lineWidth: 0 }) : "";
       const isReadOnly = invocation.isSet("read-only");
-      const options = { useColor, isReadOnly, specText, newId, openShell };
+      const hasMouse = !invocation.isSet("no-mouse");
+      const openPager = (output: PagedOutput) =>
+        pageOutput(client, world, { ...output, isReadOnly });
+      const options = { useColor, isReadOnly, hasMouse, specText, newId, openShell, openPager };
       const code = await runTop(client, { ...options, exitReport: exitReport(world) });
       await noteMembers(memberCache(invocation, world), client, world);
       return code;

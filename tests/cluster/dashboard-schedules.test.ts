@@ -8,6 +8,8 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 /** The morning after a night of 30 schedules, as a viewer sees it on a laptop. */
 
 const LAPTOP = { width: 1366, height: 768 };
+const PHONE = { width: 390, height: 664 };
+const PROBLEMS = "Schedules and jobs that need attention";
 const ZONE = "Pacific/Kiritimati";
 
 const lab = new Lab();
@@ -34,7 +36,10 @@ const SCHEDULES = {
     jobs: { ship: { run: "true", approve: "Ship?" } },
   },
   "zz-first": { cron: inHours(3), run: "true" },
-  "zz-broken": { cron: inHours(9), jobs: { load: { run: "false" }, sum: { run: "true" } } },
+  "zz-broken": {
+    cron: inHours(9),
+    jobs: { load: { run: "seq 99; echo row $((6*7)) is bad; exit 3" }, sum: { run: "true" } },
+  },
   "zz-fixed": { cron: inHours(9), run: "false" },
   "zz-silent": { cron: inHours(9), run: "true", alert: { no_success_for: "1s" } },
   "zz-dump": {
@@ -82,7 +87,7 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
 
   test("the overview shows what failed, is late, was repaired and starts next, without scrolling", async () => {
     const region = (name: string) => page.getByRole("region", { name, exact: true });
-    await region("Late or alerting").getByRole("link", { name: "zz-silent" }).waitFor();
+    await region(PROBLEMS).getByRole("link", { name: "zz-silent" }).waitFor();
 
     const rows = await page.getByRole("rowheader").all();
     const boxes = await Promise.all(rows.map((row) => row.boundingBox()));
@@ -105,22 +110,57 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
     await page.getByRole("link", { name: "n1", exact: true }).waitFor();
     const text = await page.locator("body").textContent();
     await page.goBack();
-    await page.getByRole("region", { name: "Failed jobs" }).waitFor();
+    await page.getByRole("region", { name: PROBLEMS }).waitFor();
 
     expect(text).not.toMatch(/leader|term \d|commit|Raft|voter|quorum/);
   });
 
   test("a repaired failure is repaired in the list of failures, the chart and the history", async () => {
-    const failed = page.getByRole("region", { name: "Failed jobs" });
+    const failed = page.getByRole("region", { name: PROBLEMS });
     const chart = page.getByRole("figure").filter({ hasText: "Finished jobs" });
 
-    expect(await failed.locator("header").textContent()).toContain("1 Failed jobs1 repaired");
+    expect(await failed.getByRole("heading").textContent()).toBe("2 Need attention");
+    expect(await page.getByRole("region", { name: /^Jobs since/ }).textContent()).toContain(
+      "1 failed1 repaired",
+    );
     expect(await failed.textContent()).not.toContain("zz-fixed");
     expect(await chart.textContent()).toContain("repaired");
     expect(await nl("schedule history zz-fixed")).toContain("repaired");
     await visit("/schedules/zz-fixed");
     await page.getByRole("table", { name: "Runs" }).getByText("repaired").waitFor();
   });
+
+  test.each([LAPTOP, PHONE])(
+    "a failed schedule, its run and its job show the cause and the repair at %j",
+    async (size) => {
+      const expectCauseInView = async (repair: string): Promise<void> => {
+        const parts = [
+          page.locator(".title").getByText("failed exit 3"),
+          page.getByText("row 42 is bad"),
+          page.getByRole("button", { name: repair, exact: true }),
+        ];
+        for (const part of parts) await part.waitFor();
+        for (const part of parts) {
+          const box = await part.boundingBox();
+          expect((box?.y ?? size.height) + (box?.height ?? 1)).toBeLessThanOrEqual(size.height);
+        }
+      };
+      await page.setViewportSize(size);
+      await visit("/");
+
+      await page
+        .getByRole("region", { name: PROBLEMS })
+        .getByRole("link", { name: "zz-broken" })
+        .click();
+      await expectCauseInView("Rerun failed jobs");
+      await page.getByRole("region", { name: "Cause of the failure" }).getByRole("link").click();
+      await expectCauseInView("Rerun");
+      await visit("/flows/zz-broken");
+      await page.getByRole("region", { name: "Selected step" }).waitFor();
+      await expectCauseInView("Rerun failed jobs");
+      await page.setViewportSize(LAPTOP);
+    },
+  );
 
   test("the list has one line for each schedule, problems first, and a filter in its URL", async () => {
     await visit("/schedules");
@@ -173,5 +213,11 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
 
     expect((await response).status()).not.toBe(403);
     expect(await member.getByRole("dialog").count()).toBe(0);
+
+    // Another user's schedule that is not shared with her shows its exit code, and nothing more.
+    await member.goto(new URL("/schedules/zz-broken", member.url()).href);
+    const cause = member.getByRole("region", { name: "Cause of the failure" });
+    await cause.getByText("may read this output").waitFor();
+    expect(await cause.textContent()).toMatch(/^(?!.*(is bad|Rerun)).*failed exit 3/);
   });
 });

@@ -152,10 +152,10 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
   test("the overview opens with the failures and the charts of the last day", async () => {
     await page.goto(new URL("/", page.url()).href);
 
-    const failed = page.getByRole("region", { name: "Failed jobs" });
+    const failed = page.getByRole("region", { name: "Schedules and jobs that need attention" });
     await failed.getByRole("link", { name: "nightly" }).waitFor();
 
-    expect(await failed.getByRole("heading").textContent()).toBe("1 Failed jobs");
+    expect(await failed.getByRole("heading").textContent()).toBe("1 Needs attention");
     await page.getByRole("figure").getByText("Finished jobs per 15 minutes").waitFor();
     await page.getByRole("link", { name: "Cluster", exact: true }).click();
     await page
@@ -245,6 +245,23 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
       .waitFor();
     await page.goBack();
     await page.getByText("111 of").waitFor();
+  });
+
+  test("the selected jobs are cancelled and rerun, but none that the filter hides", async () => {
+    const confirm = async (button: string, verb: string, outcome: string): Promise<void> => {
+      await page.getByLabel("Select all").check();
+      await page.getByRole("button", { name: button, exact: true }).click();
+      await page.getByRole("dialog").getByRole("button", { name: verb }).click();
+      await page.getByText(outcome).waitFor();
+    };
+    await page.getByLabel("Select all").check();
+    await page.getByLabel("Filter").fill("bulk-171");
+
+    await confirm("Cancel 11", "Cancel jobs", "Cancelling 11 jobs");
+    const cancelled = await cluster.nl(["ps", "--state", "cancelled", "-o", "jsonl"]);
+    await confirm("Rerun 11", "Rerun jobs", "Resubmitted 11 jobs");
+
+    expect(cancelled.stdout.match(/^.*"bulk-/gm)).toHaveLength(11);
   });
 
   // In CI, the tests above check the pages of a job, a flow and a schedule.

@@ -3,7 +3,7 @@ import { awaitsApproval } from "../../model/approval.ts";
 import { hasVote } from "../../model/node/peer-role.ts";
 import { pauseText } from "../../model/notes/pause-text.ts";
 import { formatCount } from "./format.ts";
-import { approvalText, jobDisplayName } from "./job-rows.ts";
+import { approvalText, jobTitle } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 import { isSingleServer, isUp } from "./peer-rows.ts";
 import type { Dialog, Effect, OpenFlow } from "./ui-state.ts";
@@ -39,7 +39,7 @@ export function rerunDialog(jobs: readonly Job[]): Dialog | string | null {
   }
   const left = jobs.length - over.length;
   return jobsDialog("rerun", over, [
-    over.length === 1 ? jobDisplayName(one) : "each job reruns with a new ID",
+    over.length === 1 ? jobTitle(one) : "each job reruns with a new ID",
     ...(left === 0 ? [] : [`${formatCount(left)} unfinished: not affected`]),
   ]);
 }
@@ -52,7 +52,7 @@ export function resumeStepDialog(jobs: readonly Job[], open: OpenFlow | null): D
   const isOutOfDate = open?.steps.some((step) => step.job?.id === job.id && step.outOfDate);
   if (job.state === "completed" && !isOutOfDate) return null;
   return resumeDialog(isOutOfDate && open ? open.info.id : flowId, [
-    `for ${jobDisplayName(job)} alone: nl rerun ${job.id}`,
+    `for ${jobTitle(job)} alone: nl rerun ${job.id}`,
   ]);
 }
 
@@ -84,7 +84,7 @@ export function approvalDialog(kind: "approve" | "reject", jobs: readonly Job[])
     return "select one job that needs approval";
   }
   return jobsDialog(kind, jobs, [
-    `${jobDisplayName(job)}: ${approvalText(job)}`,
+    `${jobTitle(job)}: ${approvalText(job)}`,
     `the job ${kind === "approve" ? "starts" : "is cancelled"}; the audit log names you`,
   ]);
 }
@@ -111,10 +111,7 @@ function jobsDialog(
 
 function ofOne(job: Job): readonly string[] {
   const where = job.nodeId === "" ? "" : ` on ${job.nodeId}`;
-  return [
-    jobDisplayName(job),
-    `${job.state}${where}; SIGTERM, then SIGKILL after the grace period`,
-  ];
+  return [jobTitle(job), `${job.state}${where}; SIGTERM, then SIGKILL after the grace period`];
 }
 
 function ofMany(jobs: readonly Job[]): readonly string[] {

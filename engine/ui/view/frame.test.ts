@@ -273,7 +273,7 @@ test("rows and selection are unchanged after a resumed failover", () => {
   reduce(model, attached(true), NOW);
 
   expect(model.jobs.size).toBe(4);
-  expect(draw(model, ui).some((line) => line.startsWith("!> 01j9xk4tcccc"))).toBe(true);
+  expect(draw(model, ui).some((line) => line.startsWith(" > 01j9xk4tcccc"))).toBe(true);
 });
 
 test("untrusted text cannot move the cursor", () => {

@@ -4,10 +4,10 @@ import { formatDuration } from "../../lib/format-duration.ts";
 import { awaitsApproval } from "../../model/approval.ts";
 import { withoutHints } from "../../model/node/node-warnings.ts";
 import { pauseText } from "../../model/notes/pause-text.ts";
-import { mayOffer } from "../../model/users/may-offer.ts";
+import { jobToRepair } from "./failed-job.ts";
 import { fit, formatCount } from "./format.ts";
 import { wholeJobs } from "./job-counts.ts";
-import { BINDINGS, type Binding, keyName, OPERATIONS } from "./keymap.ts";
+import { BINDINGS, type Binding, keyName } from "./keymap.ts";
 import {
   bold,
   cutLine,
@@ -22,6 +22,7 @@ import {
 } from "./line.ts";
 import { filterOf } from "./lists/list-filters.ts";
 import { type Model, whyActionsWait } from "./model.ts";
+import { isOffered } from "./offered-keys.ts";
 import { hasPeers, isSingleServer } from "./peer-rows.ts";
 import { chosenSchedule } from "./schedule-selection.ts";
 import { alertText, scheduleStateText } from "./schedule-text.ts";
@@ -32,7 +33,7 @@ import { dialogScreen } from "./screens/dialog-screen.ts";
 import { flowScreen } from "./screens/flow-screen.ts";
 import { flowsScreen } from "./screens/flows-screen.ts";
 import { helpScreen } from "./screens/help-screen.ts";
-import { jobScreen } from "./screens/job-screen.ts";
+import { detailedJob, jobScreen } from "./screens/job-screen.ts";
 import { jobsScreen } from "./screens/jobs-screen.ts";
 import { nodeScreen } from "./screens/node-screen.ts";
 import { queueScreen } from "./screens/queue-screen.ts";
@@ -40,8 +41,16 @@ import { runsScreen } from "./screens/runs-screen.ts";
 import { scheduleScreen } from "./screens/schedule-screen.ts";
 import { withPane } from "./screens/side-pane.ts";
 import { textScreen } from "./screens/text-screen.ts";
-import { findJob, selectedJob, selectedNode } from "./selection.ts";
-import { activeTab, CHROME_ROWS, TABS, type Tab, TEXT_VIEWS, type UiState } from "./ui-state.ts";
+import { findJob, selectedJob, selectedProblem } from "./selection.ts";
+import {
+  activeTab,
+  CHROME_ROWS,
+  FIRST_PAGE,
+  TABS,
+  type Tab,
+  TEXT_VIEWS,
+  type UiState,
+} from "./ui-state.ts";
 import { jobUsageText } from "./usage/usage-lines.ts";
 import { waitReason } from "./wait-reasons.ts";
 
@@ -87,6 +96,7 @@ function screenBody(scene: Scene, rows: number): readonly Line[] {
   const list = (screen: (scene: Scene, rows: number) => readonly Line[]) =>
     withPane(scene, rows, screen);
   switch (scene.ui.view) {
+    case "problems":
     case "cluster":
     case "activity":
       return clusterScreen(scene, rows);
@@ -203,11 +213,13 @@ function tabs({ ui, size }: Scene): Line {
   const [names, gap] = size.columns < FULL_TITLES_FROM ? [SHORT_TITLES, ""] : [TAB_TITLES, " "];
   const titles = TABS.map((tab, at) => {
     const title = names[tab];
-    return tab === activeTab(ui)
-      ? bold(`${gap === "" ? " " : ""}[${at + 1} ${title}]`)
-      : span(` ${at + 1} ${title}${gap}`);
+    const part =
+      tab === activeTab(ui)
+        ? bold(`${gap === "" ? " " : ""}[${at + 1} ${title}]`)
+        : span(` ${at + 1} ${title}${gap}`);
+    return { ...part, click: { id: "", list: tab } };
   });
-  return [span(gap), ...titles];
+  return [span(gap), ...titles, { ...span(""), click: null }];
 }
 
 const RULE_MARGIN = 12;
@@ -235,10 +247,9 @@ function summaryRule({ model, ui, size, now }: Scene): Line {
 
 /** The first page has two lists, each with its own filter. */
 function filterWords(ui: UiState): string {
-  const lists =
-    ui.view === "cluster" || ui.view === "activity"
-      ? { "node filter": filterOf(ui, "cluster"), "job filter": filterOf(ui, "activity") }
-      : { filter: ui };
+  const lists = FIRST_PAGE.includes(ui.view)
+    ? { "node filter": filterOf(ui, "cluster"), "job filter": filterOf(ui, "activity") }
+    : { filter: ui };
   return Object.entries(lists)
     .flatMap(([label, { filterText }]) => (filterText === "" ? [] : `${label} ${filterText}`))
     .join("  ");
@@ -289,7 +300,7 @@ function noteLine(model: Model, ui: UiState): Line {
   const [warning] = withoutHints(warnings);
   if (warning !== undefined) return plainLine(` ! ${nodeId}: ${warning}`, "warn");
   // The first page lists alerts itself.
-  const isListed = ui.view === "cluster" || ui.view === "activity";
+  const isListed = FIRST_PAGE.includes(ui.view) && Boolean(model.polled.attention);
   if (alert !== undefined && !isListed) return plainLine(` ! ${alertText(alert)}`, "warn");
   const job = jobAtCursor(model, ui);
   const usage = job === undefined ? "" : jobUsageText(job, model.polled.usage);
@@ -297,7 +308,7 @@ function noteLine(model: Model, ui: UiState): Line {
 }
 
 function jobAtCursor(model: Model, ui: UiState): Job | undefined {
-  if (["cluster", "job", "flows", "schedules", "runs", ...TEXT_VIEWS].includes(ui.view))
+  if (["problems", "cluster", "job", "flows", "schedules", "runs", ...TEXT_VIEWS].includes(ui.view))
     return undefined;
   return findJob(ui, model, selectedJob(ui, model) ?? "");
 }
@@ -310,6 +321,9 @@ function whySelected(model: Model, ui: UiState): string {
     if (alert !== undefined) return alertText(alert);
     return schedule?.stateReason ? scheduleStateText(schedule) : "";
   }
+  const problem = ui.view === "problems" ? selectedProblem(ui, model) : undefined;
+  if (problem !== undefined)
+    return problem.alerts[0] ?? (problem.job ? waitReason(problem.job, model) : "");
   const job = jobAtCursor(model, ui);
   return job === undefined ? "" : waitReason(job, model);
 }
@@ -332,22 +346,13 @@ function footer({ ui, size, model }: Scene): Line {
   if (ui.dialog !== null) return plainLine(" ←→ select  ↵ confirm  y yes  n no", "muted");
   const own = BINDINGS.filter(({ views }) => views.includes(ui.view));
   const decisions = own.filter(({ action }) => action === "approve" || action === "reject");
-  const hasJob = own.some(({ action }) => action === "copy");
-  const job = hasJob ? findJob(ui, model, selectedJob(ui, model) ?? "") : undefined;
-  const owner = job?.principal ?? (hasJob ? undefined : chosenSchedule(ui)?.principal);
-  const schedule = hasJob ? job?.schedule : chosenSchedule(ui)?.definition?.name;
+  const hasJob =
+    ["problems", "runs"].includes(ui.view) || own.some(({ action }) => action === "copy");
+  const job = hasJob ? detailedJob(ui, model, jobToRepair(ui, model) ?? "") : undefined;
   const visible = [
     ...(job && awaitsApproval(job) ? decisions : []),
     ...own.filter((one) => one.footer),
-  ].filter(({ action }) => {
-    if (action === "transfer" && isSingleServer(model.status)) return false;
-    const operation = OPERATIONS[action];
-    if (operation === undefined) return true;
-    const subject = operation.startsWith("Nodes.")
-      ? (model.nodes.get(selectedNode(ui, model) ?? "")?.owner ?? "")
-      : owner;
-    return !ui.isReadOnly && mayOffer(model.polled.viewer ?? null, operation, subject, schedule);
-  });
+  ].filter(({ action }) => isOffered({ ui, model }, action, job));
   return shortcutLine(visible, size.columns);
 }
 

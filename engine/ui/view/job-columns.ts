@@ -2,7 +2,7 @@ import type { Job } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { cellWidth, fit, fitEnd, fitRight, formatAge, formatBytes, type Tone } from "./format.ts";
 import type { JobSort } from "./job-order.ts";
-import { jobDisplayName, jobTimeText, shortStateText, stateTone } from "./job-rows.ts";
+import { jobTimeText, jobTitle, shortStateText, stateTone } from "./job-rows.ts";
 import { bold, type Line, span } from "./line.ts";
 import { headingFacts, type ListRow } from "./runs/run-groups.ts";
 import { originName, originPrefix } from "./runs/run-text.ts";
@@ -46,12 +46,10 @@ export const formatLabels = ({ spec }: Job): string =>
       .join(" "),
   );
 
-export const commandText = ({ spec }: Job): string => cleanLine((spec?.command ?? []).join(" "));
-
 const ID_CELLS = 13;
 
 /** Row widths from which the table shows reasons, then usage, then everything else. */
-const [WIDE, WIDER, WIDEST] = [97, 127, 177];
+const [WIDE, WIDER, WIDEST] = [97, 127, 187];
 
 /** Column titles that differ from the upper-case key. */
 const TITLES: Readonly<Record<string, string>> = {
@@ -73,7 +71,7 @@ const SORTED_COLUMNS: Readonly<Record<string, string>> = {
 
 export const JOB_COLUMNS: readonly JobColumn[] = [
   column("id", ({ id }) => id, { width: ID_CELLS }),
-  column("name", jobDisplayName, { width: 5, grows: 4 }),
+  column("name", jobTitle, { width: 5, grows: 5 }),
   // On a narrow screen the state column shrinks, so that names stay distinguishable.
   column("state", (job) => `${stateTone(job).glyph} ${shortStateText(job)}`, {
     width: (row) => Math.min(21, Math.max(17, row - 40)),
@@ -88,13 +86,12 @@ export const JOB_COLUMNS: readonly JobColumn[] = [
     from: 70,
   }),
   column("cpu-used", amountCell("cpu", "used"), { width: 6, isNumber: true, from: WIDER }),
-  column("cpu", amountCell("cpu", "reserved"), { width: 6, isNumber: true, from: WIDER }),
+  column("cpu", amountCell("cpu", "reserved"), { width: 6, isNumber: true, from: WIDEST }),
   column("memory-used", amountCell("memory", "used"), { width: 10, isNumber: true, from: WIDER }),
-  column("memory", amountCell("memory", "reserved"), { width: 9, isNumber: true, from: WIDER }),
+  column("memory", amountCell("memory", "reserved"), { width: 9, isNumber: true, from: WIDEST }),
   column("why", waitReason, { width: 12, grows: 3, from: WIDE }),
   column("by", ownerName, { width: 11, from: WIDEST }),
-  column("labels", formatLabels, { width: 12, grows: 1, from: WIDEST }),
-  column("command", commandText, { width: 8, grows: 3, from: WIDEST }),
+  column("labels", formatLabels, { width: 16, from: WIDEST }),
 ];
 
 /** The right margin. */
@@ -150,7 +147,7 @@ function cellText({ column, width }: ColumnLayout, job: Job, facts: RowFacts): s
 /** The name of a job below the heading of its run. */
 const stepCell = (job: Job, cells: number): Line => [
   span("│ ", "muted"),
-  span(`${fit(jobDisplayName(job), cells - 2)} `),
+  span(`${fit(jobTitle(job), cells - 2)} `),
 ];
 
 /** The heading starts in the name column. */
@@ -164,7 +161,7 @@ const ORIGIN_SEPARATOR = " › ";
 
 /** `nightly › extract`. If both are too long, the flow or schedule gets half of the cells. */
 export function nameCell(job: Job, cells: number): Line {
-  const name = jobDisplayName(job);
+  const name = jobTitle(job);
   const origin = originPrefix(job);
   if (origin !== "" && originName(job) === name) return [span(`${fitOrigin(job, cells)} `)];
   const free = cells - ORIGIN_SEPARATOR.length;

@@ -1,11 +1,12 @@
 import { cachedAttention } from "./attention.ts";
 import type { Scene } from "./frame.ts";
 import { headingLine, jobHeader, jobLine } from "./job-columns.ts";
-import { EMPTY_LINE, inverted, type Line, plainLine, rule, span } from "./line.ts";
+import { clickable, EMPTY_LINE, inverted, type Line, plainLine, rule, span } from "./line.ts";
 import { searchNote } from "./lists/job-search.ts";
-import { filterOf } from "./lists/list-filters.ts";
+import { filterOf, isAboveJobs } from "./lists/list-filters.ts";
 import { type ListRow, withHeadings, withoutHeadings } from "./runs/run-groups.ts";
 import { activeSort, isGrouped, listedJobs, selectedJob } from "./selection.ts";
+import { FIRST_PAGE, type View } from "./ui-state.ts";
 
 /** Cells before each row, for the selection cursor and the mark. */
 const GUTTER = 3;
@@ -25,8 +26,7 @@ export function jobWindow(scene: Scene, rows: number): JobWindow {
   if (jobs.length === 0) {
     return { lines: [header, EMPTY_LINE, noJobs(scene)], from: 0, to: 0 };
   }
-  const chosen = ui.view === "cluster" ? null : selectedJob(ui, model);
-  const urgent = cachedAttention(model).jobs;
+  const chosen = isAboveJobs(ui) ? null : selectedJob(ui, model);
   const all = isGrouped(ui) ? withHeadings(jobs) : withoutHeadings(jobs);
   const at = all.findIndex(({ job, isHeading }) => job.id === chosen && !isHeading);
   const range = windowAround(at, { length: all.length, maxRows: Math.max(1, rows - 1) });
@@ -35,19 +35,17 @@ export function jobWindow(scene: Scene, rows: number): JobWindow {
     const isCut = offset === 0 && row.run !== null && row.job.id !== chosen;
     return isCut ? { ...row, isHeading: true } : row;
   });
-  const lines = visible.map((row): Line => {
-    const { job } = row;
-    if (row.isHeading) return [span(" ".repeat(GUTTER)), ...headingLine(row)];
-    const gutter = [
-      span(urgent.has(job.id) ? "!" : " ", "warn"),
-      span(`${job.id === chosen ? ">" : " "}${ui.marked.has(job.id) ? "▌" : " "}`),
-    ];
-    const line = [...gutter, ...jobRow(row, scene)];
-    return job.id === chosen ? inverted(line) : line;
-  });
+  const lines = visible.map((row) =>
+    row.isHeading
+      ? [span(" ".repeat(GUTTER)), ...headingLine(row)]
+      : jobRow(row, scene, row.job.id === chosen),
+  );
   const positions = visible.flatMap((row) => (row.isHeading ? [] : row.at));
   return { lines: [header, ...lines], from: positions[0] ?? 0, to: (positions.at(-1) ?? 0) + 1 };
 }
+
+const withoutRed = (line: Line): Line =>
+  line.map((part) => (part.tone === "error" ? { ...part, tone: "muted" } : part));
 
 /** A window into a list, centred on the given index where possible. */
 export function windowAround(
@@ -58,23 +56,46 @@ export function windowAround(
   return { from, to: Math.min(length, from + Math.max(0, maxRows)) };
 }
 
-const jobRow = (row: ListRow, { model, size, now }: Scene): Line =>
-  jobLine(row, size.columns - GUTTER, { ...model, now });
+/** On the first page, only a failure that needs attention is red. */
+function jobRow(row: ListRow, { model, ui, size, now }: Scene, isChosen: boolean): Line {
+  const { id } = row.job;
+  const { jobs: urgent, failures } = cachedAttention(model);
+  const isFirstPage = FIRST_PAGE.includes(ui.view);
+  const isHistory = isFirstPage && Boolean(model.polled.attention) && !failures.has(id);
+  const cells = jobLine(row, size.columns - GUTTER, { ...model, now });
+  const line = [
+    span(urgent.has(id) ? "!" : " ", "warn"),
+    span(`${isChosen ? ">" : " "}${ui.marked.has(id) ? "▌" : " "}`),
+    ...(isHistory ? withoutRed(cells) : cells),
+  ];
+  return clickable(isChosen ? inverted(line) : line, {
+    id,
+    list: isFirstPage ? "activity" : ui.view,
+  });
+}
+
+type Selectable<T> = {
+  /** The index of the selected row; -1 if the cursor is in another list. */
+  readonly at: number;
+  readonly maxRows: number;
+  /** The ID by which the selection knows a row; undefined if it cannot be selected. */
+  readonly idOf: (row: T) => string | undefined;
+  readonly list?: View;
+};
 
 /** The rows of a list around the selected one, which gets the cursor. */
 export function selectableLines<T>(
   rows: readonly T[],
-  { at, maxRows }: { readonly at: number; readonly maxRows: number },
+  { at, maxRows, idOf, list }: Selectable<T>,
   lineOf: (row: T) => Line,
 ): readonly Line[] {
   const { from, to } = windowAround(at, { length: rows.length, maxRows });
-  return rows
-    .slice(from, to)
-    .map((row, offset) =>
-      from + offset === at
-        ? inverted([span(" > "), ...lineOf(row)])
-        : [span("   "), ...lineOf(row)],
-    );
+  return rows.slice(from, to).map((row, offset) => {
+    const isChosen = from + offset === at;
+    const [id, cells] = [idOf(row), [span(isChosen ? " > " : "   "), ...lineOf(row)]];
+    const line = id === undefined ? cells : clickable(cells, { id, ...(list && { list }) });
+    return isChosen ? inverted(line) : line;
+  });
 }
 
 /** The rule above a list, which says if the list is incomplete. An empty list says so itself. */
@@ -87,7 +108,7 @@ export function searchRule({ ui, model, size }: Scene): Line {
 function noJobs({ ui, model: { connection } }: Scene): Line {
   const note = searchNote(ui);
   if (note !== "") return plainLine(`   ${note}`, "muted");
-  const { filterText } = ui.view === "cluster" ? filterOf(ui, "activity") : ui;
+  const { filterText } = isAboveJobs(ui) ? filterOf(ui, "activity") : ui;
   if (filterText !== "") return plainLine("   No jobs match the filter", "muted");
   if (ui.view === "array") return EMPTY_LINE;
   if (ui.view === "node") return plainLine("   No stored job has run here", "muted");

@@ -3,7 +3,7 @@ import { EVERYTHING, isPartOfId, type JobFilter, matches } from "../../model/job
 import { compareNaturally } from "../../model/node/compare-naturally.ts";
 import { TEST_JOB_NAME } from "../../model/test-job.ts";
 import { cachedAttention } from "./attention.ts";
-import { jobDisplayName } from "./job-rows.ts";
+import { jobDisplayName, jobTitle } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 import { groupedByRun } from "./runs/run-groups.ts";
 
@@ -27,6 +27,9 @@ export const NEWEST_FIRST: JobSort = { by: "submitted", isReversed: false };
 
 /** Failed and late jobs, then running, pending and finished ones. */
 export const ATTENTION_FIRST: JobSort = { by: "attention", isReversed: false };
+
+/** The order of the first page, which lists the failures in a section of their own. */
+export const ACTIVE_FIRST: JobSort = { ...ATTENTION_FIRST };
 
 export const isSortKey = (word: string): word is SortKey => SORT_KEYS.some((key) => key === word);
 
@@ -122,10 +125,11 @@ const NO_LABELS = {};
 export function jobMatches(job: Job, filter: JobFilter): boolean {
   if (filter === EVERYTHING) return true;
   const { id, nodeId, spec, origin, schedule = "", elements } = job;
+  const [name, title] = [jobDisplayName(job), jobTitle(job)];
   return matches(filter, {
     principal: job.principal,
     id,
-    name: jobDisplayName(job),
+    name: name === title ? name : `${name} ${title}`,
     origin: origin?.name ?? schedule,
     state: job.state,
     hasFailedElements: (elements?.failed ?? 0) > 0,
@@ -136,7 +140,9 @@ export function jobMatches(job: Job, filter: JobFilter): boolean {
 
 function inOrder(model: Model, { sort, found = [], nodeId }: Wanted): readonly Job[] {
   const { by, isReversed } = sort;
-  const first = by === "attention" ? cachedAttention(model).jobs : new Map<string, Job>();
+  const { jobs: urgent, failures } = cachedAttention(model);
+  const first = new Map(by === "attention" ? urgent : []);
+  if (sort === ACTIVE_FIRST) for (const id of failures.keys()) first.delete(id);
   const older = found.filter(({ id }) => !model.jobs.has(id));
   const others = [...model.jobs.values(), ...older].filter(({ id }) => !first.has(id));
   const rows = [
@@ -171,7 +177,7 @@ function sortValue(job: Job, by: SortKey, { updatedAt: now, polled }: Model): st
     case "state":
       return STATES.indexOf(job.state);
     case "name":
-      return jobDisplayName(job);
+      return jobTitle(job);
     case "node":
       return job.nodeId;
     case "cpu":

@@ -1,6 +1,8 @@
 import type { Job } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import { awaitsApproval } from "../../model/approval.ts";
+import { isUnnamed, scriptOf } from "../../model/default-name.ts";
+import { shellWord } from "../../model/script-file.ts";
 import { formatClock, type Mark } from "./format.ts";
 
 type Count = (count: number) => string;
@@ -32,6 +34,28 @@ export function jobDisplayName(job: Job): string {
   return name;
 }
 
+/** What the screens call a job. An unnamed one shows its command, because many are called `sh`. */
+export function jobTitle(job: Job): string {
+  return titles.get(job) ?? rememberTitle(job);
+}
+
+const titles = new WeakMap<Job, string>();
+
+function rememberTitle(job: Job): string {
+  const { spec, flow, schedule, origin, array, elements } = job;
+  const isAlone = !flow && !schedule && !origin && !array && !elements;
+  const title = isAlone && spec && isUnnamed(spec) ? commandText(job) : jobDisplayName(job);
+  titles.set(job, title);
+  return title;
+}
+
+/** The command on one line: a script as written, or else the arguments quoted for a shell. */
+export function commandText({ spec }: Job): string {
+  const command = spec?.command ?? [];
+  const text = scriptOf(command) ?? command.map(shellWord).join(" ");
+  return cleanLine(text.trim().replace(/\s*\n\s*/g, " ↵ "));
+}
+
 /** The job's image, or its driver if it runs without one. */
 export function runtimeText({ spec, attempts }: Job): string {
   if (spec?.image) return cleanLine(spec.image);
@@ -51,6 +75,10 @@ export const stateTone = ({
 }: Pick<Job, "state"> & Partial<Pick<Job, "reason">>): Mark =>
   GLYPHS[reason === "skipped" ? reason : state] ?? { glyph: "?", tone: "plain" };
 
+/** A job that failed because of a dependency has no output, and only repeats that failure. */
+export const hasFailed = ({ state, reason }: Job): boolean =>
+  state === "failed" && reason !== "dependency";
+
 /** Failure reasons for which the exit code is informative. For the others, nl stopped the task. */
 const REASONS_WITH_EXIT_CODE: readonly string[] = ["exit-code", "signal", "killed"];
 
@@ -58,11 +86,13 @@ const REASONS_WITH_EXIT_CODE: readonly string[] = ["exit-code", "signal", "kille
 export const failureExitCode = ({ state, reason, exitCode }: Job): number | null =>
   state === "failed" && REASONS_WITH_EXIT_CODE.includes(reason) ? (exitCode ?? null) : null;
 
-/** "failed exit 137", "failed timeout", "running cancelling", "pending backoff", "running 37/200". */
+/** "failed exit 137", "failed timeout", "running cancelling", "pending backoff", "running 37/200 done". */
 export function stateText(job: Job): string {
   if (job.reason === "skipped") return job.reason;
   if (job.reason === "blocked" && awaitsApproval(job)) return "needs approval";
-  if (job.elements !== undefined) return progressText(job, shortCount);
+  if (job.elements !== undefined) {
+    return progressText(job, shortCount).replace(/^(running \w+\/\w+)/, "$1 done");
+  }
   const code = failureExitCode(job);
   if (code !== null) return `failed exit ${code}`;
   const isPlain = job.reason === "" || job.reason === "queued" || job.reason === job.state;
@@ -80,7 +110,7 @@ export function progressText({ state, reason, elements }: Job, format: Count = S
 
 /** `stateText` for a narrow column: `running 37/200 ✗3`. */
 export const shortStateText = (job: Job): string =>
-  stateText(job).replace(/, (\w+) failed$/, " ✗$1");
+  stateText(job).replace(/(?: done)?, (\w+) failed$/, " ✗$1");
 
 /** Abbreviates a count for a narrow column. */
 const shortCount = (count: number): string =>

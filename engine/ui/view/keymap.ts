@@ -13,7 +13,7 @@ export type Binding<Name = Action> = {
   readonly footer: boolean;
 };
 
-const TABLES: readonly View[] = [...TABS, "activity"];
+const TABLES: readonly View[] = [...TABS, "problems", "activity"];
 const SORTABLE: readonly View[] = ["jobs", "node", "array"];
 const JOB_TABLES: readonly View[] = [...SORTABLE, "activity", "dead-letters"];
 /** Lists in which the cursor is on a job. */
@@ -28,7 +28,15 @@ const ALL: readonly View[] = [...TABLES, ...PAGES];
 
 /** One table drives the footer, the help and key dispatch. Bindings never conflict within a view. */
 export const BINDINGS = [
-  bind("open", ["return"], ["cluster", ...JOB_LISTS, "schedules", "runs", "flows"], "open", true),
+  bind(
+    "open",
+    ["return"],
+    ["problems", "cluster", ...JOB_LISTS, "schedules", "runs", "flows"],
+    "open",
+    true,
+  ),
+  bind("rerun", ["a"], ["runs"], "rerun", true),
+  bind("rerun", ["r"], ["problems"], "rerun", true),
   bind("run-schedule", ["r"], ["schedules", "runs"], "run now", true),
   bind("pause-schedule", ["p"], ["schedules", "runs"], "pause/resume", true),
   bind("drain", ["d"], ["cluster", "node"], "drain", true),
@@ -48,8 +56,8 @@ export const BINDINGS = [
   bind("flow", ["f"], [...JOB_TABLES, "queue"], "show flow", false),
   bind("flow", ["f"], ["job"], "show flow", false),
   bind("log", ["l"], ["job"], "logs", true),
-  bind("log", ["l"], JOB_LISTS, "show logs", false),
-  bind("spec", ["i"], ["job", "queue"], "spec", true),
+  bind("log", ["l"], [...JOB_LISTS, "problems", "runs"], "show logs", false),
+  bind("spec", ["i"], ["queue"], "spec", true),
   bind("spec", ["i"], except(JOB_LISTS, "queue"), "spec, why it waits", false),
   bind("hold", ["h"], except(ACTIVE_JOB_VIEWS, "queue"), "hold pending job", false),
   bind("release", ["H"], except(ACTIVE_JOB_VIEWS, "queue"), "release", false),
@@ -61,8 +69,13 @@ export const BINDINGS = [
   bind("mark-all", ["A"], JOB_TABLES, "mark/unmark all", false),
   bind("sort", ["o"], SORTABLE, "sort", true),
   bind("reverse", ["O"], SORTABLE, "reverse sort", false),
-  bind("filter", ["/"], except(ALL, "job", "spec"), "filter", true),
+  bind("filter", ["/"], except(ALL, "job", "spec", "problems"), "filter", true),
   bind("search", ["/"], ["job"], "search", true),
+  bind("earlier-attempt", ["["], ["job"], "prev attempt", true),
+  bind("later-attempt", ["]"], ["job"], "next attempt", false),
+  bind("pager", ["v"], ["job"], "pager", true),
+  bind("times", ["t"], ["job"], "times", true),
+  bind("spec", ["i"], ["job"], "spec", true),
   bind("wrap", ["w"], ["job"], "toggle line wrap", false),
   bind("older-match", ["n"], ["job"], "older match", false),
   bind("newer-match", ["N"], ["job"], "newer match", false),
@@ -73,7 +86,7 @@ export const BINDINGS = [
     "go to page",
     false,
   ),
-  bind("pane", ["p"], ["cluster", ...JOB_LISTS], "toggle preview", false),
+  bind("pane", ["p"], ["problems", "cluster", ...JOB_LISTS], "toggle preview", false),
   bind("next-view", ["tab"], ALL, "next view", false),
   bind("up", ["up", "k"], ALL, "up", false),
   bind("down", ["down", "j"], ALL, "down", false),
@@ -82,9 +95,10 @@ export const BINDINGS = [
   bind("first", ["g", "home"], ALL, "first", false),
   bind("last", ["G", "end"], ALL, "last", false),
   bind("copy", ["y"], JOB_VIEWS, "copy ID", false),
+  bind("mouse", ["m"], ALL, "mouse on/off", false),
   bind("reconnect", ["R"], ALL, "reconnect now", false),
   bind("back", ["escape"], TABS, "clear marks/filter", false),
-  bind("back", ["escape"], ["activity"], "nodes", true),
+  bind("back", ["escape"], ["problems", "activity"], "nodes", true),
   bind("back", ["escape", "q"], PAGES, "back", true),
   bind("help", ["?"], ALL, "help", true),
   bind("quit", ["q", "ctrl-c"], TABLES, "quit", true),

@@ -1,4 +1,5 @@
 import { cellWidth, fit, type Tone } from "./format.ts";
+import type { View } from "./ui-state.ts";
 
 /** A run of text in one style. Renderers map tones to colours, and may ignore them. */
 export type Span = {
@@ -6,7 +7,12 @@ export type Span = {
   readonly tone: Tone;
   readonly bold?: boolean;
   readonly inverse?: boolean;
+  /** What a click selects, from this span to the next one that has the field. */
+  readonly click?: ClickTarget | null;
 };
+
+/** A row of a list, or with an empty ID a page. `list` is needed on a page with several lists. */
+export type ClickTarget = { readonly id: string; readonly list?: View };
 
 export type Size = { readonly columns: number; readonly rows: number };
 
@@ -54,6 +60,9 @@ export function rule(width: number, left: Line = [], right: Line = []): Line {
   const end = right.length === 0 ? [] : [span(" "), ...right, span(" "), dashes(1)];
   return cutLine([...start, dashes(width - lineWidth(start) - lineWidth(end)), ...end], width);
 }
+
+export const clickable = (line: Line, click: ClickTarget): Line =>
+  line.map((part, at) => (at === 0 ? { ...part, click } : part));
 
 /** The selected row, as one bar: each colour would become a background of its own. */
 export const inverted = (line: Line): Line =>

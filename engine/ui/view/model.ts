@@ -11,6 +11,7 @@ import type {
 import type { Losses } from "../../model/node/losses.ts";
 import type { Viewer } from "../../model/users/may-offer.ts";
 import { totalJobCount, wholeJobs } from "./job-counts.ts";
+import type { Attention } from "./problems.ts";
 
 export type Connection =
   | { readonly kind: "connecting"; readonly address: string }
@@ -37,6 +38,7 @@ export type Polled = {
   readonly overview: GetOverviewResponse | null;
   /** The scheduler's wait reasons, by job ID. */
   readonly queueReasons: ReadonlyMap<string, string>;
+  readonly attention?: Attention | null;
   readonly losses?: Losses | null;
   readonly viewer?: Viewer;
 };

@@ -10,28 +10,35 @@ import {
   transferDialog,
 } from "./dialogs.ts";
 import { drainDialog, editDrainDialog, pasteInDialog } from "./drain-dialog.ts";
+import { jobToRepair } from "./failed-job.ts";
 import { type JobSort, SORT_KEYS } from "./job-order.ts";
 import { type Action, actionForKey, OPERATIONS } from "./keymap.ts";
 import { toList } from "./lists/list-filters.ts";
-import { scrollLog } from "./logs/log-scroll.ts";
+import { scrollLog, showAttempt } from "./logs/log-scroll.ts";
 import { show } from "./logs/log-search.ts";
 import { type Model, whyActionsWait } from "./model.ts";
+import { type Clicked, clickedBy } from "./mouse.ts";
 import { whileChecking } from "./runs/rerun-versions.ts";
 import { chosenSchedule, pauseEffects } from "./schedule-selection.ts";
+import { causeId } from "./screens/cause-lines.ts";
 import { PANE_NEEDS, panePosition } from "./screens/pane-layout.ts";
 import { scrollText } from "./screens/text-screen.ts";
 import {
   actedOn,
   activeSort,
   back,
+  currentChoice,
+  findJob,
   mark,
   markAll,
   move,
   open,
+  openJob,
   openNodeLog,
   openSelectedFlow,
   openSpec,
   selectedFlow,
+  selectedJob,
   selectedNode,
 } from "./selection.ts";
 import { pressWhileTyping, typed } from "./typing.ts";
@@ -56,9 +63,32 @@ export function press(ui: UiState, key: string, model: Model): Pressed {
   }
   if (ui.draft !== null) return only(pressWhileTyping(ui, key, model));
   if (ui.help) return only({ ...ui, help: false });
+  if (key === "wheel-up" || key === "wheel-down") return only(turnWheel(ui, key, model));
+  const clicked = clickedBy(key, ui, model);
+  if (clicked !== undefined) return only(click({ ...ui, message: null }, clicked, model));
   const action = actionForKey(key, ui.view);
   if (action === "page") return only(elsewhere(ui, TABS[Number(key) - 1] ?? "cluster"));
   return action === null ? only(ui) : perform({ ...ui, message: null }, action, model);
+}
+
+const WHEEL_LINES = 3;
+
+/** The wheel moves the cursor of a list, and scrolls text by several lines. */
+function turnWheel(ui: UiState, key: string, model: Model): UiState {
+  const action = key === "wheel-up" ? "up" : "down";
+  const isText = ui.view === "job" || TEXT_VIEWS.includes(ui.view);
+  let turned = ui;
+  for (let step = 0; step < (isText ? WHEEL_LINES : 1); step++)
+    turned = navigate(turned, action, model);
+  return turned;
+}
+
+/** A click selects a row or a page. A click on the selected row opens it. */
+function click(ui: UiState, { id, list = ui.view, isSelected }: Clicked, model: Model): UiState {
+  if (id === "") return elsewhere(ui, TABS.find((tab) => tab === list) ?? "cluster");
+  if (isSelected) return open(ui, model);
+  const inList = list === ui.view ? ui : { ...toList(ui, list), marked: new Set<string>() };
+  return { ...inList, [currentChoice(inList, model).field]: id };
 }
 
 /** Pasted text never triggers shortcuts: it goes into the active input or is ignored. */
@@ -75,6 +105,10 @@ function perform(ui: UiState, action: Action, model: Model): Pressed {
       return { ui, effects: [{ kind: action }] };
     case "copy":
       return copyIds(ui, model);
+    case "pager": {
+      const { jobId, logAttempt: attempt, showsLogTimes: showsTimes } = ui;
+      return { ui, effects: [{ kind: "pager", jobId, attempt, showsTimes }] };
+    }
     default:
       return action in OPERATIONS ? act(ui, action, model) : only(navigate(ui, action, model));
   }
@@ -114,6 +148,16 @@ function navigate(ui: UiState, action: Action, model: Model): UiState {
       return showLog(ui, model);
     case "wrap":
       return { ...ui, logWraps: !ui.logWraps };
+    case "times":
+      return { ...ui, showsLogTimes: !ui.showsLogTimes };
+    case "earlier-attempt":
+      return showAttempt(ui, -1, model);
+    case "later-attempt":
+      return showAttempt(ui, 1, model);
+    case "mouse": {
+      const text = ui.hasMouse ? "mouse off: the terminal selects text" : "mouse on";
+      return { ...ui, hasMouse: !ui.hasMouse, message: { text, tone: "plain" } };
+    }
     case "older-match":
       return show(ui, "older");
     case "newer-match":
@@ -137,7 +181,10 @@ function navigate(ui: UiState, action: Action, model: Model): UiState {
 /** On the job screen, toggles full-screen output. */
 function showLog(ui: UiState, model: Model): UiState {
   if (ui.view === "job") return { ...ui, isLogAlone: !ui.isLogAlone };
-  return { ...open(ui, model), isLogAlone: true };
+  const selected = ui.view === "runs" ? null : selectedJob(ui, model);
+  const jobId = selected ?? causeId(ui, model);
+  if (!jobId) return ui.view === "runs" ? { ...open(ui, model), isLogAlone: true } : ui;
+  return { ...openJob(ui, model, jobId), isLogAlone: true };
 }
 
 /** Switches to a top-level view and clears the navigation history. Marks would be invisible there. */
@@ -196,7 +243,12 @@ function actOnNode(ui: UiState, action: Action, model: Model): Pressed {
 
 function repair(ui: UiState, model: Model): Pressed {
   const isOfFlow = ui.view === "flows";
-  const [flow, jobs] = isOfFlow ? [selectedFlow(ui), []] : [undefined, actedOn(ui, model)];
+  const failed = ui.view === "runs" ? findJob(ui, model, jobToRepair(ui, model) ?? "") : undefined;
+  if (ui.view === "runs" && failed === undefined) {
+    return only(warned(ui, "no failed run to rerun; open a run to repeat it"));
+  }
+  const jobs = isOfFlow ? [] : failed ? [failed] : actedOn(ui, model);
+  const flow = isOfFlow ? selectedFlow(ui) : undefined;
   const dialog = isOfFlow
     ? resumeFlowDialog(flow)
     : (resumeStepDialog(jobs, ui.flow) ?? rerunDialog(jobs));

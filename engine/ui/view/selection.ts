@@ -1,19 +1,21 @@
 import type { FlowInfo, Job, QueuedJob } from "../../client/client.ts";
 import { cachedAttention } from "./attention.ts";
 import {
-  ATTENTION_FIRST,
+  ACTIVE_FIRST,
   isGroupedByRun,
   type JobSort,
   jobMatches,
   jobRows,
   NEWEST_FIRST,
 } from "./job-order.ts";
+import { hasFailed } from "./job-rows.ts";
 import { type Action, actionForKey } from "./keymap.ts";
 import { searchResult } from "./lists/job-search.ts";
-import { filterOf, NO_FILTER, toList } from "./lists/list-filters.ts";
+import { filterOf, isAboveJobs, NO_FILTER, toList } from "./lists/list-filters.ts";
 import { flowMatches, nodeMatches, queuedMatches } from "./lists/row-filters.ts";
 import type { Model } from "./model.ts";
 import { type PeerRow, peerRows } from "./peer-rows.ts";
+import { type Problem, problemKey } from "./problems.ts";
 import {
   chosenSchedule,
   listedRuns,
@@ -23,7 +25,14 @@ import {
   selectedRun,
 } from "./schedule-selection.ts";
 import { paneRowsBelow } from "./screens/pane-layout.ts";
-import { CHROME_ROWS, followedJob, type OpenFlow, type UiState, type View } from "./ui-state.ts";
+import {
+  CHROME_ROWS,
+  FIRST_PAGE,
+  followedJob,
+  type OpenFlow,
+  type UiState,
+  type View,
+} from "./ui-state.ts";
 
 /** Rows excluded from a page step: the header, the footer and one row of overlap. */
 const AROUND_ROWS = 3;
@@ -31,7 +40,7 @@ const AROUND_ROWS = 3;
 /** The view's jobs, in display order. */
 export function listedJobs(ui: UiState, model: Model): readonly Job[] {
   const sort = activeSort(ui);
-  const { filter } = ui.view === "cluster" ? filterOf(ui, "activity") : ui;
+  const { filter } = isAboveJobs(ui) ? filterOf(ui, "activity") : ui;
   const wanted = { filter, sort, found: searchResult(ui)?.rows };
   switch (ui.view) {
     case "flow":
@@ -60,7 +69,7 @@ export const isGrouped = ({ view, sort }: UiState): boolean =>
   view === "jobs" && isGroupedByRun(sort);
 
 export function activeSort({ view, sort, elementSort }: UiState): JobSort {
-  if (view === "cluster" || view === "activity") return ATTENTION_FIRST;
+  if (FIRST_PAGE.includes(view)) return ACTIVE_FIRST;
   if (view === "dead-letters") return NEWEST_FIRST;
   return view === "array" ? elementSort : sort;
 }
@@ -88,7 +97,7 @@ export const findJob = (ui: UiState, model: Model, id: string): Job | undefined 
   model.elements?.jobs.get(id) ??
   openFlow(ui)?.steps.find(({ job }) => job?.id === id)?.job ??
   ui.deadLetters?.rows.find((job) => job.id === id) ??
-  cachedAttention(model).jobs.get(id) ??
+  cachedAttention(model).failures.get(id) ??
   (ui.detail?.id === id && id === followedJob(ui) ? ui.detail : undefined) ??
   [searchResult(ui), ...Object.values(ui.found)]
     .flatMap((one) => one?.rows ?? [])
@@ -97,11 +106,22 @@ export const findJob = (ui: UiState, model: Model, id: string): Job | undefined 
 
 export function selectedJob(ui: UiState, model: Model): string | null {
   if (ui.view === "job" || ui.view === "spec") return ui.jobId;
+  if (ui.view === "problems") return selectedProblem(ui, model)?.job?.id ?? null;
   const rows = jobChoices(ui, model);
   if (ui.view === "cluster") return rows[0]?.id ?? null;
-  const chosen = rows.find(({ id }) => id === ui.jobId) ?? rows[0];
+  const failed = ui.view === "flow" ? listedJobs(ui, model).find(hasFailed) : undefined;
+  const chosen = rows.find(({ id }) => id === ui.jobId) ?? failed ?? rows[0];
   return chosen?.id ?? null;
 }
+
+export function selectedProblem(ui: UiState, model: Model): Problem | undefined {
+  const { problems } = cachedAttention(model);
+  return problems.find((problem) => problemKey(problem) === ui.problemKey) ?? problems[0];
+}
+
+/** The cursor cannot stay in the list of problems once that is empty. */
+export const withValidList = (ui: UiState, model: Model): UiState =>
+  ui.view === "problems" && selectedProblem(ui, model) === undefined ? toList(ui, "cluster") : ui;
 
 export function selectedNode(ui: UiState, model: Model): string | null {
   if (ui.view === "node") return ui.nodeId;
@@ -110,32 +130,51 @@ export function selectedNode(ui: UiState, model: Model): string | null {
   return chosen?.id ?? null;
 }
 
-/** Moves the selection. On the first page it continues from the nodes to the jobs and back. */
+/** Moves the selection. On the first page it continues from one list to the next. */
 export function move(ui: UiState, action: Action, model: Model): UiState {
   const { ids, field } = currentChoice(ui, model);
-  const at = Math.max(0, ids.indexOf(ui[field]));
-  if (ui.view === "activity" && action === "up" && at === 0) {
-    return { ...toList(ui, "cluster"), marked: new Set() };
-  }
-  if (ui.view === "cluster" && action === "down" && at >= ids.length - 1) {
-    const jobId = selectedJob(ui, model);
-    // A filter that hides every job can be cleared only in its list.
-    const isEmpty = jobId === null && filterOf(ui, "activity").filterText === "";
-    return isEmpty ? ui : { ...toList(ui, "activity"), jobId: jobId ?? "" };
+  const selected = field === "jobId" ? (selectedJob(ui, model) ?? "") : ui[field];
+  const at = Math.max(0, ids.indexOf(selected));
+  if (FIRST_PAGE.includes(ui.view)) {
+    if (action === "up" && at === 0) return toListAbove(ui, model);
+    if (action === "down" && at >= ids.length - 1) return toListBelow(ui, model);
   }
   const page = ui.size.rows - CHROME_ROWS - AROUND_ROWS - paneRowsBelow(ui, ui.size);
   const to = ids[positionAfter(at, action, { length: ids.length, page })];
   return to === undefined ? ui : { ...ui, [field]: to };
 }
 
+function toListAbove(ui: UiState, model: Model): UiState {
+  if (ui.view === "activity") return { ...toList(ui, "cluster"), marked: new Set() };
+  const last = ui.view === "cluster" ? cachedAttention(model).problems.at(-1) : undefined;
+  return last === undefined ? ui : { ...toList(ui, "problems"), problemKey: problemKey(last) };
+}
+
+function toListBelow(ui: UiState, model: Model): UiState {
+  if (ui.view === "problems") return { ...toList(ui, "cluster"), nodeId: "" };
+  if (ui.view === "activity") return ui;
+  const jobId = selectedJob(ui, model);
+  // A filter that hides every job can be cleared only in its list.
+  const isEmpty = jobId === null && filterOf(ui, "activity").filterText === "";
+  return isEmpty ? ui : { ...toList(ui, "activity"), jobId: jobId ?? "" };
+}
+
 type Choice = {
   readonly ids: readonly string[];
   /** The UI state field that stores the selection. */
-  readonly field: "nodeId" | "jobId" | "scheduleName" | "selectedFlowId" | "selectedRunKey";
+  readonly field:
+    | "problemKey"
+    | "nodeId"
+    | "jobId"
+    | "scheduleName"
+    | "selectedFlowId"
+    | "selectedRunKey";
 };
 
-function currentChoice(ui: UiState, model: Model): Choice {
+export function currentChoice(ui: UiState, model: Model): Choice {
   switch (ui.view) {
+    case "problems":
+      return { ids: cachedAttention(model).problems.map(problemKey), field: "problemKey" };
     case "cluster":
       return { ids: listedNodes(ui, model).map(({ id }) => id), field: "nodeId" };
     case "schedules":
@@ -193,12 +232,16 @@ export function open(ui: UiState, model: Model): UiState {
   if (ui.view === "cluster") {
     const nodeId = selectedNode(ui, model);
     if (nodeId === null) return ui;
-    return { ...enter(ui, "node"), nodeId };
+    return { ...enter(ui, "node"), nodeId, jobId: "" };
   }
   if (ui.view === "flows") {
     const flowId = selectedFlow(ui)?.id;
     if (flowId === undefined) return ui;
     return { ...enter(ui, "flow"), flowId, selectedFlowId: flowId };
+  }
+  const problem = ui.view === "problems" ? selectedProblem(ui, model) : undefined;
+  if (problem?.kind === "schedule") {
+    return { ...enter(ui, "runs"), scheduleName: problem.name, selectedRunKey: "" };
   }
   if (ui.view === "schedules") return openSchedule(ui);
   if (ui.view === "runs") return openRun(ui, model);
@@ -206,11 +249,17 @@ export function open(ui: UiState, model: Model): UiState {
   return jobId === null || ui.view === "job" ? ui : openJob(ui, model, jobId);
 }
 
-function openJob(ui: UiState, model: Model, jobId: string): UiState {
+export function openJob(ui: UiState, model: Model, jobId: string): UiState {
   if (findJob(ui, model, jobId)?.elements !== undefined) {
     return { ...enter(ui, "array", jobId), arrayId: jobId, jobId: "", marked: new Set() };
   }
-  return { ...enter(ui, "job", jobId), logScroll: 0, search: null, isLogAlone: false };
+  return {
+    ...enter(ui, "job", jobId),
+    logScroll: 0,
+    logAttempt: 0,
+    search: null,
+    isLogAlone: false,
+  };
 }
 
 function openSchedule(ui: UiState): UiState {
@@ -266,7 +315,8 @@ function enter(ui: UiState, page: View, jobId = ui.jobId): UiState {
 export function back(ui: UiState): UiState {
   const showsMarks = actionForKey(" ", ui.view) === "mark";
   if (ui.marked.size > 0 && showsMarks) return { ...ui, marked: new Set() };
-  if (ui.view === "activity" && ui.filterText === "") return toList(ui, "cluster");
+  if (["problems", "activity"].includes(ui.view) && ui.filterText === "")
+    return toList(ui, "cluster");
   const stop = ui.trail.at(-1);
   if (stop === undefined || ui.filterText !== "") return { ...ui, ...UNFILTERED };
   return { ...ui, ...stop, trail: ui.trail.slice(0, -1), logScroll: 0, search: null };

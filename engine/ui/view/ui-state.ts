@@ -27,9 +27,10 @@ export const TABS = [
 ] as const;
 export type Tab = (typeof TABS)[number];
 
-/** `activity` is the first page with the cursor on a job; `cluster` has it on a node. */
+/** The first page has three lists: `problems`, the nodes in `cluster`, and the jobs in `activity`. */
 export type View =
   | Tab
+  | "problems"
   | "activity"
   | "node"
   | "job"
@@ -38,6 +39,8 @@ export type View =
   | "runs"
   | "spec"
   | "node-log";
+
+export const FIRST_PAGE: readonly View[] = ["problems", "cluster", "activity"];
 
 /** Pages that scroll and have no cursor. */
 export const TEXT_VIEWS: readonly View[] = ["events", "spec", "node-log"];
@@ -105,6 +108,13 @@ export type Effect =
   | { readonly kind: "pause"; readonly name: string; readonly paused: boolean }
   | { readonly kind: "pause-cluster" | "resume-cluster" }
   | { readonly kind: "shell"; readonly jobId: string }
+  /** Shows all output of an attempt in the user's pager. Attempt 0 is the latest. */
+  | {
+      readonly kind: "pager";
+      readonly jobId: string;
+      readonly attempt: number;
+      readonly showsTimes: boolean;
+    }
   /** Copies text to the clipboard. */
   | { readonly kind: "copy"; readonly text: string }
   | { readonly kind: "reconnect" | "quit" };
@@ -121,13 +131,27 @@ export type LogState = {
   readonly jobId: string;
   readonly lines: readonly string[];
   readonly partial: string;
+  /** When each line was written, and then the partial one. Unix milliseconds, or 0 if unknown. */
+  readonly times?: readonly number[];
+  /** The lines that were read and then forgotten. */
   readonly dropped: number;
-  readonly state: "reading" | "ended" | "failed";
+  /** The output has earlier lines than these. Their number is unknown if reading began later. */
+  readonly hasEarlier?: boolean;
+  /** The end of a long line is missing. */
+  readonly hasCutLines?: boolean;
+  /** Set if the lines are the matches of this text in the whole output, with their context. */
+  readonly excerptsOf?: string;
+  readonly state: "reading" | "searching" | "ended" | "failed";
   readonly note: string;
 };
 
 /** `line` counts from the first line ever read, so it stays valid when old lines are dropped. */
-export type Search = { readonly text: string; readonly line: number };
+export type Search = {
+  readonly text: string;
+  readonly line: number;
+  /** The loaded lines are not all, so the output is read again from its start. */
+  readonly readsAll?: boolean;
+};
 
 export type OpenFlow = { readonly info: FlowInfo; readonly steps: readonly FlowStep[] };
 
@@ -141,6 +165,7 @@ export type UiState = {
   /** The terminal size, which determines the page size. */
   readonly size: Size;
   readonly view: View;
+  readonly problemKey: string;
   readonly nodeId: string;
   /** Selection follows the job's id, not its row: rows may move under the cursor. */
   readonly jobId: string;
@@ -168,6 +193,9 @@ export type UiState = {
   readonly logScroll: number;
   /** Whether long lines wrap. */
   readonly logWraps: boolean;
+  readonly showsLogTimes: boolean;
+  /** The attempt whose output is shown; 0 = the latest. */
+  readonly logAttempt: number;
   /** Whether the output fills the screen. */
   readonly isLogAlone: boolean;
   readonly log: LogState | null;
@@ -197,6 +225,8 @@ export type UiState = {
   readonly textScroll: number;
   /** No key changes the cluster or opens a shell. */
   readonly isReadOnly: boolean;
+  /** Whether the terminal reports the mouse. It then selects text only with Shift. */
+  readonly hasMouse: boolean;
   /** Whether a wide or tall terminal shows the preview. */
   readonly hasPane: boolean;
   /** The selected job whose details and output are loaded. Follows the cursor with a delay. */
@@ -206,6 +236,7 @@ export type UiState = {
 export const INITIAL_UI: UiState = {
   size: { columns: 80, rows: 24 },
   view: "cluster",
+  problemKey: "",
   nodeId: "",
   jobId: "",
   filter: EVERYTHING,
@@ -224,6 +255,8 @@ export const INITIAL_UI: UiState = {
   help: false,
   logScroll: 0,
   logWraps: false,
+  showsLogTimes: false,
+  logAttempt: 0,
   isLogAlone: false,
   log: null,
   search: null,
@@ -243,6 +276,7 @@ export const INITIAL_UI: UiState = {
   nodeLoad: null,
   textScroll: 0,
   isReadOnly: false,
+  hasMouse: true,
   hasPane: true,
   previewId: "",
 };
@@ -250,7 +284,7 @@ export const INITIAL_UI: UiState = {
 /** The page from which the current view was opened. */
 export function activeTab({ view, trail }: UiState): Tab {
   const root = trail[0]?.view ?? view;
-  if (root === "activity" || root === "node") return "cluster";
+  if (FIRST_PAGE.includes(root) || root === "node") return "cluster";
   return TABS.find((tab) => tab === root) ?? "jobs";
 }
 

@@ -4,7 +4,7 @@ import { awaitsApproval } from "../../model/approval.ts";
 import { statusOf } from "../../model/node/node-status.ts";
 import { cancellerText } from "../../model/notes/job-notes.ts";
 import { overdueText } from "./attention.ts";
-import { approvalText, jobDisplayName } from "./job-rows.ts";
+import { approvalText, jobTitle } from "./job-rows.ts";
 import type { Polled } from "./model.ts";
 
 export type Known = {
@@ -48,7 +48,7 @@ export const detailText = ({ detail, reason, exitCode }: Job): string =>
 function blockedBy({ spec }: Job, jobs: ReadonlyMap<string, Job>): string {
   const before = (spec?.after ?? []).flatMap(({ job }) => jobs.get(job) ?? []);
   const open = before.filter(({ finishedAt }) => finishedAt === 0);
-  if (open.length > 0) return `waiting for ${open.map(jobDisplayName).join(", ")}`;
+  if (open.length > 0) return `waiting for ${open.map(jobTitle).join(", ")}`;
   const key = spec?.concurrency?.key ?? "";
   return key === "" ? "waiting for other jobs" : `waiting for key ${cleanLine(key)}`;
 }

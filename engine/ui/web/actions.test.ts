@@ -16,14 +16,14 @@ test("cancelling a flow continues past a job that has just finished", async () =
   const fetching = spyOn(globalThis, "fetch").mockImplementation(answer as typeof fetch);
   const showToast = spyOn(toasts, "show");
   const displayed = new Promise<unknown[]>((resolve) => {
-    showToast.mockImplementation((...words) => resolve(words));
+    showToast.mockImplementation((...words) => words[1] !== undefined && resolve(words));
   });
 
-  cancelFlow({ id: "f", name: "nightly", jobs: ["a", "b", "c"] }).onYes();
+  cancelFlow({ id: "f", name: "nightly", jobs: ["a", "b", "c"].map((id) => ({ id })) }).onYes();
   const words = await displayed;
   fetching.mockRestore();
   showToast.mockRestore();
 
-  expect(words).toEqual(["Cancelling nightly", "ok"]);
+  expect(words).toEqual(["Cancelling 2 jobs; 1 had already finished", "ok"]);
   expect(cancelled).toEqual(["c", "b", "a"].map((id) => `/v1/jobs/${id}/cancel`));
 });

@@ -1,4 +1,4 @@
-import { mintJobId } from "../../model/ids.ts";
+import type { ChangeTarget } from "../../client/bulk-change.ts";
 import {
   affectsRerun,
   changedText,
@@ -7,6 +7,7 @@ import {
   replacedText,
   takeOverText,
 } from "../../model/notes/run-changes.ts";
+import { cancelAll, newId } from "./bulk-actions.ts";
 import { openQuestion, type Question } from "./parts/confirm.tsx";
 import { type Problem, problemMessage, request } from "./request.ts";
 import { go } from "./route.ts";
@@ -69,9 +70,6 @@ export function decide(kind: keyof typeof DECISIONS, { id, name, question }: Und
     onYes: () => void post(`/v1/jobs/${id}/${kind}`, `${done} ${name}`),
   };
 }
-
-const newId = (): string =>
-  mintJobId((n) => (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) % n);
 
 type Subject = { readonly view: "job" | "flow"; readonly id: string };
 type Rerun = Subject & { readonly command: string; readonly options: object };
@@ -158,26 +156,20 @@ export const cancelJob = (id: string, name: string): Question => ({
   onYes: () => void post(`/v1/jobs/${id}/cancel`, `Cancelling ${id}`),
 });
 
-type OpenFlow = { readonly id: string; readonly name: string; readonly jobs: readonly string[] };
+type OpenFlow = {
+  readonly id: string;
+  readonly name: string;
+  readonly jobs: readonly ChangeTarget[];
+};
 
 export const cancelFlow = ({ id, name, jobs }: OpenFlow): Question => ({
   title: `Cancel ${name}?`,
   facts: [jobs.length === 1 ? "1 job has not finished." : `${jobs.length} jobs have not finished.`],
   command: `nl flow cancel ${id}`,
   verb: "Cancel flow",
-  onYes: () => void cancelAll(jobs, `Cancelling ${name}`),
+  // Dependents come first, because they would fail along with their dependencies.
+  onYes: () => void cancelAll(jobs.toReversed().map((job) => [job])),
 });
-
-/** Cancels dependents first; otherwise they would fail along with their dependencies. */
-async function cancelAll(jobs: readonly string[], done: string): Promise<void> {
-  for (const id of jobs.toReversed()) {
-    const answer = await request("POST", `/v1/jobs/${id}/cancel`);
-    // A job that finished after the dialog opened must not prevent cancelling the rest.
-    if (answer.ok || answer.error.code === "already_over") continue;
-    return toasts.show(problemMessage(answer.error), "error");
-  }
-  toasts.show(done, "ok");
-}
 
 /** Opens the new flow's page. Resolves to an error for the form, or to "". */
 export async function startFlow(path: string, body: object, key: string): Promise<string> {

@@ -9,7 +9,7 @@ import {
   NEWEST_FIRST,
   type SortKey,
 } from "../view/job-order.ts";
-import { jobDisplayName } from "../view/job-rows.ts";
+import { jobTitle } from "../view/job-rows.ts";
 import type { Action } from "../view/keymap.ts";
 import type { Model } from "../view/model.ts";
 import type { View } from "../view/ui-state.ts";
@@ -70,6 +70,9 @@ export function App({ live, samples }: AppProps) {
     [live, route, selected, sort],
   );
   useKeys(keymapOf(route), act);
+  useEffect(() => {
+    if (route.view !== "overview") live.loadFinished();
+  }, [live, route.view]);
   const title = pageTitle(route, live.model);
   useEffect(() => {
     document.title = title;
@@ -140,7 +143,7 @@ function Page({ common, route, samples, version, selected, sorting }: PageProps)
         <SchedulesPage now={common.now} search={route.search ?? ""} status={route.status ?? ""} />
       );
     case "schedule":
-      return <SchedulePage name={route.name} now={common.now} />;
+      return <SchedulePage {...common} name={route.name} />;
     case "timeline":
       return <TimelinePage query={route.query} now={common.now} />;
     case "submit":
@@ -221,7 +224,7 @@ function actOnJob(action: Action, job: Job, route: Route): boolean {
       return job.flow !== "" && visit({ view: "flow", id: job.flow });
     case "cancel-job":
       if (job.finishedAt > 0) return false;
-      openQuestion.set(cancelJob(job.id, jobDisplayName(job)));
+      openQuestion.set(cancelJob(job.id, jobTitle(job)));
       return true;
     default:
       return false;

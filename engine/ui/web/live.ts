@@ -7,6 +7,8 @@ import { readStream } from "./stream.ts";
 
 /** Maximum finished jobs kept in the page. Older ones must be requested from the cluster. */
 const FINISHED_MAX = 5_000;
+/** The overview lists none of them, and each costs the server time. */
+const FINISHED_AT_FIRST = 100;
 /** The node sends its status every second, so this much silence means a dead connection. */
 const SILENCE_MILLIS = 6_000;
 const RETRY_MILLIS = 1_000;
@@ -37,6 +39,7 @@ export class Live {
   /** The user is not signed in, so retrying is pointless. */
   isLocked = false;
   readonly #wanted: Readonly<Record<string, string>>;
+  #finished = FINISHED_MAX;
   #clock = 0;
   #stopReading: (() => void) | null = null;
   /** A snapshot is incomplete. It cannot be resumed, so a new connection starts it again. */
@@ -58,10 +61,24 @@ export class Live {
   /** Changes at most once per frame, regardless of the event rate. */
   readonly version = this.#painted.now;
 
-  start(): void {
+  /** `isBrief` omits most finished jobs, until `loadFinished` is called. */
+  start(isBrief = false): void {
+    this.#finished = isBrief ? FINISHED_AT_FIRST : FINISHED_MAX;
     this.#open();
     // Durations of running jobs must advance even without events.
     this.#clock = window.setInterval(() => this.#paintSoon(), 1_000);
+  }
+
+  loadFinished(): void {
+    if (this.#finished === FINISHED_MAX) return;
+    const isComplete = !this.#isLoading && this.model.jobs.size >= this.model.totalJobs;
+    this.#finished = FINISHED_MAX;
+    if (isComplete) return;
+    this.#isLoading = true;
+    // A stream that waits to reconnect starts over by itself.
+    if (this.#stopReading === null) return;
+    this.#stopReading();
+    this.#open();
   }
 
   stop(): void {
@@ -80,7 +97,7 @@ export class Live {
         const query = {
           ...this.#wanted,
           latestRuns: "true",
-          finished: String(FINISHED_MAX),
+          finished: String(this.#finished),
           since: this.#lastId,
         };
         return `/v1/watch?${new URLSearchParams(query)}`;

@@ -3,6 +3,7 @@ import { zoneRules } from "../../lib/zone-rules.ts";
 import { adoptZoneTable, type ZoneTable } from "../../lib/zone-table.ts";
 import { hasInvitation } from "../../model/users/invitation.ts";
 import { App } from "./app.tsx";
+import { currentPath } from "./base-path.ts";
 import { Live } from "./live.ts";
 import { InvitationPage } from "./pages/invitation-page.tsx";
 import { request } from "./request.ts";
@@ -27,7 +28,7 @@ const root = document.getElementById("root");
 if (hasInvitation(location.hash)) {
   if (root !== null) createRoot(root).render(<InvitationPage />);
 } else {
-  live.start();
+  live.start(currentPath() === "/");
   setInterval(loadZones, ZONES_POLL_MILLIS);
   void loadZones().then(() => {
     if (root !== null) createRoot(root).render(<App live={live} samples={sampler.samples} />);

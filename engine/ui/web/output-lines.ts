@@ -36,10 +36,13 @@ export class OutputLines {
   #state: OutputState["state"] = "reading";
   #note = "";
 
-  constructor(jobId: string, onChange: () => void) {
+  /** With `tailBytes`, it reads only about that much from the end. */
+  constructor(jobId: string, onChange: () => void, tailBytes = 0) {
     this.#onChange = onChange;
+    const start = (): string =>
+      tailBytes > 0 && this.#lastId === "" ? `tail=${tailBytes}` : `since=${this.#lastId}`;
     this.stop = readStream({
-      path: () => `/v1/jobs/${encodeURIComponent(jobId)}/output?follow=1&since=${this.#lastId}`,
+      path: () => `/v1/jobs/${encodeURIComponent(jobId)}/output?follow=1&${start()}`,
       onOpen: (source) => this.#listenTo(source),
     });
   }

@@ -1,6 +1,8 @@
 import type { Attempt, Job } from "../../client/client.ts";
 import type { FlowRecord } from "../../records/flow-schema.ts";
+import type { AttentionRecord } from "../../records/history-schema.ts";
 import type { AttemptRecord, JobDetail, JobRecord } from "../../records/job-schema.ts";
+import type { Attention } from "../view/problems.ts";
 import { runDate, runDuration } from "../view/runs/run-text.ts";
 
 /** Events add the position in the order of submission. */
@@ -56,6 +58,18 @@ const usageFromRecord = (used: NonNullable<JobRecord["used"]>) => ({
   peakMemoryBytes: used.peakMemoryBytes ?? 0,
   cpuTimeMillis: used.cpuTimeMillis ?? undefined,
   throttledMillis: used.throttledMillis ?? undefined,
+});
+
+export const attentionFromRecord = (record: AttentionRecord): Attention => ({
+  ...record,
+  schedules: record.schedules.map((schedule) => ({
+    ...schedule,
+    since: parseMillis(schedule.since),
+    job: schedule.job === null ? undefined : jobFromRecord(schedule.job),
+    alerts: schedule.alerts.map((alert) => ({ ...alert, since: parseMillis(alert.since) })),
+    pausedUntil: parseMillis(schedule.pausedUntil),
+  })),
+  jobs: record.jobs.map(jobFromRecord),
 });
 
 /** The scheduled time and the duration of a flow. */

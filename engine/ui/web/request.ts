@@ -41,7 +41,8 @@ export async function request<T>(
     const content: unknown = await response.json();
     return response.ok ? ok(content as T) : err({ ...AWAY, ...(content as Problem) });
   } catch {
-    return err(AWAY);
+    // Only a change can have succeeded unseen.
+    return err(verb === "GET" ? { ...AWAY, hint: "" } : AWAY);
   }
 }
 

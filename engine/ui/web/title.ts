@@ -1,4 +1,4 @@
-import { jobDisplayName, stateTone } from "../view/job-rows.ts";
+import { jobTitle, stateTone } from "../view/job-rows.ts";
 import type { Model } from "../view/model.ts";
 import type { Route } from "./route.ts";
 
@@ -21,7 +21,6 @@ export function pageIcon(route: Route, { jobs, connection, status }: Model): str
 /** The tab title. It includes a job's state, so the user can watch it from another tab. */
 export function pageTitle(route: Route, { jobs, clusterName }: Model): string {
   const job = route.view === "job" ? jobs.get(route.id) : undefined;
-  const what =
-    job === undefined ? pageName(route) : `${stateTone(job).glyph} ${jobDisplayName(job)}`;
+  const what = job === undefined ? pageName(route) : `${stateTone(job).glyph} ${jobTitle(job)}`;
   return clusterName === "" ? `${what} · nl` : `${what} · nl ${clusterName}`;
 }

@@ -1,16 +1,16 @@
 import type { Found, SearchedList, UiState } from "../ui-state.ts";
-import { filterOf } from "./list-filters.ts";
+import { filterOf, isAboveJobs } from "./list-filters.ts";
 
 export type JobSearch = Pick<Found, "scope" | "filterText"> & { readonly list: SearchedList };
 
 /** What the open list needs from the cluster; null if the watch has it all. */
 export function wantedSearch(ui: UiState): JobSearch | null {
   const { view, nodeId, arrayId } = ui;
-  const { filterText } = view === "cluster" ? filterOf(ui, "activity") : ui;
+  const { filterText } = isAboveJobs(ui) ? filterOf(ui, "activity") : ui;
   if (view === "node") return { list: view, scope: nodeId, filterText };
   if (filterText === "") return null;
   if (view === "array") return { list: view, scope: arrayId, filterText };
-  return ["cluster", "activity", "jobs"].includes(view)
+  return ["problems", "cluster", "activity", "jobs"].includes(view)
     ? { list: "jobs", scope: "", filterText }
     : null;
 }

@@ -13,3 +13,7 @@ export function toList(ui: UiState, list: View): UiState {
   const otherFilters = { ...ui.otherFilters, [view]: { filter, filterText } };
   return { ...ui, ...(otherFilters[list] ?? NO_FILTER), otherFilters, view: list, trail: [] };
 }
+
+/** Whether the first page has the cursor in a list above its jobs. */
+export const isAboveJobs = ({ view }: UiState): boolean =>
+  view === "problems" || view === "cluster";

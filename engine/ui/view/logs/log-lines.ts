@@ -1,6 +1,6 @@
 import type { Job } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
-import { counted, formatCount } from "../format.ts";
+import { counted, fit, formatCount, formatTimeOfDay } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { type Line, plainLine, type Size, span } from "../line.ts";
 import type { Model } from "../model.ts";
@@ -19,11 +19,15 @@ type LogPage = {
 
 /** The title row, and the cell that holds the marker of a search match. */
 const [TITLE_ROWS, MARK_CELLS] = [1, 1];
+const TIME_CELLS = "00:00:00 ".length;
 
-export const logPage = ({ log, logWraps: wraps }: UiState, { columns, rows }: Size): LogPage => ({
+export const logPage = (
+  { log, logWraps: wraps, showsLogTimes }: UiState,
+  { columns, rows }: Size,
+): LogPage => ({
   lines: log === null ? [] : allLogLines(log),
   rows: Math.max(1, rows - TITLE_ROWS),
-  width: columns - MARK_CELLS,
+  width: columns - MARK_CELLS - (showsLogTimes ? TIME_CELLS : 0),
   wraps,
 });
 
@@ -61,12 +65,27 @@ export function logLines({ model, ui, size }: Scene, job: Job, rows: number): re
     visible.unshift(
       ...parts.map((part, position): Line => {
         const mark = span(isFound && position === 0 ? ">" : " ", "accent");
-        return [mark, ...pointedOut(part, wanted)];
+        const time = position === 0 ? timeText(log?.times?.[at]) : "";
+        const times = ui.showsLogTimes ? [span(fit(time, TIME_CELLS), "muted")] : [];
+        return [mark, ...times, ...pointedOut(part, wanted)];
       }),
     );
   }
   return [plainLine(rule, "muted"), ...visible.slice(-page.rows)];
 }
+
+/** The end of the output of a job that is not the open one. */
+export function lastLines(scene: Scene, job: Job, rows: number): readonly Line[] {
+  const { ui } = scene;
+  const log = ui.log?.jobId === job.id ? ui.log : null;
+  return logLines(
+    { ...scene, ui: { ...ui, log, logScroll: 0, logAttempt: 0, search: null } },
+    job,
+    rows,
+  );
+}
+
+const timeText = (at = 0): string => (at === 0 ? "" : formatTimeOfDay(at));
 
 type LogPosition = {
   /** Number of lines below the visible part. */
@@ -77,11 +96,28 @@ type LogPosition = {
 };
 
 function logTitle(log: LogState, position: LogPosition): string {
-  const dropped = log.dropped > 0 ? `, ${formatCount(log.dropped)} earlier lines not shown` : "";
-  const found = position.ui.search === null ? "" : `${foundWords(log, position.ui.search)} · `;
+  const { ui, job } = position;
+  if (log.state === "searching") return `output · searching: ${log.note}`;
+  const last = job.attempts.at(-1)?.number ?? 1;
+  return [
+    "output",
+    ui.view === "job" && last > 1 && `attempt ${ui.logAttempt || last} of ${last}`,
+    extentText(log),
+    ui.search !== null && foundWords(log, ui.search),
+    log.excerptsOf === undefined ? logStateText(log, position) : "G returns",
+    ui.showsLogTimes && "times in UTC",
+  ]
+    .filter(Boolean)
+    .join(" · ");
+}
+
+/** The number of earlier lines is unknown, because only the end of the output is read. */
+function extentText(log: LogState): string {
+  const { hasEarlier, excerptsOf, note } = log;
+  if (excerptsOf !== undefined) return `${hasEarlier ? "newest matches" : "matches"} in ${note}`;
   const count = allLogLines(log).length;
-  const lines = counted(count, "line");
-  return `output · ${lines} · ${found}${logStateText(log, position)}${dropped}`;
+  if (count === 0 && log.state === "failed") return "";
+  return `${hasEarlier ? "last " : ""}${counted(count, "line")}`;
 }
 
 /** Explains why output is paused, so that it is not mistaken for a job that prints nothing. */
@@ -89,7 +125,7 @@ function logStateText(log: LogState, { below, job, model, ui }: LogPosition): st
   if (log.state === "failed") return log.note;
   const hint = ui.search === null ? " (G to follow)" : "";
   if (below > 0) return `paused, ${formatCount(below)} more below${hint}`;
-  if (log.state === "ended") return "complete";
+  if (log.state === "ended") return log.hasEarlier ? "ended" : "complete";
   if (model.connection.kind !== "attached") return "paused: not connected";
   const node = model.nodes.get(job.nodeId);
   const isNodeDown = job.finishedAt === 0 && node !== undefined && node.liveness !== "alive";

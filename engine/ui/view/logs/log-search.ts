@@ -20,18 +20,30 @@ export function foundLines(log: LogState, text: string): readonly number[] {
   return found;
 }
 
-/** Jumps to the newest match in or above the visible part. */
+/** Jumps to the newest match in or above the visible part, or starts a search of the whole output. */
 export function search(ui: UiState, text: string): UiState {
   const { log } = ui;
-  if (text === "" || log === null) return { ...ui, search: null };
+  if (text === "" || log === null) return withoutSearch(ui);
+  const readsAll = Boolean(log.hasEarlier || log.hasCutLines || log.excerptsOf);
+  if (readsAll && log.excerptsOf !== text) return { ...ui, search: { text, line: -1, readsAll } };
   const bottom = allLogLines(log).length - ui.logScroll;
-  return show({ ...ui, search: { text, line: log.dropped + bottom } }, "older");
+  return show(
+    { ...ui, search: { text, line: log.dropped + bottom, ...(readsAll && { readsAll }) } },
+    "older",
+  );
 }
+
+/** The end of the output replaces the excerpts of a search. */
+export const withoutSearch = (ui: UiState): UiState => ({
+  ...ui,
+  search: null,
+  logScroll: ui.search?.readsAll ? 0 : ui.logScroll,
+});
 
 /** Jumps to the next match, wrapping around at either end. */
 export function show(ui: UiState, which: "older" | "newer"): UiState {
   const { log, search: wanted } = ui;
-  if (log === null || wanted === null) return ui;
+  if (log === null || wanted === null || log.state === "searching") return ui;
   const found = foundLines(log, wanted.text);
   const from = wanted.line - log.dropped;
   const next =

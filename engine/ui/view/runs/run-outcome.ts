@@ -28,3 +28,11 @@ function remarksOf(run: Qualified): readonly RemarkText[] {
     remedy: cleanLine(remedy),
   }));
 }
+
+/** The newest failed run, unless a later one has completed. `runs` starts with the newest. */
+export function standingFailure<Run extends { readonly state: string }>(
+  runs: readonly Run[],
+): Run | undefined {
+  const decisive = runs.find(({ state }) => state === "failed" || state === "completed");
+  return decisive?.state === "failed" ? decisive : undefined;
+}

@@ -3,9 +3,10 @@ import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { jobWindow, searchRule } from "../job-list.ts";
-import { jobDisplayName, jobTimeText, stateText, stateTone } from "../job-rows.ts";
+import { jobTimeText, jobTitle, stateText, stateTone } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
 import { findJob } from "../selection.ts";
+import { causeLines } from "./cause-lines.ts";
 import { newerRunLines } from "./job-screen.ts";
 
 /** The array screen: progress, then the elements with failed ones first. */
@@ -15,7 +16,7 @@ export function arrayScreen(scene: Scene, rows: number): readonly Line[] {
   if (job === undefined) {
     return [EMPTY_LINE, plainLine(`   ${ui.arrayId} no longer exists`, "warn")];
   }
-  const top = [...facts(job, now), searchRule(scene)];
+  const top = [...facts(job, now), ...causeLines(scene, rows), searchRule(scene)];
   return [...top, ...jobWindow(scene, rows - top.length).lines];
 }
 
@@ -24,7 +25,7 @@ function facts(job: Job, now: number): readonly Line[] {
   const parallel = job.spec?.array?.maxParallel ?? 0;
   const limit = parallel === 0 ? "" : `   parallelism ${formatCount(parallel)}`;
   return [
-    [bold(` ${job.id}  ${jobDisplayName(job)}`)],
+    [bold(` ${job.id}  ${jobTitle(job)}`)],
     [
       span(` ${glyph} ${stateText(job)}`, tone),
       span(`  ${jobTimeText(job, now)}   by ${cleanLine(job.principal)}${limit}`),

@@ -2,28 +2,21 @@ import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatLatency } from "../../../lib/format-duration.ts";
 import { statusOf } from "../../../model/node/node-status.ts";
 import { withoutPersonal } from "../../../model/node/personal-node.ts";
-import { type Attention, approvalsText, cachedAttention } from "../attention.ts";
-import { counted, fitRight, formatAge, formatCount } from "../format.ts";
+import { approvalsText, cachedAttention } from "../attention.ts";
+import { fitRight, formatAge, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { jobWindow } from "../job-list.ts";
-import {
-  bold,
-  EMPTY_LINE,
-  type Line,
-  lineWidth,
-  plainLine,
-  rule,
-  type Span,
-  span,
-} from "../line.ts";
+import { bold, EMPTY_LINE, type Line, lineWidth, plainLine, rule, span } from "../line.ts";
 import { lossWarnings, survivalText } from "../loss-text.ts";
+import type { Model } from "../model.ts";
 import { nodeNotes } from "../node-notes.ts";
 import { hasPeers, notableEvents, quorumOf } from "../peer-rows.ts";
+import { alertText } from "../schedule-text.ts";
 import { BAR_LEGEND } from "../usage/usage-bar.ts";
 import { nodeTable } from "./node-table.ts";
+import { problemLines } from "./problem-lines.ts";
 import { withPane } from "./side-pane.ts";
 
-const ALERTS_MAX = 2;
 const NOTES_MAX = 2;
 /** The dashes and spaces of a rule with two texts. */
 const RULE_CELLS = 7;
@@ -31,24 +24,32 @@ const ROWS_PER_EVENT = 8;
 /** Older events leave their rows to the jobs. */
 const EVENT_AGE_MILLIS_MAX = 24 * 3_600_000;
 
-/** The first page: the nodes and their problems, then what needs attention and what is running. */
+/** The first page: what needs attention, the nodes and their problems, then what is running. */
 export function clusterScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, size } = scene;
-  const attention = cachedAttention(model);
-  const totals = model.status === null ? [] : totalsLine(attention, approvalsText(model.status));
+  const totals = totalsLine(model, cachedAttention(model).late);
   const hasLegend = lineWidth([...totals, ...BAR_LEGEND]) + RULE_CELLS <= size.columns;
+  const problems = problemLines(scene, Math.floor(rows / 3));
   const top = [
-    ...nodeTable(scene, Math.floor(rows / 3)),
+    ...problems,
+    ...nodeTable(scene, Math.floor((rows - problems.length) / 3)),
     ...(hasPeers(model.status) ? [quorumLine(scene)] : []),
     ...lossLines(scene),
     ...noteLines(scene),
-    ...eventLines(scene, Math.floor(rows / ROWS_PER_EVENT)),
+    ...eventLines(scene, Math.floor((rows - problems.length) / ROWS_PER_EVENT)),
     rule(size.columns, totals, hasLegend ? BAR_LEGEND : []),
-    ...attention.alerts.slice(0, ALERTS_MAX).map((alert) => plainLine(`!  ${alert}`, "warn")),
+    ...overdueLines(model),
   ];
   const left = rows - top.length;
   return [...top, ...withPane(scene, left, (narrowed) => jobWindow(narrowed, left).lines)];
 }
+
+/** Runs that should have started. They are no alert yet, so the list of problems lacks them. */
+const overdueLines = ({ polled: { overview } }: Model): readonly Line[] =>
+  (overview?.lateSchedules ?? [])
+    .filter(({ kind }) => kind === "overdue")
+    .slice(0, NOTES_MAX)
+    .map((late) => plainLine(`!  ${alertText(late)}`, "warn"));
 
 const eventLines = ({ model, now }: Scene, count: number): readonly Line[] =>
   notableEvents(model)
@@ -60,23 +61,22 @@ const eventLines = ({ model, now }: Scene, count: number): readonly Line[] =>
       span(text),
     ]);
 
-function failuresSpan({ failed, hasRecovered, repaired }: Attention): Span {
-  const repairs = `${formatCount(repaired)} repaired`;
-  if (failed === 0)
-    return span(repaired === 0 ? "✓ no failures in 24h" : `✓ ${repairs} in 24h`, "ok");
-  const failures = `${formatCount(failed)} failed in 24h`;
-  if (hasRecovered) return span(`${failures}, all recovered`, "warn");
-  return bold(`✗ ${failures}${repaired === 0 ? "" : `, ${repairs}`}`, "error");
+/** Totals are history, so only what waits for a user has a colour. */
+function totalsLine({ polled: { overview, attention }, status }: Model, late: number): Line {
+  const failed = overview?.failedTotal ?? 0;
+  const repaired = overview?.repairedTotal ?? 0;
+  const isWell = attention?.schedulesTotal === 0 && attention.jobsTotal === 0;
+  const approvals = status === null ? "" : approvalsText(status);
+  return [
+    isWell && span("✓ no open failures", "ok"),
+    failed > 0 && span(`${formatCount(failed)} failed in 24h`),
+    repaired > 0 && span(`${formatCount(repaired)} repaired`),
+    late > 0 && span(`${formatCount(late)} late`),
+    approvals !== "" && bold(`! ${approvals}`, "warn"),
+  ]
+    .filter((part) => part !== false)
+    .map((part, at) => (at === 0 ? part : { ...part, text: `  ${part.text}` }));
 }
-
-const totalsLine = (attention: Attention, approvals: string): Line => [
-  failuresSpan(attention),
-  ...(attention.late === 0 ? [] : [span(`  ${formatCount(attention.late)} late`)]),
-  ...(attention.activeAlerts === 0
-    ? []
-    : [bold(`  ! ${counted(attention.activeAlerts, "alert")}`, "warn")]),
-  ...(approvals === "" ? [] : [bold(`  ! ${approvals}`, "warn")]),
-];
 
 /** The header has the commit index, so the other indexes appear only if they differ from it. */
 function quorumLine({ model: { status, nodes } }: Scene): Line {

@@ -10,13 +10,18 @@ import { holdsCursor, remarkMessages } from "../runs/run-outcome.ts";
 import { runDate, runDuration } from "../runs/run-text.ts";
 import { selectedJob } from "../selection.ts";
 import type { OpenFlow } from "../ui-state.ts";
+import { causeLines } from "./cause-lines.ts";
 import { newerRunLines } from "./job-screen.ts";
 
 /** The flow screen: each job is listed below its dependencies. */
 export function flowScreen(scene: Scene, rows: number): readonly Line[] {
   const { ui, model, size, now } = scene;
   if (ui.flow?.info.id !== ui.flowId) return [EMPTY_LINE, plainLine("   …", "muted")];
-  const top = [...facts(ui.flow, now), plainLine("─".repeat(size.columns), "muted")];
+  const top = [
+    ...facts(ui.flow, now),
+    ...causeLines(scene, rows),
+    plainLine("─".repeat(size.columns), "muted"),
+  ];
   const steps = stepRows(ui.flow.steps, now).filter(({ job, name }) =>
     job ? jobMatches(job, ui.filter) : rowMatches(ui.filter, { name }),
   );
@@ -24,11 +29,15 @@ export function flowScreen(scene: Scene, rows: number): readonly Line[] {
   const texts = stepTexts(steps);
   const chosen = selectedJob(ui, model);
   const at = steps.findIndex(({ job }) => job?.id === chosen);
-  const lines = steps.map(({ glyph, tone }, position) => [
-    span(glyph, tone),
-    span(texts[position]?.slice(glyph.length) ?? ""),
-  ]);
-  return [...top, ...selectableLines(lines, { at, maxRows: rows - top.length }, (line) => line)];
+  const lines = steps.map(({ glyph, tone, job }, position) => ({
+    id: job?.id,
+    line: [span(glyph, tone), span(texts[position]?.slice(glyph.length) ?? "")],
+  }));
+  const maxRows = rows - top.length;
+  return [
+    ...top,
+    ...selectableLines(lines, { at, maxRows, idOf: ({ id }) => id }, ({ line }) => line),
+  ];
 }
 
 function facts({ info }: OpenFlow, now: number): readonly Line[] {

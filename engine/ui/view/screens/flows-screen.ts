@@ -45,5 +45,8 @@ export function flowsScreen(scene: Scene, rows: number): readonly Line[] {
     ];
   };
   const window = { at: flows.indexOf(chosen), maxRows: rows - 1 };
-  return [plainLine(header, "muted"), ...selectableLines(flows, window, lineOf)];
+  return [
+    plainLine(header, "muted"),
+    ...selectableLines(flows, { ...window, idOf: ({ id }) => id }, lineOf),
+  ];
 }

@@ -3,11 +3,19 @@ import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
 import { fit, fitRight, formatBytes, formatClock, formatTimeOfDay } from "../format.ts";
 import type { Scene } from "../frame.ts";
-import { commandText, formatLabels } from "../job-columns.ts";
-import { jobDisplayName, jobTimeText, runtimeText, stateText, stateTone } from "../job-rows.ts";
-import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
+import { formatLabels } from "../job-columns.ts";
+import {
+  commandText,
+  jobTimeText,
+  jobTitle,
+  runtimeText,
+  stateText,
+  stateTone,
+} from "../job-rows.ts";
+import { bold, EMPTY_LINE, type Line, plainLine, rule, span, spread } from "../line.ts";
 import { logLines } from "../logs/log-lines.ts";
 import type { Model } from "../model.ts";
+import { isOffered } from "../offered-keys.ts";
 import { originText } from "../runs/run-text.ts";
 import { findJob } from "../selection.ts";
 import { CHROME_ROWS, type UiState } from "../ui-state.ts";
@@ -15,28 +23,48 @@ import { jobUsageLines } from "../usage/usage-lines.ts";
 import { waitReason } from "../wait-reasons.ts";
 
 const ATTEMPTS_MAX = 4;
+/** Of a failed job, including the title of its output. */
+const LOG_ROWS_MIN = 7;
 
 /** The job screen: details, attempts and live output. */
 export function jobScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, ui } = scene;
   const job = detailedJob(ui, model, ui.jobId);
   if (job === undefined) return [EMPTY_LINE, plainLine(`   ${ui.jobId} no longer exists`, "warn")];
-  const top = aboveLog(job, scene);
-  return [...top, ...logLines(scene, job, rows - top.length)];
+  const { above, below } = aroundLog(job, scene);
+  return [...above, ...logLines(scene, job, rows - above.length - below.length), ...below];
 }
 
-function aboveLog(job: Job, scene: Scene): readonly Line[] {
-  if (scene.ui.isLogAlone) {
-    return [[bold(` ${job.id}  ${jobDisplayName(job)}  `), ...stateLine(job, scene)]];
+type AroundLog = { readonly above: readonly Line[]; readonly below: readonly Line[] };
+
+/** A failed job begins with its exit code and output, and its details get the rows that are left. */
+function aroundLog(job: Job, scene: Scene): AroundLog {
+  const { ui, model, size } = scene;
+  const title = bold(` ${job.id}  ${jobTitle(job)}`);
+  if (ui.isLogAlone)
+    return { above: [[span(" "), ...stateLine(job, scene), span(" "), title]], below: [] };
+  const state = [span(" "), ...stateLine(job, scene)];
+  const why = waitReason(job, model);
+  const notes = [...(why === "" ? [] : [plainLine(` ${why}`, "warn")]), ...newerRunLines(job)];
+  const [details, table] = [facts(job, scene), attempts(job, scene)];
+  if (job.state !== "failed") {
+    return {
+      above: [[title], state, ...details, ...notes, EMPTY_LINE, ...table, EMPTY_LINE],
+      below: [],
+    };
   }
-  return [...facts(job, scene), EMPTY_LINE, ...attempts(job, scene), EMPTY_LINE];
+  const repair = isOffered(scene, "rerun", job) ? [span("  r rerun ", "accent")] : [];
+  const above = [[title], spread(state, repair, size.columns), ...notes];
+  const left = Math.max(0, size.rows - CHROME_ROWS - above.length - LOG_ROWS_MIN);
+  return { above, below: [rule(size.columns), ...details, ...table].slice(0, left) };
 }
 
 /** Rows available for the output, including its title. */
 export function logRows(scene: Scene): number {
   const { model, ui, size } = scene;
   const job = detailedJob(ui, model, ui.jobId);
-  return size.rows - CHROME_ROWS - (job === undefined ? 0 : aboveLog(job, scene).length);
+  const { above = [], below = [] } = job === undefined ? {} : aroundLog(job, scene);
+  return size.rows - CHROME_ROWS - above.length - below.length;
 }
 
 /** A job's row, with its attempts and full spec once they are loaded. */
@@ -59,15 +87,10 @@ function facts(job: Job, scene: Scene): readonly Line[] {
   const { spec, flow } = job;
   const origin = originText(job);
   const from = origin === "" ? "" : `   ${flow === "" ? "schedule" : "f: flow"} ${origin}`;
-  const why = waitReason(job, model);
   return [
-    [bold(` ${job.id}  ${jobDisplayName(job)}`)],
-    [span(" "), ...stateLine(job, scene)],
     plainLine(` ${runtimeText(job)}   priority ${spec?.priority ?? 0}${from}`, "muted"),
     ...commandLine(job),
     ...jobUsageLines(job, model.polled.usage),
-    ...(why === "" ? [] : [plainLine(` ${why}`, "warn")]),
-    ...newerRunLines(job),
   ];
 }
 
@@ -77,7 +100,7 @@ export const newerRunLines = ({ newerRun }: Pick<Job, "newerRun">): readonly Lin
 /** The command, shown below the name. An unnamed job shows it as the title instead. */
 function commandLine(job: Job): readonly Line[] {
   const labels = formatLabels(job);
-  const command = (job.spec?.name ?? "") === "" ? "" : commandText(job);
+  const command = jobTitle(job) === commandText(job) ? "" : commandText(job);
   const text = [command, labels].filter((part) => part !== "").join("   ");
   return text === "" ? [] : [plainLine(` ${text}`, "muted")];
 }

@@ -1,9 +1,9 @@
 import { cleanLine } from "../../../lib/clean-text.ts";
-import { hostNameOf } from "../../../model/node/node-labels.ts";
+import { HOST_LABEL } from "../../../model/constraints.ts";
 import { fit, fitEnd, fitRight, formatBytes, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { windowAround } from "../job-list.ts";
-import { inverted, type Line, plainLine, span } from "../line.ts";
+import { clickable, inverted, type Line, plainLine, span } from "../line.ts";
 import { NO_MATCH } from "../lists/row-filters.ts";
 import { statusCounts } from "../node-order.ts";
 import {
@@ -99,7 +99,7 @@ export function nodeTable({ model, ui, size }: Scene, rows: number): readonly Li
       ...RESOURCES.flatMap((one) => resourceCells(one, resources?.[one.key], layout)),
       ...layout.columns.map(({ text, cells }) => span(fitRight(text(row), cells), tone)),
     ];
-    return isChosen ? inverted(line) : line;
+    return clickable(isChosen ? inverted(line) : line, { id: row.id, list: "cluster" });
   });
   const counts = statusCounts(peers.map(({ status }) => status));
   const range = `   ${from + 1}–${to} of ${formatCount(peers.length)} nodes: ${counts}`;
@@ -148,7 +148,7 @@ function nameCells(row: PeerRow, { idCells }: Layout): Line {
 function nodeLabel({ id, node }: PeerRow, cells: number): string {
   if (id.length >= cells - 1) return fitEnd(id, cells);
   const hasHost = cells >= ID_CELLS_WIDE - 1;
-  const [host = ""] = node === null || !hasHost ? [] : cleanLine(hostNameOf(node)).split(".");
+  const [host = ""] = node === null || !hasHost ? [] : cleanLine((node.labels[HOST_LABEL] ?? "")).split(".");
   const parts = [id, host === id ? "" : host];
   return fit(parts.filter(Boolean).join(" "), cells);
 }

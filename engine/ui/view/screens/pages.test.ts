@@ -129,7 +129,7 @@ test("no key changes anything with --read-only", () => {
   );
 
   const kinds = pressed.flatMap(({ effects }) => effects.map(({ kind }) => kind));
-  expect(new Set(kinds)).toEqual(new Set(["copy", "reconnect", "quit"] as const));
+  expect(new Set(kinds)).toEqual(new Set(["pager", "copy", "reconnect", "quit"] as const));
   expect(pressed.filter(({ ui }) => ui.dialog !== null)).toHaveLength(0);
 });
 

@@ -1,5 +1,5 @@
 import type { Size } from "../line.ts";
-import { TEXT_VIEWS, type UiState, type View } from "../ui-state.ts";
+import { FIRST_PAGE, TEXT_VIEWS, type UiState, type View } from "../ui-state.ts";
 
 /** The list keeps every column that it has on a narrower screen without the pane. */
 const PANE_COLUMNS_MIN = 180;
@@ -13,7 +13,7 @@ export const PANE_NEEDS = `the preview needs ${PANE_COLUMNS_MIN} columns or, exc
 export function panePosition({ view }: UiState, { columns, rows }: Size): "right" | "below" | null {
   if (WITHOUT_PANE.includes(view)) return null;
   if (columns >= PANE_COLUMNS_MIN) return "right";
-  return rows >= PANE_ROWS_MIN && view !== "cluster" && view !== "activity" ? "below" : null;
+  return rows >= PANE_ROWS_MIN && !FIRST_PAGE.includes(view) ? "below" : null;
 }
 
 export const showsPane = (ui: UiState, size: Size): boolean =>

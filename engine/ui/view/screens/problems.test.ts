@@ -1,16 +1,24 @@
 import { expect, test } from "bun:test";
-import { GetOverviewResponse } from "../../../../proto/gen/nl/v1/history.ts";
+import {
+  GetAttentionResponse,
+  GetOverviewResponse,
+  ScheduleRun,
+} from "../../../../proto/gen/nl/v1/history.ts";
+import { JobSpec } from "../../../../proto/gen/nl/v1/spec.ts";
 import type { Job } from "../../../client/client.ts";
 import { SANDBOX_HINT } from "../../../model/node/node-warnings.ts";
 import { mayOffer } from "../../../model/users/may-offer.ts";
-import { cachedAttention } from "../attention.ts";
 import { transferDialog } from "../dialogs.ts";
 import { frame } from "../frame.ts";
+import { jobTitle } from "../job-rows.ts";
 import { lineText } from "../line.ts";
 import { type Model, reduce } from "../model.ts";
+import { press } from "../press.ts";
 import { orderModel } from "../testing/order-model.ts";
 import { NOW, sampleModel, sampleStatus } from "../testing/sample-model.ts";
-import { INITIAL_UI, type View } from "../ui-state.ts";
+import { sampleSchedules } from "../testing/sample-schedules.ts";
+import { INITIAL_UI, type UiState, type View } from "../ui-state.ts";
+import { previewedJob } from "./side-pane.ts";
 
 function draw(model: Model, view: View = "cluster", columns = 80): string {
   const size = { columns, rows: 24 };
@@ -35,15 +43,6 @@ test("a waiting approval and a warning stand out, but the hint about the sandbox
   expect(text).not.toContain("docker");
 });
 
-test("every alert counts as one, and the totals displace the legend", () => {
-  const alert = (kind: string) => ({ schedule: "etl", kind, since: NOW, detail: "why" });
-  const alerts = ["done_by", "keep", "failing"].map(alert);
-
-  const text = draw(withStatus({ alerts, awaitingApproval: 2 }), "cluster", 70);
-
-  expect(text).toMatch(/! 3 alerts {2}! 2 jobs need approval ─+$/m);
-});
-
 test("a single server offers no transfer of leadership", () => {
   const model = withStatus({ peers: sampleStatus().peers.slice(0, 1) });
 
@@ -56,29 +55,96 @@ test("a single server shows no quorum, term or index", () => {
   expect(text).not.toMatch(/can lose|term|commit|leader|LAG/);
 });
 
-test.each([
-  { submittedAfterMillis: -1_000, isMarked: true },
-  { submittedAfterMillis: 1_000, isMarked: false },
-])("only a success that was submitted after a failure resolves it: %j", (row) => {
-  const model = sampleModel();
-  const failed = [...model.jobs.values()].find(({ state }) => state === "failed") as Job;
-  const submittedAt = failed.finishedAt + row.submittedAfterMillis;
-  const times = { submittedAt, finishedAt: failed.finishedAt + 2_000 };
-  model.jobs.set("later", { ...failed, ...times, id: "later", state: "completed", reason: "" });
+const FAILED = [...sampleModel().jobs.values()].find(({ state }) => state === "failed") as Job;
+const ALERT = { schedule: "etl", kind: "stuck", since: NOW - 7_200_000, detail: "nothing has run" };
+const SCHEDULES = [
+  { name: "backup", state: "failed", reason: "step dump", since: NOW - 60_000, job: FAILED },
+  { name: "etl", state: "alerting", since: ALERT.since, alerts: [ALERT] },
+  {
+    name: "report",
+    state: "paused",
+    paused: true,
+    pausedUntil: Date.UTC(2027, 0, 2, 5),
+    timezone: "Europe/Berlin",
+  },
+  { name: "sync", state: "paused", paused: true, since: NOW - 3 * 86_400_000 },
+];
 
-  expect(cachedAttention(model).jobs.has(failed.id)).toBe(row.isMarked);
+function withAttention(attention: Parameters<typeof GetAttentionResponse.fromPartial>[0]): Model {
+  const model = sampleModel();
+  const overview = GetOverviewResponse.fromPartial({ until: NOW, failedTotal: 11 });
+  model.polled = {
+    ...model.polled,
+    overview,
+    attention: GetAttentionResponse.fromPartial(attention),
+  };
+  return model;
+}
+
+const linesOf = (model: Model, ui: UiState) => frame({ model, ui, size: ui.size, now: NOW });
+
+test("the first page begins with the failed, alerting and paused schedules", () => {
+  const model = withAttention({ schedules: SCHEDULES, schedulesTotal: 2, pausedTotal: 2 });
+
+  expect(draw(model).split("\n").slice(3, 7)).toEqual([
+    `   ✗ schedule backup   1m  failed: step dump, exit ${FAILED.exitCode}`,
+    "   ! schedule etl      2h  alerting: nothing has run",
+    "   – schedule report       paused until 2027-01-02 06:00 Europe/Berlin",
+    "   – schedule sync     3d  paused",
+  ]);
 });
 
-test("a step that was stopped by its flow's timeout is an unresolved failure", () => {
-  const model = sampleModel();
-  const failed = [...model.jobs.values()].find(({ state }) => state === "failed") as Job;
-  const stopped = { ...failed, state: "cancelled", reason: "" };
-  model.jobs.set(stopped.id, stopped);
-  const overview = GetOverviewResponse.fromPartial({ until: NOW, failedTotal: 1 });
-  model.polled = { ...model.polled, overview: { ...overview, failed: [stopped] } };
+test("failures that later runs have ended are counted, but nothing is red", () => {
+  const model = withAttention({});
 
-  expect(cachedAttention(model).jobs.has(stopped.id)).toBe(true);
-  expect(draw(model)).toContain("✗ 1 failed in 24h");
+  const red = linesOf(model, INITIAL_UI)
+    .flat()
+    .filter(({ tone }) => tone === "error");
+
+  expect(draw(model)).toMatch(/✓ no open failures {2}11 failed in 24h.*failed exit/s);
+  expect(red).toEqual([]);
+});
+
+test("without an answer from the server, nothing is called well", () => {
+  expect(draw(sampleModel())).not.toContain("no open failures");
+});
+
+test("Enter on a failed schedule shows the exit code, the output and the key that repairs it", () => {
+  const model = withAttention({ schedules: SCHEDULES, schedulesTotal: 2 });
+  const steps = [{ name: "dump", jobId: FAILED.id, state: "failed" }];
+  const rows = [ScheduleRun.fromPartial({ scheduledAt: NOW, state: "failed", steps })];
+  const lines = [...Array.from({ length: 40 }, () => "dumping"), "no space left"];
+  const loaded: UiState = {
+    ...INITIAL_UI,
+    view: "problems",
+    schedules: sampleSchedules().map((schedule) => ({ ...schedule, state: "failed" })),
+    runs: { scheduleName: "backup", rows },
+    log: { jobId: FAILED.id, lines, partial: "", dropped: 0, state: "ended", note: "" },
+  };
+
+  const { ui } = press(loaded, "return", model);
+
+  expect(previewedJob(ui, model)).toBe(FAILED.id);
+  expect(linesOf(model, ui).map(lineText).join("\n")).toMatch(
+    /failed exit \d+.*a rerun.*no space left.*SCHEDULED/s,
+  );
+  expect(press(ui, "a", model).ui.dialog?.cli).toBe(`nl rerun ${FAILED.id}`);
+});
+
+test("a finished job is offered a rerun, but no cancellation and no shell", () => {
+  const ui: UiState = { ...INITIAL_UI, view: "job", jobId: FAILED.id };
+
+  expect(lineText(linesOf(sampleModel(), ui).at(-1) ?? [])).toMatch(
+    /^ r rerun(?!.*(cancel|shell))/,
+  );
+});
+
+test.each([
+  ["sh", ["sh", "-c", "echo a; exit 1"], "sh -c 'echo a; exit 1'"],
+  ["make", ["sh", "-ec", "make\nmake test\n"], "make ↵ make test"],
+  ["build", ["make", "all"], "build"],
+])("a job named %p with the command %j is listed as %p", (name, command, title) => {
+  expect(jobTitle({ ...FAILED, spec: JobSpec.fromPartial({ name, command }) })).toBe(title);
 });
 
 test("a wider terminal keeps every column of the job table", () => {

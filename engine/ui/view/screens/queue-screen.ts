@@ -37,7 +37,7 @@ export function queueScreen({ ui, model, size, now }: Scene, rows: number): read
   const count = `   ${formatCount(listed.length)} of ${formatCount(queue.total)} pending jobs`;
   return [
     plainLine(header, "muted"),
-    ...selectableLines(listed, window, lineOf),
+    ...selectableLines(listed, { ...window, idOf: ({ id }) => id }, lineOf),
     plainLine(`${count}, in start order`, "muted"),
   ];
 }

@@ -1,5 +1,6 @@
 import type { ScheduleRun } from "../../../client/client.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
+import { rejectionText } from "../../../model/notes/rejection-text.ts";
 import { fit, fitRight, formatAge } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { selectableLines } from "../job-list.ts";
@@ -7,15 +8,17 @@ import { stateTone } from "../job-rows.ts";
 import { bold, type Line, plainLine, span } from "../line.ts";
 import { NO_MATCH } from "../lists/row-filters.ts";
 import { runDate, runTone, runWord } from "../runs/run-text.ts";
-import { chosenSchedule, listedRuns, selectedRun } from "../schedule-selection.ts";
+import { chosenSchedule, listedRuns, runKey, selectedRun } from "../schedule-selection.ts";
 import { backfillText, firingText, runDetails, sharedText } from "../schedule-text.ts";
+import { causeLines } from "./cause-lines.ts";
 import { timingText } from "./schedule-screen.ts";
 
 const [STATE, TOOK, AGE, CAUSE, ID] = [12, 7, 5, 9, 13];
 const STEP_MARKS_MAX = 12;
 
 /** The runs of one schedule, latest scheduled time first. */
-export function runsScreen({ ui, size, now }: Scene, rows: number): readonly Line[] {
+export function runsScreen(scene: Scene, rows: number): readonly Line[] {
+  const { ui, size, now } = scene;
   const schedule = chosenSchedule(ui);
   const runs = listedRuns(ui);
   if (schedule === undefined || runs === null) return [plainLine("   …", "muted")];
@@ -28,6 +31,8 @@ export function runsScreen({ ui, size, now }: Scene, rows: number): readonly Lin
       ? [plainLine(` shared with ${sharedText(definition.team, schedule.principal)}`, "muted")]
       : []),
     ...(backfill === undefined ? [] : [plainLine(` backfill ${backfillText(backfill)}`, "muted")]),
+    ...schedule.alerts.map(({ detail }) => plainLine(` ! ${rejectionText(detail)}`, "warn")),
+    ...causeLines(scene, rows),
     plainLine("─".repeat(size.columns), "muted"),
   ];
   const chosen = selectedRun(ui);
@@ -58,7 +63,7 @@ export function runsScreen({ ui, size, now }: Scene, rows: number): readonly Lin
           ]),
     ];
   };
-  const window = { at: runs.indexOf(chosen), maxRows: rows - top.length - 1 };
+  const window = { at: runs.indexOf(chosen), maxRows: rows - top.length - 1, idOf: runKey };
   return [...top, plainLine(header, "muted"), ...selectableLines(runs, window, lineOf)];
 }
 

@@ -35,9 +35,8 @@ export function scheduleScreen(scene: Scene, rows: number): readonly Line[] {
     return [plainLine("   No schedules yet. See: nl help schedules", "muted")];
   }
   const at = schedules.indexOf(chosen);
-  const lines = selectableLines(schedules, { at, maxRows: rows - 1 }, (schedule) =>
-    scheduleLine(schedule, scene),
-  );
+  const window = { at, maxRows: rows - 1, idOf: nameOfSchedule };
+  const lines = selectableLines(schedules, window, (schedule) => scheduleLine(schedule, scene));
   return [plainLine(titles, "muted"), ...lines];
 }
 

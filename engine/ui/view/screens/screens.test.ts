@@ -1,5 +1,9 @@
 import { expect, test } from "bun:test";
-import { GetOverviewResponse, ScheduleRun } from "../../../../proto/gen/nl/v1/history.ts";
+import {
+  GetAttentionResponse,
+  GetOverviewResponse,
+  ScheduleRun,
+} from "../../../../proto/gen/nl/v1/history.ts";
 import { JobSpec } from "../../../../proto/gen/nl/v1/spec.ts";
 import type { Job } from "../../../client/client.ts";
 import { EVERYTHING } from "../../../model/job-filter.ts";
@@ -98,6 +102,7 @@ function morning(jobs: readonly Job[] = [], polled: Partial<Polled> = {}): Model
       jobs: new Map([[TRAIN.id, { ...train, cpuUsedMillis: 420, memoryUsedBytes: GIB / 4 }]]),
     },
     overview: GetOverviewResponse.fromPartial({ until: NOW, failed: [BACKUP], failedTotal: 1 }),
+    attention: GetAttentionResponse.fromPartial({ jobs: [BACKUP], jobsTotal: 1 }),
     queueReasons: new Map([[GPU.id, GPU_REASON]]),
     ...polled,
   };
@@ -174,11 +179,11 @@ const draw = (model: Model, keys: readonly string[] = [], size: Size = SMALL): r
 const text = (...scene: Parameters<typeof draw>): string => draw(...scene).join("\n");
 
 const urgent = (model: Model): readonly string[] =>
-  draw(model).flatMap((line) => /^! {2}([a-z]+)/.exec(line)?.[1] ?? []);
+  draw(model, ["2"]).flatMap((line) => /^!. ([a-z]+)/.exec(line)?.[1] ?? []);
 
 const PAGES = [
   ["morning", [], SMALL],
-  ["morning-wide", ["G", "down", "down"], WIDE],
+  ["morning-wide", ["G", "down"], WIDE],
   ["flows", ["4"], SMALL],
   ["runs", ["3", "return"], SMALL],
   ["queue", ["5"], SMALL],
@@ -196,35 +201,33 @@ test.each(PAGES)("%p matches its golden frame, and fits every size", async (name
 });
 
 test.each([
-  ["1", /backup.*\n.*nightly › train.*\n.*gpu.*\n.*heartbeat › ping/],
+  ["1", /backup[\s\S]*nightly › train.*\n.*gpu.*\n.*heartbeat › ping/],
   ["2", /backup.*\n.*┌ nightly.*\n.*│ train.*\n.*gpu.*\n.*heartbeat › ping/],
 ])("page %s lists failed, running and pending jobs before newer ones", (key, order) => {
   expect(text(morning(), [key])).toMatch(order);
 });
 
-test("a failure needs no attention after a rerun or a later success", () => {
-  const later = job("backup", { ...ran("completed", HOUR), id: "later0000000" });
-  const earlier = { ...later, ...ran("completed", 6 * HOUR) };
-
-  expect(urgent(morning([earlier]))).toEqual(["backup"]);
-  expect(urgent(morning([later]))).toEqual([]);
+test("a failure needs no attention once the watch reports its rerun", () => {
+  expect(urgent(morning())).toEqual(["backup"]);
   expect(urgent(morning([{ ...BACKUP, newerRun: "other0000000" }]))).toEqual([]);
 });
 
 test("many failures are counted, and leave the running jobs on the first page", () => {
-  const failures = Array.from({ length: 50 }, (_, at) => job(`bad${at}x`, failed(-1 - at)));
+  const jobs = Array.from({ length: 50 }, (_, at) => job(`bad${at}x`, failed(-1 - at)));
+  const attention = GetAttentionResponse.fromPartial({ jobs, jobsTotal: 51 });
 
-  expect(text(morning(failures))).toMatch(/51 failed in 24h.*nightly › train/s);
+  expect(text(morning(jobs, { attention }))).toMatch(/in all: 51 failed jobs.*nightly › train/s);
 });
 
 test("a late job is listed with its usual duration", () => {
   const overdue = [{ job: TRAIN, usualMillis: 600_000 }];
   const model = morning([], {
     overview: GetOverviewResponse.fromPartial({ until: NOW, overdue, overdueTotal: 1 }),
+    attention: null,
   });
 
   expect(urgent(model)).toEqual(["train"]);
-  expect(text(model, [], WIDE)).toMatch(/ {2}1 late.*late: usually takes 10m/s);
+  expect(text(model, [], WIDE)).toMatch(/ 1 late.*late: usually takes 10m/s);
 });
 
 test.each([
@@ -250,13 +253,13 @@ test("the selected node stays visible in a large cluster, and so do the jobs", (
 });
 
 test("the cursor moves from the nodes to the jobs and back, and keys follow it", () => {
-  const toJobs = ["G", "down", "down"];
+  const toJobs = ["G", "down"];
 
   expect(after(morning(), [...toJobs, "x", "y"]).effects).toEqual([
     { kind: "cancel", jobIds: [TRAIN.id] },
   ]);
   expect(after(morning(), [...toJobs, "d"]).ui.dialog).toBeNull();
-  expect(after(morning(), [...toJobs, "up", "up", "d", "y"]).effects).toEqual([
+  expect(after(morning(), [...toJobs, "up", "d", "y"]).effects).toEqual([
     { kind: "drain", requests: [expect.objectContaining({ nodeId: "n3" })] },
   ]);
 });
@@ -348,11 +351,10 @@ test("the job list groups interleaved runs, and a heading stays above its jobs",
   expect(draw(model, [...keys, "G"])[4]).toContain("┌ etl  2026-11-20 02:15");
 });
 
-test("the failed day of a backfill needs attention after later days have succeeded", () => {
-  const typos = Array.from({ length: 5 }, (_, at) => job(`typo${at}x`, failed(at)));
-  const days = [step("load", 0, failed(HOUR)), step("load", 1, ran("completed", 1_000))];
+test("the failed day of a backfill is listed with its date", () => {
+  const attention = GetAttentionResponse.fromPartial({ jobs: [step("load", 0, failed(HOUR))] });
 
-  expect(text(morning([...typos, ...days]))).toMatch(/TIME +AGE *\n! +load0x+ etl 11-20 › load/);
+  expect(text(morning([], { attention }))).toMatch(/✗ job +etl 11-20 › load +1h {2}failed: exit 4/);
 });
 
 test("a job that has been rerun is listed only by its ID, with a note", () => {

@@ -1,10 +1,10 @@
 import type { Job } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
 import type { Scene } from "../frame.ts";
-import { commandText, formatLabels } from "../job-columns.ts";
-import { jobDisplayName, runtimeText } from "../job-rows.ts";
+import { formatLabels } from "../job-columns.ts";
+import { commandText, jobTitle, runtimeText } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, rule, span, spread } from "../line.ts";
-import { logLines } from "../logs/log-lines.ts";
+import { lastLines } from "../logs/log-lines.ts";
 import { wrapped } from "../logs/log-text.ts";
 import type { Model } from "../model.ts";
 import { originText } from "../runs/run-text.ts";
@@ -13,6 +13,7 @@ import type { UiState } from "../ui-state.ts";
 import { jobUsageLines } from "../usage/usage-lines.ts";
 import { waitReason } from "../wait-reasons.ts";
 import { elementSummary } from "./array-screen.ts";
+import { causeId } from "./cause-lines.ts";
 import { detailedJob, stateLine } from "./job-screen.ts";
 import { PANE_SHARE, paneRowsBelow, showsPane } from "./pane-layout.ts";
 
@@ -25,6 +26,8 @@ const WRAPPED_ROWS_MAX = 3;
  */
 export function previewedJob(ui: UiState, model: Model): string {
   if (ui.view === "job") return ui.jobId;
+  const cause = causeId(ui, model);
+  if (cause !== null) return cause;
   if (!showsPane(ui, ui.size) && ui.view !== "queue") return "";
   const id = selectedJob(ui, model) ?? "";
   return findJob(ui, model, id)?.elements === undefined ? id : "";
@@ -54,7 +57,7 @@ export function withPane(
   const left = list({ ...scene, size: { ...size, columns } }, rows);
   const right = job ? pane({ ...scene, size: { columns: paneColumns, rows } }, job) : [];
   return Array.from({ length: rows }, (_, at) => [
-    ...spread(left[at] ?? EMPTY_LINE, [span("│", "muted")], columns + 1),
+    ...spread(left[at] ?? EMPTY_LINE, [{ ...span("│", "muted"), click: null }], columns + 1),
     ...(right[at] ?? EMPTY_LINE),
   ]);
 }
@@ -68,7 +71,7 @@ function pane(scene: Scene, job: Job): readonly Line[] {
           (line) => [span(" "), ...line],
         );
   const top = [
-    [bold(` ${job.id}  ${jobDisplayName(job)}`)],
+    [bold(` ${job.id}  ${jobTitle(job)}`)],
     [span(" "), ...stateLine(job, scene)],
     ...paragraph(waitReason(job, model), "warn"),
     ...paragraph(factsText(job), "muted"),
@@ -80,12 +83,10 @@ function pane(scene: Scene, job: Job): readonly Line[] {
 }
 
 function outputLines(scene: Scene, job: Job, rows: number): readonly Line[] {
-  const { ui, size } = scene;
+  const { size } = scene;
   if (job.elements !== undefined)
     return [rule(size.columns, plainLine(elementSummary(job), "muted"))];
-  const log = ui.log?.jobId === job.id ? ui.log : null;
-  const tail = { ...scene, ui: { ...ui, log, logScroll: 0, search: null } };
-  return logLines(tail, job, rows);
+  return lastLines(scene, job, rows);
 }
 
 function factsText(job: Job): string {

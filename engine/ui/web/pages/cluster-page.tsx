@@ -49,8 +49,6 @@ export function ClusterPage({ model, samples, version, now }: ClusterPageProps) 
         <Nodes rows={rows} />
         {toggle}
       </section>
-      {losses && <MachineLosses losses={losses} />}
-      <ClusterEvents model={model} now={now} />
       {all.length > 1 && (
         <section aria-labelledby="cluster">
           <h2 id="cluster">Membership</h2>
@@ -59,6 +57,8 @@ export function ClusterPage({ model, samples, version, now }: ClusterPageProps) 
           {!isSingle && <LogLine model={model} />}
         </section>
       )}
+      {losses && <MachineLosses losses={losses} />}
+      <ClusterEvents model={model} now={now} />
       {!isSingle && <RaftCharts samples={samples} version={version} />}
     </>
   );

@@ -85,7 +85,6 @@ export function FlowPage({ model, id, step, now }: FlowPageProps) {
           {text}
         </p>
       ))}
-      {selected?.job && <Changes job={selected.job} now={now} />}
       {steps.map(({ name, job }) => (
         <ApprovalRequest key={name} job={job} />
       ))}
@@ -95,7 +94,7 @@ export function FlowPage({ model, id, step, now }: FlowPageProps) {
           <Link to={{ view: "flow", id: flow.newerRun }}>{flow.newerRun}</Link>
         </p>
       )}
-      <div className="graph-and-log">
+      <div className={panesClass(flow)}>
         <FlowGraph flowId={flow.id} steps={rows} selected={selected?.name ?? ""} />
         <section aria-label="Selected step">
           {selected?.job ? (
@@ -105,6 +104,7 @@ export function FlowPage({ model, id, step, now }: FlowPageProps) {
           )}
         </section>
       </div>
+      {selected?.job && <Changes job={selected.job} now={now} />}
       <RunFiles steps={steps} />
       {timeline === null ? null : (
         <section aria-labelledby="timeline">
@@ -115,6 +115,9 @@ export function FlowPage({ model, id, step, now }: FlowPageProps) {
     </>
   );
 }
+
+const panesClass = ({ state }: FlowRecord): string =>
+  state === "failed" ? "graph-and-log failed-output" : "graph-and-log";
 
 /** Each step is one request, so a large flow lists its first steps. */
 function RunFiles({ steps }: { readonly steps: readonly FlowStep[] }) {
@@ -182,7 +185,7 @@ function FlowActions({ flow, steps, step }: ActionsProps) {
   const { id, name, state } = flow;
   const [isFormOpen, setFormOpen] = useState(false);
   const open = steps.flatMap(({ job, isFinally }) =>
-    job === undefined || job.finishedAt > 0 || isFinally ? [] : [job.id],
+    job === undefined || job.finishedAt > 0 || isFinally ? [] : [job],
   );
   if (state === "running") {
     // Only finally steps may be left, and a cancellation of the flow does not stop them.

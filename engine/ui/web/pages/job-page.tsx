@@ -3,12 +3,11 @@ import type { Attempt, Job } from "../../../client/client.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
 import { toYaml } from "../../../lib/to-yaml.ts";
 import { awaitsApproval } from "../../../model/approval.ts";
-import { enforcedLimit } from "../../../model/here.ts";
 import { shellWord } from "../../../model/script-file.ts";
 import type { JobDetail } from "../../../records/job-schema.ts";
 import { formatClock } from "../../view/format.ts";
 import { formatLabels } from "../../view/job-columns.ts";
-import { approvalText, jobDisplayName, jobTimeText } from "../../view/job-rows.ts";
+import { approvalText, jobTimeText, jobTitle } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { runDate } from "../../view/runs/run-text.ts";
 import { shortestSpan } from "../../view/schedule-text.ts";
@@ -23,6 +22,7 @@ import { Changes } from "../parts/changes.tsx";
 import { openQuestion } from "../parts/confirm.tsx";
 import { Copied } from "../parts/copied.tsx";
 import { ElementTable } from "../parts/element-table.tsx";
+import { Failure } from "../parts/failure.tsx";
 import { JobFiles } from "../parts/job-files.tsx";
 import { OwnLog } from "../parts/job-log.tsx";
 import { JobState } from "../parts/job-table.tsx";
@@ -56,7 +56,7 @@ export function JobPage({ model, id, now }: DetailPageProps) {
   return (
     <>
       <header className="title">
-        <h1>{jobDisplayName(job)}</h1>
+        <h1 className="clamped">{jobTitle(job)}</h1>
         <ScheduledTime job={job} />
         <JobState job={job} />
         <span className="number muted">{jobTimeText(job, now)}</span>
@@ -78,10 +78,11 @@ export function JobPage({ model, id, now }: DetailPageProps) {
           <Link to={{ view: "job", id: job.newerRun }}>{job.newerRun}</Link>
         </p>
       )}
+      {job.state === "failed" && <FailedOutput job={job} model={model} />}
       <WhyWaiting job={job} nodes={model.nodes} />
       <Changes job={job} now={now} />
       <pre className="command">{commandText(job, definition)}</pre>
-      <Facts job={job} now={now} />
+      <Facts job={job} definition={definition} now={now} />
       {job.elements === undefined ? (
         <Run job={job} now={now} />
       ) : (
@@ -114,6 +115,17 @@ const commandText = ({ spec }: Job, definition: JobDocument | null): string =>
     ? withoutOverrides(definition["run"])
     : (spec?.command ?? []).map(shellWord).join(" ");
 
+/** The output of a failed job comes first, and is short enough that its last line is in view. */
+function FailedOutput({ job, model }: { readonly job: Job; readonly model: Model }) {
+  if (job.elements?.failed) return <Failure job={job} model={model} />;
+  if (job.attempts.length === 0) return null;
+  return (
+    <div className="failed-output">
+      <OwnLog job={job} />
+    </div>
+  );
+}
+
 type RunProps = { readonly job: Job; readonly now: number };
 
 /** The results of a job that has been assigned to a node. */
@@ -123,7 +135,7 @@ function Run({ job, now }: RunProps) {
     <>
       <Attempts job={job} now={now} />
       <JobFiles job={job} />
-      <OwnLog job={job} />
+      {job.state !== "failed" && <OwnLog job={job} />}
     </>
   );
 }
@@ -161,7 +173,7 @@ function Actions({ job }: { readonly job: Job }) {
           </button>
         </Allowed>
       )}
-      <button type="button" onClick={() => openQuestion.set(cancelJob(id, jobDisplayName(job)))}>
+      <button type="button" onClick={() => openQuestion.set(cancelJob(id, jobTitle(job)))}>
         Cancel
       </button>
     </>
@@ -171,13 +183,12 @@ function Actions({ job }: { readonly job: Job }) {
 /** A label, its value, and an optional link target. */
 type Fact = readonly [string, string, Route?];
 
-function Facts({ job, now }: RunProps) {
+function Facts({ job, definition, now }: RunProps & { readonly definition: JobDocument | null }) {
   const { spec } = job;
   const { cpu, memory } = usageTexts(job, useContext(Usage));
   const isFinished = job.finishedAt > 0;
-  const timeout = spec?.here
-    ? enforcedLimit(spec, "timeoutMillis", spec.timeoutMillis)
-    : (spec?.timeoutMillis ?? 0);
+  // A job with `here` has only the limits that its definition names.
+  const hasTimeout = !spec?.here || definition?.["timeout"] !== undefined;
   const facts: readonly Fact[] = [
     ["ID", job.id],
     [
@@ -188,7 +199,7 @@ function Facts({ job, now }: RunProps) {
     environmentFact(job),
     [`CPU ${isFinished ? "average" : "used"} / reserved`, cpu],
     [`Memory ${isFinished ? "peak" : "used"} / reserved`, memory],
-    ["Timeout", Number.isFinite(timeout) ? shortestSpan(timeout) : "none"],
+    ["Timeout", hasTimeout ? shortestSpan(spec?.timeoutMillis ?? 0) : "none"],
     ["Retries", String(spec?.retries?.count ?? 0)],
     ...(formatLabels(job) === "" ? [] : [["Labels", formatLabels(job)] as const]),
     ...linkFacts(job),

@@ -4,6 +4,7 @@ import { JOB_STATES } from "../../../model/run-facts.ts";
 import { formatCount } from "../../view/format.ts";
 import { isGroupedByRun, jobRows } from "../../view/job-order.ts";
 import type { Model } from "../../view/model.ts";
+import { SelectionBar, useSelection } from "../parts/job-selection.tsx";
 import { JobTable, type Sorting } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
 import { go } from "../route.ts";
@@ -21,15 +22,19 @@ type JobsPageProps = {
 export function JobsPage({ model, filter, selected, now, sorting }: JobsPageProps) {
   const parsed = parseFilter(filter);
   const { sort } = sorting;
+  const selection = useSelection();
   const byRun = isGroupedByRun(sort);
   const jobs = jobRows(model, { filter: parsed.ok ? parsed.value : EVERYTHING, sort, byRun });
   return (
     <>
       <h1>Jobs</h1>
       <Search filter={filter} error={parsed.ok ? "" : parsed.error} />
-      <p className="muted" role="status">
-        {countText(jobs.length, model)}
-      </p>
+      <div className="list-bar">
+        {selection && jobs.length > 0 && <SelectionBar jobs={jobs} selection={selection} />}
+        <span className="muted" role="status">
+          {countText(jobs.length, model)}
+        </span>
+      </div>
       {model.jobs.size === 0 ? <NoJobs model={model} /> : null}
       {model.jobs.size > 0 && jobs.length === 0 ? (
         <p className="empty">
@@ -43,6 +48,7 @@ export function JobsPage({ model, filter, selected, now, sorting }: JobsPageProp
           selected={selected}
           sorting={sorting}
           byRun={byRun}
+          selection={selection}
           label="Jobs"
         />
       )}

@@ -1,5 +1,5 @@
 import type { Node } from "../../../client/client.ts";
-import { hostNameOf } from "../../../model/node/node-labels.ts";
+import { HOST_LABEL } from "../../../model/constraints.ts";
 import { ownerName } from "../../../model/node/personal-node.ts";
 import { nodeNotes } from "../../view/node-notes.ts";
 import { peerRole, peerRows, statusText, statusTone } from "../../view/peer-rows.ts";
@@ -70,7 +70,7 @@ function Details({ node, now }: { readonly node: Node; readonly now: number }) {
     Drivers: node.drivers.join(", "),
     Labels: labels.join(" "),
     ...(node.owner && { Owner: ownerName(node) }),
-    Host: hostNameOf(node),
+    Host: (node.labels[HOST_LABEL] ?? ""),
     Address: node.rpcAddress,
     Version: node.version,
   };

@@ -1,7 +1,12 @@
 import { awaitsApproval } from "../../../model/approval.ts";
 import { ANY_STATE } from "../../../model/schedule-state.ts";
-import type { OverviewRecord, ScheduleSummariesRecord } from "../../../records/history-schema.ts";
+import type {
+  AttentionRecord,
+  OverviewRecord,
+  ScheduleSummariesRecord,
+} from "../../../records/history-schema.ts";
 import { approvalsText } from "../../view/attention.ts";
+import { formatCount } from "../../view/format.ts";
 import type { Model } from "../../view/model.ts";
 import { alertKinds } from "../../view/schedule-text.ts";
 import { ApprovalRequest } from "../parts/approval-request.tsx";
@@ -17,6 +22,8 @@ import {
   SINGLE_COLUMN_ROWS,
 } from "../parts/schedule-axis.tsx";
 import { StatusCounts } from "../parts/status-link.tsx";
+import { attentionFromRecord } from "../records.ts";
+import { dayAndTime } from "../times.ts";
 import { every, placeholderOf, REPORT_MILLIS, useRequest } from "../use-request.ts";
 
 type OverviewPageProps = {
@@ -30,6 +37,7 @@ const APPROVALS_LISTED = 2;
 const LIST_LENGTH = { long: 5, short: 3 };
 /** The lists omit the late jobs of late schedules, so they need more than they show. */
 const JOBS_REQUESTED = 50;
+const PROBLEMS_REQUESTED = 100;
 
 /** The home page: what needs the user, what ran in the last day, and what runs next. */
 export function OverviewPage({ model, now }: OverviewPageProps) {
@@ -37,9 +45,13 @@ export function OverviewPage({ model, now }: OverviewPageProps) {
   const jobs = useRequest<OverviewRecord>(`/v1/overview?limit=${JOBS_REQUESTED}`, change);
   const path = `/v1/schedule-summaries?state=${ANY_STATE}&limit=${AXIS_ROWS}`;
   const schedules = useRequest<ScheduleSummariesRecord>(path, change);
+  const attention = useRequest<AttentionRecord>(
+    `/v1/attention?limit=${PROBLEMS_REQUESTED}`,
+    change,
+  );
   const losses = useLosses(model, now);
   const [overview, list] = [jobs.value, schedules.value];
-  const problem = jobs.problem ?? schedules.problem;
+  const problem = attention.problem ?? jobs.problem ?? schedules.problem;
   const undecided = [...model.jobs.values()].filter(awaitsApproval);
   const length = LIST_LENGTH[(list?.total ?? 0) > SINGLE_COLUMN_ROWS ? "short" : "long"];
   return (
@@ -56,12 +68,13 @@ export function OverviewPage({ model, now }: OverviewPageProps) {
           <Link to={{ view: "jobs", filter: "state:pending" }}>{approvalsText(model.status)}</Link>
         </p>
       )}
-      {(problem !== null || overview === null || list === null) && (
+      {(problem !== null || overview === null || list === null || attention.value === null) && (
         <p className="muted">{placeholderOf(problem)}</p>
       )}
-      {overview !== null && list !== null && (
+      {overview !== null && list !== null && attention.value !== null && (
         <>
           <OverviewLists
+            attention={attentionFromRecord(attention.value)}
             overview={overview}
             list={list}
             model={model}
@@ -106,11 +119,24 @@ function DayCharts({ overview }: { readonly overview: OverviewRecord }) {
   );
   if (first < 0) return null;
   const buckets = overview.buckets.slice(Math.min(first, overview.buckets.length - BUCKETS_MIN));
-  const at = buckets.map(({ from }) => Date.parse(from) / 1000);
+  const [since = 0, ...starts] = buckets.map(({ from }) => Date.parse(from));
   const version = Date.parse(overview.until);
+  // A point is at the end of its interval, so that no job is drawn before it happened.
+  const at = [...starts, version].map((millis) => millis / 1000);
+  const { failedTotal, repairedTotal = 0 } = overview;
   return (
     <section aria-labelledby="day">
-      <h2 id="day">Jobs of the last 24 hours</h2>
+      <header>
+        <h2 id="day">
+          {first === 0 ? "Jobs of the last 24 hours" : `Jobs since ${dayAndTime(since, version)}`}
+        </h2>
+        {failedTotal > 0 && (
+          <Link to={{ view: "jobs", filter: "state:failed" }} className="muted">
+            {formatCount(failedTotal)} failed
+          </Link>
+        )}
+        {repairedTotal > 0 && <span className="muted">{formatCount(repairedTotal)} repaired</span>}
+      </header>
       <div className="charts">
         <Chart
           title="Finished jobs per 15 minutes"
@@ -121,14 +147,14 @@ function DayCharts({ overview }: { readonly overview: OverviewRecord }) {
             { label: "completed", color: "ok", values: buckets.map((one) => one.completed) },
             {
               label: "failed",
-              color: "error",
+              color: "muted",
               values: buckets.map(({ failed, repaired = 0 }) => failed - repaired),
             },
             ...(buckets.some(({ repaired }) => repaired)
               ? [
                   {
                     label: "repaired",
-                    color: "warn",
+                    color: "accent",
                     values: buckets.map((one) => one.repaired ?? 0),
                   } as const,
                 ]

@@ -2,6 +2,7 @@ import { useContext, useState } from "react";
 import { toYaml } from "../../../lib/to-yaml.ts";
 import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
+import type { Model } from "../../view/model.ts";
 import { lastRun, sharedText } from "../../view/schedule-text.ts";
 import { changeSchedule } from "../actions.ts";
 import { Allowed, CurrentUser } from "../allowed.tsx";
@@ -9,6 +10,7 @@ import { Backfill } from "../forms/repeat-forms.tsx";
 import { RunSchedule } from "../forms/run-schedule.tsx";
 import { Chart, type Curve } from "../parts/chart.tsx";
 import { Copied } from "../parts/copied.tsx";
+import { RunFailure } from "../parts/failure.tsx";
 import { RunGrid, RunList } from "../parts/run-grid.tsx";
 import { clockTime } from "../times.ts";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
@@ -18,10 +20,10 @@ import { offersValues, ScheduleActions, ScheduleStatus, timingText } from "./sch
 const POLL_MILLIS = 3_000;
 const RUNS = 36;
 
-type SchedulePageProps = { readonly name: string; readonly now: number };
+type SchedulePageProps = { readonly name: string; readonly model: Model; readonly now: number };
 
 /** One schedule: its runs, a grid of their steps, their durations over time, and its definition. */
-export function SchedulePage({ name, now }: SchedulePageProps) {
+export function SchedulePage({ name, model, now }: SchedulePageProps) {
   const [acts, setActs] = useState(0);
   const [form, setForm] = useState<"run" | "backfill" | null>(null);
   const refresh = (): void => setActs((count) => count + 1);
@@ -54,6 +56,9 @@ export function SchedulePage({ name, now }: SchedulePageProps) {
           </Allowed>
         </span>
       </header>
+      {schedule.state === "failed" && runs.value !== null && (
+        <RunFailure runs={runs.value.runs} timezone={schedule.timezone} model={model} />
+      )}
       <div className="status">
         <p>{schedule.description}</p>
         {schedule.team && (

@@ -1,6 +1,6 @@
 import type { Job } from "../../../client/client.ts";
 import { awaitsApproval } from "../../../model/approval.ts";
-import { approvalText, jobDisplayName } from "../../view/job-rows.ts";
+import { approvalText, jobTitle } from "../../view/job-rows.ts";
 import { originPrefix } from "../../view/runs/run-text.ts";
 import { decide } from "../actions.ts";
 import { Allowed } from "../allowed.tsx";
@@ -10,8 +10,8 @@ import { Link } from "./link.tsx";
 /** The question of a job that waits for approval, with its two answers. Otherwise nothing. */
 export function ApprovalRequest({ job }: { readonly job: Job | undefined }) {
   if (job === undefined || !awaitsApproval(job)) return null;
-  const name = [originPrefix(job), jobDisplayName(job)].filter(Boolean).join(" › ");
-  const request = { id: job.id, name: jobDisplayName(job), question: approvalText(job) };
+  const name = [originPrefix(job), jobTitle(job)].filter(Boolean).join(" › ");
+  const request = { id: job.id, name: jobTitle(job), question: approvalText(job) };
   return (
     <section className="title card approval" aria-label={`Approval of ${request.name}`}>
       <span>

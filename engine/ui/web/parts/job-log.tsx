@@ -5,7 +5,9 @@ import { type Chunk, styledChunks } from "../../view/logs/output-text.ts";
 import { Allowed } from "../allowed.tsx";
 import { withBasePath } from "../base-path.ts";
 import { OutputLines, type OutputState } from "../output-lines.ts";
+import { NARROW } from "./job-table.tsx";
 import { type Finder, useFinder } from "./use-finder.ts";
+import { useMedia } from "./use-media.ts";
 import { useRows } from "./use-rows.ts";
 
 const LINE_PIXELS = 20;
@@ -14,14 +16,41 @@ const NOTHING: OutputState = { lines: [], dropped: 0, state: "reading", note: ""
 /** Wrapped lines vary in height and cannot be virtualised, so only the newest are rendered. */
 const WRAPPED_MAX = 1_000;
 
+const [LAST_LINES, LAST_BYTES] = [8, 16_384];
+
+type OwnLogProps = {
+  readonly job: Job;
+  /** Shows only the last lines, without controls. */
+  readonly isBrief?: boolean;
+};
+
 /** A job's output, for a user who may read it. */
-export function OwnLog({ job: { id, principal, schedule } }: { readonly job: Job }) {
+export function OwnLog({ job: { id, principal, schedule }, isBrief }: OwnLogProps) {
   const owner = principal.replace(/^user\//, "");
   const denial = <p className="muted">Only {owner} and operators may read this output.</p>;
   return (
     <Allowed to="Jobs.ReadOutput" owner={principal} schedule={schedule} otherwise={denial}>
-      <JobLog jobId={id} />
+      {isBrief ? <LastLines jobId={id} /> : <JobLog jobId={id} />}
     </Allowed>
+  );
+}
+
+function LastLines({ jobId }: { readonly jobId: string }) {
+  const { lines, state, note } = useOutput(jobId, LAST_BYTES);
+  const box = useRef<HTMLElement>(null);
+  useLayoutEffect(() => {
+    if (lines.length > 0) box.current?.scrollTo(0, box.current.scrollHeight);
+  }, [lines]);
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard
+    <section ref={box} className="lines wraps" aria-label="Last lines of output" tabIndex={0}>
+      {lines.slice(-LAST_LINES).map((line, at) => (
+        // biome-ignore lint/suspicious/noArrayIndexKey: a line is identified by its position
+        <LogLine key={at} line={line} isFound={false} />
+      ))}
+      {state === "broken" && <p className="muted">{note}</p>}
+      {state === "ended" && lines.length === 0 && <p className="muted">No output.</p>}
+    </section>
   );
 }
 
@@ -29,7 +58,7 @@ export function OwnLog({ job: { id, principal, schedule } }: { readonly job: Job
 function JobLog({ jobId }: { readonly jobId: string }) {
   const output = useOutput(jobId);
   const [follows, setFollows] = useState(true);
-  const [wraps, setWraps] = useState(false);
+  const [wraps, setWraps] = useState(useMedia(NARROW));
   const box = useRef<HTMLElement>(null);
   const skipped = wraps ? Math.max(0, output.lines.length - WRAPPED_MAX) : 0;
   const lines = useMemo(() => output.lines.slice(skipped), [output, skipped]);
@@ -171,21 +200,25 @@ function logTitle({ lines, dropped, state, note }: OutputState): string {
   return count + older + end;
 }
 
-function useOutput(jobId: string): OutputState {
+function useOutput(jobId: string, tailBytes = 0): OutputState {
   const [output, setOutput] = useState(NOTHING);
   useEffect(() => {
     let isDue = false;
-    const lines = new OutputLines(jobId, () => {
-      if (isDue) return;
-      isDue = true;
-      // Batches all output that arrives in this interval into one render.
-      setTimeout(() => {
-        isDue = false;
-        setOutput(lines.now);
-      }, 50);
-    });
+    const lines = new OutputLines(
+      jobId,
+      () => {
+        if (isDue) return;
+        isDue = true;
+        // Batches all output that arrives in this interval into one render.
+        setTimeout(() => {
+          isDue = false;
+          setOutput(lines.now);
+        }, 50);
+      },
+      tailBytes,
+    );
     setOutput(NOTHING);
     return () => lines.stop();
-  }, [jobId]);
+  }, [jobId, tailBytes]);
   return output;
 }

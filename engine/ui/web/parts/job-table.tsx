@@ -16,6 +16,7 @@ import { ROWS, rowsBefore } from "../route.ts";
 import { relativeTime } from "../times.ts";
 import { Usage, usageTexts } from "../usage.ts";
 import { every, useRequest } from "../use-request.ts";
+import { type Selection, SelectJob } from "./job-selection.tsx";
 import { Link } from "./link.tsx";
 import { useMedia } from "./use-media.ts";
 import { useRows } from "./use-rows.ts";
@@ -27,7 +28,8 @@ export const NARROW = "(max-width: 640px)";
 /** Wide windows also show each job's used and reserved resources and its wait reason. */
 const WIDE = "(min-width: 1100px)";
 const ALWAYS: readonly string[] = ["id", "name", "state", "node", "time"];
-const IF_WIDE: readonly string[] = [...ALWAYS, "cpu", "memory", "why", "by"];
+const USAGE: readonly string[] = ["cpu", "memory"];
+const IF_WIDE: readonly string[] = [...ALWAYS, ...USAGE, "why", "by"];
 
 type Column = Pick<JobColumn, "key" | "title" | "text" | "isNumber">;
 
@@ -47,12 +49,15 @@ type TableProps = {
   readonly sorting?: Sorting;
   /** The jobs are grouped by run, and each run gets a heading. */
   readonly byRun?: boolean;
+  /** Gives each row a checkbox. */
+  readonly selection?: Selection | undefined;
 };
 
 export type Sorting = { readonly sort: JobSort; readonly onSort: (by: SortKey) => void };
 
 /** A virtualised `<table>`: only the visible rows are rendered. */
-export function JobTable({ jobs, facts, selected = "", label, sorting, byRun }: TableProps) {
+export function JobTable(props: TableProps) {
+  const { jobs, facts, selected = "", label, sorting, byRun, selection } = props;
   const box = useRef<HTMLElement>(null);
   const height = useMedia(NARROW) ? CARD_PIXELS : ROW_PIXELS;
   const all = byRun ? withHeadings(jobs) : withoutHeadings(jobs);
@@ -80,6 +85,11 @@ export function JobTable({ jobs, facts, selected = "", label, sorting, byRun }: 
       <table className="jobs" aria-rowcount={all.length + 1}>
         <thead>
           <tr>
+            {selection && (
+              <th scope="col" className="of-select">
+                <span className="hidden">Select</span>
+              </th>
+            )}
             {columns.map((column) => (
               <Heading key={column.key} column={column} sorting={sorting} />
             ))}
@@ -95,6 +105,7 @@ export function JobTable({ jobs, facts, selected = "", label, sorting, byRun }: 
                 row={row}
                 facts={facts}
                 columns={columns}
+                selection={selection}
                 isSelected={row.job.id === selected}
                 position={rows.first + offset + 2}
               />
@@ -162,14 +173,15 @@ type RowProps = {
   readonly row: ListRow;
   readonly facts: RowFacts;
   readonly columns: readonly Column[];
+  readonly selection: Selection | undefined;
   readonly isSelected: boolean;
   readonly position: number;
 };
 
-function RunHeading({ row, columns, position }: RowProps) {
+function RunHeading({ row, columns, selection, position }: RowProps) {
   return (
     <tr aria-rowindex={position} className="run">
-      <th scope="rowgroup" colSpan={columns.length}>
+      <th scope="rowgroup" colSpan={columns.length + (selection ? 1 : 0)}>
         <Link to={{ view: "flow", id: newestFlow(row) }}>{originName(row.job)}</Link>{" "}
         <span className="muted">{headingFacts(row).join(" · ")}</span>
       </th>
@@ -177,15 +189,24 @@ function RunHeading({ row, columns, position }: RowProps) {
   );
 }
 
-function JobRow({ row, facts, columns, isSelected, position }: RowProps) {
+function JobRow({ row, facts, columns, selection, isSelected, position }: RowProps) {
   const { job, run } = row;
   const classes = [isSelected && "selected", run !== null && "step"].filter(Boolean).join(" ");
   const hasWhy = columns.some(({ key }) => key === "why");
+  // A job that is not running uses nothing, so its reason takes the columns of the usage.
+  const isWhyWide = hasWhy && job.state !== "running" && waitReason(job, facts) !== "";
+  const cells = isWhyWide ? columns.filter(({ key }) => !USAGE.includes(key)) : columns;
   return (
     <tr aria-rowindex={position} className={classes || undefined}>
-      {columns.map((column) => (
+      {selection && (
+        <td className="select">
+          <SelectJob id={job.id} selection={selection} />
+        </td>
+      )}
+      {cells.map((column) => (
         <td
           key={column.key}
+          colSpan={isWhyWide && column.key === "why" ? USAGE.length + 1 : undefined}
           className={column.isNumber ? `${column.key} number` : column.key}
           title={CUT.has(column.key) ? column.text(job, facts) : undefined}
         >

@@ -1,12 +1,19 @@
 import { type ReactNode, useContext } from "react";
 import type { Job } from "../../../client/client.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
-import { rejectionText } from "../../../model/notes/rejection-text.ts";
 import type { OverviewRecord, ScheduleSummariesRecord } from "../../../records/history-schema.ts";
 import { formatAge, formatCount } from "../../view/format.ts";
 import { wholeJobs } from "../../view/job-counts.ts";
-import { jobDisplayName, stateText } from "../../view/job-rows.ts";
+import { jobTitle, stateText } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
+import {
+  type Attention,
+  type Problem,
+  problemCounts,
+  problemKey,
+  problemsOf,
+  problemText,
+} from "../../view/problems.ts";
 import { originName, originText } from "../../view/runs/run-text.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { jobFromRecord } from "../records.ts";
@@ -14,8 +21,10 @@ import type { Route } from "../route.ts";
 import { dayAndTime, relativeTime } from "../times.ts";
 import { Usage, usageTexts } from "../usage.ts";
 import { Link } from "./link.tsx";
+import { useFirstRows } from "./use-first-rows.tsx";
 
 type ListsProps = {
+  readonly attention: Attention;
   readonly overview: OverviewRecord;
   readonly list: ScheduleSummariesRecord;
   readonly model: Model;
@@ -24,50 +33,69 @@ type ListsProps = {
   readonly length: number;
 };
 
-/** Four lists: what failed in the last day, what is late, what is running and what starts next. */
+/** Four lists: what needs attention, what is late, what is running and what starts next. */
 export const OverviewLists = (props: ListsProps) => (
   <div className="panels">
-    <Failed {...props} />
+    <NeedsAttention {...props} />
     <Late {...props} />
     <Running {...props} />
     <Next {...props} />
   </div>
 );
 
-function Failed({ overview, model, now, length }: ListsProps) {
-  const { failed, failedTotal, repairedTotal = 0 } = overview;
-  const repaired = `${formatCount(repairedTotal)} repaired`;
+function NeedsAttention({ attention, now, length }: ListsProps) {
+  const { rows, toggle } = useFirstRows(problemsOf(attention), length, "items");
+  const total = attention.schedulesTotal + attention.jobsTotal;
+  const isListed =
+    attention.schedules.length + attention.jobs.length === total + attention.pausedTotal;
   return (
-    <Panel
-      title="Failed jobs"
-      more={repairedTotal > 0 && <span className="muted">{repaired}</span>}
-      total={failedTotal}
-      tone="error"
-      none={
-        repairedTotal === 0
-          ? "No job failed in the last 24 hours."
-          : "Every job that failed in the last 24 hours was repaired."
-      }
-      all={{ view: "jobs", filter: "state:failed" }}
-    >
-      {failed
-        .slice(0, length)
-        .map(jobFromRecord)
-        .map((job) => (
-          <JobItem key={job.id} job={job} time={relativeTime(job.finishedAt, now)}>
-            {waitReason(job, model) || stateText(job)}
-          </JobItem>
+    <section className="panel card problems" aria-label="Schedules and jobs that need attention">
+      <header>
+        <h2>
+          <b className={total > 0 ? "tone-error" : undefined}>{formatCount(total)}</b>{" "}
+          {total === 1 ? "Needs attention" : "Need attention"}
+        </h2>
+        {!isListed && <span className="muted">{problemCounts(attention)}</span>}
+        {toggle}
+      </header>
+      {total === 0 && <p className="muted">No schedule is failing, and no failed job is open.</p>}
+      <ul>
+        {rows.map((problem) => (
+          <ProblemItem key={problemKey(problem)} problem={problem} now={now} />
         ))}
-    </Panel>
+      </ul>
+    </section>
   );
 }
 
-/** Only an alert has a colour. A late job is not listed next to the alert of its schedule. */
+function ProblemItem({ problem, now }: { readonly problem: Problem; readonly now: number }) {
+  const { kind, id, name, glyph, tone, since, job } = problem;
+  const subject = (
+    <>
+      <span className={`tone-${tone}`} aria-hidden="true">
+        {glyph}
+      </span>{" "}
+      <span className="muted">{kind}</span>{" "}
+      {kind === "job" && job ? (
+        <JobLink job={job} />
+      ) : (
+        <Link to={{ view: "schedule", name: id }}>{name}</Link>
+      )}
+    </>
+  );
+  return (
+    <Item subject={subject} time={since ? relativeTime(since, now) : ""}>
+      {problemText(problem)}
+    </Item>
+  );
+}
+
+/** A late job is not listed next to the alert of its schedule. */
 function Late({ overview, model, now, length }: ListsProps) {
-  const alerts = model.status?.alerts ?? [];
   const overdue = overview.lateSchedules.filter(({ kind }) => kind === "overdue");
-  const listed = [...alerts, ...overdue.map((one) => ({ ...one, since: Date.parse(one.since) }))];
-  const names = new Set(listed.map(({ schedule }) => schedule));
+  const names = new Set(
+    [...(model.status?.alerts ?? []), ...overdue].map(({ schedule }) => schedule),
+  );
   const reported = [...overview.overdue, ...overview.waiting];
   const jobs = reported.flatMap(({ job, ...late }) =>
     job === null || names.has(job.schedule ?? "") ? [] : [{ job: jobFromRecord(job), ...late }],
@@ -75,17 +103,17 @@ function Late({ overview, model, now, length }: ListsProps) {
   const unreported = overview.overdueTotal + overview.waitingTotal - reported.length;
   return (
     <Panel
-      title="Late or alerting"
-      total={listed.length + jobs.length + unreported}
-      tone={alerts.length > 0 ? "warn" : "plain"}
-      none="No schedule or job is late."
+      title="Late"
+      total={overdue.length + jobs.length + unreported}
+      tone="plain"
+      none="No job is late."
     >
-      {listed.slice(0, length).map(({ schedule, since, detail }) => (
-        <ScheduleItem key={schedule + detail} name={schedule} time={formatAge(now - since)}>
-          {rejectionText(detail)}
+      {overdue.slice(0, length).map(({ schedule, since, detail }) => (
+        <ScheduleItem key={schedule} name={schedule} time={formatAge(now - Date.parse(since))}>
+          {detail}
         </ScheduleItem>
       ))}
-      {jobs.slice(0, Math.max(0, length - listed.length)).map(({ job, since, usualMillis }) => (
+      {jobs.slice(0, Math.max(0, length - overdue.length)).map(({ job, since, usualMillis }) => (
         <JobItem key={job.id} job={job} time={formatAge(now - Date.parse(since))}>
           {usualMillis === null
             ? waitReason(job, model) || "waiting for a node"
@@ -193,17 +221,18 @@ const ScheduleItem = ({ name, ...item }: ItemProps & { readonly name: string }) 
   <Item subject={<Link to={{ view: "schedule", name }}>{name}</Link>} {...item} />
 );
 
-function JobItem({ job, ...item }: ItemProps & { readonly job: Job }) {
-  const isWholeRun = job.flow === "" && originName(job) === jobDisplayName(job);
-  const subject = (
+const JobItem = ({ job, ...item }: ItemProps & { readonly job: Job }) => (
+  <Item subject={<JobLink job={job} />} {...item} />
+);
+
+function JobLink({ job }: { readonly job: Job }) {
+  const isWholeRun = job.flow === "" && originName(job) === jobTitle(job);
+  return (
     <>
       {isWholeRun ? null : <Origin job={job} />}
-      <Link to={{ view: "job", id: job.id }}>
-        {isWholeRun ? originText(job) : jobDisplayName(job)}
-      </Link>
+      <Link to={{ view: "job", id: job.id }}>{isWholeRun ? originText(job) : jobTitle(job)}</Link>
     </>
   );
-  return <Item subject={subject} {...item} />;
 }
 
 /** The flow or schedule that a job belongs to. */

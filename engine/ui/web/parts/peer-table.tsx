@@ -1,5 +1,5 @@
 import type { Node } from "../../../client/client.ts";
-import { hostNameOf } from "../../../model/node/node-labels.ts";
+import { HOST_LABEL } from "../../../model/constraints.ts";
 import { ownerName } from "../../../model/node/personal-node.ts";
 import { formatBytes, formatCount } from "../../view/format.ts";
 import {
@@ -71,7 +71,7 @@ function PeerLine({ row, isSingle }: PeerLineProps & Pick<PeerTableProps, "isSin
     <tr>
       <th scope="row">
         <Link to={{ view: "node", id }}>{id}</Link>
-        {node === null ? null : <small className="muted"> {hostNameOf(node)}</small>}
+        {node === null ? null : <small className="muted"> {(node.labels[HOST_LABEL] ?? "")}</small>}
       </th>
       <td className={`role tone-${role.tone}`}>
         <span aria-hidden="true">{role.glyph}</span> {role.word}

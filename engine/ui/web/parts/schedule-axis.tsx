@@ -71,6 +71,11 @@ function Column({ rows, now }: ColumnProps) {
 function Row({ row, now }: { readonly row: ScheduleSummaryRecord; readonly now: number }) {
   const { schedule, marks, upcoming } = row;
   const runs = marks.reduce((sum, { count }) => sum + count, 0);
+  // A failure that a later run has ended keeps its shape, but is history.
+  const toneOf = (state: string): string =>
+    statusMark(state).tone === "error" && schedule.state !== "failed"
+      ? "muted"
+      : statusMark(state).tone;
   return (
     <tr>
       <th scope="row" title={schedule.name}>
@@ -86,7 +91,7 @@ function Row({ row, now }: { readonly row: ScheduleSummaryRecord; readonly now: 
             .map(({ at, state, count }) => (
               <i
                 key={at}
-                className={`mark-${state} tone-${statusMark(state).tone}`}
+                className={`mark-${state} tone-${toneOf(state)}`}
                 style={position(Date.parse(at), now)}
                 title={`${dayAndTime(Date.parse(at))}: ${state}${count > 1 ? ` (${count} runs in this hour)` : ""}`}
               />

@@ -1,0 +1,83 @@
+import { bulkChange, type ChangeTarget, dependencyWaves } from "../../client/bulk-change.ts";
+import type { Job } from "../../client/client.ts";
+import { err } from "../../lib/result.ts";
+import { mintJobId } from "../../model/ids.ts";
+import { bulkOutcome, bulkProgressText } from "../view/bulk-text.ts";
+import { cancelDialog, rerunDialog } from "../view/dialogs.ts";
+import type { Dialog } from "../view/ui-state.ts";
+import type { Question } from "./parts/confirm.tsx";
+import { problemMessage, request } from "./request.ts";
+import { toasts } from "./toasts.ts";
+
+/** A browser has six connections to a server, and the event stream needs one of them. */
+const IN_FLIGHT_MAX = 4;
+
+export const newId = (): string =>
+  mintJobId((n) => (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) % n);
+
+/** `jobs` are unfinished, and start with the newest. */
+export const cancelJobs = (jobs: readonly Job[]): Question | null =>
+  questionOf(cancelDialog(jobs), "Cancel jobs", () => cancelAll([jobs]));
+
+/** `jobs` are finished. */
+export function rerunJobs(jobs: readonly Job[]): Question | null {
+  const waves = dependencyWaves(jobs, ({ id, array, spec }) => ({
+    id,
+    array,
+    after: spec?.after.map(({ job }) => job) ?? [],
+  }));
+  const question = questionOf(rerunDialog(jobs), "Rerun jobs", () =>
+    changeAll({ waves, action: "rerun", verb: "Resubmitted", body: () => ({ id: newId() }) }),
+  );
+  if (question === null || !jobs.some(({ schedule }) => schedule)) return question;
+  const note = "jobs of a schedule run with their earlier definition";
+  return { ...question, facts: [...question.facts, note] };
+}
+
+export const cancelAll = (waves: Change["waves"]): Promise<void> =>
+  changeAll({ waves, action: "cancel", verb: "Cancelling" });
+
+/** The questions are those of `nl top`. */
+function questionOf(
+  dialog: Dialog | string | null,
+  verb: string,
+  onYes: () => Promise<void>,
+): Question | null {
+  if (dialog === null || typeof dialog === "string") return null;
+  return {
+    title: dialog.title,
+    facts: dialog.facts,
+    command: dialog.cli,
+    verb,
+    onYes: () => void onYes(),
+  };
+}
+
+type Change = {
+  readonly waves: readonly (readonly ChangeTarget[])[];
+  readonly action: "cancel" | "rerun";
+  readonly verb: string;
+  readonly body?: () => object;
+};
+
+/** Closing the tab would abandon the change, so the browser confirms that first. */
+async function changeAll({ waves, action, verb, body }: Change): Promise<void> {
+  const confirmLeaving = (event: Event): void => event.preventDefault();
+  addEventListener("beforeunload", confirmLeaving);
+  const results = await bulkChange({
+    waves,
+    inFlightMax: IN_FLIGHT_MAX,
+    async call(id) {
+      const answer = await request("POST", `/v1/jobs/${id}/${action}`, { body: body?.() });
+      return answer.ok ? answer : err({ ...answer.error, message: problemMessage(answer.error) });
+    },
+    onProgress: (progress) => toasts.show(bulkProgressText(verb, progress)),
+  });
+  removeEventListener("beforeunload", confirmLeaving);
+  const { text, tone } = bulkOutcome(
+    verb,
+    waves.flat().map(({ id }) => id),
+    results,
+  );
+  toasts.show(text, tone);
+}
