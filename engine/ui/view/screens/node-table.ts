@@ -148,7 +148,8 @@ function nameCells(row: PeerRow, { idCells }: Layout): Line {
 function nodeLabel({ id, node }: PeerRow, cells: number): string {
   if (id.length >= cells - 1) return fitEnd(id, cells);
   const hasHost = cells >= ID_CELLS_WIDE - 1;
-  const [host = ""] = node === null || !hasHost ? [] : cleanLine((node.labels[HOST_LABEL] ?? "")).split(".");
+  const [host = ""] =
+    node === null || !hasHost ? [] : cleanLine(node.labels[HOST_LABEL] ?? "").split(".");
   const parts = [id, host === id ? "" : host];
   return fit(parts.filter(Boolean).join(" "), cells);
 }

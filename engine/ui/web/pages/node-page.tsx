@@ -70,7 +70,7 @@ function Details({ node, now }: { readonly node: Node; readonly now: number }) {
     Drivers: node.drivers.join(", "),
     Labels: labels.join(" "),
     ...(node.owner && { Owner: ownerName(node) }),
-    Host: (node.labels[HOST_LABEL] ?? ""),
+    Host: node.labels[HOST_LABEL] ?? "",
     Address: node.rpcAddress,
     Version: node.version,
   };

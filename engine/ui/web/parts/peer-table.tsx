@@ -71,7 +71,7 @@ function PeerLine({ row, isSingle }: PeerLineProps & Pick<PeerTableProps, "isSin
     <tr>
       <th scope="row">
         <Link to={{ view: "node", id }}>{id}</Link>
-        {node === null ? null : <small className="muted"> {(node.labels[HOST_LABEL] ?? "")}</small>}
+        {node === null ? null : <small className="muted"> {node.labels[HOST_LABEL] ?? ""}</small>}
       </th>
       <td className={`role tone-${role.tone}`}>
         <span aria-hidden="true">{role.glyph}</span> {role.word}
