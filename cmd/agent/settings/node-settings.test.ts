@@ -5,10 +5,8 @@ import { join } from "node:path";
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { defaultNodeConfig } from "../../../engine/model/node/default-node-config.ts";
 import { LoopbackLab } from "../../../tests/contracts/loopback-lab.ts";
-import { Invocation } from "../../cli/invocation.ts";
-import type { World } from "../../cli/world.ts";
-import { nodeSettings } from "./node-settings.ts";
 import { SETTINGS } from "./settings.ts";
+import { readSettings } from "./testing/read-settings.ts";
 import { formatDefault } from "./typed-settings.ts";
 
 let directory: string;
@@ -17,35 +15,11 @@ beforeAll(async () => {
 });
 afterAll(() => rm(directory, { recursive: true }));
 
-type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
-
-/** A node's settings, or all of its error messages. */
-async function settled(given: { flags?: Flags; env?: World["env"]; file?: string }) {
-  const printed: string[] = [];
-  const config = join(directory, "node.yaml");
-  if (given.file !== undefined) await writeFile(config, given.file);
-  const file = given.file === undefined ? {} : { config };
-  const flags = new Map(Object.entries({ ...given.flags, ...file }));
-  const typed = new Invocation({ flags, positionals: [], command: [] });
-  const world = { env: given.env ?? {}, err: (text: string) => printed.push(text) };
-  try {
-    return { ...(await nodeSettings(typed, world as unknown as World)), printed: "" };
-  } catch (error) {
-    printed.push(String(error));
-    return {
-      config: null,
-      givenSettings: null,
-      warnings: [],
-      printed: printed.join("").replaceAll(config, "F"),
-    };
-  }
-}
-
 test("precedence is flag, environment, file, profile", async () => {
   const file = "slots: 1\nmin-free: 1Gi\nkeep-jobs: 2h\nprofile: staging\nvolume:\n  - c=/srv/c\n";
   const env = { NL_SLOTS: "2", NL_MIN_FREE: "3Gi", NL_NO_CAMPAIGN: "1" };
 
-  const { config, givenSettings } = await settled({ file, env, flags: { slots: "3" } });
+  const { config, givenSettings } = await readSettings({ file, env, flags: { slots: "3" } });
 
   expect(config).toMatchObject({
     profile: "staging",
@@ -58,12 +32,12 @@ test("precedence is flag, environment, file, profile", async () => {
   });
   expect(
     ["slots", "min-free", "keep-jobs"].map((name) => givenSettings?.get(name)?.origin),
-  ).toEqual([...["--slots", "NL_MIN_FREE", `${join(directory, "node.yaml")}, line 3`]]);
+  ).toEqual(["--slots", "NL_MIN_FREE", expect.stringMatching(/node\.yaml, line 3$/)]);
 });
 
 test("a boolean variable accepts only the usual shell words", async () => {
   const campaigns = async (NL_NO_CAMPAIGN: string) => {
-    const { config, printed } = await settled({ env: { NL_NO_CAMPAIGN } });
+    const { config, printed } = await readSettings({ env: { NL_NO_CAMPAIGN } });
     return config?.campaigns ?? printed;
   };
 
@@ -77,8 +51,8 @@ test("a file expands environment variables and reports a missing one", async () 
   const file =
     "slots: ${CORES}\nlabel: ['zone=${ZONE:-a}', disk=ssd]\nnotify-command: 'echo ${ID}'\n";
 
-  const { config } = await settled({ file, env: { CORES: "6" } });
-  const { printed } = await settled({ file });
+  const { config } = await readSettings({ file, env: { CORES: "6" } });
+  const { printed } = await readSettings({ file });
 
   expect(config).toMatchObject({ slots: 6, labels: { zone: "a", disk: "ssd" } });
   expect(config?.notifications.command).toBe("echo ${ID}");
@@ -86,7 +60,7 @@ test("a file expands environment variables and reports a missing one", async () 
 });
 
 test("a list setting accepts a YAML list, whatever its command-line form", async () => {
-  const { config, givenSettings } = await settled({
+  const { config, givenSettings } = await readSettings({
     file: "roles: [server]\ncompat: [nomad-lite, conductor]",
   });
 
@@ -96,10 +70,10 @@ test("a list setting accepts a YAML list, whatever its command-line form", async
 
 test("drain on exit is off by default and with 0, and lasts at most a week", async () => {
   const drains = async (text: string) => {
-    const { config, printed } = await settled({ env: { NL_DRAIN_ON_EXIT: text } });
+    const { config, printed } = await readSettings({ env: { NL_DRAIN_ON_EXIT: text } });
     return config?.drainOnExitMillis ?? printed;
   };
-  const off = await settled({ file: "drain-on-exit: 10m", flags: { "drain-on-exit": "0" } });
+  const off = await readSettings({ file: "drain-on-exit: 10m", flags: { "drain-on-exit": "0" } });
 
   expect(await drains("10m")).toBe(600_000);
   expect([await drains(""), off.config?.drainOnExitMillis]).toEqual(["", null]);
@@ -107,8 +81,8 @@ test("drain on exit is off by default and with 0, and lasts at most a week", asy
 });
 
 test("a missing dependent setting is reported in the terms of its source", async () => {
-  const file = await settled({ file: "slots: 2\noidc-issuer: https://id.example.com" });
-  const variable = await settled({ env: { NL_OIDC_ISSUER: "https://id.example.com" } });
+  const file = await readSettings({ file: "slots: 2\noidc-issuer: https://id.example.com" });
+  const variable = await readSettings({ env: { NL_OIDC_ISSUER: "https://id.example.com" } });
 
   expect(file.printed).toBe("Error: F, line 2: oidc-issuer requires oidc-audience TEXT");
   expect(variable.printed).toBe("Error: NL_OIDC_ISSUER requires NL_OIDC_AUDIENCE TEXT");
@@ -116,7 +90,7 @@ test("a missing dependent setting is reported in the terms of its source", async
 
 test("an empty or fully commented file sets nothing", async () => {
   for (const file of ["", "# slots: 4\n", "{}"]) {
-    expect(await settled({ file })).toMatchObject({
+    expect(await readSettings({ file })).toMatchObject({
       printed: "",
       config: { profile: "development" },
     });
@@ -127,7 +101,7 @@ test("all errors are reported at once, each with its source", async () => {
   const file =
     "slots: many\nslot: 4\ndriver: dcoker\nallow: [gpus, moon]\nno-campaign: 7\nroles:\n";
 
-  const { printed } = await settled({
+  const { printed } = await readSettings({
     file,
     env: { NL_SNAPSHOT_BYTES: "1Ki" },
     flags: { web: "x" },
@@ -149,7 +123,7 @@ test("all errors are reported at once, each with its source", async () => {
 test.each(["uid=0", "gid=staff", "uid=", "gid=4294967295"])(
   "--allow %s is rejected",
   async (allow) => {
-    const { printed } = await settled({ env: { NL_ALLOW: allow } });
+    const { printed } = await readSettings({ env: { NL_ALLOW: allow } });
 
     expect(printed).toContain(`"${allow}" needs a number from 1 to 2147483647`);
   },
@@ -161,7 +135,7 @@ test.each([
   ["/etc/../root", "is not a path below /etc"],
   ["/etc//passwd", "each sandbox has its own /etc/passwd"],
 ])("--sandbox-etc %s is rejected", async (path, reason) => {
-  const { printed } = await settled({ env: { NL_SANDBOX_ETC: path } });
+  const { printed } = await readSettings({ env: { NL_SANDBOX_ETC: path } });
 
   expect(printed).toContain(reason);
 });
@@ -175,9 +149,9 @@ test("unsafe settings: production rejects, staging warns, development accepts", 
   const lineNumbers = (text: string) =>
     [...text.matchAll(/line (\d)/g)].map(([, line]) => Number(line));
 
-  const rejected = await settled({ file: file("production") });
-  const warned = await settled({ file: file("staging") });
-  const taken = await settled({ file: file("development") });
+  const rejected = await readSettings({ file: file("production") });
+  const warned = await readSettings({ file: file("staging") });
+  const taken = await readSettings({ file: file("development") });
 
   expect(lineNumbers(rejected.printed)).toEqual([2, 3, 4, 6]);
   expect(lineNumbers(warned.warnings.join("\n"))).toEqual([2, 3, 4, 6]);
@@ -185,7 +159,7 @@ test("unsafe settings: production rejects, staging warns, development accepts", 
 });
 
 test("without a file or variables a node gets the defaults", async () => {
-  const { config } = await settled({ env: { NL_SLOTS: "" } });
+  const { config } = await readSettings({ env: { NL_SLOTS: "" } });
 
   expect(config).toMatchObject({
     profile: "development",
@@ -208,7 +182,7 @@ test.each([
 ] as const)("with %j and uid %d, the plain driver is for %s", async (file, uid, plainFor) => {
   const getuid = spyOn(process, "getuid").mockReturnValue(uid);
 
-  const { config } = await settled({ file: `slots: 1\n${file}\n` }).finally(() =>
+  const { config } = await readSettings({ file: `slots: 1\n${file}\n` }).finally(() =>
     getuid.mockRestore(),
   );
 
@@ -224,8 +198,8 @@ test("the defaults in the manual are the real defaults", async () => {
       : [[name, value] as const];
   });
 
-  const unset = await settled({});
-  const named = await settled({ flags: Object.fromEntries(printed) });
+  const unset = await readSettings({});
+  const named = await readSettings({ flags: Object.fromEntries(printed) });
 
   expect(printed.map(([name]) => name)).toContain("keep-jobs");
   expect(named.config).toEqual(unset.config);
@@ -239,15 +213,15 @@ test("an unusable HTTPS certificate is rejected with its cause before startup", 
   const one = await lab.node("green", "n1" as NodeId);
   const other = await lab.node("green", "n2" as NodeId);
 
-  const missing = await settled({ flags });
+  const missing = await readSettings({ flags });
   await writeFile(certificate, one.certificatePem);
   await writeFile(key, other.keyPem);
-  const mismatched = await settled({ flags });
+  const mismatched = await readSettings({ flags });
   await writeFile(key, one.certificatePem);
-  const swapped = await settled({ flags });
-  const alone = await settled({ flags: { "https-cert": certificate } });
+  const swapped = await readSettings({ flags });
+  const alone = await readSettings({ flags: { "https-cert": certificate } });
   await writeFile(key, one.keyPem);
-  const good = await settled({ flags });
+  const good = await readSettings({ flags });
 
   expect([missing, mismatched, swapped, alone].map(({ printed }) => printed)).toEqual([
     `Error: ${certificate} cannot be read`,
@@ -260,8 +234,8 @@ test("an unusable HTTPS certificate is rejected with its cause before startup", 
 
 test("a required claim needs a value and an issuer", async () => {
   const issuer = { NL_OIDC_ISSUER: "https://id.example.com", NL_OIDC_AUDIENCE: "nl" };
-  const noValue = await settled({ env: { ...issuer, NL_OIDC_REQUIRE: "groups=" } });
-  const noIssuer = await settled({ env: { NL_OIDC_REQUIRE: "groups=ops" } });
+  const noValue = await readSettings({ env: { ...issuer, NL_OIDC_REQUIRE: "groups=" } });
+  const noIssuer = await readSettings({ env: { NL_OIDC_REQUIRE: "groups=ops" } });
 
   expect(noValue.printed).toContain('must be CLAIM=VALUE, not "groups="');
   expect(noIssuer.printed).toBe("Error: NL_OIDC_REQUIRE requires NL_OIDC_ISSUER URL");
@@ -280,7 +254,7 @@ test.each([
 ])("rejects the further issuers %s", async (list, sentence) => {
   const file = `oidc-issuer: https://id.example\noidc-audience: nl\noidc-issuers: ${list}`;
 
-  expect((await settled({ file })).printed).toContain(sentence);
+  expect((await readSettings({ file })).printed).toContain(sentence);
 });
 
 test("accepts every recipe for single sign-on in the manual", async () => {
@@ -288,7 +262,7 @@ test("accepts every recipe for single sign-on in the manual", async () => {
   const files = [...page.matchAll(/```yaml\n([^`]*)/g)].map(([, file = ""]) => file);
 
   const printed = [];
-  for (const file of files) printed.push((await settled({ file })).printed);
+  for (const file of files) printed.push((await readSettings({ file })).printed);
 
   expect(printed).toEqual(["", "", "", ""]);
 });
@@ -298,7 +272,7 @@ const MAIL = "notify-from: nl@example.com\nnotify-domain: [Example.com]\n";
 test("mail settings are read from the file", async () => {
   const file = `${MAIL}notify-smtp: smtps://mail\nnotify-smtp-user: nl\nnotify-smtp-password-file: /p\n`;
 
-  expect((await settled({ file })).config?.notifications.mail).toMatchObject({
+  expect((await readSettings({ file })).config?.notifications.mail).toMatchObject({
     host: "mail",
     port: 465,
     login: { user: "nl", passwordFile: "/p" },
@@ -318,7 +292,7 @@ test.each([
   ["notify-smtp: smtp://mail", "notify-from"],
   [MAIL, "notify-smtp"],
 ])("incomplete mail settings are rejected: %j", async (file, error) => {
-  const { printed } = await settled({ file });
+  const { printed } = await readSettings({ file });
 
   expect(printed).toContain(error);
   expect(printed).not.toContain("swordfish");
