@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import type { LIMITS } from "../../../engine/model/limits.ts";
 import type { Change } from "../../../engine/state/apply.ts";
 
 /** Log entries as a released version encoded them, and what that version made of them. */
@@ -23,9 +24,18 @@ export type GoldenEntry = {
 export const goldenLogPath = (level: number): string =>
   join(import.meta.dir, `level-${level}.json.gz`);
 
-export async function readGoldenLog(level: number): Promise<GoldenLog> {
-  const text = Buffer.from(Bun.gunzipSync(await Bun.file(goldenLogPath(level)).bytes())).toString();
-  return JSON.parse(text) as GoldenLog;
+export const readGoldenLog = (level: number): Promise<GoldenLog> => readJson(goldenLogPath(level));
+
+/**
+ * Short logs, each of which reaches a branch of `engine/state/legacy` that no level's log does. Some
+ * were recorded with lower limits, because they need a record to be evicted.
+ */
+export const readBranchLogs = (): Promise<
+  readonly (GoldenLog & { limits?: Partial<typeof LIMITS> })[]
+> => readJson(join(import.meta.dir, "legacy-branches.json.gz"));
+
+async function readJson<T>(path: string): Promise<T> {
+  return JSON.parse(Buffer.from(Bun.gunzipSync(await Bun.file(path).bytes())).toString()) as T;
 }
 
 /** Whether each outcome was accepted. Why one was rejected is not stored, and may be reworded. */

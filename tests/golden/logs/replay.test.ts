@@ -1,7 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../../engine/lib/assert.ts";
 import { following } from "../../../engine/model/ids.ts";
-import { apply } from "../../../engine/state/apply.ts";
+import { overrideLimits } from "../../../engine/model/limits.ts";
+import { apply, type Change } from "../../../engine/state/apply.ts";
 import { decodeCommand, encodeCommand } from "../../../engine/state/command-codec.ts";
 import { COMMANDS } from "../../../engine/state/command-table.ts";
 import type { ClusterState } from "../../../engine/state/create-state.ts";
@@ -9,7 +10,7 @@ import { decodeState } from "../../../engine/state/snapshot/state-loader.ts";
 import { encodeState } from "../../../engine/state/snapshot/state-walk.ts";
 import { runsTier } from "../../support/tier.ts";
 import { LogCoverage } from "./coverage.ts";
-import { describeOutcomes, readGoldenLog } from "./golden-log.ts";
+import { describeOutcomes, type GoldenLog, readBranchLogs, readGoldenLog } from "./golden-log.ts";
 
 /** Later logs include the commands and records of the levels below this one. */
 const COVERED_FROM_LEVEL = 4;
@@ -18,6 +19,25 @@ function load(snapshot: string): ClusterState {
   const loaded = decodeState(Uint8Array.fromBase64(snapshot));
   assert(loaded.ok, "a released snapshot opens");
   return loaded.value;
+}
+
+/** Returns the last state. */
+function expectReplay(
+  log: GoldenLog,
+  onChange?: (state: ClusterState, change: Change) => void,
+): ClusterState {
+  const state = load(log.before);
+  for (const { data, outcomes, hash } of log.entries) {
+    const index = following(state.appliedIndex);
+    const applied = apply(state, { index, kind: "normal", data: Uint8Array.fromBase64(data) });
+    assert(applied.ok, "a released command is understood");
+    const where = `entry ${index}, ${applied.value.command?.body.kind}`;
+    const actual = { where, outcomes: describeOutcomes(applied.value), hash: state.stateHash() };
+    expect(actual).toEqual({ where, outcomes, hash });
+    onChange?.(state, applied.value);
+  }
+  expect(encodeState(state).toBase64()).toBe(log.after);
+  return state;
 }
 
 const LOGS = [
@@ -41,20 +61,10 @@ const replayed = runsTier("ci") ? LOGS : LOGS.slice(-1);
 describe.each(replayed)("the golden log of feature level $level", ({ level, commandCount }) => {
   test("replays every command and record kind to the same outcomes, hashes and snapshot", async () => {
     const log = await readGoldenLog(level);
-    const state = load(log.before);
     const coverage = new LogCoverage(level);
 
-    for (const { data, outcomes, hash } of log.entries) {
-      const index = following(state.appliedIndex);
-      const applied = apply(state, { index, kind: "normal", data: Uint8Array.fromBase64(data) });
-      assert(applied.ok, "a released command is understood");
-      const where = `entry ${index}, ${applied.value.command?.body.kind}`;
-      const actual = { where, outcomes: describeOutcomes(applied.value), hash: state.stateHash() };
-      expect(actual).toEqual({ where, outcomes, hash });
-      coverage.note(state, applied.value);
-    }
+    const state = expectReplay(log, (view, change) => coverage.note(view, change));
 
-    expect(encodeState(state).toBase64()).toBe(log.after);
     if (level >= COVERED_FROM_LEVEL) expect(coverage.missing(state)).toEqual([]);
   });
 
@@ -82,3 +92,14 @@ describe.each(replayed)("the golden log of feature level $level", ({ level, comm
     expect(kinds).toEqual(new Set(declared.map(({ kind }) => kind)));
   });
 });
+
+const branchLogs = await readBranchLogs();
+
+test.each((runsTier("ci") ? branchLogs : branchLogs.slice(0, 20)).map((log) => [log] as const))(
+  "log %# of a rare branch of the earlier levels replays to the same hashes and snapshot",
+  (log) => {
+    using _ = overrideLimits(log.limits ?? {});
+
+    expectReplay(log);
+  },
+);
