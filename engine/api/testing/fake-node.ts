@@ -218,11 +218,14 @@ export class FakeNode {
 }
 
 /** The node presents the CA certificate as its own. */
-const certificatesOf = (caPem: string, directory: string): HeldCertificates =>
-  new HeldCertificates(
+function certificatesOf(caPem: string, directory: string): HeldCertificates {
+  const held = new HeldCertificates(
     { certificatePem: caPem, keyPem: "", caPem },
     { directory, nodeId: "n1" as NodeId, hosts: [], clock: { now: () => 0 as UnixMillis } },
   );
+  // Every call reads it, also in tests that need no CA.
+  return caPem === "" ? Object.defineProperty(held, "trustedSince", { value: 0 }) : held;
+}
 
 const noAuthority = () =>
   Promise.resolve(err({ kind: "unreadable", path: "", cause: null } as const));
