@@ -196,6 +196,8 @@ export const PAUSE_END_LEVEL = 14;
 export const CRON_FIELDS_LEVEL = 14;
 /** From this level on, `NL_PREVIOUS_AT` never moves back. */
 export const FORWARD_RANGE_LEVEL = 14;
+/** From this level on, a finished step of a new flow visits only its dependents. */
+export const INCREMENTAL_FLOW_LEVEL = 14;
 
 /** From this level on, the revocation of an administrator's credentials ends her rights as an owner. */
 export const FORMER_ADMIN_LEVEL = 14;
@@ -204,6 +206,8 @@ export const COPY_LEVEL = 14;
 
 /** From this level on, a node that was removed or renamed, or has a full disk, is away too. */
 export const AWAY_LEVEL = 14;
+/** From this level on, the number of worker nodes has a limit. */
+export const WORKER_LIMIT_LEVEL = 14;
 
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;

@@ -1,9 +1,18 @@
+import { Heap } from "../../lib/heap.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { StoredJob } from "../store/state-store.ts";
-import { failedDependencies, isNotNeeded } from "./failed-dependencies.ts";
+import {
+  failedDependencies,
+  isNotNeeded,
+  isStopped,
+  isUpstreamStopped,
+  type Outcomes,
+  rememberOutcomes,
+  stepOutcomes,
+} from "./failed-dependencies.ts";
 import { FLOW, type Flow, RUNNING_FLOW } from "./flow.ts";
 import {
   type FlowProgress,
@@ -16,15 +25,22 @@ import {
 import { endOfStep } from "./flow-state.ts";
 import { isElement } from "./job-relations.ts";
 import { skipStep } from "./skip-step.ts";
+import { forgetStepGraph, stepGraph } from "./step-graph.ts";
 
-/** The steps before the one that is being decided. */
+/** The outcomes are up to date for the steps before the one that is being decided. */
 type Earlier = {
   readonly flow: Flow;
   readonly timedOut: boolean;
   readonly steps: Step[];
-  /** By position: the step and everything upstream of it have finished. */
   readonly stopped: boolean[];
   readonly notNeeded: boolean[];
+};
+
+/** A flow with its progress. Without `changed`, the jobs of all its steps may have changed. */
+export type FlowChange = {
+  readonly flow: Flow;
+  readonly progress: FlowProgress;
+  readonly changed?: readonly JobId[];
 };
 
 type Decision =
@@ -39,41 +55,75 @@ type Decision =
  * it is not needed. The steps after it depend on that difference. For example, `deploy` follows
  * `build`, and `rollback` has `when: failure` on `deploy`. If `build` fails, `deploy` is
  * `upstream-failed`, and `rollback` runs. If `build` has nothing to do, both are `skipped`.
+ *
+ * The pass visits the changed steps, the dependents of each step whose outcome it changes, and the
+ * `finally` steps. No other step can be decided differently than in the pass before.
  */
-export function advanceFlow(
-  applying: Applying,
-  flow: Flow,
-  progress: FlowProgress,
-): readonly StoredJob[] {
-  const { timedOut } = progress;
-  const earlier: Earlier = { flow, timedOut, steps: [], stopped: [], notNeeded: [] };
+export function advanceFlow(applying: Applying, change: FlowChange): readonly StoredJob[] {
+  const { flow, progress } = change;
+  const { dependents } = stepGraph(flow, progress);
+  const known = stepOutcomes(progress.steps);
+  const [steps, stopped, notNeeded] = [[...known.steps], [...known.stopped], [...known.notNeeded]];
+  const earlier: Earlier = { flow, timedOut: progress.timedOut, steps, stopped, notNeeded };
   const released: StoredJob[] = [];
-  for (const [position, before] of progress.steps.entries()) {
-    const jobId = flow.jobs[position]?.jobId as JobId;
-    const status = nextStatus(applying, { jobId, step: before }, earlier);
-    const job =
-      status === "released" && before.status === "waiting" && applying.state.jobs.get(jobId);
-    if (job && job.reason === "blocked") released.push(job);
-    const step = status === before.status ? before : { ...before, status };
-    earlier.stopped.push(isStepFinished(step) && isUpstreamStopped(step, earlier));
-    earlier.notNeeded.push(isNotNeeded(step, earlier));
-    earlier.steps.push(step);
+  const due = new Heap<number>((a, b) => a < b, firstVisits(change));
+  for (let position = due.pop(); position !== undefined; position = due.pop()) {
+    if (position === due.first) continue;
+    const wasWaiting = steps[position]?.status === "waiting";
+    if (!visit(applying, position, earlier)) continue;
+    for (const dependent of dependents[position] ?? []) due.push(dependent);
+    if (wasWaiting && steps[position]?.status === "released")
+      released.push(...blockedJob(applying, flow, position));
   }
-  const { steps } = earlier;
-  if (steps.every(isStepFinished)) {
-    applying.remove(RUNNING_FLOW, flow.id);
-    applying.put(FLOW, { ...flow, progress: { ...progress, steps, finishedAt: applying.at } });
-  } else {
-    applying.put(RUNNING_FLOW, { ...flow, progress: { ...progress, steps } });
-  }
+  storeFlow(applying, change, { steps, stopped, notNeeded });
   return released;
 }
 
-function nextStatus(
-  applying: Applying,
-  { jobId, step }: { readonly jobId: JobId; readonly step: Step },
-  earlier: Earlier,
-): StepStatus {
+function firstVisits({ flow, progress, changed }: FlowChange): number[] {
+  if (changed === undefined || !flow.isIncremental) return [...progress.steps.keys()];
+  const { positions, finallySteps } = stepGraph(flow, progress);
+  return [...changed.flatMap((id) => positions.get(id) ?? []), ...finallySteps];
+}
+
+/** Updates the outcome of a step. Returns whether it has changed. */
+function visit(applying: Applying, position: number, earlier: Earlier): boolean {
+  const { steps, stopped, notNeeded } = earlier;
+  const [before, wasStopped, wasNotNeeded] = [
+    steps[position] as Step,
+    stopped[position],
+    notNeeded[position],
+  ];
+  const status = nextStatus(applying, position, earlier);
+  const step = status === before.status ? before : { ...before, status };
+  steps[position] = step;
+  stopped[position] = isStopped(step, earlier);
+  notNeeded[position] = isNotNeeded(step, earlier);
+  return (
+    step !== before || stopped[position] !== wasStopped || notNeeded[position] !== wasNotNeeded
+  );
+}
+
+function blockedJob({ state }: Applying, flow: Flow, position: number): readonly StoredJob[] {
+  const job = state.jobs.get(flow.jobs[position]?.jobId as JobId);
+  return job?.reason === "blocked" ? [job] : [];
+}
+
+function storeFlow(applying: Applying, { flow, progress }: FlowChange, outcomes: Outcomes): void {
+  const { steps } = outcomes;
+  // The last steps finish last.
+  if (steps.findLast((step) => !isStepFinished(step)) !== undefined) {
+    rememberOutcomes(outcomes);
+    applying.put(RUNNING_FLOW, { ...flow, progress: { ...progress, steps } });
+    return;
+  }
+  applying.remove(RUNNING_FLOW, flow.id);
+  forgetStepGraph(flow);
+  applying.put(FLOW, { ...flow, progress: { ...progress, steps, finishedAt: applying.at } });
+}
+
+function nextStatus(applying: Applying, position: number, earlier: Earlier): StepStatus {
+  const step = earlier.steps[position] as Step;
+  const jobId = earlier.flow.jobs[position]?.jobId as JobId;
   const job = applying.state.jobs.get(jobId);
   if (isStepFinished(step)) {
     // A restore runs a completed step again if its outputs are needed.
@@ -82,7 +132,7 @@ function nextStatus(
   }
   const status = endOfStep(applying.state, jobId) ?? step.status;
   if (status !== "waiting" || job === undefined) return status;
-  const decision = decide(step, earlier);
+  const decision = decide(position, earlier);
   if ("detail" in decision) skipStep(applying, job, decision.detail);
   return decision.status;
 }
@@ -91,10 +141,13 @@ function nextStatus(
  * A failure skips a step at once. That it is not needed is decided only when all its dependencies
  * have finished, so that the outcome does not depend on which of them finishes first.
  */
-function decide(step: Step, earlier: Earlier): Decision {
+function decide(own: number, earlier: Earlier): Decision {
   const { steps, timedOut } = earlier;
+  const step = steps[own] as Step;
   if (step.isFinally) {
-    if (!steps.every((one) => one.isFinally || isStepFinished(one))) return { status: "waiting" };
+    const isAwaited = (one: Step, position: number): boolean =>
+      position < own && !one.isFinally && !isStepFinished(one);
+    if (steps.findLast(isAwaited) !== undefined) return { status: "waiting" };
   } else if (timedOut) {
     return { status: "upstream-failed", detail: "the flow timed out" };
   }
@@ -117,9 +170,6 @@ function decide(step: Step, earlier: Earlier): Decision {
   return { status: mayStart ? "released" : "waiting" };
 }
 
-const isUpstreamStopped = (step: Step, { stopped }: Earlier): boolean =>
-  stepDependencies(step).every((position) => stopped[position]);
-
 function describe({ flow, steps }: Earlier, position: number): string {
   const name = flow.jobs[position]?.name;
   const status = steps[position]?.status;
@@ -139,6 +189,6 @@ export function runningStep(view: ClusterView, job: Job): RunningStep | null {
   if (job.links === null || isElement(job)) return null;
   const flow = view.records(RUNNING_FLOW).get(job.links.flow);
   if (flow === undefined || flow.progress === null) return null;
-  const step = flow.progress.steps[flow.jobs.findIndex(({ jobId }) => jobId === job.id)];
+  const step = flow.progress.steps[stepGraph(flow, flow.progress).positions.get(job.id) ?? -1];
   return step === undefined ? null : { flow, progress: flow.progress, step };
 }

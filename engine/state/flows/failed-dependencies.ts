@@ -1,18 +1,37 @@
-import { isUnsuccessful, type Step } from "./flow-progress.ts";
+import { isStepFinished, isUnsuccessful, type Step, stepDependencies } from "./flow-progress.ts";
 
-/** Steps in topological order. `notNeeded` has `isNotNeeded` for each. */
-export type Outcomes = { readonly steps: readonly Step[]; readonly notNeeded: readonly boolean[] };
+/** Steps in topological order, with `isStopped` and `isNotNeeded` for each. */
+export type Outcomes = {
+  readonly steps: readonly Step[];
+  readonly stopped: readonly boolean[];
+  readonly notNeeded: readonly boolean[];
+};
 
 /** Callers check each step or dependency of a flow in turn. */
 const known = new WeakMap<readonly Step[], Outcomes>();
 
 export function stepOutcomes(steps: readonly Step[]): Outcomes {
   return known.getOrInsertComputed(steps, () => {
-    const outcomes = { steps, notNeeded: [] as boolean[] };
-    for (const step of steps) outcomes.notNeeded.push(isNotNeeded(step, outcomes));
+    const outcomes = { steps, stopped: [] as boolean[], notNeeded: [] as boolean[] };
+    for (const step of steps) {
+      outcomes.stopped.push(isStopped(step, outcomes));
+      outcomes.notNeeded.push(isNotNeeded(step, outcomes));
+    }
     return outcomes;
   });
 }
+
+/** They must equal what `stepOutcomes` would compute. */
+export function rememberOutcomes(outcomes: Outcomes): void {
+  known.set(outcomes.steps, outcomes);
+}
+
+/** Whether the step and everything upstream of it have finished. */
+export const isStopped = (step: Step, outcomes: Outcomes): boolean =>
+  isStepFinished(step) && isUpstreamStopped(step, outcomes);
+
+export const isUpstreamStopped = (step: Step, { stopped }: Outcomes): boolean =>
+  stepDependencies(step).every((position) => stopped[position]);
 
 /** Also true if only allowed failures held the step back: it is the branch of a false condition. */
 export function isNotNeeded(step: Step, outcomes: Outcomes): boolean {

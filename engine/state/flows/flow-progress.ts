@@ -52,7 +52,7 @@ const storedAfter = group<StoredAfter>({ success: positions, failure: positions,
  */
 const NOT_FAILED_OFFSET = 1 << 16;
 
-/** Each finished step has every step of its flow hashed twice, so the usual case copies nothing. */
+/** The usual case copies nothing, because a flow of an earlier level is hashed for each step. */
 function toStored(after: Step["after"]): StoredAfter {
   if (after.not_failed.length === 0) return after;
   const shifted = after.not_failed.map((position) => position + NOT_FAILED_OFFSET);
@@ -72,24 +72,26 @@ const after: Field<Step["after"]> = {
   since: null,
 };
 
+export const STATUS_NUMBERS: Readonly<Record<StepStatus, number>> = {
+  waiting: 0,
+  released: 1,
+  completed: 2,
+  failed: 3,
+  cancelled: 4,
+  skipped: 5,
+  "upstream-failed": 6,
+};
+
+export const STEP_FIELD = group<Step>({
+  status: choice(STATUS_NUMBERS),
+  allowFailure: flag(),
+  isFinally: flag(),
+  after,
+});
+
 const FIELDS = {
   /** In the order of `Flow.jobs`: each step comes after its dependencies, and `finally` last. */
-  steps: list(
-    group<Step>({
-      status: choice<StepStatus>({
-        waiting: 0,
-        released: 1,
-        completed: 2,
-        failed: 3,
-        cancelled: 4,
-        skipped: 5,
-        "upstream-failed": 6,
-      }),
-      allowFailure: flag(),
-      isFinally: flag(),
-      after,
-    }),
-  ),
+  steps: list(STEP_FIELD),
   /** The flow whose other steps a partial rerun keeps; empty = every step runs. */
   rerunOf: text(),
   /** When the flow times out; null = never. */

@@ -1,4 +1,9 @@
-import { FLOW_LIFETIME_LEVEL, PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  FLOW_LIFETIME_LEVEL,
+  INCREMENTAL_FLOW_LEVEL,
+  PIPELINES_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { FlowIndex, type FlowPosition } from "../lineage/flow-index.ts";
@@ -10,11 +15,13 @@ import {
   later,
   list,
   number,
+  omittable,
   text,
   word,
 } from "../store/record-fields.ts";
-import { indexedKind, recordKind } from "../store/record-kind.ts";
-import { PROGRESS_FIELD } from "./flow-progress.ts";
+import { indexedKind, type RecordKind, recordKind } from "../store/record-kind.ts";
+import { PROGRESS_FIELD, STATUS_NUMBERS } from "./flow-progress.ts";
+import { stepGraph } from "./step-graph.ts";
 
 /** Jobs that were submitted together, with dependencies among them. */
 export type Flow = RecordOf<typeof fields>;
@@ -39,6 +46,8 @@ const fields = {
   description: later<string>(V1_LEVEL, "", text()),
   /** It tries one step, apart from the run that gave it its inputs. */
   isStepTrial: later<boolean>(V1_LEVEL, false, flag()),
+  /** A finished step visits only its dependents, and does not hash the graph again. */
+  isIncremental: omittable(INCREMENTAL_FLOW_LEVEL, flag()),
 };
 
 /** See `lineage/flow-lifetime.ts`. A job from an earlier feature level may have lost its flow. */
@@ -59,16 +68,32 @@ export const FLOW = indexedKind(
  * submitted and when it finishes.
  */
 export const RUNNING_FLOW = indexedKind(
-  recordKind<Flow>({
-    name: "running-flow",
-    number: 40,
-    level: PIPELINES_LEVEL,
-    deletion: "by-command",
-    isRestored: true,
-    fields,
-  }),
+  withGraphHash(
+    recordKind<Flow>({
+      name: "running-flow",
+      number: 40,
+      level: PIPELINES_LEVEL,
+      deletion: "by-command",
+      isRestored: true,
+      fields,
+    }),
+  ),
   () => new FlowIndex(),
 );
+
+/** Hashes the graph of an incremental flow by its cached hash, and each status as one word. */
+function withGraphHash(kind: RecordKind<Flow>): RecordKind<Flow> {
+  return {
+    ...kind,
+    feed(hasher, flow) {
+      const { isIncremental, progress } = flow;
+      if (!isIncremental || progress === null) return kind.feed(hasher, flow);
+      kind.feed(hasher, { ...flow, jobs: [], progress: { ...progress, steps: [] } });
+      for (const lane of stepGraph(flow, progress).hash) hasher.word(lane);
+      for (const { status } of progress.steps) hasher.word(STATUS_NUMBERS[status]);
+    },
+  };
+}
 
 /** The tombstone of a flow. Its state and those of its steps include their reruns. */
 export type DeletedFlow = Flow & { readonly state: string };

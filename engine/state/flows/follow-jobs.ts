@@ -14,10 +14,10 @@ import { addNotifications } from "../notifications/add-notifications.ts";
 import { recordJobEnd } from "../runs/follow-run.ts";
 import { wasWithdrawn } from "../schedules/withdraw-run.ts";
 import type { StoredJob } from "../store/state-store.ts";
-import { advanceFlow, runningStep } from "./advance-flow.ts";
+import { advanceFlow, type FlowChange, runningStep } from "./advance-flow.ts";
+import { ChangedSteps } from "./changed-steps.ts";
 import { failStranded } from "./fail-stranded.ts";
-import type { Flow } from "./flow.ts";
-import { type FlowProgress, isStepFinished } from "./flow-progress.ts";
+import { isStepFinished } from "./flow-progress.ts";
 import { isElement } from "./job-relations.ts";
 import { isInUnneededBranch, wasNotNeeded } from "./not-needed.ts";
 import { isSkipped, skipStep } from "./skip-step.ts";
@@ -27,12 +27,13 @@ import { isSkipped, skipStep } from "./skip-step.ts";
  * array creates another element. Called once after each entry, and runs until nothing changes.
  */
 export function followJobs(applying: Applying): void {
+  const changedSteps = new ChangedSteps(applying.toFollow);
   for (const job of changedJobs(applying)) {
     if (isElement(job)) {
       followElement(applying, job);
       continue;
     }
-    if (isJobFinished(job)) followEnd(applying, job);
+    if (isJobFinished(job)) followEnd(applying, job, changedSteps);
     if (job.spec.relates) passKeyOn(applying, job);
   }
 }
@@ -48,11 +49,11 @@ function* changedJobs(applying: Applying): Generator<StoredJob> {
   }
 }
 
-function followEnd(applying: Applying, job: StoredJob): void {
+function followEnd(applying: Applying, job: StoredJob, changedSteps: ChangedSteps): void {
   const running = runningStep(applying.state, job);
   // One pass records every step that has finished so far in this entry.
   if (running !== null && !isStepFinished(running.step)) {
-    followFlow(applying, running.flow, running.progress);
+    followFlow(applying, { ...running, changed: changedSteps.take(running.flow.id) });
   }
   recordJobEnd(applying, job);
   const isAlerted = noteJobEnd(applying, job);
@@ -65,8 +66,8 @@ function followEnd(applying: Applying, job: StoredJob): void {
 const mayFail = ({ spec }: StoredJob): boolean => spec.relates && specOf(spec).allowFailure;
 
 /** Stores the flow with this progress, and starts or skips the steps that it decides. */
-export function followFlow(applying: Applying, flow: Flow, progress: FlowProgress): void {
-  for (const job of advanceFlow(applying, flow, progress)) reconsider(applying, job);
+export function followFlow(applying: Applying, change: FlowChange): void {
+  for (const job of advanceFlow(applying, change)) reconsider(applying, job);
 }
 
 function followElement(applying: Applying, job: StoredJob): void {

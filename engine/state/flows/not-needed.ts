@@ -6,6 +6,7 @@ import { stepOutcomes } from "./failed-dependencies.ts";
 import { flowById } from "./flow.ts";
 import { stepDependencies } from "./flow-progress.ts";
 import { isSkipped } from "./skip-step.ts";
+import { stepGraph } from "./step-graph.ts";
 
 /**
  * Whether a job was skipped for a reason other than a failure that is not allowed. Only its flow
@@ -16,8 +17,11 @@ export function wasNotNeeded(view: ClusterView, id: JobId, running: RunningStep 
   const job = view.jobs.get(id);
   if (job !== undefined && !job.links?.flow) return isSkipped(job);
   const flow = job === undefined ? running?.flow : flowById(view, job.links?.flow ?? "");
-  const position = flow?.jobs.findIndex(({ jobId }) => jobId === id) ?? -1;
-  return stepOutcomes(flow?.progress?.steps ?? []).notNeeded[position] === true;
+  const position =
+    running !== null && flow === running.flow
+      ? stepGraph(flow, running.progress).positions.get(id)
+      : flow?.jobs.findIndex(({ jobId }) => jobId === id);
+  return stepOutcomes(flow?.progress?.steps ?? []).notNeeded[position ?? -1] === true;
 }
 
 /** Whether all conditions of a job are `not_failed`, and none of its dependencies was needed. */

@@ -1,6 +1,7 @@
 import {
   ACCESS_LEVEL,
   FLOW_LIFETIME_LEVEL,
+  INCREMENTAL_FLOW_LEVEL,
   LINEAGE_LEVEL,
   PIPELINES_LEVEL,
   V1_LEVEL,
@@ -23,7 +24,7 @@ import { parseEnum } from "../parse-enum.ts";
 import { recordRerun } from "../runs/follow-run.ts";
 import { FLOW, type Flow, flowById, RUNNING_FLOW, storedDescription } from "./flow.ts";
 import { GRAPH_STATUSES, type GraphStep, rejectMissingDependency } from "./flow-graph.ts";
-import { type FlowProgress, isUnsuccessful, type Step } from "./flow-progress.ts";
+import { type FlowProgress, isStepFinished, isUnsuccessful, type Step } from "./flow-progress.ts";
 import { newStep, positionsOf, stepsOf } from "./flow-state.ts";
 import { followFlow } from "./follow-jobs.ts";
 
@@ -72,16 +73,18 @@ export function submitFlow(
     rejectJobs(applying, flow, submitting);
   if (rejection !== null) return applying.reject(rejection);
   const progress = firstProgress(applying, flow, original);
+  const members = membersOf(flow, original);
   const record: Flow = {
     id: flowId,
     name,
     submittedAt: applying.at,
     principal: applying.principal,
     schedule,
-    jobs: membersOf(flow, original),
+    jobs: members,
     progress,
     description: storedDescription(state, flow.description),
     isStepTrial: state.featureLevel >= V1_LEVEL && flow.isStepTrial === true,
+    ...incrementalMark(applying, flow, { jobs: members, progress }),
   };
   const missing = rejectMissingDependency(state, record, flow);
   if (missing !== null) return applying.reject(missing);
@@ -107,7 +110,7 @@ function startFlow(applying: Applying, record: Flow, jobs: SubmittedFlow["jobs"]
   if (progress !== null) applying.put(RUNNING_FLOW, record);
   // Not checked again: an earlier job may now hold a shared key, or an array the last capacity.
   for (const job of jobs) if (!isKnown(applying, job)) admitJob(applying, job, { flow: id });
-  if (progress !== null) followFlow(applying, record, progress);
+  if (progress !== null) followFlow(applying, { flow: record, progress });
 }
 
 const inRun = (applying: Applying, { run, graph, jobs }: SubmittedFlow): Applying =>
@@ -152,6 +155,19 @@ function membersOf(flow: SubmittedFlow, original: Flow | undefined): Flow["jobs"
     name,
     jobId: ids.get(name) ?? jobId,
   }));
+}
+
+/** The end of a kept step's job concerns another flow, so only a pass over all steps notices it. */
+function incrementalMark(
+  { state }: Applying,
+  submitted: SubmittedFlow,
+  { jobs, progress }: Pick<Flow, "jobs" | "progress">,
+): Pick<Flow, "isIncremental"> {
+  if (state.featureLevel < INCREMENTAL_FLOW_LEVEL) return {};
+  const own = positionsOf(submitted.jobs);
+  const isFollowed = (step: Step, at: number): boolean =>
+    isStepFinished(step) || own.has(jobs[at]?.jobId ?? "");
+  return progress?.steps.every(isFollowed) ? { isIncremental: true } : {};
 }
 
 /** A partial rerun has its own graph or that of its original, and the outcomes of the steps that it keeps. */

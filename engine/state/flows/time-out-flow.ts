@@ -34,6 +34,6 @@ function applyTimeOutFlow(applying: Applying, { flowId }: TimeOutFlow): Outcome 
     if (flow.progress.steps[position]?.status !== "released") continue;
     applyCancelJob(applying, { kind: "cancel-job", jobId });
   }
-  followFlow(applying, flow, { ...flow.progress, timedOut: true });
+  followFlow(applying, { flow, progress: { ...flow.progress, timedOut: true } });
   return applying.done();
 }

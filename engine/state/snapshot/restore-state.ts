@@ -133,7 +133,7 @@ function unblockJobs(applying: Applying): void {
   const changed = [...jobs.values()].filter(({ updatedIndex }) => updatedIndex === applying.index);
   for (const job of changed) reconsider(applying, job);
   for (const flow of [...applying.state.records(RUNNING_FLOW).values()]) {
-    if (flow.progress !== null) followFlow(applying, flow, flow.progress);
+    if (flow.progress !== null) followFlow(applying, { flow, progress: flow.progress });
   }
   followJobs(applying);
 }
