@@ -5,6 +5,7 @@ import { CandidateNodes } from "./candidate-nodes.ts";
 import { type Capacity, demandOf, take } from "./capacity.ts";
 import { closedTo, hasDriver, NAME_LABEL, unsuitedFor } from "./feasibility.ts";
 import type { Reservation } from "./reservation.ts";
+import { ANY_SIZE, fitsSmallest, type Smallest } from "./smallest-demand.ts";
 import { UnsuitedRows } from "./unsuited-rows.ts";
 
 /** The capacity available to one plan, reduced as the plan assigns jobs. */
@@ -16,17 +17,18 @@ export class FreeCapacity {
   readonly #openingsForRuns = new Map<NodeRequirements, CandidateNodes>();
   readonly #none = new CandidateNodes([], false);
   readonly #unsuited: UnsuitedRows;
-  /** Nodes that could take some job, if it were small enough. */
-  #openCount: number;
+  readonly #smallest: Smallest;
+  /** Nodes that could take the smallest ready job. */
+  readonly #open: Set<Capacity>;
   #turn: number;
 
-  constructor(capacities: readonly Capacity[]) {
+  constructor(capacities: readonly Capacity[], readSmallest: () => Smallest) {
     this.#capacities = capacities;
     this.#unsuited = new UnsuitedRows(capacities);
     this.#turn = capacities.reduce((newest, { turn }) => Math.max(newest, turn), 0);
-    this.#openCount = capacities.filter(
-      (capacity) => takesSomeJobs(capacity) && capacity.freeSlots > 0,
-    ).length;
+    const withSlots = capacities.filter((one) => one.freeSlots > 0 && takesSomeJobs(one));
+    this.#smallest = withSlots.length === 0 ? ANY_SIZE : readSmallest();
+    this.#open = new Set(withSlots.filter((one) => fitsSmallest(one, this.#smallest)));
   }
 
   /** False when no node would accept any of these even if it were idle. */
@@ -40,7 +42,7 @@ export class FreeCapacity {
 
   /** A hundred thousand pending jobs cost nothing while every node is full or reserved exclusively. */
   get isNone(): boolean {
-    return this.#openCount === 0;
+    return this.#open.size === 0;
   }
 
   /** The candidate nodes for jobs with these requirements. */
@@ -58,7 +60,6 @@ export class FreeCapacity {
     take(capacity, demand);
     this.#turn += 1;
     capacity.turn = this.#turn;
-    if (capacity.freeSlots === 0) this.#openCount -= 1;
     for (const member of capacity.memory.members) this.#onLess(member);
   }
 
@@ -81,10 +82,10 @@ export class FreeCapacity {
     if (capacity.isExclusive || !takesSomeJobs(capacity)) return;
     if (capacity.reservedFor === null || job.scheduled !== null) capacity.reservedFor = job;
     capacity.isExclusive = isExclusive;
-    if (isExclusive && capacity.freeSlots > 0) this.#openCount -= 1;
   }
 
   #onLess(capacity: Capacity): void {
+    if (!fitsSmallest(capacity, this.#smallest)) this.#open.delete(capacity);
     for (const openings of this.#openings.values()) openings.onLess(capacity);
     for (const openings of this.#openingsForRuns.values()) openings.onLess(capacity);
   }

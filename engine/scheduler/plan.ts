@@ -16,6 +16,7 @@ import { HeldBackJobs } from "./inputs/held-back-jobs.ts";
 import { type Head, JobsInOrder } from "./jobs-in-order.ts";
 import { bestOf, commonScore } from "./ranking.ts";
 import { Reservations } from "./reservation.ts";
+import { ANY_SIZE, type Smallest, smallestOf } from "./smallest-demand.ts";
 import { startOversubscribed } from "./start-oversubscribed.ts";
 import { Turns } from "./turns.ts";
 
@@ -99,7 +100,7 @@ const PASSED_MAX = 1_024;
  * When the earlier jobs on n1 have ended, 6 GiB are therefore free for the large job.
  */
 export function plan(input: PlanInput): Plan {
-  const draft = fillSlots(input);
+  const draft = fillSlots(input, () => smallestReady(input));
   const { assignments, avoided, reviewAt } = draft;
   const ahead = planAhead(input, draft);
   const dueAt = Math.min(input.view.nextDueAt(input.now) ?? Infinity, avoided.opensAt, reviewAt);
@@ -113,7 +114,7 @@ export function plan(input: PlanInput): Plan {
 
 /** The other jobs whose reservations keep a job off nodes. Empty if a plan would start it. */
 export function reservationsAgainst(input: PlanInput, jobId: JobId): ReadonlyMap<NodeId, Job> {
-  const { capacities, placed } = fillSlots(input);
+  const { capacities, placed } = fillSlots(input, () => ANY_SIZE);
   const found = new Map<NodeId, Job>();
   if (placed.has(jobId)) return found;
   for (const { node, reservedFor, memory } of capacities) {
@@ -124,14 +125,24 @@ export function reservationsAgainst(input: PlanInput, jobId: JobId): ReadonlyMap
   return found;
 }
 
-function fillSlots(input: PlanInput): Draft {
+/**
+ * A plan ends when this fits nowhere. Slot queues also depend on the capacity and the units that
+ * later jobs set aside, so a plan that may change one visits those jobs too.
+ */
+function smallestReady({ view, now, turnover }: PlanInput): Smallest {
+  if (view.slotQueues.hasQueued) return ANY_SIZE;
+  const mayQueue = Boolean(turnover?.counts.size);
+  return smallestOf(view.readyKinds(now), (one) => mayQueue && one.requirements.claims.length > 0);
+}
+
+function fillSlots(input: PlanInput, readSmallest: () => Smallest): Draft {
   const capacities = capacitiesOf(input, nodesInUse(input.view));
   const heldBack = new HeldBackJobs(input.view);
   const shares = new FairShare(input.view, capacities, input.inFlight);
   const draft: Draft = {
     input,
     capacities,
-    freeCapacity: new FreeCapacity(capacities),
+    freeCapacity: new FreeCapacity(capacities, readSmallest),
     reservations: new Reservations(input, shares.hasShares),
     shares,
     units: new CountedUnits(input.view, input.inFlight),
@@ -336,7 +347,9 @@ function keep(draft: Draft, job: QueuedJob, demand: Demand): boolean {
   if (draft.units.awaitUnits(openings, demand) || !mayKeep(draft)) return false;
   const reservable = openTo(draft, job, openings.reservable(demand));
   const fitting = draft.units.fitting(reservable, demand.requirements);
-  const unreserved = fitting.filter(({ reservedFor }) => reservedFor === null);
+  // Only a run may add its reservation to another.
+  const unreserved =
+    job.scheduled === null ? fitting : fitting.filter(({ reservedFor }) => reservedFor === null);
   const reservation = draft.reservations.choose(job, unreserved.length > 0 ? unreserved : fitting);
   if (reservation === undefined) return false;
   draft.units.setAside(reservation.capacity.node, demand.requirements);
