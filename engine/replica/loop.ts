@@ -110,7 +110,7 @@ export class Loop {
       options,
       raft: this.raft,
       machine: this.machine,
-      current: booted.snapshot,
+      booted,
       hooks: {
         enqueue: (work) => this.#enqueue({ kind: "snapshots", work }),
         onLoaded: (state, snapshot) => this.#swapState(state, snapshot),

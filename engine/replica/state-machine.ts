@@ -20,6 +20,8 @@ export type AppliedBatch = {
   readonly facts: readonly Fact[];
   /** The size of the applied entries in the log. */
   readonly bytes: number;
+  /** How much they raised `changeCount`. */
+  readonly changes: number;
   readonly stopped: string;
 };
 
@@ -99,11 +101,19 @@ export class StateMachine {
     const applied: Applied[] = [];
     const facts: Fact[] = [];
     let bytes = 0;
+    const { changeCount } = this.state;
+    const batch = (stopped: string): AppliedBatch => ({
+      applied,
+      facts,
+      bytes,
+      changes: this.state.changeCount - changeCount,
+      stopped,
+    });
     while (this.waitingCount > 0 && budget.takeOne(this.#clock)) {
       const entry = this.#queue[this.#head];
       if (entry === undefined) break;
       const change = apply(this.state, entry);
-      if (!change.ok) return { applied, facts, bytes, stopped: change.error.sentence };
+      if (!change.ok) return batch(change.error.sentence);
       this.#head += 1;
       this.appliedTerm = entry.term;
       this.#lastTerm = entry.term;
@@ -113,7 +123,7 @@ export class StateMachine {
       const { outcomes, command } = change.value;
       applied.push({ index: entry.index, term: entry.term, outcomes, command });
     }
-    return { applied, facts, bytes, stopped: "" };
+    return batch("");
   }
 }
 

@@ -414,8 +414,8 @@ export const SETTING_ROWS = {
       "snapshot-bytes": {
         valueHint: "SIZE",
         description:
-          "Take a snapshot after this much log data (default 64Mi). With the defaults, the log " +
-          "must also be as large as the last snapshot",
+          "Take a snapshot after this much log data (default 64Mi). With the defaults, the size of " +
+          "the last snapshot and the time of a restart also count",
       },
       "snapshot-keep": {
         valueHint: "N",

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { PeerId } from "../../model/ids.ts";
-import { isSnapshotDue, thresholdFactorOf } from "./snapshot-maker.ts";
+import { FakeCluster } from "../testing/fake-cluster.ts";
+import { isReplayTooLong, isSnapshotDue, thresholdFactorOf } from "./snapshot-maker.ts";
 
 const MIB = 2 ** 20;
 
@@ -47,7 +48,36 @@ describe("a snapshot is due", () => {
     expect(isSnapshotDue({ entries: 9, bytes: MIB }, lastBytes, logBytes)).toBe(true);
   });
 
+  test("when a replay would take a second, and longer than loading the jobs", () => {
+    const dueAt = [0, 50_000, 500_000].map((jobs) => until((n) => isReplayTooLong(n, jobs)));
+
+    expect(dueAt).toEqual([100_000, 100_000, 1_000_000]);
+  });
+
   test("never without new entries", () => {
     expect(isSnapshotDue({ entries: 0, bytes: 0 }, 0, { entries: 100, logBytes: 0 })).toBe(false);
   });
+});
+
+test.each([
+  ["on the only server", 1, null, true],
+  ["not if a threshold is configured", 1, 1_000, false],
+  ["not if a restart leaves a quorum", 3, null, false],
+])("many changes start a snapshot: %s", (_, size, entries, isCreated) => {
+  const snapshots = { entries, logBytes: null, keepEntries: 5, recordsPerSlice: 9 };
+  const cluster = new FakeCluster(size, () => ({ snapshots }));
+  cluster.start();
+  const { replica, store } = cluster.leader();
+  let changeCount = 0;
+  const get = (): number => {
+    changeCount += 100_000;
+    return changeCount;
+  };
+  Object.defineProperty(replica.view, "changeCount", { get });
+
+  const body = { kind: "report-attempts", reports: [] } as const;
+  replica.propose({ principal: "node/n1", body }, () => {});
+  cluster.world.advance(500);
+
+  expect(store.snapshots.whole.has("founding")).toBe(!isCreated);
 });

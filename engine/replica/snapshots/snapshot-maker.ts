@@ -1,8 +1,9 @@
-import type { PeerId } from "../../model/ids.ts";
+import type { Index, PeerId } from "../../model/ids.ts";
 import type { StorageError } from "../../platform/log-store.ts";
 import type { SnapshotWriter } from "../../platform/snapshot-store.ts";
 import type { SnapshotCreated, SnapshotMeta } from "../../raft/types.ts";
 import { StateWalk } from "../../state/snapshot/state-walk.ts";
+import type { Booted } from "../boot.ts";
 import type { ReplicaOptions, SnapshotPolicy } from "../replica.ts";
 import type { AppliedBatch, StateMachine } from "../state-machine.ts";
 import { LogCut } from "./log-cut.ts";
@@ -14,6 +15,8 @@ const PAUSE_MILLIS = 2;
 const RECORDS_PER_CHECK = 128;
 /** Defaults for when no snapshot threshold is configured. */
 const USUAL = { entries: 100_000, logBytes: 64 * 1024 * 1024 };
+/** As `changeCount` counts them. A short job causes about 12, and replaying 100,000 takes about 1 s. */
+const REPLAYED_CHANGES = { least: 100_000, perJob: 2 };
 /** Limit on bytes not yet written; beyond it the scan waits for the disk. */
 const PENDING_BYTES_MAX = 1024 * 1024;
 
@@ -51,6 +54,18 @@ export function isSnapshotDue(
   );
 }
 
+/**
+ * Bounds the time of a restart, during which a cluster with one or two voters renews no lease. The
+ * size of the log does not, because a few bytes of it can change thousands of records.
+ *
+ * Invariant: replaying the log takes less time than loading the jobs, or about a second. The limit of
+ * jobs therefore bounds a restart, whatever came before it. Snapshots cost a constant time per change.
+ *
+ * For example, with 180,000 jobs a snapshot is due after 360,000 changes, or 30,000 short jobs.
+ */
+export const isReplayTooLong = (changes: number, jobCount: number): boolean =>
+  changes >= Math.max(REPLAYED_CHANGES.least, REPLAYED_CHANGES.perJob * jobCount);
+
 type Making = {
   readonly walk: StateWalk;
   readonly writer: SnapshotWriter;
@@ -65,6 +80,12 @@ type Making = {
   /** The snapshot was submitted to the log, which from now on decides whether it is kept. */
   isRecording: boolean;
   longestMillis: number;
+};
+
+export type SnapshotMakerParts = {
+  readonly options: ReplicaOptions;
+  readonly machine: StateMachine;
+  readonly booted: Booted;
 };
 
 export type SnapshotMakerHooks = {
@@ -90,9 +111,13 @@ export class SnapshotMaker {
   /** Applied since the last snapshot was begun, or installed. */
   #entryCount = 0;
   #byteCount = 0;
+  #changeCount = 0;
+  /** The last index of the log when the node started. */
+  readonly #replayEnd: Index;
   readonly #cut: LogCut;
 
-  constructor(options: ReplicaOptions, machine: StateMachine, hooks: SnapshotMakerHooks) {
+  constructor({ options, machine, booted }: SnapshotMakerParts, hooks: SnapshotMakerHooks) {
+    this.#replayEnd = booted.boot.lastIndex;
     this.#options = options;
     this.#machine = machine;
     this.#hooks = hooks;
@@ -107,6 +132,7 @@ export class SnapshotMaker {
   noteApplied(batch: AppliedBatch): void {
     this.#entryCount += batch.applied.length;
     this.#byteCount += batch.bytes;
+    this.#changeCount += batch.changes;
     this.#cut.note(this.#machine.appliedIndex, batch.bytes);
   }
 
@@ -119,7 +145,7 @@ export class SnapshotMaker {
     const applied = { entries: this.#entryCount, bytes: this.#byteCount };
     const { snapshots, peerId } = this.#options;
     const isDue = isSnapshotDue(applied, lastBytes, snapshots, thresholdFactorOf(peerId));
-    if (isRequested || isDue) this.#begin();
+    if (isRequested || isDue || this.#isReplayTooLong()) this.#begin();
   }
 
   /**
@@ -128,6 +154,7 @@ export class SnapshotMaker {
   abandon(): void {
     this.#entryCount = 0;
     this.#byteCount = 0;
+    this.#changeCount = 0;
     const making = this.#making;
     if (making === null) return;
     this.#making = null;
@@ -142,6 +169,15 @@ export class SnapshotMaker {
     if (this.#making?.isRecording === false) this.abandon();
   }
 
+  /** A configured threshold replaces this rule. During a replay, snapshots would only delay it. */
+  #isReplayTooLong(): boolean {
+    const { entries, logBytes } = this.#options.snapshots;
+    const { state, appliedIndex, conf } = this.#machine;
+    if (entries !== null || logBytes !== null || appliedIndex < this.#replayEnd) return false;
+    const stopsCluster = conf.voters.length <= 2;
+    return stopsCluster && isReplayTooLong(this.#changeCount, state.jobs.size);
+  }
+
   #begin(): void {
     const { peerId, platform } = this.#options;
     const { appliedIndex: index, lastTerm: term, conf } = this.#machine;
@@ -150,6 +186,7 @@ export class SnapshotMaker {
     const id = `${index}-${term}-${peerId}`;
     this.#entryCount = 0;
     this.#byteCount = 0;
+    this.#changeCount = 0;
     this.#making = {
       walk: new StateWalk(this.#machine.state),
       writer: platform.snapshots.create(id),

@@ -5,10 +5,10 @@ import type { SnapshotMessage } from "../../platform/snapshot-link.ts";
 import type { Effects, Raft, SnapshotCreated, SnapshotMeta } from "../../raft/types.ts";
 import type { ClusterState } from "../../state/create-state.ts";
 import type { ReplicaOptions } from "../replica.ts";
-import type { AppliedBatch, StateMachine } from "../state-machine.ts";
+import type { AppliedBatch } from "../state-machine.ts";
 import { StateLoad } from "./load-state.ts";
 import { type HeldSnapshot, type HoldFailure, SnapshotHolds } from "./snapshot-holds.ts";
-import { SnapshotMaker } from "./snapshot-maker.ts";
+import { SnapshotMaker, type SnapshotMakerParts } from "./snapshot-maker.ts";
 
 type Shipment = Effects["sendSnapshots"][number];
 
@@ -55,22 +55,21 @@ export class Snapshots {
   #load: StateLoad | null = null;
   #isCleanupDue = false;
 
-  constructor(parts: {
-    readonly options: ReplicaOptions;
-    readonly raft: Raft;
-    readonly machine: StateMachine;
-    readonly current: SnapshotMeta | null;
-    readonly hooks: SnapshotHooks;
-  }) {
-    const { options, raft, machine, hooks } = parts;
+  constructor(
+    parts: SnapshotMakerParts & {
+      readonly raft: Raft;
+      readonly hooks: SnapshotHooks;
+    },
+  ) {
+    const { options, raft, hooks } = parts;
     this.#options = options;
     this.#raft = raft;
     this.#hooks = hooks;
-    this.#current = parts.current;
+    this.#current = parts.booted.snapshot;
     this.#holds = new SnapshotHolds(options.platform.snapshots, () => {
       this.#isCleanupDue = true;
     });
-    this.#maker = new SnapshotMaker(options, machine, {
+    this.#maker = new SnapshotMaker(parts, {
       enqueue: hooks.enqueue,
       onMade: (made) => this.#onMade(made),
       onFailed: (error) => this.#onNotMade(error),
