@@ -96,6 +96,17 @@ test("receives work immediately and reports its end to the log", () => {
   expect(host.starts).toHaveLength(1);
 });
 
+test("after an outage, the lease is renewed without waiting for work", () => {
+  isCutOff = true;
+  cluster.world.advance(5_000);
+  const before = host.leases.length;
+
+  isCutOff = false;
+  cluster.world.advance(EXECUTOR_DEFAULTS.slowStartMillis + 50);
+
+  expect(host.leases.length).toBe(before + 1);
+});
+
 test("registers the limits that its drivers enforce", () => {
   const { labels } = cluster.leadingNode().replica.view.nodes.get(WORKER) ?? {};
 

@@ -64,6 +64,8 @@ export class RemoteExecutor {
   #isRegistered = false;
   #isRegistering = false;
   #isListening = false;
+  /** Otherwise the lease is missing or running out, so the next poll must not wait for work. */
+  #wasGranted = false;
   #isReporting = false;
   #hasChanges = false;
   /** Whether the last orders had starts. A start that fetches its inputs is no task yet. */
@@ -201,7 +203,8 @@ export class RemoteExecutor {
     if (changeableOf(this.#options.registration) !== this.#reportedSettings) this.#register();
     this.#isListening = true;
     const { settings, idlePollMillis = settings.heartbeatMillis } = this.#options;
-    this.#beat(this.isBusy ? settings.heartbeatMillis : idlePollMillis, (isNew) => {
+    const pollMillis = this.isBusy ? settings.heartbeatMillis : idlePollMillis;
+    this.#beat(this.#wasGranted ? pollMillis : 0, (isNew) => {
       this.#isListening = false;
       // An immediate response with nothing new means that its orders are already in progress.
       if (isNew) this.#listenAgain();
@@ -267,6 +270,7 @@ export class RemoteExecutor {
       if (!this.#isRunning) return;
       if (!this.isLed) this.#withdrawStarts();
       const isGranted = answer.ok && answer.value.granted;
+      this.#wasGranted = isGranted;
       if (isGranted) this.#ledAtMillis = sentAtMillis;
       const hasWaited = clock.monotonicMillis() - sentAtMillis >= waitMillis;
       const isNew = isGranted && this.#applyOrders(answer.value, sentAtMillis);

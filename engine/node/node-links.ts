@@ -57,6 +57,7 @@ export function linksOf({ identity, tls, replica, server, clock, timers }: Linki
     nodeId,
     timers,
     nodes: () => replica.view.commonNodes.values(),
+    hasTunnel: ({ id }) => tunnels.client(id) !== undefined,
     isUnreachable: ({ id, rpcAddress }) =>
       links.output.isUnreachable({ nodeId: id, address: rpcAddress }),
   });

@@ -7,19 +7,16 @@ import { UnreachableWorkers } from "./unreachable-workers.ts";
 const fields = { roles: ["worker"], liveness: "alive", rpcAddress: "10.0.0.9:7171" };
 const released = { ...fields, id: "w1", featureLevel: 6 } as unknown as NodeRecord;
 
-test("a worker is reported with the remedy after two failed probes, until one succeeds", async () => {
-  let isUnreachable = true;
+type Probes = Pick<Options, "nodes" | "hasTunnel" | "isUnreachable">;
+type Options = ConstructorParameters<typeof UnreachableWorkers>[0];
+
+function start(probes: Probes) {
   let scheduled = Promise.withResolvers<() => void>();
   const after: Timers["after"] = (_, callback) => {
     scheduled.resolve(callback);
     return () => {};
   };
-  const workers = new UnreachableWorkers({
-    nodeId: "n1" as NodeId,
-    timers: { after },
-    nodes: () => [released],
-    isUnreachable: async () => isUnreachable,
-  });
+  const workers = new UnreachableWorkers({ nodeId: "n1" as NodeId, timers: { after }, ...probes });
   const probe = async (): Promise<string | undefined> => {
     const run = await scheduled.promise;
     scheduled = Promise.withResolvers();
@@ -27,6 +24,16 @@ test("a worker is reported with the remedy after two failed probes, until one su
     await scheduled.promise;
     return workers.describe(released);
   };
+  return { workers, probe };
+}
+
+test("a worker is reported with the remedy after two failed probes, until one succeeds", async () => {
+  let isUnreachable = true;
+  const { probe } = start({
+    nodes: () => [released],
+    hasTunnel: () => false,
+    isUnreachable: async () => isUnreachable,
+  });
 
   const [first, second] = [await probe(), await probe()];
   isUnreachable = false;
@@ -34,4 +41,22 @@ test("a worker is reported with the remedy after two failed probes, until one su
 
   expect([first, third]).toEqual([undefined, undefined]);
   expect(second).toMatch(/^n1 cannot reach w1 at 10.0.0.9:7171, .*: upgrade nl on w1, .* or open/);
+});
+
+test("many workers without a tunnel are probed in turns, and those with one not at all", async () => {
+  const nodes = Array.from({ length: 100 }, (_, i) => ({ ...released, id: `w${i}` as NodeId }));
+  const [connected, others] = [nodes.slice(0, 40), nodes.slice(40)];
+  let dials = 0;
+  const { workers, probe } = start({
+    nodes: () => nodes,
+    hasTunnel: (node) => connected.includes(node),
+    isUnreachable: async () => ++dials > 0,
+  });
+
+  await probe();
+  const firstDials = dials;
+  for (let round = 0; round < 3; round++) await probe();
+
+  expect(firstDials).toBe(32);
+  expect(nodes.filter((node) => workers.describe(node))).toEqual(others);
 });

@@ -78,11 +78,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   const platform = { clock: bunClock(), timers: bunTimers(), random: bunRandom() };
   const tls = holdCertificates(parts, platform.clock);
   const servers = new KnownServers(directory);
-  const anyServer = new AnyServer({
-    credentials: channelOf(tls),
-    servers: () => servers.list,
-    callMillis: idlePollMillis(parts) + CALL_MILLIS,
-  });
+  const anyServer = anyServerOf({ ...parts, tls }, servers);
   const failed = Promise.withResolvers<Awaited<RunningNode["failed"]>>();
   const call: CallServer = (path, request) => anyServer.call(path, request);
   const link = new GrpcBlobLink({ credentials: channelOf(tls) });
@@ -98,7 +94,12 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     neededUploads: () => new Set(),
   });
   const server = new GrpcServer({ tls, timers: platform.timers });
-  const tunnels = new TunnelDialler({ ...platform, tls, serve: (one) => server.serveDialled(one) });
+  const tunnels = new TunnelDialler({
+    ...platform,
+    tls,
+    serve: (one) => server.serveDialled(one),
+    isCutOff: () => anyServer.isCutOff,
+  });
   const departure = createDeparture(parts, platform);
   const executor = new RemoteExecutor({
     departure,
@@ -151,6 +152,13 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     },
   };
 }
+
+const anyServerOf = (parts: WorkerParts, servers: KnownServers): AnyServer =>
+  new AnyServer({
+    credentials: channelOf(parts.tls),
+    servers: () => servers.list,
+    callMillis: idlePollMillis(parts) + CALL_MILLIS,
+  });
 
 /** While another instance may be running, the servers must reach that one. Orders reopen the tunnels. */
 function registering(call: CallServer, tunnels: TunnelDialler): Pick<ControlLink, "register"> {

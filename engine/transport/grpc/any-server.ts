@@ -1,5 +1,6 @@
 import type { ChannelCredentials, Client, ServiceError } from "@grpc/grpc-js";
 import { asIs } from "../../lib/as-buffer.ts";
+import { backoffMillis } from "../../lib/backoff.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { INSTANCE_IS_COPY } from "../../model/node/instance.ts";
@@ -12,6 +13,14 @@ const CONNECT_MILLIS_MAX = 1_000;
 
 /** A task host calls only while its agent is down, and may never need the connection again. */
 const IDLE_MILLIS = 30_000;
+
+/**
+ * The random pause after a handshake that the server has timed out. Its maximum doubles each time.
+ * If a thousand workers dialled again at once, none of their handshakes would ever finish in time.
+ */
+const OVERLOAD_PAUSE = { baseMillis: 4_000, maxMillis: 30_000 };
+
+type Pause = { readonly count: number; readonly untilMillis: number };
 
 export type AnyServerOptions = {
   readonly credentials: ChannelCredentials;
@@ -31,13 +40,22 @@ export class AnyServer {
   readonly #channels: NodeChannels;
   /** The server that answered last is tried first. */
   #preferred = "";
+  #isCutOff = false;
+  /** By server, until a connection to it opens. */
+  readonly #pauses = new Map<string, Pause>();
 
   constructor(options: AnyServerOptions) {
     this.#options = options;
     this.#channels = new NodeChannels({
       credentials: options.credentials,
       idleMillis: IDLE_MILLIS,
+      onOverloaded: (server) => this.#pause(server),
     });
+  }
+
+  /** Whether the last call found no server to connect to. */
+  get isCutOff(): boolean {
+    return this.#isCutOff;
   }
 
   async call(path: string, request: Buffer): Promise<Result<Uint8Array, NlError>> {
@@ -48,9 +66,14 @@ export class AnyServer {
       ...servers.filter((server) => !isPreferred(server)),
     ];
     let failure = nlError("unreachable", "no server of the cluster is reachable");
+    let hasConnected = false;
     for (const server of inOrder) {
+      if (performance.now() < (this.#pauses.get(server.nodeId)?.untilMillis ?? 0)) continue;
       const client = await this.#channels.connect(server, CONNECT_MILLIS_MAX);
       if (!client.ok) continue;
+      this.#pauses.delete(server.nodeId);
+      hasConnected = true;
+      this.#isCutOff = false;
       const answer = await this.#call(client.value, { path, request, server });
       if (answer.ok) {
         this.#preferred = server.nodeId;
@@ -60,6 +83,7 @@ export class AnyServer {
       // The leader gives this answer once.
       if (failure.code === INSTANCE_IS_COPY) break;
     }
+    if (!hasConnected) this.#isCutOff = true;
     return err(failure);
   }
 
@@ -70,6 +94,12 @@ export class AnyServer {
 
   close(): void {
     this.#channels.close();
+  }
+
+  #pause({ nodeId }: LinkedNode): void {
+    const attempt = this.#pauses.get(nodeId)?.count ?? 0;
+    const millis = backoffMillis({ ...OVERLOAD_PAUSE, attempt, fraction: Math.random() });
+    this.#pauses.set(nodeId, { count: attempt + 1, untilMillis: performance.now() + millis });
   }
 
   #call(

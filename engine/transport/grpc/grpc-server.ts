@@ -190,9 +190,10 @@ export class GrpcServer {
 /**
  * Caches the peer certificate per connection; extracting it on every call took an eighth of a busy
  * leader's time. It cannot change, because neither TLS 1.3 nor HTTP/2 allows renegotiation.
+ * Only its bytes are read, and converting the other fields would delay every handshake.
  */
 function rememberCertificate(socket: TLSSocket): TLSSocket {
-  const certificate = socket.getPeerCertificate();
+  const certificate = { raw: socket.getPeerX509Certificate()?.raw };
   const value = (): typeof certificate => certificate;
   return Object.defineProperty(socket, "getPeerCertificate", { value, configurable: true });
 }

@@ -22,6 +22,8 @@ export type ChannelOptions = {
   readonly idleMillis?: number;
   /** A connection is closed after this much silence. The default suits calls that can go elsewhere. */
   readonly pingTimeoutMillis?: number;
+  /** Called when a node has accepted a connection, and its handshake has failed after a long time. */
+  readonly onOverloaded?: (target: LinkedNode) => void;
 };
 
 /** Reading stored data often has no other node to turn to. */
@@ -30,7 +32,7 @@ export const READ_PING_TIMEOUT_MILLIS = 8_000;
 const PING_MILLIS = 2_000;
 const PING_TIMEOUT_MILLIS = 2_000;
 /** The time for TCP to connect, or for a tunnel to arrive. A busy node's kernel accepts at once. */
-const ACCEPT_MILLIS = 4_000;
+export const ACCEPT_MILLIS = 4_000;
 const HANDSHAKE_MILLIS = 20_000;
 
 export const channelOf = ({ caPem, keyPem, certificatePem }: TlsIdentity): ChannelCredentials =>
@@ -87,6 +89,7 @@ class NodeChannel {
   readonly #client: Client;
   readonly #waiters = new Map<Done, Timer>();
   readonly #onEnded: () => void;
+  readonly #onOverloaded: () => void;
   readonly #stopListening: (() => void) | undefined;
   #timer: Timer;
   #phase: "dialling" | "accepted" | "overdue" | "open" | "ended" = "dialling";
@@ -94,6 +97,7 @@ class NodeChannel {
   constructor(target: LinkedNode, options: ChannelOptions, onEnded: () => void) {
     const { tunnels, idleMillis, pingTimeoutMillis = PING_TIMEOUT_MILLIS } = options;
     this.#onEnded = onEnded;
+    this.#onOverloaded = () => options.onOverloaded?.(target);
     this.#timer = setTimeout(() => this.#onAcceptTimeout(), ACCEPT_MILLIS);
     this.#stopListening = tunnels?.onOpen(target.nodeId, (tunnel) => this.end(ok(tunnel)));
     this.#client = connectOnce(target, {
@@ -134,6 +138,7 @@ class NodeChannel {
   }
 
   #onEnd(isTunnelExpected: boolean): void {
+    if (this.#phase === "overdue") this.#onOverloaded();
     const isEarly = this.#phase === "dialling" || this.#phase === "accepted";
     // A firewall may have rejected the dial, so the tunnel gets the remaining time.
     if (isEarly && isTunnelExpected) this.#phase = "dialling";

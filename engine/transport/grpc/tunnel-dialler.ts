@@ -21,6 +21,11 @@ type Options = {
   readonly random: Random;
   /** Answers the server's calls on a new connection. */
   readonly serve: (socket: TLSSocket) => void;
+  /**
+   * While it is true, a closed tunnel stays closed. After a restart, all workers need a handshake for
+   * their leases at once, and those of tunnels would more than double the server's work until then.
+   */
+  readonly isCutOff: () => boolean;
 };
 
 /** A worker node's end of its tunnels: keeps one connection open to every server (ADR-0057). */
@@ -126,8 +131,11 @@ class DialledTunnel {
   }
 
   #onClose(socket: TLSSocket): void {
-    if (socket !== this.#socket) return;
-    const { timers, random } = this.#options;
+    if (socket === this.#socket) this.#redialLater();
+  }
+
+  #redialLater(): void {
+    const { timers, random, isCutOff } = this.#options;
     const delayMillis = backoffMillis({
       attempt: this.#failures,
       baseMillis: REDIAL_BASE_MILLIS,
@@ -135,6 +143,8 @@ class DialledTunnel {
       fraction: random.below(1 << 20) / (1 << 20),
     });
     this.#failures += 1;
-    this.#cancelRedial = timers.after(delayMillis, () => this.redial());
+    this.#cancelRedial = timers.after(delayMillis, () =>
+      isCutOff() ? this.#redialLater() : this.redial(),
+    );
   }
 }

@@ -118,6 +118,18 @@ test("a worker replaces a tunnel that closes, and one that goes silent", async (
   expect(server.sockets).toHaveLength(3);
 });
 
+test("a worker that is cut off opens no tunnel until its calls reach a server again", async () => {
+  const server = await startServer();
+  const countsWhileCutOff: number[] = [];
+  startWorker(server.address, realTimers, () => countsWhileCutOff.push(server.sockets.length) < 2);
+  await server.nextTunnel();
+
+  server.sockets[0]?.destroy();
+  await server.nextTunnel();
+
+  expect(countsWhileCutOff).toEqual([1, 1]);
+});
+
 test("a worker closes its tunnel to a server that is no longer listed", async () => {
   const server = await startServer();
   const worker = startWorker(server.address);
@@ -202,7 +214,7 @@ async function startServer(liveness = "alive") {
   };
 }
 
-function startWorker(address: string, timers: Timers = realTimers) {
+function startWorker(address: string, timers: Timers = realTimers, isCutOff = () => false) {
   const server = new GrpcServer({ tls: workerTls, timers: realTimers });
   const callers: unknown[] = [];
   let onCall = (respond: () => void): void => respond();
@@ -214,7 +226,13 @@ function startWorker(address: string, timers: Timers = realTimers) {
   };
   server.server.addService({ listNodes: NodesService.listNodes }, { listNodes });
   const serve = (socket: TLSSocket): void => server.serveDialled(socket);
-  const dialler = new TunnelDialler({ tls: workerTls, timers, random: realRandom, serve });
+  const dialler = new TunnelDialler({
+    tls: workerTls,
+    timers,
+    random: realRandom,
+    serve,
+    isCutOff,
+  });
   dialler.setServers([{ nodeId: N1, address }]);
   cleanups.push(
     () => server.stop(0),

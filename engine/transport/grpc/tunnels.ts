@@ -51,7 +51,10 @@ export class Tunnels {
   /** Takes a connection whose certificate TLS has verified, if it is a current worker node's. */
   accept(socket: TLSSocket): void {
     const { clusterId, member, timers } = this.#options;
-    const caller = identifyCaller({ sslPeerCertificate: socket.getPeerCertificate() }, clusterId);
+    const caller = identifyCaller(
+      { sslPeerCertificate: socket.getPeerX509Certificate() },
+      clusterId,
+    );
     const node = caller.ok && caller.value.kind === "node" ? caller.value : undefined;
     const record = node && member(node.nodeId);
     if (node === undefined || !isWorkerNode(record) || !matchesRecord(node.personal, record)) {
