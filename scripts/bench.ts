@@ -78,7 +78,6 @@ const ROUNDS = new Map([
   ["data", "3"],
   ["edits", "3"],
   ["transfers", "3"],
-  ["nodes", "3"],
   ["personal", "2"],
   ["release", "6"],
   ["idle-schedules", "10"],

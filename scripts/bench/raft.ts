@@ -3,7 +3,6 @@ import { catchUpFigures } from "./catch-up.ts";
 import type { Lab } from "./lab/lab.ts";
 import { table } from "./lab/statistics.ts";
 import { type BenchOptions, isSelected } from "./options.ts";
-import { recoveryFigures } from "./recovery.ts";
 
 /** One line of the table. */
 export type Figure = { readonly name: string; readonly value: string; readonly note: string };
@@ -11,7 +10,6 @@ export type Figure = { readonly name: string; readonly value: string; readonly n
 const PARTS = [
   ["batches", batchFigures],
   ["catch-up", catchUpFigures],
-  ["recovery", recoveryFigures],
 ] as const;
 
 /** Benchmarks of replication and the log, without a comparison to another system. */

@@ -28,6 +28,8 @@ export type NlOptions = {
   readonly preload?: string;
   /** A wrapper command that execs every node. */
   readonly under?: readonly string[];
+  /** Further flags of `nl agent`. */
+  readonly flags?: readonly string[];
 };
 
 /** Three fresh server-only nodes: submitted jobs stay pending, like etcd's puts. */
@@ -86,10 +88,13 @@ export function nodeTarget(root: string, rpcPort: number): Target {
   };
 }
 
-async function createDirectories(root: string): Promise<readonly Target[]> {
+export async function createDirectories(
+  root: string,
+  count = NODES.length,
+): Promise<readonly Target[]> {
   const first = await findFreePorts(FIRST_PORT, 2 * NODES.length, PORT_STEP);
   if (first === null) throw new Error("no free ports for nl");
-  const nodes = NODES.map((id, at) => ({
+  const nodes = NODES.slice(0, count).map((id, at) => ({
     id: id as NodeId,
     rpcPort: first + 2 * at,
     httpPort: first + 2 * at + 1,
@@ -113,6 +118,7 @@ async function createDirectories(root: string): Promise<readonly Target[]> {
 
 function agentCommand(directory: string, options: NlOptions): readonly string[] {
   const words = ["agent", "--dir", directory, "--roles", "server", "--log-level", "warn"];
+  words.push(...(options.flags ?? []));
   if (options.binary !== null) return [options.binary, ...words];
   const [bun = process.execPath, ...source] = selfCommand(...words);
   const preload = options.preload === undefined ? [] : ["--preload", options.preload];
