@@ -18,7 +18,7 @@ const OUTPUT = { id: packBlob("a".repeat(64)), sizeBytes: 1, content: "output" }
 const IDLE: BlobOrders = { ...NO_ORDERS, index: 1 as Index, maySeal: true, isAuditComplete: true };
 
 /** A started keeper with an empty store, whose writes fail when the test says so. */
-function startNode({ excessBytes = 0, isDiskLow = false } = {}) {
+function startNode({ excessBytes = 0, isDiskLow = false, takesCopies = true } = {}) {
   const logged: string[] = [];
   const blobs = new Set<BlobId>();
   const unreadable = new Set<BlobId>();
@@ -64,7 +64,7 @@ function startNode({ excessBytes = 0, isDiskLow = false } = {}) {
         done(ok(answer(report)));
       },
     },
-    takesCopies: true,
+    takesCopies,
     relays: () => [],
     isDiskLow: () => isDiskLow,
   });
@@ -94,6 +94,18 @@ test.each([
   sync();
   failWrites();
   expect(blobs.has(OUTPUT.id)).toBe(isSealedAgain);
+});
+
+test.each([
+  ["worker reports as rarely as the leader requests", false, 7_000],
+  ["server keeps its own interval", true, BLOB_DEFAULTS.pollMillis],
+])("an idle %s", (_, takesCopies, millis) => {
+  const { delays, sync } = startNode({ takesCopies });
+  sync();
+
+  sync({ idleMillis: 7_000 });
+
+  expect(delays.at(-1)).toBe(millis);
 });
 
 test("an audit drops a missing copy, but not one that a disk error hides", () => {

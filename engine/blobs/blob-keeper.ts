@@ -254,7 +254,13 @@ export class BlobKeeper {
       this.inventory.hasUnchecked ||
       this.#audit !== "" ||
       (orders.remove.length > 0 && this.#options.store.excessBytes > 0);
-    this.#syncWithin(Math.min(requested, hasMore ? this.#batchMillis : settings.pollMillis));
+    this.#syncWithin(Math.min(requested, hasMore ? this.#batchMillis : this.#idleMillis(orders)));
+  }
+
+  /** A server polls for copies to make, which must not wait longer in a large cluster. */
+  #idleMillis({ idleMillis }: BlobOrders): number {
+    const { settings, takesCopies } = this.#options;
+    return Math.max(settings.pollMillis, takesCopies ? 0 : idleMillis);
   }
 
   #applyOrders(orders: BlobOrders): void {

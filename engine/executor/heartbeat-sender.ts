@@ -113,8 +113,8 @@ export class HeartbeatSender {
   }
 
   #otherServers(): readonly LinkedNode[] {
-    return [...this.#options.feed.view.commonNodes.values()]
-      .filter(({ id, roles }) => id !== this.#options.nodeId && roles.includes("server"))
+    return this.#options.feed.view.servers
+      .filter(({ id }) => id !== this.#options.nodeId)
       .map(({ id, rpcAddress }) => ({ nodeId: id, address: rpcAddress }))
       .filter(({ address }) => address !== "");
   }

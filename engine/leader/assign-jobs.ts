@@ -13,6 +13,7 @@ import { QUOTA } from "../state/quotas/quota.ts";
 import { RESOURCE } from "../state/resources/resource.ts";
 import type { Leadership } from "./leadership.ts";
 import { RecentTurnover } from "./recent-turnover.ts";
+import { scanIntervalMillis } from "./scan-interval.ts";
 import { upcomingRuns } from "./schedules/upcoming-runs.ts";
 
 const NOTHING: readonly Assignment[] = [];
@@ -26,12 +27,6 @@ const DUE_MILLIS_MAX = 60_000;
 const RECALLS_MAX = 4_096;
 /** Plans per turnover period while attempts are queued. */
 const QUEUE_CHECKS = 4;
-/**
- * A plan reads every node, so the least time between plans is a millisecond for each this many
- * nodes. Its share of the leader's time then does not grow with the cluster.
- */
-const NODES_PER_PLAN_MILLI = 10;
-const PLAN_INTERVAL_MILLIS_MAX = 100;
 
 /**
  * Runs the scheduler when its inputs change or a retry is due. At most one plan is in flight, and
@@ -70,8 +65,7 @@ export class AssignJobs {
     if (this.#isPlanDue || this.#isInFlight) return;
     this.#isPlanDue = true;
     const { replica, clock } = this.#leadership.options;
-    const intervalMillis = Math.floor(replica.view.commonNodes.size / NODES_PER_PLAN_MILLI);
-    const dueAtMillis = this.#plannedAtMillis + Math.min(intervalMillis, PLAN_INTERVAL_MILLIS_MAX);
+    const dueAtMillis = this.#plannedAtMillis + scanIntervalMillis(replica.view);
     const waitMillis = dueAtMillis - clock.monotonicMillis();
     if (waitMillis > 0) this.#leadership.after(waitMillis, () => this.#plan());
     else this.#leadership.afterAnswers(() => this.#plan());

@@ -20,6 +20,7 @@ function peersThat(replica: Replica, isSilent: (peer: Progress) => boolean): Rea
   const silent = new Set(
     progress.filter((peer) => peer.id !== id && isSilent(peer)).map((peer) => peer.id),
   );
+  if (silent.size === 0) return new Set();
   return new Set(
     [...replica.view.commonNodes.values()]
       .filter(({ peerId }) => silent.has(peerId))

@@ -63,7 +63,7 @@ export class WatchNodes {
 
   hear(beat: Heartbeat): void {
     this.#heard.set(beat.nodeId, { atMillis: this.#now(), beat, isAgentDown: false });
-    if (this.#suspects.has(beat.nodeId)) this.#refreshSuspects();
+    this.#refreshSuspect(beat.nodeId);
     const { view } = this.#leadership.options.replica;
     if (!this.#returning.has(beat.nodeId) || mayHaveResult(view, beat)) return;
     this.#returning.delete(beat.nodeId);
@@ -74,7 +74,7 @@ export class WatchNodes {
   hearHost(nodeId: NodeId): void {
     const beat = this.#heard.get(nodeId)?.beat ?? null;
     this.#heard.set(nodeId, { atMillis: this.#now(), beat, isAgentDown: true });
-    if (!this.#suspects.has(nodeId)) this.#refreshSuspects();
+    this.#refreshSuspect(nodeId);
   }
 
   isAgentDown(nodeId: NodeId): boolean {
@@ -86,7 +86,7 @@ export class WatchNodes {
     if (!this.#leadership.options.replica.view.nodes.has(nodeId)) return;
     const beat = this.#heard.get(nodeId)?.beat ?? null;
     this.#heard.set(nodeId, { atMillis: this.#now(), beat, isAgentDown: false });
-    if (this.#suspects.has(nodeId)) this.#refreshSuspects();
+    this.#refreshSuspect(nodeId);
   }
 
   /**
@@ -118,7 +118,7 @@ export class WatchNodes {
     const node = this.#leadership.options.replica.view.nodes.get(nodeId);
     if (node?.liveness !== "alive") this.#lostProposed.delete(nodeId);
     if (node?.liveness === "lost") this.#returning.add(nodeId);
-    this.#refreshSuspects();
+    this.#refreshSuspect(nodeId);
   }
 
   onNodeRemoved(nodeId: NodeId): void {
@@ -197,14 +197,22 @@ export class WatchNodes {
     });
   }
 
-  #refreshSuspects(): void {
+  /** After an outage, all nodes return at once, so each must not check the others. */
+  #refreshSuspect(nodeId: NodeId): void {
+    if (this.#isSuspect(nodeId) === this.#suspects.has(nodeId)) return;
+    this.#suspects = this.#suspects.symmetricDifference(new Set([nodeId]));
+    this.#onChange();
+  }
+
+  #isSuspect(nodeId: NodeId): boolean {
     const { replica, settings } = this.#leadership.options;
-    const suspects = new Set<NodeId>();
-    for (const node of replica.view.nodes.values()) {
-      if (!node.registered) continue;
-      const isSilent = this.#silentMillis(node.id) >= settings.suspectMillis;
-      if (isSilent || this.isAgentDown(node.id)) suspects.add(node.id);
-    }
+    if (!replica.view.nodes.get(nodeId)?.registered) return false;
+    return this.#silentMillis(nodeId) >= settings.suspectMillis || this.isAgentDown(nodeId);
+  }
+
+  #refreshSuspects(): void {
+    const { nodes } = this.#leadership.options.replica.view;
+    const suspects = new Set(nodes.keys().filter((id) => this.#isSuspect(id)));
     const isSame = suspects.symmetricDifference(this.#suspects).size === 0;
     this.#suspects = suspects;
     if (!isSame) this.#onChange();

@@ -8,7 +8,7 @@ type HasView = Pick<Replica, "view">;
 
 /** A server with a shorter `keep-jobs` must not delete what another was set up to keep. */
 export const keptMillis = (config: NodeConfig, { view }: HasView): number =>
-  Math.max(config.keepJobsMillis, longestKeepMillis(view.commonNodes.values()));
+  Math.max(config.keepJobsMillis, longestKeepMillis(view.servers));
 
 /** The getters follow a reload of the configuration, and changes of the other servers. */
 export const leaderSettings = (config: NodeConfig, replica: HasView): LeaderSettings => ({

@@ -281,6 +281,8 @@ export interface ClusterView {
   readonly nodes: ReadonlyMap<NodeId, NodeRecord>;
   /** Without personal workers, whose claims must decide nothing for other users (ADR-0125). */
   readonly commonNodes: ReadonlyMap<NodeId, NodeRecord>;
+  /** In the order of the table. Code that runs for each call of a worker must not scan all nodes. */
+  readonly servers: readonly NodeRecord[];
   /** A lower peer id that no node has was removed, and is never reused. */
   readonly nextPeerId: PeerId;
   readonly joinTokens: ReadonlyMap<string, JoinToken>;

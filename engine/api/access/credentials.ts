@@ -63,10 +63,8 @@ export const logIn: Handler<"logIn"> = async (context, caller, { requestPem }) =
   return ok({ ...issued.value, user: principal.name, role: principal.role, addresses });
 };
 
-export const serverAddresses = ({ commonNodes }: ClusterView): string[] =>
-  [...commonNodes.values()]
-    .filter(({ roles }) => roles.includes("server"))
-    .map(({ rpcAddress }) => rpcAddress);
+export const serverAddresses = ({ servers }: ClusterView): string[] =>
+  servers.map(({ rpcAddress }) => rpcAddress);
 
 export async function certify(
   context: ApiContext,

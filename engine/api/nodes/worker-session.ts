@@ -60,9 +60,9 @@ async function withInputs(
 type HoldDone = Parameters<ApiContext["duties"]["holdTasks"]>[1];
 
 /** The server addresses through which a worker reaches the cluster. */
-export const serversOf = ({ commonNodes }: ClusterView): readonly LinkedNode[] =>
-  [...commonNodes.values()]
-    .filter(({ roles, rpcAddress }) => roles.includes("server") && rpcAddress !== "")
+export const serversOf = ({ servers }: ClusterView): readonly LinkedNode[] =>
+  servers
+    .filter(({ rpcAddress }) => rpcAddress !== "")
     .map(({ id, rpcAddress }) => ({ nodeId: id, address: rpcAddress }));
 
 function taskFromWire(wire: TaskMessage): TaskStatus {

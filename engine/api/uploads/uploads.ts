@@ -124,9 +124,7 @@ async function withCopies(
 }
 
 const hasOtherServers = ({ replica, nodeId }: ApiContext): boolean =>
-  [...replica.view.commonNodes.values()].some(
-    ({ id, roles }) => id !== nodeId && roles.includes("server"),
-  );
+  replica.view.servers.some(({ id }) => id !== nodeId);
 
 function record(context: ApiContext, { hash, isOneOfMany }: PutUploadRequest): void {
   const id = uploadBlob(hash);

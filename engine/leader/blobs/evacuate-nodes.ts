@@ -9,6 +9,7 @@ import { isLeavingAutomatically } from "../../state/cluster/leave-node.ts";
 import type { DrainIntent, NodeRecord } from "../../state/cluster-state.ts";
 import { isPersonalWorker } from "../../state/nodes/personal-workers.ts";
 import type { Leadership } from "../leadership.ts";
+import { scanIntervalMillis } from "../scan-interval.ts";
 import { takesCopies } from "./copy-need.ts";
 import { DrainResponses } from "./drain-responses.ts";
 import type { NodeHealth, RepairQueue } from "./repair-queue.ts";
@@ -31,6 +32,8 @@ export class EvacuateNodes {
   readonly #proposed = new Set<NodeId>();
   /** The temporary workers whose wait for a holder has been logged. */
   #stranded: ReadonlySet<NodeId> = new Set();
+  #hasDrains = false;
+  #isReviewDue = false;
 
   constructor(leadership: Leadership, repairs: RepairQueue, health: NodeHealth) {
     this.#leadership = leadership;
@@ -39,13 +42,26 @@ export class EvacuateNodes {
     this.#responses = new DrainResponses(leadership, health.suspects);
   }
 
-  noteResponse(holder: Holder): void {
+  /** A drain awaits the responses that arrive from now on. */
+  onNodesChanged(): void {
     this.#responses.review();
+    this.#reviewSoon();
+  }
+
+  /** Every holder reports all the time, so a report must not cost a read of every node. */
+  afterReport(): void {
+    if (!this.#hasDrains) return;
+    if (scanIntervalMillis(this.#leadership.options.replica.view) === 0) this.review();
+    else this.#reviewSoon();
+  }
+
+  noteResponse(holder: Holder): void {
     this.#responses.noteResponse(holder);
   }
 
   review(): void {
     const { view } = this.#leadership.options.replica;
+    this.#hasDrains = view.nodes.values().some(({ drain }) => drain !== null);
     this.#responses.review();
     this.#repairs.discount(this.#responses.unresponsive());
     if (!this.#repairs.isCurrent) return;
@@ -65,12 +81,22 @@ export class EvacuateNodes {
     this.#stranded = stranded;
   }
 
+  #reviewSoon(): void {
+    if (this.#isReviewDue) return;
+    this.#isReviewDue = true;
+    const delayMillis = Math.max(1, scanIntervalMillis(this.#leadership.options.replica.view));
+    this.#leadership.after(delayMillis, () => {
+      this.#isReviewDue = false;
+      this.review();
+    });
+  }
+
   /** Only a user may give up data, so a worker that leaves by itself waits for a holder. */
   #isStranded(node: NodeRecord): boolean {
     if (!isLeavingAutomatically(node)) return false;
     const { view } = this.#leadership.options.replica;
     // Without a possible holder, no blob is queued.
-    const hasTarget = isObjectStoreWritable(view) || view.nodes.values().some(takesCopies);
+    const hasTarget = isObjectStoreWritable(view) || view.servers.some(takesCopies);
     return hasTarget
       ? this.#repairs.blobs().some((blob) => this.#isAlone(blob, node.id))
       : view.blobs.heldCount(node.id) > 0;
@@ -86,7 +112,7 @@ export class EvacuateNodes {
   #isCopying(id: NodeId): boolean {
     const { view } = this.#leadership.options.replica;
     const hasSpace = (node: NodeRecord): boolean => !this.#health.lowOnDisk().has(node.id);
-    const servers = [...view.nodes.values()].filter(takesCopies).filter(hasSpace);
+    const servers = view.servers.filter(takesCopies).filter(hasSpace);
     const targets: Holder[] = servers.map((server) => server.id);
     if (isObjectStoreWritable(view)) targets.push(OBJECT_STORE);
     const canBeCopied = (blob: BlobRecord): boolean =>

@@ -42,6 +42,10 @@ const AUDITED_AT_ONCE = 5_000;
 /** Unused uploads are looked for once in this many garbage collection intervals. */
 const EXPIRY_INTERVAL = 2;
 const PROGRESS_LENGTH_MAX = 100;
+/** Idle holders slow down so that the leader gets about this many of their reports. */
+const IDLE_REPORTS_PER_SECOND = 100;
+/** A drain gives up on a holder that has not reported within `suspectMillis`. */
+const IDLE_SHARE_MAX = 0.7;
 
 /**
  * The leader's half of the data store. Holders report what they have, and learn what to copy and
@@ -81,8 +85,8 @@ export class ManageBlobs {
     this.#repairs.onFacts(facts);
     this.#trimming.onFacts(facts);
     const deleted = new Map<Fact["index"], BlobId[]>();
+    if (facts.some(({ kind }) => kind === "node-changed")) this.#evacuations.onNodesChanged();
     for (const fact of facts) {
-      if (fact.kind === "node-changed") this.#leadership.after(1, () => this.#evacuations.review());
       if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
       const id = fact.id as BlobId;
       if (!records.has(id)) deleted.getOrInsert(fact.index, []).push(id);
@@ -205,13 +209,14 @@ export class ManageBlobs {
       });
     }
     this.#repairs.noteFailed(holder, report.failed);
-    this.#evacuations.review();
+    this.#evacuations.afterReport();
     return {
       ...NO_ORDERS,
       index: view.appliedIndex,
       maySeal: view.featureLevel >= STORE_LEVEL,
       mayBundle: view.featureLevel >= V1_LEVEL,
       hasKeepAlert: view.featureLevel >= KEEP_ALERT_LEVEL,
+      idleMillis: this.#idleMillis(),
       remove: [...new Set([...unwanted, ...whole, ...report.damaged.filter(isExtra)])],
       cached: extra.filter(isWorthKeeping),
       excerpts: cut.flatMap(({ id, attemptId }) => (attemptId === "" ? [] : { id, attemptId })),
@@ -220,6 +225,12 @@ export class ManageBlobs {
       ...this.#known.deletionsFor(view, report, this.#deleted.after(report.seenIndex)),
       ...this.#audit(report),
     };
+  }
+
+  #idleMillis(): number {
+    const { replica, settings } = this.#leadership.options;
+    const millis = (1_000 * replica.view.commonNodes.size) / IDLE_REPORTS_PER_SECOND;
+    return Math.floor(Math.min(millis, IDLE_SHARE_MAX * settings.suspectMillis));
   }
 
   #copies(report: BlobReport): BlobOrders["copies"] {

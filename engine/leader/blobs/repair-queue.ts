@@ -61,10 +61,8 @@ export class RepairQueue {
 
   onFacts(facts: readonly Fact[]): void {
     const records = this.#leadership.options.replica.view.records(BLOB);
+    if (facts.some(changesHolders)) this.review();
     for (const fact of facts) {
-      if (fact.kind === "node-changed" || fact.kind === "node-removed") this.review();
-      if (fact.kind === "record-changed" && fact.recordKind === OBJECT_STORE_STATE.name)
-        this.review();
       if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
       this.#consider(fact.id as BlobId, records.get(fact.id as BlobId));
     }
@@ -282,10 +280,15 @@ export class RepairQueue {
 
   #targets(): readonly Holder[] {
     const { view } = this.#leadership.options.replica;
-    const servers = [...view.nodes.values()].filter(takesCopies).map(({ id }) => id);
+    const servers = view.servers.filter(takesCopies).map(({ id }) => id);
     return isObjectStoreWritable(view) ? [OBJECT_STORE, ...servers] : servers;
   }
 }
+
+const changesHolders = (fact: Fact): boolean =>
+  fact.kind === "node-changed" ||
+  fact.kind === "node-removed" ||
+  (fact.kind === "record-changed" && fact.recordKind === OBJECT_STORE_STATE.name);
 
 function* concat<T>(first: Iterable<T>, second: Iterable<T>): Generator<T> {
   yield* first;

@@ -343,8 +343,8 @@ export class TrimStores {
   }
 
   #serversWithDiskSpace(): readonly NodeId[] {
-    const { commonNodes } = this.#leadership.options.replica.view;
-    const servers = [...commonNodes.values().filter(takesCopies)].map(({ id }) => id);
+    const { view } = this.#leadership.options.replica;
+    const servers = view.servers.filter(takesCopies).map(({ id }) => id);
     return servers.filter((id) => !this.#health.lowOnDisk().has(id) && !this.#isDown(id));
   }
 

@@ -114,7 +114,9 @@ export class Absences {
     const { view } = replica;
     const atMillis = clock.monotonicMillis();
     if (this.#survey && atMillis - this.#survey.atMillis < SURVEY_MILLIS) return this.#survey;
-    const isNew = atMillis - this.#startedAtMillis < settings.suspectMillis;
+    // A silent node becomes a suspect only at the next check.
+    const newMillis = settings.suspectMillis + 2 * settings.watchMillis;
+    const isNew = atMillis - this.#startedAtMillis < newMillis;
     const unheard = isNew ? this.#contacts.heard().filter(({ beat }) => beat === null) : [];
     const silent = this.#contacts.suspects();
     const lowOnDisk =

@@ -93,6 +93,8 @@ export const NO_ORDERS = {
   mayBundle: false,
   /** The cluster reports the loss of kept runs, so a store's limit may fall with the disk. */
   hasKeepAlert: false,
+  /** The least interval between reports while nothing changes. It grows with the cluster. */
+  idleMillis: 0,
   remove: [] as readonly BlobId[],
   /** Checked blobs that are worth keeping, although the caller is not one of their holders. */
   cached: [] as readonly BlobId[],

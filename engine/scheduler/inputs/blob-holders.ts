@@ -36,6 +36,4 @@ export const blobSource = (view: ClusterView, nodeId: Holder): BlobSource => ({
 
 /** Where to look for an upload that has no record. */
 export const liveServers = (view: ClusterView): readonly BlobSource[] =>
-  [...view.commonNodes.values()]
-    .filter(({ roles, liveness }) => roles.includes("server") && liveness === "alive")
-    .map(({ id }) => blobSource(view, id));
+  view.servers.filter(({ liveness }) => liveness === "alive").map(({ id }) => blobSource(view, id));

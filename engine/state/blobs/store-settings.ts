@@ -33,14 +33,12 @@ export function storeLabels(
 
 /** Servers that are down count too, with what they last published. */
 export const publishedSettings = (view: ClusterView): readonly PublishedSettings[] =>
-  [...view.commonNodes.values()]
-    .filter(({ roles }) => roles.includes("server"))
-    .map((node) => ({
-      node,
-      store: node.labels[STORE_LABEL] ?? "",
-      backupKeep: publishedBackupKeep(node.labels) ?? 0,
-      ability: node.labels[ABILITY_LABEL] ?? "none",
-    }));
+  view.servers.map((node) => ({
+    node,
+    store: node.labels[STORE_LABEL] ?? "",
+    backupKeep: publishedBackupKeep(node.labels) ?? 0,
+    ability: node.labels[ABILITY_LABEL] ?? "none",
+  }));
 
 /** Apply calls this function, so a change needs a feature level. */
 export const publishedBackupKeep = (labels: NodeLabels): number | null =>

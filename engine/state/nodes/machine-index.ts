@@ -15,12 +15,19 @@ type Grouping = {
 export class MachineIndex implements KindIndex<NodeRecord> {
   readonly #nodes = new Map<NodeId, NodeRecord>();
   #grouping: Grouping | null = null;
+  #servers: readonly NodeRecord[] | null = null;
 
   note(before: NodeRecord | null, after: NodeRecord | null): void {
     if ((after ?? before)?.owner !== undefined) return;
     if (after !== null) this.#nodes.set(after.id, after);
     else if (before !== null) this.#nodes.delete(before.id);
     this.#grouping = null;
+    this.#servers = null;
+  }
+
+  get servers(): readonly NodeRecord[] {
+    this.#servers ??= [...this.#nodes.values()].filter(({ roles }) => roles.includes("server"));
+    return this.#servers;
   }
 
   get commonNodes(): ReadonlyMap<NodeId, NodeRecord> {

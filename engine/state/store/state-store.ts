@@ -36,13 +36,7 @@ import { JobTally } from "./job-tally.ts";
 import { countRecords, KindTable } from "./kind-table.ts";
 import { type Held, LiveAttempts } from "./live-attempts.ts";
 import { newestBelow } from "./newest-below.ts";
-import {
-  firstOrdinalOf,
-  ordinalOf,
-  PendingQueue,
-  queueKey,
-  type ReadyKinds,
-} from "./pending-queue.ts";
+import { firstOrdinalOf, ordinalOf, PendingQueue, type ReadyKinds } from "./pending-queue.ts";
 import { PrefixIndex } from "./prefix-index.ts";
 import type { IndexedKind, RecordKind, SmallRecord } from "./record-kind.ts";
 import { RECORD_KINDS } from "./record-kinds.ts";
@@ -50,6 +44,7 @@ import { RecordTable } from "./record-table.ts";
 import { SharedWords } from "./shared-words.ts";
 import { SlotQueues } from "./slot-queues.ts";
 import { type InternedSpec, SpecTable } from "./spec-table.ts";
+import { storedJob } from "./stored-job.ts";
 
 /** A stored job. Its queue key is computed once, at submission. */
 export type StoredJob = NewJob & { readonly queueKey: number };
@@ -126,6 +121,10 @@ export class StateStore implements ClusterView {
 
   get nodes(): ReadonlyMap<NodeId, NodeRecord> {
     return this.table(NODE).records;
+  }
+
+  get servers(): readonly NodeRecord[] {
+    return this.index(NODE).servers;
   }
 
   get commonNodes(): ReadonlyMap<NodeId, NodeRecord> {
@@ -372,24 +371,7 @@ export class StateStore implements ClusterView {
   addJob(job: NewJob): StoredJob {
     assert(!this.#jobs.has(job.id), "a submitted job is new");
     const ordinal = Math.max(this.#nextOrdinal, firstOrdinalOf(job.submittedIndex));
-    const fields: StoredJob = {
-      id: job.id,
-      spec: job.spec,
-      state: job.state,
-      reason: job.reason,
-      submittedAt: job.submittedAt,
-      submittedIndex: job.submittedIndex,
-      updatedIndex: job.updatedIndex,
-      principal: this.#words.shared(job.principal),
-      run: job.run,
-      links: job.links,
-      scheduled: job.scheduled,
-      queueKey: queueKey(job.spec.priority, ordinal),
-    };
-    // More fields would enlarge every job.
-    const ofRun = job.runCause ?? job.rerunCause ?? job.followedIndex;
-    const rare = job.item ?? job.cancelledBy ?? job.approval ?? job.failedMachines ?? ofRun;
-    const stored = rare === undefined ? fields : { ...job, ...fields };
+    const stored = storedJob(job, this.#words.shared(job.principal), ordinal);
     this.#nextOrdinal = ordinal + 1;
     this.#specs.count(job.spec, 1, job.item);
     this.#prefixes.add(job.id, this.#writeJob(null, stored));

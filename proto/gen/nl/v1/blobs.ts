@@ -115,6 +115,8 @@ export interface SyncBlobsResponse {
   mayBundle: boolean;
   /** False below feature level 10: the limit of a store may not fall with the disk yet. */
   hasKeepAlert: boolean;
+  /** The least interval between reports while nothing changes. It grows with the cluster. */
+  idleMillis: number;
 }
 
 /** Output to reduce to its head and tail before it is removed. */
@@ -693,6 +695,7 @@ function createBaseSyncBlobsResponse(): SyncBlobsResponse {
     isRejected: false,
     mayBundle: false,
     hasKeepAlert: false,
+    idleMillis: 0,
   };
 }
 
@@ -745,6 +748,9 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
     }
     if (message.hasKeepAlert !== false) {
       writer.uint32(128).bool(message.hasKeepAlert);
+    }
+    if (message.idleMillis !== 0) {
+      writer.uint32(136).uint32(message.idleMillis);
     }
     return writer;
   },
@@ -890,6 +896,14 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
             message.hasKeepAlert = reader.bool();
             continue;
           }
+          case 17: {
+            if (tag !== 136) {
+              break;
+            }
+
+            message.idleMillis = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -923,6 +937,7 @@ export const SyncBlobsResponse: MessageFns<SyncBlobsResponse> = {
     message.isRejected = object.isRejected ?? false;
     message.mayBundle = object.mayBundle ?? false;
     message.hasKeepAlert = object.hasKeepAlert ?? false;
+    message.idleMillis = object.idleMillis ?? 0;
     return message;
   },
 };
