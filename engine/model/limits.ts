@@ -53,6 +53,7 @@ export const LIMIT_ROWS = {
   teams: { value: 200, counts: "Teams", atLimit: REJECTS },
   credentials: { value: 15_000, counts: "Unexpired tokens and certificates", atLimit: REJECTS },
   joinTokens: { value: 1_000, counts: "Join tokens", atLimit: REJECTS },
+  workerNodes: { value: 2_000, counts: "Worker nodes, except personal workers", atLimit: REJECTS },
   personalWorkers: { value: 200, counts: "Personal workers", atLimit: REJECTS },
   workersPerUser: { value: 5, counts: "Personal workers of one user", atLimit: REJECTS },
   joinTokensPerUser: {

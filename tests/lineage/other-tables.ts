@@ -1,4 +1,5 @@
 import { uploadBlob } from "../../engine/model/blobs/blob-id.ts";
+import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import type { LimitName } from "../../engine/model/limits.ts";
 import { CREDENTIAL } from "../../engine/state/access/credential.ts";
@@ -20,6 +21,7 @@ import { SLURM_RESERVATION } from "../../engine/state/slurm/slurm-reservation.ts
 import type { RecordKind } from "../../engine/state/store/record-kind.ts";
 import { TEMPLATE } from "../../engine/state/templates/template.ts";
 import { personalJoinCommands } from "../../engine/state/testing/personal-worker.ts";
+import { joinCommands } from "../../engine/state/testing/temporary-worker.ts";
 import { node, type TestCluster } from "../../engine/state/testing/test-cluster.ts";
 import { putNightly } from "../../engine/state/testing/test-schedule.ts";
 import { UPLOAD_LIST } from "../../engine/state/uploads/upload-list.ts";
@@ -82,6 +84,13 @@ export const OTHER_TABLES = {
     note: "",
     expiresAt: 1e12 as UnixMillis,
   })),
+  workerNodes: {
+    add: (cluster, i) =>
+      joinCommands(`x${i}`, { featureLevel: FEATURE_LEVEL })
+        .map((one) => cluster.run(one))
+        .at(-1),
+    keys: ({ nodes }) => [...nodes.keys()].filter((id) => id.startsWith("w")),
+  },
   personalWorkers: personalWorkers((i) => `user/u${i}`),
   workersPerUser: personalWorkers(() => "user/bea"),
   joinTokensPerUser: table(JOIN_TOKEN, (name) => personalJoinCommands(name)[0]),

@@ -1,3 +1,4 @@
+import { WORKER_LIMIT_LEVEL } from "../../model/feature-level.ts";
 import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import { ownerRights } from "../access/owner-rights.ts";
@@ -60,7 +61,9 @@ function applyRedeemJoinToken(applying: Applying, command: RedeemJoinToken): Out
   }
   if (token.usesLeft === 0) return applying.reject(USED_UP);
   const rejection =
-    owner === undefined ? rejectionForNode(state, node) : rejectionForOwner(state, owner);
+    owner === undefined
+      ? (rejectionForNode(state, node) ?? rejectionAtLimit(state, token))
+      : rejectionForOwner(state, owner);
   if (rejection !== null) return applying.reject(rejection);
 
   applying.putJoinToken({ ...token, usesLeft: token.usesLeft - 1 });
@@ -83,6 +86,14 @@ function rejectionForNode(state: ClusterState, node: RedeemJoinToken["node"]): R
   if (node.name === "") return null;
   if (wasRemoved(state, node.name)) return { kind: "removed-node", nodeId: node.name };
   return state.nodes.has(node.name) ? { kind: "name-taken", nodeId: node.name } : null;
+}
+
+/** Only a join is limited, so a cluster that already has more workers keeps them. */
+function rejectionAtLimit(state: ClusterState, { role }: JoinToken): Rejection | null {
+  const isLimited = state.featureLevel >= WORKER_LIMIT_LEVEL && role === "worker";
+  return isLimited && isFull("workerNodes", state.commonNodes.size - state.servers.length)
+    ? { kind: "too-many-workers", limit: LIMITS.workerNodes }
+    : null;
 }
 
 const ownerOf = (token: JoinToken): string | undefined =>

@@ -42,6 +42,10 @@ export const CLUSTER_REJECTIONS = {
       "join again with a new name and an empty data directory: nl cluster join",
     ),
   "too-many-tokens": limitReached("join tokens", "a token is deleted one week after it expires"),
+  "too-many-workers": limitReached(
+    "worker nodes",
+    "find lost ones with nl node ls, and remove them: nl cluster leave NODE",
+  ),
   "too-many-personal-workers": limitReached(
     "personal workers",
     "remove unused ones: nl cluster leave NODE",

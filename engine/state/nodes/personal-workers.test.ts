@@ -1,15 +1,15 @@
 import { expect, test } from "bun:test";
 import { packBlob } from "../../model/blobs/blob-id.ts";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL, WORKER_LIMIT_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
-import { LIMITS } from "../../model/limits.ts";
+import { LIMITS, overrideLimits } from "../../model/limits.ts";
 import { BLOB } from "../blobs/blob.ts";
 import type { Outcome } from "../command.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
 import { AT_DESK, addPersonalWorker, personalJoinCommands } from "../testing/personal-worker.ts";
-import { joinCommands } from "../testing/temporary-worker.ts";
+import { joinCommands, workerInfo } from "../testing/temporary-worker.ts";
 import { job, node, nodeInfo, TestCluster } from "../testing/test-cluster.ts";
 
 const ALICE = "user/alice";
@@ -52,6 +52,29 @@ test("the workers and tokens of a user are limited, and so are all personal work
   for (let i = LIMITS.workersPerUser; i < LIMITS.personalWorkers; i++)
     join(cluster, `s${i}`, `user/u${i}`);
   expect(join(cluster, "last", "user/last")).toMatchObject(rejected("too-many-personal-workers"));
+});
+
+test("a cluster above the limit of workers keeps them, and still admits other nodes", () => {
+  using _ = overrideLimits({ workerNodes: 1 });
+  const cluster = new TestCluster({ nodes: 1, featureLevel: WORKER_LIMIT_LEVEL - 1 });
+  const featureLevel = FEATURE_LEVEL;
+  const joinWorker = (name: string, role: "worker" | "server" = "worker") =>
+    joinCommands(name, { temporary: role === "worker", name, featureLevel })
+      .map((one) => cluster.run(one.kind === "create-join-token" ? { ...one, role } : one))
+      .at(-1);
+  const earlier = [joinWorker("a"), joinWorker("b")];
+  cluster.run({ kind: "register-node", node: nodeInfo(1, { featureLevel }) });
+  cluster.run({ kind: "raise-feature-level", featureLevel });
+
+  const added = joinWorker("c");
+  const others = [
+    cluster.run({ kind: "register-node", node: workerInfo("b", "b", { featureLevel }) }),
+    joinWorker("d", "server"),
+    join(cluster, "personal"),
+  ];
+
+  expect(added).toMatchObject(rejected("too-many-workers"));
+  expect([...earlier, ...others].map((outcome) => outcome?.kind)).toEqual(Array(5).fill("ok"));
 });
 
 test("only a second worker of the same user is rejected for its host name", () => {
