@@ -89,6 +89,10 @@ export class HollowCluster {
     return processCpuMillis(this.#first.pid);
   }
 
+  get cpuMillisByServer(): readonly number[] {
+    return this.#servers.map(({ pid }) => processCpuMillis(pid));
+  }
+
   get residentMegabytes(): number {
     const status = readFileSync(`/proc/${this.#first.pid}/status`, "latin1");
     return Number(/^VmRSS:\s+(\d+)/m.exec(status)?.[1]) / 1024;
