@@ -28,7 +28,10 @@ function hearWorkers(count: number): { readonly scans: number; readonly idleMill
   const { duties, node } = cluster.leading();
   const ids = Array.from({ length: count }, (_, at) => `w${at + 1}` as NodeId);
   for (const id of ids)
-    duties.register({ ...registration(id, FEATURE_LEVEL), peerId: NOBODY, roles: ["worker"] }, () => {});
+    duties.register(
+      { ...registration(id, FEATURE_LEVEL), peerId: NOBODY, roles: ["worker"] },
+      () => {},
+    );
   const drain = { nodeId: "w1" as NodeId, deadlineMillis: 1_000, message: "" };
   node.replica.propose({ principal: "user/a", body: { kind: "drain-node", ...drain } }, () => {});
   cluster.world.advance(LEADER_DEFAULTS.suspectMillis + 2_000);
@@ -36,8 +39,14 @@ function hearWorkers(count: number): { readonly scans: number; readonly idleMill
   const reads = [nodes, commonNodes].flatMap((map) => [spyOn(map, "values"), spyOn(map, "keys")]);
   const idleMillis: number[] = [];
   for (const nodeId of ids) {
-    duties.holdTasks({ nodeId, tasks: [], agent: { ...AGENT, waitMillis: 0, queued: [] } }, () => {});
-    duties.syncBlobs(idleReport(nodeId), (orders) => orders.ok && idleMillis.push(orders.value.idleMillis));
+    duties.holdTasks(
+      { nodeId, tasks: [], agent: { ...AGENT, waitMillis: 0, queued: [] } },
+      () => {},
+    );
+    duties.syncBlobs(
+      idleReport(nodeId),
+      (orders) => orders.ok && idleMillis.push(orders.value.idleMillis),
+    );
   }
   cluster.world.advance(1_000);
   return { scans: reads.reduce((sum, { mock }) => sum + mock.calls.length, 0), idleMillis };

@@ -77,7 +77,7 @@ test("visiting the dependents decides every step as a pass over the whole flow d
     expect(play(INCREMENTAL_FLOW_LEVEL, steps, rounds)).toEqual(whole);
   });
 
-  fc.assert(property, { seed: 1, numRuns: runsTier("ci") ? 400 : 40 });
+  fc.assert(property, { seed: 1, numRuns: runsTier("ci") ? 400 : 20 });
 });
 
 test("a finished step reads as many jobs in a long chain as in a short one", () => {

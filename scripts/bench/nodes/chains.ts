@@ -24,7 +24,9 @@ async function measureChains(cluster: HollowCluster, workers: number): Promise<r
     rounds.push({ short, long: await stepMillis(cluster, FLOW_JOBS_MAX) });
   }
   return ["leader", "follower"].flatMap((role, at) => {
-    const pairs = rounds.slice(1).map(({ short, long }) => [short[at] ?? 0, long[at] ?? 0] as const);
+    const pairs = rounds
+      .slice(1)
+      .map(({ short, long }) => [short[at] ?? 0, long[at] ?? 0] as const);
     const [short, long] = [median(pairs.map(([one]) => one)), median(pairs.map(([, one]) => one))];
     return [
       { name: `${role}'s CPU per step of ${SHORT_CHAIN}, ms`, value: short },
