@@ -15,7 +15,7 @@ test(`${FEW_WORKERS} temporary workers come and go, lose no job and leave no rec
     temporaryWorkerCount: FEW_WORKERS,
   });
 
-  const { coverage } = new NodeSimulation(0, null, NO_LIMITS, profile).run();
+  const { coverage } = new NodeSimulation(1, null, NO_LIMITS, profile).run();
 
   expect(coverage.joins).toBeGreaterThanOrEqual(FEW_WORKERS);
   expect(coverage.temporaryRuns).toBeGreaterThan(0);
