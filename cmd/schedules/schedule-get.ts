@@ -48,7 +48,7 @@ export const scheduleGet = command({
       ["last success", lastSuccessText(schedule)],
       ...carriedFields(schedule),
       ["missed runs", `${schedule.missedRuns}`],
-      ["alert rules", alertRulesText(schedule) || noRulesText(schedule)],
+      ["alert rules", alertRulesText(schedule) || "-"],
       ...schedule.alerts.map(({ detail }) => ["alert", rejectionText(detail)] as const),
       ...waitingRuns.map(
         (run) => ["waiting", `${zonedTime(run.instant, timezone)} for ${run.detail}`] as const,
@@ -96,12 +96,6 @@ const acceptFields = (accept: string | undefined) =>
 
 const backfillFields = ({ backfill }: Schedule) =>
   backfill === undefined ? [] : [["backfill", backfillText(backfill)] as const];
-
-/** A skipped run raises no alert by itself. */
-const noRulesText = ({ history }: Schedule): string =>
-  lastRun(history)?.outcome === "skipped"
-    ? "- (to be told of skipped runs, set alert: {no_success_for: DURATION})"
-    : "-";
 
 const lastRunText = (last: ScheduleFiring | undefined, timezone: string): string =>
   last === undefined

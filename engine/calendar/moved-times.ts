@@ -1,6 +1,13 @@
 import { localDate } from "../lib/local-time.ts";
 import type { UnixMillis } from "../model/ids.ts";
-import { type Calendar, extendedTo, isExcepted, lastInstants, nextInstants } from "./instants.ts";
+import {
+  type Calendar,
+  extendedTo,
+  isExcepted,
+  lastInstants,
+  nextInstant,
+  nextInstants,
+} from "./instants.ts";
 import type { Period } from "./periods.ts";
 import { reachedAt } from "./wall-clock.ts";
 
@@ -37,8 +44,12 @@ export function latestTime(calendar: Calendar, until: UnixMillis): UnixMillis | 
   return lastInstants({ ...calendar, ...extendedTo(calendar, before) }, until, 1)[0];
 }
 
-/** The calendar's part of `substitutesFor`, which the state machine cannot compute. */
+/** The calendar's part of `substitutesFor` and of alerts, which the state machine cannot compute. */
 export const PRESENT_TIMES = {
+  next: (calendar: Calendar, at: number): number =>
+    nextInstant(calendar, at as UnixMillis) ?? Infinity,
+  previous: (calendar: Calendar, at: number): number =>
+    latestTime(calendar, (at - 1) as UnixMillis) ?? -Infinity,
   onDate: (calendar: Calendar, run: Dated): readonly UnixMillis[] =>
     firstTimes(calendar, periodOf(run, "day", calendar.timezone)),
   latest(calendar: Calendar, until: UnixMillis): UnixMillis | undefined {

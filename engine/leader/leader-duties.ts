@@ -255,7 +255,7 @@ class RunningDuties implements LeaderDuties {
       { suspects, heard: () => nodes.heard(), lowOnDisk },
       this.#sleeps,
     );
-    const alerts = new WatchSchedules(leadership);
+    const alerts = new WatchSchedules(leadership, this.#sleeps);
     const backfills = new RunBackfills(leadership);
     new CollectJobs(leadership).start();
     startFlowTimeouts(leadership, this.#sleeps);

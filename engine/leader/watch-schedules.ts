@@ -1,10 +1,12 @@
 import { OUTCOMES_LEVEL } from "../model/feature-level.ts";
+import { MINUTE_MILLIS } from "../state/alerts/review.ts";
 import { healthOf, SCHEDULE_HEALTH } from "../state/alerts/schedule-health.ts";
 import type { AlertReview } from "../state/alerts/set-alerts.ts";
 import type { CommandBody } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
 import { SCHEDULE } from "../state/schedules/schedule.ts";
 import type { Leadership } from "./leadership.ts";
+import type { SleepLog } from "./leases/sleep-log.ts";
 import { reviewBefore12 } from "./legacy/review-alerts.ts";
 import { nextReviewAt, reviewSchedule } from "./schedules/due-alerts.ts";
 
@@ -20,14 +22,22 @@ export class WatchSchedules {
   readonly #leadership: Leadership;
   /** When each schedule needs its next review; 0 after a change. Absent if only a change can matter. */
   readonly #dueAt = new Map<string, number>();
+  /** No entry of `#dueAt` is earlier, so that idle schedules cost a poll nothing. */
+  #earliestAt = 0;
+  /** By schedule: since when each of its present waits has been seen. */
+  readonly #sightings = new Map<string, ReadonlyMap<string, number>>();
+  readonly #sleeps: Pick<SleepLog, "inactiveMillis">;
+  readonly #startedAt: number;
 
-  constructor(leadership: Leadership) {
+  constructor(leadership: Leadership, sleeps: Pick<SleepLog, "inactiveMillis">) {
     this.#leadership = leadership;
+    this.#sleeps = sleeps;
+    this.#startedAt = leadership.options.replica.time();
   }
 
   start(): void {
     const { view } = this.#leadership.options.replica;
-    for (const name of view.records(SCHEDULE).keys()) this.#dueAt.set(name, 0);
+    for (const name of view.records(SCHEDULE).keys()) this.#reviewSoon(name);
     this.#poll();
   }
 
@@ -36,13 +46,18 @@ export class WatchSchedules {
     for (const fact of facts) {
       if (fact.kind === "job-changed") {
         const name = view.jobs.get(fact.jobId)?.scheduled?.schedule;
-        if (name !== undefined) this.#dueAt.set(name, 0);
+        if (name !== undefined) this.#reviewSoon(name);
       } else if (fact.kind === "record-changed") {
         const { recordKind, id } = fact;
         if (recordKind === SCHEDULE.name || recordKind === SCHEDULE_HEALTH.name)
-          this.#dueAt.set(id, 0);
+          this.#reviewSoon(id);
       }
     }
+  }
+
+  #reviewSoon(name: string): void {
+    this.#dueAt.set(name, 0);
+    this.#earliestAt = 0;
   }
 
   #poll(): void {
@@ -58,24 +73,35 @@ export class WatchSchedules {
   #reviewDue(): CommandBody | null {
     const { replica } = this.#leadership.options;
     const now = Math.max(replica.time(), replica.clockTime());
+    if (now < this.#earliestAt) return null;
+    const isSettling =
+      now - this.#startedAt < MINUTE_MILLIS || this.#sleeps.inactiveMillis(MINUTE_MILLIS) > 0;
     const reviews: AlertReview[] = [];
+    let earliestAt = Infinity;
     for (const [name, dueAt] of this.#dueAt) {
-      const review = dueAt <= now && this.#review(name);
+      const review = dueAt <= now && this.#review(name, isSettling);
+      earliestAt = Math.min(earliestAt, dueAt > now ? dueAt : (this.#dueAt.get(name) ?? Infinity));
       if (review && reviews.push(review) === REVIEWS_MAX) break;
     }
+    this.#earliestAt = earliestAt;
     const seenIndex = replica.view.appliedIndex;
     return reviews.length === 0 ? null : { kind: "set-alerts", reviews, seenIndex };
   }
 
-  #review(name: string): AlertReview | null {
+  #review(name: string, isSettling: boolean): AlertReview | null {
     const { replica } = this.#leadership.options;
     const [{ view }, now] = [replica, replica.time()];
     const schedule = view.records(SCHEDULE).get(name);
     const watched = schedule && { view, schedule, health: healthOf(view, name, now), now };
-    const review = watched && reviewSchedule(watched, replica.clockTime());
+    const [before, seen] = [this.#sightings.get(name), new Map<string, number>()];
+    const firstSeen = (key: string): number => seen.getOrInsert(key, before?.get(key) ?? now);
+    const clockAt = replica.clockTime();
+    const review = watched && reviewSchedule(watched, clockAt, { firstSeen, isSettling });
+    if (seen.size === 0) this.#sightings.delete(name);
+    else this.#sightings.set(name, seen);
     // The schedule stays due, because the proposal can fail.
     if (review) return review;
-    const nextAt = watched ? nextReviewAt(watched) : Infinity;
+    const nextAt = watched ? nextReviewAt(watched, clockAt) : Infinity;
     if (nextAt === Infinity) this.#dueAt.delete(name);
     else this.#dueAt.set(name, nextAt);
     return null;

@@ -208,6 +208,20 @@ export const COPY_LEVEL = 14;
 export const AWAY_LEVEL = 14;
 /** From this level on, the number of worker nodes has a limit. */
 export const WORKER_LIMIT_LEVEL = 14;
+/** From this level on, a record states why its time was dropped, and an overdue time raises `stuck`. */
+export const OVERDUE_LEVEL = 14;
+
+/** From this level on, a run with other parameter values counts for no alert. */
+export const TRIAL_ALERTS_LEVEL = 14;
+
+/** From this level on, an empty run does not reset the count of `failing`. */
+export const EMPTY_FAILING_LEVEL = 14;
+
+/** From this level on, a dependent run follows a later run or the repair of its need. */
+export const LATER_NEED_LEVEL = 14;
+
+/** From this level on, a schedule continues at once after clocks that were ahead are corrected. */
+export const REWIND_LEVEL = 14;
 
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;

@@ -64,6 +64,7 @@ import { FIRE_SCHEDULE } from "./schedules/fire-schedule.ts";
 import { PAUSE_SCHEDULE } from "./schedules/pause-schedule.ts";
 import { PUT_SCHEDULE } from "./schedules/put-schedule.ts";
 import { REJECT_DELIVERY } from "./schedules/reject-delivery.ts";
+import { REWIND_SCHEDULE } from "./schedules/rewind-schedule.ts";
 import { START_DELIVERY } from "./schedules/start-delivery.ts";
 import { WITHDRAW_RUN } from "./schedules/withdraw-run.ts";
 import { REMOVE_SECRET } from "./secrets/remove-secret.ts";
@@ -122,6 +123,7 @@ export const COMMANDS = {
   setAlerts: SET_ALERTS,
   noteAbsence: NOTE_ABSENCE,
   withdrawRun: WITHDRAW_RUN,
+  rewindSchedule: REWIND_SCHEDULE,
 
   putTemplate: PUT_TEMPLATE,
   removeTemplate: REMOVE_TEMPLATE,

@@ -41,7 +41,7 @@ const SCHEDULES = {
     jobs: { load: { run: "seq 99; echo row $((6*7)) is bad; exit 3" }, sum: { run: "true" } },
   },
   "zz-fixed": { cron: inHours(9), run: "false" },
-  "zz-silent": { cron: inHours(9), run: "true", alert: { no_success_for: "1s" } },
+  "zz-silent": { every: "9h", run: "true", alert: { no_success_for: "1s" } },
   "zz-dump": {
     cron: "0 1 1 1 *",
     timezone: ZONE,

@@ -26,9 +26,9 @@ export const ABSENCE_MUTANTS: readonly Mutant[] = [
   }),
   mutant("AB2", "a deferred time is never stuck", {
     tests: EXAMPLES,
-    file: "engine/state/alerts/job-waits.ts",
-    find: "return isOwed || ",
-    replace: "return ",
+    file: "engine/state/alerts/waiting-times.ts",
+    find: "if (at === undefined) return;",
+    replace: "return;",
   }),
   mutant("AB3", "a deferred time starts although a newer one is due", {
     tests: EXAMPLES,

@@ -19,7 +19,7 @@ export const ALERT_MUTANTS: readonly Mutant[] = [
   }),
   mutant("AL2", "every schedule is stuck", {
     file: DUE_ALERTS,
-    find: "stuckTime(watched, PRESENT_TIMES)?.detail",
+    find: "stuckTime(watched)?.detail",
     replace: '"stuck"',
   }),
   mutant("AL3", "every deadline alerts", {

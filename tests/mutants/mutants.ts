@@ -21,6 +21,7 @@ import { OWN_MUTANTS } from "./own-mutants.ts";
 import { PERSONAL_MUTANTS } from "./personal-mutants.ts";
 import { RERUN_MUTANTS } from "./rerun-mutants.ts";
 import { RESOURCE_MUTANTS } from "./resource-mutants.ts";
+import { SILENCE_MUTANTS } from "./silence-mutants.ts";
 import { STORE_MUTANTS } from "./store-mutants.ts";
 import { TABLE_MUTANTS } from "./table-mutants.ts";
 import { TRIGGER_MUTANTS } from "./trigger-mutants.ts";
@@ -52,6 +53,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...HISTORY_MUTANTS,
   ...CARRY_MUTANTS,
   ...ALERT_MUTANTS,
+  ...SILENCE_MUTANTS,
   ...ABSENCE_MUTANTS,
   ...DISK_MUTANTS,
   ...EFFECT_MUTANTS,

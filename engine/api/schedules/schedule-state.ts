@@ -6,6 +6,7 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import { runAt, runsBefore } from "../../state/runs/read-runs.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import { obstacleOf, outcomeOf } from "../../state/runs/run-outcome.ts";
+import { isEarly } from "../../state/runs/run-state.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { isRunRepaired } from "../history/repairs.ts";
@@ -39,9 +40,12 @@ export function scheduleState(view: ClusterView, schedule: Schedule): StateFindi
   return run === undefined ? { state: "new", reason: "" } : { ...resultOf(view, run), run };
 }
 
-/** Newest first. A run with its own parameter values says nothing about the schedule. */
+/** Newest first. A run with its own parameter values, or one that started early, says nothing about the schedule. */
 export const regularRuns = (view: ClusterView, schedule: Schedule) =>
-  runsBefore(view, schedule).take(RECORDS_MAX).filter(isRegular);
+  runsBefore(view, schedule)
+    .filter((run) => !isEarly(schedule, run))
+    .take(RECORDS_MAX)
+    .filter(isRegular);
 
 export const isRegular = ({ hasOwnValues }: ScheduledRun): boolean => hasOwnValues !== true;
 

@@ -5,8 +5,10 @@ import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { withVersions } from "../../model/notes/run-changes.ts";
 import { workerOfAbsence } from "../../scheduler/awaited-worker.ts";
-import { owedTimes, stuckTime } from "../../state/alerts/owed-times.ts";
-import { healthOf, type Watched } from "../../state/alerts/schedule-health.ts";
+import { stuckTime } from "../../state/alerts/overdue-times.ts";
+import { heldCursorTime, lackingNeed } from "../../state/alerts/owed-times.ts";
+import { type Review, UNOBSERVED } from "../../state/alerts/review.ts";
+import { healthOf } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { changesOfJob } from "../../state/lineage/run-changes.ts";
 import { runAt } from "../../state/runs/read-runs.ts";
@@ -65,10 +67,7 @@ export function presentStatus(view: ClusterView, schedule: Schedule, run: Blocke
 /** The present text of the alert `stuck`. Below `OUTCOMES_LEVEL`, only if it is about `needs`. */
 export function stuckDetail(view: ClusterView, schedule: Schedule): string | undefined {
   const reported = schedule.blocked?.filter((run) => run.reported !== "") ?? [];
-  const owed =
-    view.featureLevel < OUTCOMES_LEVEL
-      ? undefined
-      : stuckTime(watched(view, schedule), PRESENT_TIMES);
+  const owed = view.featureLevel < OUTCOMES_LEVEL ? undefined : stuckTime(reviewOf(view, schedule));
   if (owed !== undefined && owed.kind !== "blocked") return owed.detail;
   const at = (owed?.at as UnixMillis | undefined) ?? reported[0]?.at;
   if (at === undefined) return undefined;
@@ -79,15 +78,17 @@ export function stuckDetail(view: ClusterView, schedule: Schedule): string | und
 }
 
 /** The owed times that have neither a job nor a waiting run to explain them. */
-export const owedRuns = (view: ClusterView, schedule: Schedule): WaitingRun[] =>
-  owedTimes(watched(view, schedule), PRESENT_TIMES)
-    .filter(({ kind }) => kind === "record")
-    .map(({ at, detail }) => ({ instant: at, detail, remedy: "" }))
-    .toArray();
+export function owedRuns(view: ClusterView, schedule: Schedule): WaitingRun[] {
+  const review = reviewOf(view, schedule);
+  return [lackingNeed(review), heldCursorTime(review)]
+    .filter((one) => one !== undefined)
+    .map(({ at, detail }) => ({ instant: at, detail, remedy: "" }));
+}
 
-function watched(view: ClusterView, schedule: Schedule): Watched {
+function reviewOf(view: ClusterView, schedule: Schedule): Review {
   const now = view.appliedAt;
-  return { view, schedule, health: healthOf(view, schedule.id, now), now };
+  const health = healthOf(view, schedule.id, now);
+  return { view, schedule, health, now, clockAt: now, times: PRESENT_TIMES, ...UNOBSERVED };
 }
 
 /** Empty unless a backfill would need the date of the run to replace it, and that date is unknown. */

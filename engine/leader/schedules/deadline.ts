@@ -1,5 +1,6 @@
 import { lastInstants, nextInstant } from "../../calendar/instants.ts";
 import { utcTime } from "../../lib/local-time.ts";
+import { OVERDUE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isSuccessful, type RunOutcome } from "../../model/run-outcome.ts";
 import type { Timing } from "../../model/schedule.ts";
@@ -7,7 +8,9 @@ import type { ExaminedDeadline, Watched } from "../../state/alerts/schedule-heal
 import { isPolling, runsWithWork } from "../../state/runs/polling.ts";
 import { runAt, runsBefore } from "../../state/runs/read-runs.ts";
 import { recordedTime } from "../../state/runs/recorded-time.ts";
+import { historyOf } from "../../state/runs/run-history.ts";
 import { obstacleText, outcomeOf, reasonOf } from "../../state/runs/run-outcome.ts";
+import { hasStarted, isEarly } from "../../state/runs/run-state.ts";
 import { SCHEDULED_RUN, type ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 
@@ -16,7 +19,7 @@ import type { Schedule } from "../../state/schedules/schedule.ts";
  * well. Each deadline is examined once, and only if a run was due since the one before.
  *
  * Example: an hourly poll has `done_by: "07:00"`, so its window opens at 11:00 on the day before.
- * Monday's file is loaded at 10:00, which ends Monday's alert. Tuesday needs another success.
+ * Monday's file is loaded at 13:00, which ends Monday's alert. Tuesday needs another success.
  */
 
 /** `late` says why it was missed. */
@@ -47,8 +50,10 @@ export function examineDeadline(watched: Watched, clockAt: UnixMillis): Examinat
   if (dueAt === undefined) return { deadline: { from: 0, lateAt: 0, ...health.deadline, at } };
   const owedAt = nextInstant(deadlines, dueAt) ?? at;
   const opening = lastOf(daily(schedule, doneFrom ?? "00:00"), dueAt);
-  const from =
+  const usualFrom =
     doneFrom === undefined ? Math.min(opening, Math.max(0, owedAt - WINDOW_MILLIS)) : opening;
+  const lateWorkAt = lateWork(watched, deadlines, owedAt);
+  const from = Math.min(opening, Math.max(usualFrom, lateWorkAt + 1));
   const lateAt = Math.max(from, lastWithWork(watched, owedAt) ?? dueAt);
   // After an outage, a run can have ended between the deadline and this review.
   const isInTime = ({ finishedAt }: ScheduledRun): boolean =>
@@ -56,7 +61,34 @@ export function examineDeadline(watched: Watched, clockAt: UnixMillis): Examinat
   const deadline = { at, from, lateAt };
   if (isDeadlineMet({ ...watched, health: { ...health, deadline } }, isInTime))
     return { deadline: { at, from: 0, lateAt: 0 } };
-  return { deadline, late: `not done by ${doneBy} (${timezone}): ${whyLate(watched, deadline)}` };
+  const excluded =
+    from > usualFrom && lateWorkAt > 0
+      ? `; the run of ${utcTime(lateWorkAt)} counted as late work for the deadline before; if it was early instead, set alert.done_from`
+      : "";
+  const why = whyLate(watched, deadline);
+  return { deadline, late: `not done by ${doneBy} (${timezone}): ${why}${excluded}` };
+}
+
+/** The first success after the deadline before `at`, if that one had none in its window; or 0. */
+function lateWork(watched: Watched, deadlines: Timing, at: number): number {
+  const { view, schedule, health } = watched;
+  if (view.featureLevel < OVERDUE_LEVEL || schedule.doneFrom !== undefined) return 0;
+  const previous = lastOf(deadlines, at - 1);
+  const opening = Math.min(previous - WINDOW_MILLIS, lastOf(daily(schedule, "00:00"), previous));
+  const first = view
+    .index(SCHEDULED_RUN)
+    .of(schedule)
+    .succeeded.after(opening - 1);
+  if (first === undefined || first < previous) return 0;
+  // The records of a frequent poll soon expire. Then only a deadline that was missed although its
+  // whole window counted is known to have had no success.
+  const { from = 0, lateAt = 0 } = health.deadline ?? {};
+  const hasRecords = (historyOf(view, schedule)?.unknownUntil ?? 0) < opening;
+  if (!hasRecords && (lateAt === 0 || from > previous - WINDOW_MILLIS)) return 0;
+  // A backfill from before the schedule's times shows that work was expected then.
+  const isBackfill = first < schedule.startsAt;
+  const dueAt = lastDueTime(watched, lastOf(deadlines, previous - 1), previous);
+  return isBackfill || dueAt !== undefined ? first : 0;
 }
 
 /** Whether the last deadline that was missed has its runs by now. Only those that `counts` accepts do. */
@@ -72,7 +104,8 @@ export function isDeadlineMet(
   const has = (times: typeof polled, since: number, isWanted: typeof isSuccessful): boolean => {
     const fits = (at: UnixMillis): boolean => {
       const run = at >= since ? runAt(view, schedule, at) : undefined;
-      return run !== undefined && !run.hasOwnValues && isWanted(outcomeOf(run)) && counts(run);
+      if (run === undefined || run.hasOwnValues || isEarly(schedule, run)) return false;
+      return isWanted(outcomeOf(run)) && counts(run);
     };
     for (let at = times.after(since - 1); at !== undefined; at = times.after(at))
       if (fits(at)) return true;
@@ -104,9 +137,14 @@ function lastDueTime(watched: Watched, from: number, until: number): UnixMillis 
   const at = last >= Math.max(since, schedule.startsAt) && recordedTime(view, schedule, last);
   if (at && !runAt(view, schedule, at)?.isExcepted) return at;
   const run = runsBefore(view, schedule, until).find(
-    (one) => one.at < since || (isDue(one) && !one.isExcepted),
+    (one) => one.at < from || (isDue(one) && !one.isExcepted),
   );
-  return run !== undefined && run.at >= since ? run.at : undefined;
+  if (run === undefined || run.at < from) return undefined;
+  const hasCaughtUp =
+    run.state === "waiting" || (hasStarted(run) && (run.submittedAt ?? 0) >= since);
+  return run.at >= since || (hasCaughtUp && view.featureLevel >= OVERDUE_LEVEL)
+    ? run.at
+    : undefined;
 }
 
 /** Of a poll, the latest due run that has not turned out empty, or 0. Undefined for other schedules. */

@@ -365,7 +365,7 @@ test("a refusal of level 11 ends when a later time starts, even one from before 
 });
 
 test.each<[string, Partial<AlertRules>, Partial<ScheduleSpec>, number]>([
-  ["no rule", FAILING, {}, Infinity],
+  ["no rule", FAILING, {}, minute(2 + DAY)],
   ["no_success_for", { noSuccessForMillis: 90 * MINUTE }, {}, minute(91)],
   ["done_by", {}, { doneBy: "07:00" }, 7 * 60 * MINUTE],
 ])("an idle schedule with %s is not reviewed until that can apply", (_, rules, order, at) => {

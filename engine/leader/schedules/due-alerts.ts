@@ -1,21 +1,35 @@
 import { PRESENT_TIMES } from "../../calendar/moved-times.ts";
 import { formatDuration } from "../../lib/format-duration.ts";
 import { utcTime } from "../../lib/local-time.ts";
+import { OVERDUE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertKind } from "../../model/schedule.ts";
+import { firstDropSinceEnd, leavesGap } from "../../state/alerts/dropped-times.ts";
 import { dueReminders } from "../../state/alerts/due-reminders.ts";
-import { stuckTime } from "../../state/alerts/owed-times.ts";
+import { isBackInStep, stuckTime } from "../../state/alerts/overdue-times.ts";
 import {
+  DAY_MILLIS,
+  inLogTime,
+  MINUTE_MILLIS,
+  type Observations,
+  onClocks,
+  type Review,
+  UNOBSERVED,
+} from "../../state/alerts/review.ts";
+import {
+  type Incident,
   SCHEDULE_HEALTH,
   unreportedIncidents,
+  unreviewedDrops,
   type Watched,
 } from "../../state/alerts/schedule-health.ts";
 import { firstStartOf, scheduleJobs, submittedWith } from "../../state/alerts/schedule-jobs.ts";
 import type { AlertChange, AlertReview } from "../../state/alerts/set-alerts.ts";
+import { isTrial } from "../../state/alerts/watch-schedule.ts";
 import { activeMillis } from "../../state/cluster/pause.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
-import { firstWithoutNeed } from "../../state/runs/read-runs.ts";
+import { firstWithoutNeed, runsBefore } from "../../state/runs/read-runs.ts";
 import { SCHEDULED_RUN } from "../../state/runs/scheduled-run.ts";
 import { examineDeadline, isDeadlineMet, nextDeadline } from "./deadline.ts";
 
@@ -36,18 +50,18 @@ const BLOCKED_RUN_MILLIS = 1_000;
 const CONDITIONS = {
   no_success_for: noSuccess,
   running_for: runningLong,
-  stuck: (watched: Watched) => stuckTime(watched, PRESENT_TIMES)?.detail,
+  stuck: (watched: Review) => stuckTime(watched)?.detail,
 } as const;
 
 const [SUCCEEDED, CHANGED] = ["a run succeeded", "the schedule was changed"];
 
 /** Each returns why an active alert ends, or false if it continues. */
-const RESOLUTIONS: Readonly<Record<AlertKind, (watched: Watched, alert: Alert) => string | false>> =
+const RESOLUTIONS: Readonly<Record<AlertKind, (watched: Review, alert: Alert) => string | false>> =
   {
     missed: afterStart,
     refused: afterStart,
     failing: afterRecovery,
-    stuck: (watched) => !stuckTime(watched, PRESENT_TIMES) && "no run is stuck any more",
+    stuck: (watched, alert) => isBackInStep(watched, alert) && "no run is stuck any more",
     running_for: (watched) => !runningLong(watched) && "no run exceeds running_for any more",
     no_success_for: (watched, { since }) =>
       !noSuccess(watched) &&
@@ -64,7 +78,12 @@ const RESOLUTIONS: Readonly<Record<AlertKind, (watched: Watched, alert: Alert) =
   };
 
 /** Null if the stored alerts are current. `clockAt` is the time of the servers' clocks. */
-export function reviewSchedule(watched: Watched, clockAt: UnixMillis): AlertReview | null {
+export function reviewSchedule(
+  stored: Watched,
+  clockAt: UnixMillis,
+  observations: Observations = UNOBSERVED,
+): AlertReview | null {
+  const watched = { ...stored, clockAt, times: PRESENT_TIMES, ...observations };
   const { view, schedule, health } = watched;
   const { deadline, late } = examineDeadline(watched, clockAt) ?? {};
   const examined = { ...watched, health: { ...health, deadline: deadline ?? health.deadline } };
@@ -78,75 +97,118 @@ export function reviewSchedule(watched: Watched, clockAt: UnixMillis): AlertRevi
   for (const { kind, detail } of dueReminders({ ...watched, health: { ...health, alerts } }))
     changes.push({ kind, state: "reminded", detail, jobId: "" });
   const { id: name, revision } = schedule;
-  if (changes.length === 0 && !deadline && view.records(SCHEDULE_HEALTH).has(name)) return null;
+  // What needs no message is stored as reviewed too.
+  const newCount =
+    changes.length + unreportedIncidents(health).length + unreviewedDrops(health).length;
+  if (newCount === 0 && !deadline && view.records(SCHEDULE_HEALTH).has(name)) return null;
   return { name, revision, reviewedIndex: health.reviewedIndex ?? 0, changes, deadline };
 }
 
 /** No alert changes before this time, unless the schedule, its health or one of its jobs does. */
-export function nextReviewAt(watched: Watched): number {
+export function nextReviewAt(stored: Watched, clockAt: UnixMillis = stored.now): number {
+  const watched = { ...stored, clockAt, times: PRESENT_TIMES, ...UNOBSERVED };
   const { view, schedule, health, now } = watched;
-  const { blocked = [], noSuccessForMillis, paused } = schedule;
+  const { blocked = [], waiting, noSuccessForMillis, paused, nextAt, lastAt } = schedule;
   const isBusy =
     health.alerts.length + blocked.length + view.scheduledJobs(schedule).unfinished.size > 0 ||
-    firstWithoutNeed(view, schedule) !== undefined;
+    (!paused && (waiting.length > 0 || lastAt > clockAt + MINUTE_MILLIS)) ||
+    (view.featureLevel < OVERDUE_LEVEL && firstWithoutNeed(view, schedule) !== undefined);
   if (isBusy && blocked.length <= 1) return now;
+  const busyAt = isBusy ? now + blocked.length * BLOCKED_RUN_MILLIS : Infinity;
+  if (paused) return busyAt;
+  const owedAt = Math.min(nextAt ?? Infinity, firstDropSinceEnd(watched)?.at ?? Infinity);
   return Math.min(
-    isBusy ? now + blocked.length * BLOCKED_RUN_MILLIS : Infinity,
-    noSuccessForMillis > 0 && !paused ? successOwedSince(watched) + noSuccessForMillis : Infinity,
+    busyAt,
+    noSuccessForMillis > 0 ? successDueAt(watched) : Infinity,
     nextDeadline(watched),
+    owedAt + DAY_MILLIS,
   );
 }
 
-function* beginnings(watched: Watched, late: string | undefined): Generator<AlertChange> {
+function* beginnings(watched: Review, late: string | undefined): Generator<AlertChange> {
   const { health } = watched;
-  for (const { kind, detail, jobId } of unreportedIncidents(health))
-    yield { kind, state: "firing", detail, jobId: kind === "leftovers" ? "" : jobId };
+  for (const incident of unreportedIncidents(health)) {
+    const { kind, detail, jobId } = incident;
+    if (kind !== "missed" || !isBrief(watched, incident))
+      yield { kind, state: "firing", detail, jobId: kind === "leftovers" ? "" : jobId };
+  }
   for (const [kind, find] of Object.entries({ ...CONDITIONS, done_by: () => late })) {
     const detail = health.alerts.some((one) => one.kind === kind) ? undefined : find(watched);
     if (detail) yield { kind: kind as AlertKind, state: "firing", detail, jobId: "" };
   }
 }
 
-function resolution(watched: Watched, alert: Alert): string | false {
+/** A frequent schedule may lose an hour of its times without a message, as in a reboot. */
+function isBrief(watched: Review, { at }: Incident): boolean {
+  const { view, schedule } = watched;
+  const [run] = runsBefore(view, schedule, at + 1);
+  return view.featureLevel >= OVERDUE_LEVEL && run !== undefined && !leavesGap(watched, run);
+}
+
+function resolution(watched: Review, alert: Alert): string | false {
   const outlastsPause = ["running_for", "keep", "leftovers"].includes(alert.kind);
   if (watched.schedule.paused && !outlastsPause) return "the schedule was paused";
   return RESOLUTIONS[alert.kind](watched, alert);
 }
 
-/** The time of the latest record of a selection, or 0. */
+/** The time of the latest record of a selection, or 0. Wrong clocks can have started later ones. */
 const latest = (
-  { view, schedule }: Watched,
+  { view, schedule, clockAt }: Review,
   selection: "started" | "succeeded" | "polled",
-): number => view.index(SCHEDULED_RUN).of(schedule)[selection].fromEnd(0) ?? 0;
+): number => {
+  const times = view.index(SCHEDULED_RUN).of(schedule)[selection];
+  return times.before(Math.max(clockAt + MINUTE_MILLIS, schedule.lastAt + 1)) ?? 0;
+};
 
-const incidentAt = ({ health }: Watched, { kind, since }: Alert): number =>
+const incidentAt = ({ health }: Review, { kind, since }: Alert): number =>
   health.incidents?.find((one) => one.kind === kind)?.at ?? since;
 
-function afterStart(watched: Watched, alert: Alert): string | false {
+function afterStart(watched: Review, alert: Alert): string | false {
   return latest(watched, "started") >= incidentAt(watched, alert) && "a run started";
 }
 
-function afterRecovery(watched: Watched): string | false {
+function afterRecovery(watched: Review): string | false {
   if (!watched.schedule.alertFailing) return CHANGED;
   if (watched.health.failedRuns !== undefined) return false;
   const wasEmpty = latest(watched, "polled") > latest(watched, "succeeded");
   return wasEmpty ? "a run completed with nothing to do" : SUCCEEDED;
 }
 
-function noSuccess(watched: Watched): string | undefined {
+function noSuccess(watched: Review): string | undefined {
   const { view, schedule, health, now } = watched;
   const { noSuccessForMillis: limit, paused } = schedule;
   if (limit === 0 || paused) return undefined;
   const since = successOwedSince(watched);
-  if (since > now || activeMillis(view, since, now) < limit) return undefined;
+  if (since > now || activeMillis(view, since, now) < successDueAt(watched) - since)
+    return undefined;
   const { lastSuccessAt } = health;
   const last =
     lastSuccessAt === null ? "none is on record" : `the last was at ${utcTime(lastSuccessAt)}`;
   return `no successful run for ${formatDuration(limit)} (${last})`;
 }
 
+/**
+ * If the period would end before the next time is due, that wait counts as one ordinary interval.
+ * On weekdays at 06:00, `26h` thus ends on Monday at 08:00. A period that is shorter than the interval
+ * counts from the due time.
+ */
+function successDueAt(watched: Review): number {
+  const { view, schedule, times, now } = watched;
+  const { noSuccessForMillis: limit, when, webhook } = schedule;
+  const since = successOwedSince(watched);
+  const followsCalendar = view.featureLevel >= OVERDUE_LEVEL && when.kind === "cron" && !webhook;
+  // The calendar is slow, and cannot bring the end forward.
+  if (!followsCalendar || now < since + limit) return since + limit;
+  const due = times.next(schedule, onClocks(watched, since));
+  if (due === Infinity || inLogTime(watched, due) < since + limit) return since + limit;
+  const second = times.next(schedule, due);
+  const third = second === Infinity ? Infinity : times.next(schedule, second);
+  const interval = Math.min(second - due, third - second || Infinity);
+  return inLogTime(watched, due) + (limit > interval ? limit - interval : limit);
+}
+
 /** A one-time schedule owes one success, and none before its time. */
-function successOwedSince({ schedule: { when }, health }: Watched): number {
+function successOwedSince({ schedule: { when }, health }: Review): number {
   const [successAt, dueAt] = [health.lastSuccessAt ?? 0, when.kind === "at" ? when.at : 0];
   return when.kind === "at" && successAt >= dueAt
     ? Infinity
@@ -154,10 +216,12 @@ function successOwedSince({ schedule: { when }, health }: Watched): number {
 }
 
 /** Counted from the start of the run's first job, so time in the queue before it is free. */
-function runningLong({ view, schedule, now }: Watched): string | undefined {
+function runningLong({ view, schedule, now }: Review): string | undefined {
   const limit = schedule.runningForMillis;
   if (limit === 0) return undefined;
-  const live = scheduleJobs(view, schedule).filter((job) => !isJobFinished(job));
+  const live = scheduleJobs(view, schedule).filter(
+    (job) => !isJobFinished(job) && !isTrial(view, job),
+  );
   const isLate = (job: Job): boolean =>
     activeMillis(view, firstStartOf(view, job) ?? now, now) >= limit;
   for (const [id, [job]] of Map.groupBy(live, ({ id, links }) => links?.flow || id)) {

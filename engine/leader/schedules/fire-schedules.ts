@@ -14,6 +14,7 @@ import { surplusTimes } from "../../state/schedules/deferred-times.ts";
 import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
 import { isIdle } from "../../state/schedules/overlap.ts";
 import type { PauseSchedule } from "../../state/schedules/pause-schedule.ts";
+import type { RewindSchedule } from "../../state/schedules/rewind-schedule.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
 import type { WithdrawRun } from "../../state/schedules/withdraw-run.ts";
@@ -22,6 +23,7 @@ import type { SleepLog } from "../leases/sleep-log.ts";
 import { Absences, type Contacts } from "./absences.ts";
 import { neededTimes } from "./needed-times.ts";
 import { type NextFiring, nextFiring } from "./next-firing.ts";
+import { planRewind } from "./plan-rewind.ts";
 import { WaitingRuns } from "./waiting-runs.ts";
 
 type Sleeps = Pick<SleepLog, "inactiveMillis">;
@@ -112,7 +114,11 @@ export class FireSchedules {
     if (currentPause(replica.view) !== undefined) return;
     if (schedule === undefined) this.#waiting.forget(name);
     else if (replica.status().areClocksSplit) this.#checkIn(name, RETRY_MILLIS);
-    else if (!this.#proposed.has(name)) this.#advance(schedule);
+    else if (!this.#proposed.has(name)) {
+      const rewind = planRewind(replica.view, schedule, replica.clockTime());
+      if (rewind === null) this.#advance(schedule);
+      else this.#propose(rewind);
+    }
   }
 
   #advance(schedule: Schedule): void {
@@ -190,7 +196,9 @@ export class FireSchedules {
     return job.submittedAt < this.#startedAt && (lastStartOf(view, job) ?? 0) >= this.#startedAt;
   }
 
-  #propose(command: FireSchedule | NoteAbsence | PauseSchedule | WithdrawRun): void {
+  #propose(
+    command: FireSchedule | NoteAbsence | PauseSchedule | RewindSchedule | WithdrawRun,
+  ): void {
     const { name } = command;
     this.#proposed.add(name);
     this.#leadership.propose(command, (proposed) => {

@@ -154,7 +154,7 @@ test.each([
   },
 );
 
-test("a run that waited through a pause is stuck only after a whole period", () => {
+test("a pause does not count towards no_success_for", () => {
   const { propose, wait, everyMinute, alerts } = start();
   everyMinute({ catchUpMax: 1, overlap: "skip" });
   wait(45);
@@ -165,7 +165,7 @@ test("a run that waited through a pause is stuck only after a whole period", () 
   wait(5);
   expect(alerts()).toEqual([]);
   wait(125);
-  expect(alerts()?.toSorted()).toEqual(["no_success_for", "stuck"]);
+  expect(alerts()).toEqual(["no_success_for"]);
 });
 
 test("resuming the cluster does not resume a paused schedule", () => {

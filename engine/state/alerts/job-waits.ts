@@ -19,6 +19,16 @@ export type JobWait = {
 
 const KINDS = ["running", "node", "approval", "turn", "held", "dependency"] as const;
 
+/** What follows "waiting for". */
+export const AWAITED: Readonly<Record<JobWait["kind"], string>> = {
+  running: "its end",
+  node: "a node, capacity or quota",
+  approval: "approval",
+  turn: "its concurrency key",
+  held: "its release",
+  dependency: "another job",
+};
+
 /** A working node acknowledges an assignment much sooner, even if it then has to pull an image. */
 const PICKUP_MILLIS_MAX = 10_000;
 

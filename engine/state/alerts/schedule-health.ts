@@ -4,6 +4,7 @@ import {
   MAIL_LEVEL,
   MAINTENANCE_LEVEL,
   OUTCOMES_LEVEL,
+  OVERDUE_LEVEL,
   PIPELINES_LEVEL,
   REMINDERS_LEVEL,
   SUCCESS_LEVEL,
@@ -14,6 +15,7 @@ import type { Alert, AlertKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { HELD_WORK } from "../legacy/alerts/held-work-field.ts";
+import type { Drop } from "../runs/scheduled-run.ts";
 import type { Schedule } from "../schedules/schedule.ts";
 import type { RecordOf } from "../store/record-fields.ts";
 import {
@@ -105,9 +107,14 @@ const FIELDS = {
   incidents: omittable(OUTCOMES_LEVEL, list(group<Incident>(INCIDENT))),
   /** The log index up to which the leader has reported the incidents. */
   reviewedIndex: omittable(OUTCOMES_LEVEL, number()),
-  /** The last due time at which the previous run lacked a node, and its entry. It lasts until a job has run. */
+  /** Only below `OVERDUE_LEVEL`: the last due time at which the previous run lacked a node, until a job has run. */
   starved: omittable(OUTCOMES_LEVEL, group({ at: number(), index: number() })),
+  /** The last dropped times, with their entries. A result that follows at once must not hide them. */
+  drops: omittable(OVERDUE_LEVEL, list(group({ at: number<UnixMillis>(), index: number() }))),
 };
+
+/** The leader reviews them within a second, and one overdue time suffices for the alert. */
+const DROPS_MAX = 100;
 
 export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
   name: "schedule-health",
@@ -141,4 +148,19 @@ export function unreportedIncidents(health: ScheduleHealth): readonly Incident[]
     ({ kind, index }) =>
       index > reviewedIndex && (kind === "leftovers" || !alerts.some((one) => one.kind === kind)),
   );
+}
+
+export const unreviewedDrops = ({ drops = [], reviewedIndex = 0 }: ScheduleHealth) =>
+  drops.filter(({ index }) => index > reviewedIndex);
+
+/** Whether the time is overdue depends on the calendar, so the leader decides that. */
+export function noteDrop(
+  applying: Applying,
+  schedule: Schedule,
+  { at, drop }: { readonly at: UnixMillis; readonly drop: Drop | undefined },
+): void {
+  if (drop !== "absence" && drop !== "replaced" && drop !== "skipped") return;
+  const earlier = unreviewedDrops(healthOf(applying.state, schedule.id, applying.at));
+  const drops = [...earlier, { at, index: applying.index }].slice(-DROPS_MAX);
+  updateHealth(applying, schedule, { drops });
 }

@@ -1,5 +1,10 @@
 import { utcTime } from "../../lib/local-time.ts";
-import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
+import {
+  EMPTY_FAILING_LEVEL,
+  OUTCOMES_LEVEL,
+  OVERDUE_LEVEL,
+  TRIAL_ALERTS_LEVEL,
+} from "../../model/feature-level.ts";
 import type { MissKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import { pausedMillis } from "../cluster/pause.ts";
@@ -18,13 +23,14 @@ import { countsForRun, currentFlow } from "../lineage/latest-runs.ts";
 import { runForJob, runsBefore } from "../runs/read-runs.ts";
 import { firingAt } from "../runs/record-firing.ts";
 import { historyKey, presentSchedule } from "../runs/run-history.ts";
-import { hasDoneWork, hasRemark, hasStarted } from "../runs/run-state.ts";
+import { dropOf, hasDoneWork, hasRemark, hasStarted } from "../runs/run-state.ts";
 import type { ScheduledRun } from "../runs/scheduled-run.ts";
 import type { FireSchedule } from "../schedules/fire-schedule.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import {
   healthOf,
   type Incident,
+  noteDrop,
   SCHEDULE_HEALTH,
   unreportedIncidents,
   updateHealth,
@@ -71,16 +77,26 @@ export function noteJobEnd(applying: Applying, job: Job): boolean {
   const run = runForJob(state, job);
   const schedule = run && presentSchedule(state, historyKey(run));
   if (run === undefined || schedule === undefined) return false;
-  if (healthOf(state, schedule.id, applying.at).starved && lastStartOf(state, job) !== null)
-    updateHealth(applying, schedule, { starved: undefined });
+  endStarvation(applying, schedule, job);
   const isReplaced = schedule.overlap === "replace" && wasReplaced(state, job);
-  if (!decidesRun(state, job, run)) return isReplaced;
+  if (!decidesRun(state, job, run) || isTrial(state, run)) return isReplaced;
+  noteDrop(applying, schedule, { at: run.at, drop: dropOf(run) });
   // The failure of an earlier date says nothing about the current runs.
   const isCurrent = run.at >= schedule.lastAt || schedule.running.includes(job.id);
   if (run.state === "completed") noteCompletion(applying, schedule, { run, isCurrent });
   else if (isCurrent && noteFailure(applying, schedule, job)) return true;
   return isReplaced;
 }
+
+function endStarvation(applying: Applying, schedule: Schedule, job: Job): void {
+  const { state, at } = applying;
+  if (healthOf(state, schedule.id, at).starved && lastStartOf(state, job) !== null)
+    updateHealth(applying, schedule, { starved: undefined });
+}
+
+/** A run with other parameter values neither begins nor ends an alert. */
+export const isTrial = (view: ClusterView, { hasOwnValues }: Job | ScheduledRun): boolean =>
+  hasOwnValues === true && view.featureLevel >= TRIAL_ALERTS_LEVEL;
 
 /** The success of an earlier date counts from its own time, so an old backfill ends no alert. */
 function noteCompletion(
@@ -98,9 +114,17 @@ function noteCompletion(
   const passed = incidents?.map((one) => (one.kind === "leftovers" ? { ...one, at: 0 } : one));
   if (passed && hasWorked && !run.hasOwnValues && !run.remarks?.some(raisesAlert))
     updateHealth(applying, schedule, { incidents: passed });
-  if (failedRuns && (isCurrent || runsBefore(state, schedule).find(hasStarted)?.at === run.at))
+  const isLatest = () => isCurrent || runsBefore(state, schedule).find(hasStarted)?.at === run.at;
+  if (failedRuns && (hasWorked || isResetByEmptyRun(state, schedule, failedRuns)) && isLatest())
     updateHealth(applying, schedule, { failedRuns: undefined });
 }
+
+/** Only an active alert is. Otherwise a poll that fails whenever it has work would never alert. */
+const isResetByEmptyRun = (
+  view: ClusterView,
+  { failingRuns = 1 }: Schedule,
+  failedRuns: readonly number[],
+): boolean => view.featureLevel < EMPTY_FAILING_LEVEL || failedRuns.length >= failingRuns;
 
 /** False if a backfill, a full rerun of its flow or a rerun of the job has replaced it. */
 const decidesRun = (view: ClusterView, job: Job, { runId, flowId }: ScheduledRun): boolean =>
@@ -147,7 +171,8 @@ export function noteFiring(
   const { outcome, detail: why } =
     firingAt(state, state.records(SCHEDULE).get(before.id) ?? before, instant) ?? {};
   if (command.wasStarved) {
-    updateHealth(applying, before, { starved: { at, index } });
+    if (state.featureLevel < OVERDUE_LEVEL)
+      updateHealth(applying, before, { starved: { at, index } });
     if (outcome === "skipped") countMisses(applying, before, { kind: "stuck", count: 1 });
   }
   noteMissedTimes(applying, before, command);

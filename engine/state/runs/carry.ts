@@ -1,4 +1,9 @@
-import { CARRY_LEVEL, OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
+import {
+  CARRY_LEVEL,
+  OUTCOMES_LEVEL,
+  REWIND_LEVEL,
+  SUCCESS_LEVEL,
+} from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
@@ -8,10 +13,10 @@ import type { Schedule } from "../schedules/schedule.ts";
 import type { StartingRun } from "../schedules/schedule-link.ts";
 import { type BackfillCursor, backfillCursor } from "./backfill-cursor.ts";
 import { CARRIED_VALUE, releaseValues, valueId, valueText } from "./carried-value.ts";
-import { previousTime, runForJob } from "./read-runs.ts";
+import { previousTime, runAt, runForJob } from "./read-runs.ts";
 import { historyKey, historyOf, RUN_HISTORY, type RunHistory } from "./run-history.ts";
 import type { RunResult } from "./run-result.ts";
-import { endValueId, isSuccess } from "./run-state.ts";
+import { endValueId, isEarly, isSuccess } from "./run-state.ts";
 import type { HistoryKey, ScheduledRun } from "./scheduled-run.ts";
 
 /**
@@ -62,8 +67,21 @@ function startOfRange(view: ClusterView, { definition, link }: Start): UnixMilli
   const isCovered =
     view.featureLevel >= OUTCOMES_LEVEL &&
     link.cause === "time" &&
-    (previousTime(view, definition, Infinity) ?? 0) > link.at;
+    lastAdvanced(view, definition) > link.at;
   return isCovered ? link.at : previousTime(view, definition, link.at);
+}
+
+/** A run that wrong clocks have started early could not cover its range. */
+function lastAdvanced(view: ClusterView, definition: Schedule): number {
+  for (
+    let at = previousTime(view, definition, Infinity);
+    at;
+    at = previousTime(view, definition, at)
+  ) {
+    const run = view.featureLevel < REWIND_LEVEL ? undefined : runAt(view, definition, at);
+    if (run === undefined || !isEarly(definition, run)) return at;
+  }
+  return 0;
 }
 
 /** An unset cursor is an id without a value, so that no run that started earlier can store one. */

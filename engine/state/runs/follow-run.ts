@@ -10,6 +10,7 @@ import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { noteHeldWork, releaseWork } from "../legacy/alerts/held-work.ts";
 import { noteLeftovers } from "../legacy/alerts/leftovers-alert.ts";
 import { isInProgress } from "../lineage/flow-outcome.ts";
+import { reopenDependents } from "../schedules/blocked-runs.ts";
 import { earlierNeeds } from "../schedules/needed-run.ts";
 import { releaseValues, valueId } from "./carried-value.ts";
 import { finishCarrying, type Start, startCarrying } from "./carry.ts";
@@ -100,6 +101,7 @@ export function recordJobEnd(applying: Applying, job: Job): void {
 function putResult(applying: Applying, run: ScheduledRun, result: RunResult): void {
   const concluded = concludeRun(applying, withResult(applying.state, run, result), result);
   putRun(applying, concluded);
+  reopenDependents(applying, concluded);
   if (applying.state.featureLevel >= OUTCOMES_LEVEL) noteRunFiles(applying, concluded);
   else {
     noteHeldWork(applying, concluded);

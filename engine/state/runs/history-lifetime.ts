@@ -38,7 +38,7 @@ export function closeHistory(applying: Applying, schedule: Schedule): void {
   if (state.featureLevel < RUN_RECORDS_LEVEL) return;
   importRecentFirings(applying, schedule);
   const times = [...schedule.waiting, ...(schedule.blocked ?? []).map(({ at }) => at)];
-  recordDropped(applying, schedule, { times, detail: "the schedule was removed" });
+  recordDropped(applying, schedule, { times, detail: "the schedule was removed", drop: "waived" });
   const history = historyOf(state, schedule);
   assert(history !== undefined, "every schedule has a history");
   const hasRuns = timeBefore(state, schedule, Number.POSITIVE_INFINITY) !== undefined;

@@ -1,7 +1,8 @@
-import { CARRY_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import { CARRY_LEVEL, OVERDUE_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Remark } from "../../model/notes/run-remarks.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
+import { noteDrop } from "../alerts/schedule-health.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { noteHeldWork } from "../legacy/alerts/held-work.ts";
@@ -9,8 +10,14 @@ import { withFiring } from "../legacy/recent-firings.ts";
 import type { Firing, FiringOutcome, Schedule } from "../schedules/schedule.ts";
 import { putRun } from "./put-run.ts";
 import { runAt } from "./read-runs.ts";
-import { firingOutcome, hasStarted } from "./run-state.ts";
-import { blankRun, type Excuse, type MissedTimes, type ScheduledRun } from "./scheduled-run.ts";
+import { firingOutcome, hasStarted, isByCalendar } from "./run-state.ts";
+import {
+  blankRun,
+  type Drop,
+  type Excuse,
+  type MissedTimes,
+  type ScheduledRun,
+} from "./scheduled-run.ts";
 
 /** A time that did not start, or not yet. By default, it is one of the schedule's own times. */
 export type Unstarted = Pick<Firing, "instant" | "detail"> & {
@@ -19,6 +26,9 @@ export type Unstarted = Pick<Firing, "instant" | "detail"> & {
   readonly missed?: MissedTimes | undefined;
   readonly excuse?: Excuse | undefined;
   readonly remark?: Remark | undefined;
+  /** For a skipped or missed time. By default it is `skipped`, so that a new cause cannot be silent. */
+  readonly drop?: Drop | undefined;
+  readonly facts?: Pick<ScheduledRun, "followsUntil" | "passedNeeds" | "replaced">;
 };
 
 /** Records why a time did not start. Returns the schedule, which the caller must store. */
@@ -44,10 +54,31 @@ export function recorded(applying: Applying, schedule: Schedule, firing: Unstart
     ...(applying.state.featureLevel >= CARRY_LEVEL && firing.excuse),
     wallTime: known?.state === "waiting" ? known.wallTime : undefined,
     remarks: firing.remark && [firing.remark],
+    ...firing.facts,
   };
-  putRun(applying, run);
+  const drop = dropFor(applying.state, run, firing);
+  putRun(applying, { ...run, drop });
   noteHeldWork(applying, run);
+  noteDrop(applying, schedule, { at: instant, drop });
   return schedule;
+}
+
+function dropFor(
+  view: ClusterView,
+  run: ScheduledRun,
+  { outcome, drop = "skipped" }: Unstarted,
+): Drop | undefined {
+  if (view.featureLevel < OVERDUE_LEVEL) return undefined;
+  if (outcome === "waiting" || outcome === "refused" || run.isEmpty) return undefined;
+  return isByCalendar(run) ? drop : "waived";
+}
+
+/** Call before the run's jobs are cancelled for a later one. A repair is no due time. */
+export function recordReplacement(applying: Applying, schedule: Schedule, at: UnixMillis): void {
+  const run = runAt(applying.state, schedule, at);
+  if (applying.state.featureLevel < OVERDUE_LEVEL || run?.state !== "running") return;
+  if (!isByCalendar(run) || run.rerunId !== undefined || run.drop !== undefined) return;
+  putRun(applying, { ...run, drop: "replaced" });
 }
 
 /** A run that has waited keeps its date, even if the schedule has another time zone by now. */
@@ -77,9 +108,9 @@ export function firingAt(
 export function recordDropped(
   applying: Applying,
   schedule: Schedule,
-  { times, detail }: { readonly times: readonly UnixMillis[]; readonly detail: string },
+  { times, ...why }: Pick<Unstarted, "detail" | "drop"> & { readonly times: readonly UnixMillis[] },
 ): void {
   if (applying.state.featureLevel < RUN_RECORDS_LEVEL) return;
   for (const instant of times)
-    recorded(applying, schedule, { instant, outcome: "skipped", detail });
+    recorded(applying, schedule, { instant, outcome: "skipped", ...why });
 }

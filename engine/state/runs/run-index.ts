@@ -6,7 +6,9 @@ import { obstacleOf } from "./run-outcome.ts";
 import {
   advances,
   countsForNeeds,
+  dropOf,
   hasDoneWork,
+  hasResult,
   hasStarted,
   isSuccess,
   showsCursor,
@@ -33,6 +35,10 @@ const SELECTIONS = {
   advanced: advances,
   holding: (run) => run.isCursorHeld === true,
   withoutNeed: (run) => run.state === "skipped" && obstacleOf(run) !== undefined,
+  withResult: hasResult,
+  // The alert `missed` reports the times of an outage, and a need's holiday may be harmless.
+  dropped: (run) =>
+    !run.isExcepted && ["absence", "replaced", "skipped"].includes(dropOf(run) ?? ""),
 } satisfies Readonly<Record<string, (run: ScheduledRun) => boolean>>;
 
 type Selection = keyof typeof SELECTIONS;

@@ -1,8 +1,8 @@
 import type { RemarkKind } from "../../model/notes/run-remarks.ts";
 import { isSuccessful } from "../../model/run-outcome.ts";
-import type { FiringOutcome } from "../schedules/schedule.ts";
+import type { FiringOutcome, Schedule } from "../schedules/schedule.ts";
 import { outcomeOf } from "./run-outcome.ts";
-import type { ScheduledRun } from "./scheduled-run.ts";
+import type { Drop, ScheduledRun } from "./scheduled-run.ts";
 
 type WithState = Pick<ScheduledRun, "state">;
 
@@ -30,6 +30,27 @@ export function countsForNeeds(run: ScheduledRun): boolean {
   if (hasStarted(run)) return run.hasOwnValues !== true;
   return run.state === "waiting" || run.cause === "time" || run.cause === "needs";
 }
+
+/** Undefined if it has a run that counts, or was dropped below `OVERDUE_LEVEL`. */
+export const dropOf = ({ state, drop }: ScheduledRun): Drop | undefined =>
+  state === "skipped" || state === "missed" || state === "cancelled" ? drop : undefined;
+
+/** Whether it completed, was empty, failed, was refused, or was cancelled by a user. */
+export function hasResult(run: ScheduledRun): boolean {
+  const { state, hasOwnValues, isEmpty } = run;
+  if (hasOwnValues || state === "running" || state === "waiting") return false;
+  if (state === "skipped" || state === "missed")
+    return isEmpty === true || run.drop === "cancelled";
+  return dropOf(run) !== "replaced";
+}
+
+/** Whether the schedule's calendar started it, and not a user or a webhook. */
+export const isByCalendar = ({ cause }: ScheduledRun): boolean =>
+  cause === "time" || cause === "needs";
+
+/** Whether its time is yet to come, because the clocks were ahead when it was decided. */
+export const isEarly = ({ lastAt }: Schedule, run: ScheduledRun): boolean =>
+  run.at > lastAt && isByCalendar(run);
 
 /** The upgrade may have found the jobs of a flow without its id. */
 export const isFlowRun = ({ flowId, jobCount }: ScheduledRun): boolean =>

@@ -1,7 +1,9 @@
 import {
   CARRY_LEVEL,
   KEEP_ALERT_LEVEL,
+  LATER_NEED_LEVEL,
   OUTCOMES_LEVEL,
+  OVERDUE_LEVEL,
   RUN_RECORDS_LEVEL,
   SUCCESS_LEVEL,
   ZONE_RULES_LEVEL,
@@ -12,7 +14,12 @@ import type { RunOutcome } from "../../model/run-outcome.ts";
 import type { Timing } from "../../model/schedule.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import type { FlowState } from "../flows/flow-state.ts";
-import { type FiringOutcome, type Schedule, WHEN_FIELD } from "../schedules/schedule.ts";
+import {
+  type FiringOutcome,
+  NEEDED_TIME,
+  type Schedule,
+  WHEN_FIELD,
+} from "../schedules/schedule.ts";
 import type { RecordOf } from "../store/record-fields.ts";
 import {
   choice,
@@ -42,6 +49,23 @@ type Carry = { readonly startedIndex: Index; readonly mayStore: boolean };
 
 /** Why a time was skipped without anything being wrong. */
 export type Excuse = Pick<ScheduledRun, "isEmpty" | "isExcepted">;
+
+/**
+ * Why a time did not get a result from a run of its own.
+ *
+ * - `outage`: no leader decided it in time. `absence`: its nodes were away.
+ * - `replaced`: a later run took its place. `skipped`: every other reason.
+ * - `cancelled`: a user's decision, which is a result.
+ * - `edited`: a change of the times has removed it. `waived`: it was not due otherwise, as in a pause.
+ */
+export type Drop =
+  | "outage"
+  | "absence"
+  | "replaced"
+  | "skipped"
+  | "cancelled"
+  | "edited"
+  | "waived";
 
 type ReplacedRun = { readonly runId: string; readonly state: RunState };
 
@@ -130,6 +154,12 @@ const RARE_FIELDS = {
   standing: omittable(OUTCOMES_LEVEL, word<RunOutcome>()),
   /** It is held or running after a rerun, but had advanced `NL_PREVIOUS_AT` before. */
   hadAdvanced: omittable(OUTCOMES_LEVEL, flag()),
+  /** Read it with `dropOf`: a run that is being replaced has it already, and may still complete. */
+  drop: omittable(OVERDUE_LEVEL, word<Drop>()),
+  /** While it waits for its needs: the next time of its schedule. */
+  followsUntil: omittable(LATER_NEED_LEVEL, number()),
+  /** What it had waited for, if it was skipped because later polls had caught up with a failed one. */
+  passedNeeds: omittable(LATER_NEED_LEVEL, list(NEEDED_TIME)),
 };
 const RARE_NAMES = Object.keys(RARE_FIELDS) as readonly (keyof typeof RARE_FIELDS)[];
 

@@ -1,5 +1,5 @@
 import { utcTime } from "../../lib/local-time.ts";
-import { DEFERRAL_LEVEL } from "../../model/feature-level.ts";
+import { DEFERRAL_LEVEL, OVERDUE_LEVEL } from "../../model/feature-level.ts";
 import { healthOf } from "../alerts/schedule-health.ts";
 import { noteMiss } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
@@ -41,7 +41,8 @@ function applyNoteAbsence(applying: Applying, command: NoteAbsence): Outcome {
   const owedSince = holdsFirstSteps ? (known.absence?.owedSince ?? null) : null;
   const absence = awaited === "" ? undefined : { awaited, holdsFirstSteps, owedSince };
   applying.put(SCHEDULE, withOwedWork(applying, { ...known, absence, delayedAfter: known.lastAt }));
-  if (!holdsFirstSteps) noteDroppedTime(applying, known);
+  if (!holdsFirstSteps && applying.state.featureLevel < OVERDUE_LEVEL)
+    noteDroppedTime(applying, known);
   return applying.done();
 }
 

@@ -1,4 +1,9 @@
-import { OUTCOMES_LEVEL, SUCCESS_LEVEL, TEAM_NEEDS_LEVEL } from "../../model/feature-level.ts";
+import {
+  LATER_NEED_LEVEL,
+  OUTCOMES_LEVEL,
+  SUCCESS_LEVEL,
+  TEAM_NEEDS_LEVEL,
+} from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import { type Remark, remark } from "../../model/notes/run-remarks.ts";
@@ -6,22 +11,31 @@ import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { skipRemark } from "../legacy/remarks/skip-remark.ts";
 import { isPolling } from "../runs/polling.ts";
+import { runAt } from "../runs/read-runs.ts";
 import { recorded, type Unstarted } from "../runs/record-firing.ts";
-import { neededRun } from "./needed-run.ts";
+import { hasDoneWork } from "../runs/run-state.ts";
+import { type Drop, SCHEDULED_RUN, type ScheduledRun } from "../runs/scheduled-run.ts";
+import { isCaughtUp, neededRun } from "./needed-run.ts";
 import { type NeedsStatus, needsStatus, type ReviewedRun } from "./needs-status.ts";
 import { type BlockedRun, SCHEDULE, type Schedule } from "./schedule.ts";
+
+/** The next time of a schedule that has none. */
+const NEVER = Number.MAX_SAFE_INTEGER;
+/** How many of a dependent's records, from a needed time on, are searched for the runs that needed it. */
+const SEARCHED_RUNS_MAX = 24;
 
 /** Makes a time that is due wait for its needs. At the limit, the oldest such run is skipped. */
 export function blockRun(
   applying: Applying,
   schedule: Schedule,
-  { at, needs }: Pick<BlockedRun, "at" | "needs">,
+  { at, needs, nextAt }: Pick<BlockedRun, "at" | "needs"> & Pick<Schedule, "nextAt">,
 ): Schedule {
   const { state, at: since } = applying;
   const run = { at, since, needs: needs.map((one) => neededRun(state, one, at)), reported: "" };
   const blocked = [...(schedule.blocked ?? []), run];
   const detail = needs.map((one) => one.schedule).join(", ");
-  const firing = { instant: at, outcome: "waiting", detail } as const;
+  const followsUntil = state.featureLevel < LATER_NEED_LEVEL ? undefined : (nextAt ?? NEVER);
+  const firing = { instant: at, outcome: "waiting", detail, facts: { followsUntil } } as const;
   const next = recorded(applying, { ...schedule, blocked }, firing);
   const [oldest = run] = blocked;
   if (!isFull("blockedRuns", blocked.length - 1)) return next;
@@ -57,12 +71,52 @@ export function withheldRun(
   if (kind === "ready") return null;
   if (kind === "skipped") {
     const remark = absentNeed(applying.state, schedule, status);
-    return skipped(applying, schedule, { instant: run.at, detail, excuse, remark });
+    const { drop, facts } = afterNeed(applying.state, run, status);
+    return skipped(applying, schedule, { instant: run.at, detail, excuse, remark, drop, facts });
   }
   const blocked = schedule.blocked?.map((one) =>
     one.at === run.at ? { ...one, reported: detail } : one,
   );
   return { ...schedule, blocked };
+}
+
+/** What the record of a run keeps about the needed time for which it is skipped. */
+function afterNeed(
+  view: ClusterView,
+  { needs }: BlockedRun,
+  { needed, excuse }: NeedsStatus,
+): { readonly drop: Drop; readonly facts: Pick<ScheduledRun, "passedNeeds"> } {
+  const need = view.records(SCHEDULE).get(needed?.schedule ?? "");
+  if (view.featureLevel < LATER_NEED_LEVEL || !need || !needed?.at)
+    return { drop: "skipped", facts: {} };
+  const record = runAt(view, need, needed.at);
+  const isPassed = record?.passedNeeds !== undefined || isCaughtUp(view, need, record);
+  const passedNeeds = needs.map((one) => (one.schedule === need.id ? needed : one));
+  const drop = !excuse && isPolling(view, need) ? "waived" : "skipped";
+  return {
+    drop: record?.drop === "cancelled" ? "cancelled" : drop,
+    facts: isPassed ? { passedNeeds } : {},
+  };
+}
+
+/**
+ * Call when a run has its result. A repair of a failed poll shows that later polls had not caught up
+ * with it, so the runs that were skipped for that reason wait for their needs again.
+ */
+export function reopenDependents(applying: Applying, run: ScheduledRun): void {
+  const { state } = applying;
+  if (state.featureLevel < LATER_NEED_LEVEL || !hasDoneWork(run)) return;
+  for (const dependent of state.needs.dependents(run.schedule)) {
+    const { all } = state.index(SCHEDULED_RUN).of(dependent);
+    let [next, at] = [dependent, all.after(run.at - 1)];
+    for (let left = SEARCHED_RUNS_MAX; at !== undefined && left > 0; left--, at = all.after(at)) {
+      const needs = runAt(state, dependent, at)?.passedNeeds ?? [];
+      if (needs.some((one) => one.schedule === run.schedule && one.at === run.at))
+        next = blockRun(applying, next, { at, needs, nextAt: at });
+    }
+    if (next !== dependent)
+      applying.put(SCHEDULE, { ...next, blocked: next.blocked?.toSorted((a, b) => a.at - b.at) });
+  }
 }
 
 /** A poll that did not run leaves nothing owed, because the next one finds the same work. */

@@ -37,7 +37,7 @@ function applyCancelWaitingRun(applying: Applying, command: CancelWaitingRun): O
     const schedule = recorded(
       applying,
       { ...unblocked(known, instant), waiting, manualWaiting: manual?.length ? manual : undefined },
-      { instant, outcome: "skipped", detail },
+      { instant, outcome: "skipped", detail, drop: "cancelled" },
     );
     applying.put(SCHEDULE, schedule);
     keepUnstartedRuns(applying, known, schedule);

@@ -1,4 +1,5 @@
 import { utcTime } from "../../lib/local-time.ts";
+import { OVERDUE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
 import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../model/schedule.ts";
@@ -60,11 +61,16 @@ export function dropDeferred(applying: Applying, schedule: Schedule, at: UnixMil
       : "its nodes were offline or drained";
   const isOverlap = schedule.overlap === "skip" && !isIdle(applying.state, schedule);
   const isQuiet = schedule.catchUpMax > 0 || isAway(schedule) || isOverlap;
-  const note = isQuiet || wasPausedSince(applying, schedule, at) ? countMisses : noteMiss;
+  const wasPaused = wasPausedSince(applying, schedule, at);
+  const hasDrops = applying.state.featureLevel >= OVERDUE_LEVEL;
+  const note = isQuiet || wasPaused || hasDrops ? countMisses : noteMiss;
   const text = `missed the run of ${utcTime(at)}: ${detail}`;
   note(applying, schedule, { kind: "missed", count: 1, at, detail: text });
   const waiting = schedule.waiting.filter((one) => one !== at);
-  return recorded(applying, { ...schedule, waiting }, { instant: at, outcome: "missed", detail });
+  const cause = schedule.absence === undefined && isQuiet ? "skipped" : "absence";
+  const drop = wasPaused ? "waived" : cause;
+  const firing = { instant: at, outcome: "missed", detail, drop } as const;
+  return recorded(applying, { ...schedule, waiting }, firing);
 }
 
 /** The newest time of a dependent schedule would be skipped without this one, also through other schedules. */

@@ -11,7 +11,7 @@ import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../access/id-owners.ts";
 import { isStarved } from "../alerts/job-waits.ts";
 import { healthOf } from "../alerts/schedule-health.ts";
-import { noteFiring } from "../alerts/watch-schedule.ts";
+import { noteFiring, wasPausedSince } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView } from "../cluster-state.ts";
@@ -22,7 +22,7 @@ import { keepUnstartedRuns } from "../legacy/unstarted-run.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { runAt } from "../runs/read-runs.ts";
-import { recordDropped, recorded } from "../runs/record-firing.ts";
+import { recordDropped, recorded, recordReplacement } from "../runs/record-firing.ts";
 import { hasDoneWork } from "../runs/run-state.ts";
 import { recordedCalendar } from "../runs/scheduled-run.ts";
 import { recordWallTime } from "../runs/wall-times.ts";
@@ -33,6 +33,7 @@ import { needsReview, needsStatus } from "./needs-status.ts";
 import { activeJobs, isLive } from "./overlap.ts";
 import { type Delay, deferral, overlapPolicy } from "./overlap-policy.ts";
 import { scheduledToWire } from "./put-schedule.ts";
+import { afterEarlyRun } from "./rewind-schedule.ts";
 import { type NeededTime, SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
 import { startRun, withStartedRun } from "./start-run.ts";
 
@@ -124,7 +125,8 @@ function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
   if (rejection !== null) return applying.reject(rejection);
   const wasStarved = isStarved(applying, known, command);
   const schedule = { ...advance(applying, known, command), running: regular };
-  const decided = jobIds.length === 0 ? schedule : applyNeeds(applying, schedule, request);
+  const isDecided = jobIds.length === 0 || afterEarlyRun(applying, known, command);
+  const decided = isDecided ? schedule : applyNeeds(applying, schedule, request);
   const hasCauses = applying.state.featureLevel >= V1_LEVEL;
   applying.put(SCHEDULE, hasCauses ? withManualWaiting(decided, command) : decided);
   recordWallTime(applying, known, { at: command.instant, wallTime: command.wallTime });
@@ -204,6 +206,7 @@ function advance(applying: Applying, known: Schedule, command: FireSchedule): Sc
     outcome: "missed",
     detail: whyMissed(applying, schedule, missedAt),
     missed,
+    drop: wasPausedSince(applying, schedule, missedAt) ? "waived" : "outage",
   });
 }
 
@@ -217,8 +220,8 @@ function whyMissed({ state, at }: Applying, { id }: Schedule, missedAt: UnixMill
 
 /** A time that is due waits for its needs before the overlap policy applies to it. */
 function applyNeeds(applying: Applying, schedule: Schedule, request: FireRequest): Schedule {
-  const { cause, instant: at, needs = [] } = request.command;
-  if (cause === "due" && schedule.needs) return blockRun(applying, schedule, { at, needs });
+  const { cause, instant: at, needs = [], nextAt } = request.command;
+  if (cause === "due" && schedule.needs) return blockRun(applying, schedule, { at, needs, nextAt });
   const run = cause === "needs" ? blockedRun(schedule, at) : undefined;
   if (run === undefined) return decide(applying, schedule, request);
   const withheld = withheldRun(applying, schedule, { ...run, substitutes: needs });
@@ -263,7 +266,8 @@ function defer(
   if (isFull("waitingRuns", schedule.waiting.length))
     return recorded(applying, schedule, { ...firing, outcome: "skipped", detail: QUEUE_FULL });
   // With `none`, the time may become missed, and then nothing would take the place of that run.
-  if (schedule.overlap === "replace" && schedule.catchUpMax > 0) cancelRunning(applying, schedule);
+  if (schedule.overlap === "replace" && schedule.catchUpMax > 0)
+    cancelRunning(applying, schedule, command);
   const deferred = [...deferredTimes(schedule), ...(delay === "deferred" ? [instant] : [])];
   const queued = {
     ...schedule,
@@ -289,7 +293,7 @@ function afterBackfill(
 function replace(applying: Applying, schedule: Schedule, request: FireRequest): Schedule {
   const { command, running } = request;
   const { instant } = command;
-  cancelRunning(applying, schedule);
+  cancelRunning(applying, schedule, command);
   if (!running.some((jobId) => isLive(applying.state, jobId))) {
     return start(applying, { ...schedule, running: [] }, command);
   }
@@ -299,12 +303,21 @@ function replace(applying: Applying, schedule: Schedule, request: FireRequest): 
     cause: runCause(schedule, command),
     detail: running[0] ?? "",
   } as const;
-  recordDropped(applying, schedule, { times: schedule.waiting, detail: "a later run replaced it" });
+  recordDropped(applying, schedule, {
+    times: schedule.waiting,
+    detail: "a later run replaced it",
+    drop: command.cause === "asked" ? "cancelled" : "replaced",
+  });
   return recorded(applying, { ...schedule, waiting: [instant] }, firing);
 }
 
-function cancelRunning(applying: Applying, { running }: Schedule): void {
-  for (const jobId of running) applyCancelJob(applying, { kind: "cancel-job", jobId });
+/** A run that a user replaces with a manual one counts as cancelled by that user. */
+function cancelRunning(applying: Applying, schedule: Schedule, { cause }: FireSchedule): void {
+  for (const jobId of schedule.running) {
+    const at = applying.state.jobs.get(jobId)?.scheduled?.at;
+    if (at !== undefined && cause !== "asked") recordReplacement(applying, schedule, at);
+    applyCancelJob(applying, { kind: "cancel-job", jobId });
+  }
 }
 
 function start(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {

@@ -1,5 +1,5 @@
 import { utcTime } from "../../lib/local-time.ts";
-import { RUN_RECORDS_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
+import { REWIND_LEVEL, RUN_RECORDS_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { type Remark, remark } from "../../model/notes/run-remarks.ts";
 import type { ClusterView } from "../cluster-state.ts";
@@ -19,7 +19,7 @@ import {
   runsBefore,
 } from "../runs/read-runs.ts";
 import { historyOf } from "../runs/run-history.ts";
-import { hasStarted, isSuccess } from "../runs/run-state.ts";
+import { hasStarted, isEarly, isSuccess } from "../runs/run-state.ts";
 import { type RunState, SCHEDULED_RUN, type ScheduledRun } from "../runs/scheduled-run.ts";
 import { type NeededTime, SCHEDULE, type Schedule } from "./schedule.ts";
 
@@ -83,6 +83,47 @@ function decidingRun(
   return (success?.at ?? 0) > neededAt ? success : undefined;
 }
 
+/**
+ * The run that decides in place of a needed time that was skipped or missed: the first later one
+ * that has succeeded or still can, if it is due before the dependent's next time.
+ *
+ * Example: an hourly load takes 90 minutes at 05:00, so that 06:00 is skipped. The daily report of
+ * 06:00 follows the load of 07:00.
+ */
+export function pastDroppedTime(
+  view: ClusterView,
+  time: NeededTime,
+  { dependent, at }: { readonly dependent: Schedule; readonly at: UnixMillis },
+): NeededTime {
+  const until = runAt(view, dependent, at)?.followsUntil;
+  const needed = view.records(SCHEDULE).get(time.schedule);
+  if (until === undefined || needed === undefined || time.at === null || time.isExcepted)
+    return time;
+  const state = neededState(view, needed, time.at);
+  if ((state !== "skipped" && state !== "missed") || isPolling(view, needed)) return time;
+  if (isDeliberate(view, needed, time.at)) return time;
+  const later = firstPromising(view, needed, time.at);
+  return later !== null && later < until ? { ...time, at: later } : time;
+}
+
+/** Whether a time did not run by its owner's decision, or for lack of work. */
+function isDeliberate(view: ClusterView, needed: Schedule, at: UnixMillis): boolean {
+  const [run] = runsBefore(view, needed, at + 1);
+  if (run === undefined || (run.missed?.until ?? run.at) < at) return false;
+  return run.drop === "cancelled" || run.drop === "edited" || !!run.isEmpty || !!run.isExcepted;
+}
+
+/** The first time after `after` that has succeeded, is under way, or is yet to be decided. */
+function firstPromising(view: ClusterView, needed: Schedule, after: number): UnixMillis | null {
+  const { followed } = view.index(SCHEDULED_RUN).of(needed);
+  for (let at = followed.after(after); at !== undefined; at = followed.after(at)) {
+    const run = runAt(view, needed, at);
+    if (run === undefined || isEarly(needed, run)) continue;
+    if (isSuccess(run) || run.state === "running" || run.state === "waiting") return at;
+  }
+  return needed.nextAt && (Math.max(needed.nextAt, needed.lastAt + 1) as UnixMillis);
+}
+
 const ownTimes = (view: ClusterView, dependent: Schedule, before: number) =>
   runsBefore(view, dependent, before).filter(({ cause }) => cause !== "manual");
 
@@ -127,7 +168,8 @@ export function isCaughtUp(
 export function neededState(view: ClusterView, needed: Schedule, at: UnixMillis): RunState {
   if (view.featureLevel < RUN_RECORDS_LEVEL) return neededStateBefore9(view, needed, at);
   const run = runAt(view, needed, at);
-  if (run !== undefined) return run.state;
+  if (run !== undefined)
+    return view.featureLevel >= REWIND_LEVEL && isEarly(needed, run) ? "waiting" : run.state;
   if (at > needed.lastAt) return "waiting";
   return isBeforeRecords(view, needed, at) ? "unknown" : "missed";
 }

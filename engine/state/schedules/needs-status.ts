@@ -11,7 +11,13 @@ import { hasSucceeded, runAt } from "../runs/read-runs.ts";
 import type { Excuse, RunState } from "../runs/scheduled-run.ts";
 import { movedNeed } from "../runs/wall-times.ts";
 import { needObstacle, validNeed } from "./may-need.ts";
-import { isCaughtUp, neededRun, neededState, pastEmptyRuns } from "./needed-run.ts";
+import {
+  isCaughtUp,
+  neededRun,
+  neededState,
+  pastDroppedTime,
+  pastEmptyRuns,
+} from "./needed-run.ts";
 import { type BlockedRun, type NeededTime, SCHEDULE, type Schedule } from "./schedule.ts";
 
 /** The first of these that applies to any needed run applies to the run that waits. */
@@ -55,6 +61,7 @@ export function statusOfEachNeed(
       // A backfill can add a run between the one that was found and the time of this one.
       .map((needed) => (view.featureLevel < NEEDS_LEVEL ? needed : neededRun(view, needed, run.at)))
       .map((needed) => pastEmptyRuns(view, needed, { dependent: schedule, at: run.at }))
+      .map((needed) => pastDroppedTime(view, needed, { dependent: schedule, at: run.at }))
       .map((needed): NeedsStatus => ({ ...neededStatus(view, schedule, needed), needed }))
       .concat(addedNeeds(view, schedule, run))
       .filter(({ needed }) => !met.includes(needed?.schedule ?? ""))

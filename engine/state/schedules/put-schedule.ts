@@ -174,7 +174,8 @@ function recordMissed(applying: Applying, times: DroppedTimes & MissedTimes): vo
   if (runAt(state, schedule, instant) !== undefined && instant <= schedule.lastAt) return;
   const missed = count > 1 ? { count, until, calendar } : undefined;
   const detail = "the times of the schedule were changed";
-  recorded(applying, { ...schedule, timezone }, { instant, outcome: "missed", detail, missed });
+  const firing = { instant, outcome: "missed", detail, missed, drop: "edited" } as const;
+  recorded(applying, { ...schedule, timezone }, firing);
   if (until > schedule.lastAt) applying.put(SCHEDULE, { ...schedule, lastAt: until });
 }
 

@@ -103,11 +103,17 @@ export const WHEN_FIELD: Field<When> = {
   since: null,
 };
 
+export const NEEDED_TIME = group<NeededTime>({
+  schedule: word(),
+  at: optional(),
+  isExcepted: flag(),
+});
+
 const BLOCKED_RUN = {
   at,
   /** When it began to wait. */
   since: at,
-  needs: list(group<NeededTime>({ schedule: word(), at: optional(), isExcepted: flag() })),
+  needs: list(NEEDED_TIME),
   /** What the alert `stuck` has reported about it, or empty. */
   reported: text(),
 };

@@ -5,8 +5,11 @@ import { runAt } from "../runs/read-runs.ts";
 import { neededRun } from "./needed-run.ts";
 import { type BlockedRun, type NeededTime, SCHEDULE, type Schedule } from "./schedule.ts";
 
-/** The past times of a schedule as it is defined now. Apply has no calendar, and never calls it. */
+/** The times of a schedule as it is defined now. Apply has no calendar, and never calls it. */
 export type PresentTimes = {
+  /** The neighbours of a time. They are infinitely far away if there are none. */
+  readonly next: (schedule: Schedule, at: number) => number;
+  readonly previous: (schedule: Schedule, at: number) => number;
   readonly onDate: (
     schedule: Schedule,
     run: { readonly at: UnixMillis; readonly timezone: string },

@@ -46,7 +46,7 @@ test("a deferred time waits for its node, and the one before it is missed", asyn
     "missed: its nodes were offline or drained",
     `waiting: ${awaited}`,
   ]);
-  expect([state, missedRuns, messages]).toEqual(["alerting", 1, ["load stuck firing"]]);
+  expect([state, missedRuns, messages]).toEqual(["waiting", 1, []]);
 });
 
 test("a number in catch_up limits the queue, which is then the default of overlap", async () => {
@@ -65,30 +65,26 @@ test("a deadline passes while its time is deferred", async () => {
   expect(laptop.messages).toEqual(["load done_by firing", "load done_by resolved"]);
 });
 
-test("with catch_up none, a short absence sends missed, and a long one only stuck", async () => {
-  const laptop = await awayUntil(2, { catch_up: "none" });
-  comeBack(laptop);
-  laptop.until(3.5);
-  expect(laptop.messages.splice(0)).toEqual(["load missed firing", "load missed resolved"]);
-  laptop.leave("lost");
-  laptop.until(4.5);
+test("with catch_up none, an absence is stuck after an hour, and until a run has ended", async () => {
+  const laptop = await awayUntil(13, { catch_up: "none" });
   expect(laptop.messages).toEqual([]);
 
-  laptop.until(6.5);
-
-  expect(laptop.messages).toEqual(["load stuck firing"]);
-  expect(comeBack(laptop)).toEqual([1, 3]);
+  laptop.until(14.5);
+  expect(comeBack(laptop)).toEqual([1]);
   laptop.cluster.settle();
+  expect(laptop.messages).toEqual(["load stuck firing"]);
+
+  laptop.until(15.5);
   expect(laptop.messages).toEqual(["load stuck firing", "load stuck resolved"]);
 });
 
-test("with catch_up none, two short absences in a row are not stuck", async () => {
-  const laptop = await awayUntil(2, { catch_up: "none" });
-  comeBack(laptop);
-  laptop.leave("lost");
-  laptop.until(3.5);
+test("a queue that keeps every time is stuck after an hour without a node", async () => {
+  const laptop = await awayUntil(13, { catch_up: "all" });
+  expect(laptop.messages).toEqual([]);
 
-  expect(laptop.messages).toEqual(["load missed firing"]);
+  laptop.until(14.5);
+
+  expect(laptop.messages).toEqual(["load stuck firing"]);
 });
 
 test("a carried result passes from the last run before an absence to the first after it", async () => {
@@ -187,12 +183,12 @@ test("a backfill follows the deferred time, and runs only the missed ones", asyn
 });
 
 test("stuck continues when the absent node stops being a worker", async () => {
-  const laptop = await awayUntil(3);
+  const laptop = await awayUntil(15);
 
   laptop.cluster.nl.apply({ kind: "register-node", node: nodeInfo(1, NO_WORKER) });
-  laptop.until(5.5);
+  laptop.until(17.5);
 
-  expect(laptop.cluster.runAt("load", time(3))?.outcome).toBe("started");
+  expect(laptop.cluster.runAt("load", time(15))?.outcome).toBe("started");
   expect(laptop.messages).toEqual(["load stuck firing"]);
 });
 
@@ -267,7 +263,7 @@ test("the alert about a dead personal worker says how to start it", async () => 
   await cluster.apply("load", AT_HER_DESK);
 
   cluster.nl.apply({ kind: "mark-node", nodeId, liveness: "lost" });
-  for (const number of [1, 2]) {
+  for (let number = 1; number <= 14; number++) {
     cluster.nl.wait(time(number) - cluster.nl.now);
     cluster.settle();
   }

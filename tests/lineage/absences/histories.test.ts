@@ -21,7 +21,7 @@ type History = {
   readonly overlap: string;
   readonly keeps: number;
   /** In the numbers of scheduled times. */
-  readonly absences: (Period & { readonly wasBusy: boolean; readonly kind: Absence })[];
+  readonly absences: (Period & { readonly kind: Absence })[];
   readonly outages: Period[];
   readonly last: number;
 };
@@ -34,6 +34,7 @@ const CATCH_UPS = [
   [2, 2],
   ["all", Infinity],
 ] as const;
+const TIMES_PER_HOUR = 12;
 const PROMISES = { newest, punctual, accounted, rowsOnce, messages };
 
 async function generate(seed: number, level: number): Promise<History> {
@@ -63,7 +64,7 @@ async function generate(seed: number, level: number): Promise<History> {
       laptop.outage(until);
     } else {
       const kind = random.pick(ABSENCES);
-      absences.push({ from, until, kind, wasBusy: laptop.isBusy });
+      absences.push({ from, until, kind });
       laptop.leave(kind);
       laptop.until((from + until) / 2);
       if (random.chance(0.3)) laptop.cluster.changeLeader();
@@ -140,27 +141,11 @@ function* rowsOnce(history: History): Generator<string> {
   }
 }
 
-/**
- * `stuck` begins when work has waited from one time to the next, and ends with the absence. A shorter
- * absence sends `missed` if nothing makes up for its time.
- */
-function* messages({ laptop, absences, outages, keeps, overlap }: History): Generator<string> {
-  const count = (text: string): number => laptop.messages.filter((one) => one === text).length;
-  // A task on a node that is not lost counts as running.
-  const workless = absences.filter(({ wasBusy, kind }) => !wasBusy || kind === "lost");
-  const least = workless.filter((one) => timesIn(one).length >= 2).length;
-  const long = absences.filter((one) => timesIn(one).length + Number(one.wasBusy) >= 2);
-  const stuck = count("load stuck firing");
-  if (stuck < least || stuck > long.length) yield `stuck began ${stuck} times`;
-  if (stuck !== count("load stuck resolved")) yield "stuck remains";
-  const dropping = keeps === 0 && overlap !== "allow" ? absences : [];
-  const losing = dropping.filter((one) => timesIn(one).some((n) => !laptop.started().includes(n)));
-  const missed = count("load missed firing");
-  if (missed + stuck > outages.length + new Set([...losing, ...long]).size)
-    yield "an absence or outage has sent two alerts";
-  if (missed > outages.length + losing.length) yield "missed has no outage and no lost time";
-  if (missed + stuck === 0 && losing.some((one) => workless.includes(one)))
-    yield "a time was lost without a message";
+/** No absence lasts an hour, so only several in a row can send a message (`tests/silence` has longer ones). */
+function* messages({ laptop }: History): Generator<string> {
+  const starts = [0, ...laptop.started()].sort((a, b) => a - b);
+  const hasGap = starts.some((one, i) => (starts[i + 1] ?? 0) - one > TIMES_PER_HOUR);
+  if (!hasGap && laptop.messages.length > 0) yield "a short absence has sent a message";
 }
 
 async function violations(seed: number, level: number): Promise<readonly string[]> {

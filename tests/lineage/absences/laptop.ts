@@ -2,8 +2,6 @@ import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
 import { HOST_LABEL } from "../../../engine/model/constraints.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
-import { isJobFinished } from "../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
-import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { node, nodeInfo } from "../../../engine/state/testing/test-cluster.ts";
 import { ALICE } from "../api-cluster.ts";
 import { type Exit, LoadCluster, type Task } from "../loads/load-cluster.ts";
@@ -61,12 +59,6 @@ export class Laptop {
       },
     });
     this.rename("laptop");
-  }
-
-  get isBusy(): boolean {
-    const { state } = this.cluster.nl;
-    const hasQueue = (state.records(SCHEDULE).get("load")?.waiting.length ?? 0) > 0;
-    return hasQueue || !state.jobs.values().every(isJobFinished);
   }
 
   /** The numbers of the times that have started, in that order. */

@@ -69,13 +69,13 @@ test("a second manual run is rejected while the first waits behind a deferred ti
 });
 
 test.each([
-  ["an outage", "skip", ["load missed firing"]],
-  ["an unfinished run", "queue", ["load missed firing"]],
-  ["an unfinished run", "skip", []],
-  ["a pause", "skip", []],
+  ["an outage", "skip"],
+  ["an unfinished run", "queue"],
+  ["an unfinished run", "skip"],
+  ["a pause", "skip"],
 ])(
-  "with catch_up none, a time that %s delays after a return, with overlap %s, sends %j",
-  async (cause, overlap, messages) => {
+  "with catch_up none, a time that %s delays after a return does not start, with overlap %s",
+  async (cause, overlap) => {
     const laptop = new Laptop();
     await laptop.cluster.apply("load", { ...EVERY_INTERVAL, catch_up: "none", overlap });
     if (cause === "an unfinished run") laptop.workMillis = 4 * MINUTE;
@@ -90,7 +90,7 @@ test.each([
     laptop.pause(false);
     laptop.until(2.9);
 
-    expect([laptop.started(), laptop.messages]).toEqual([[1], messages]);
+    expect([laptop.started(), laptop.messages]).toEqual([[1], []]);
   },
 );
 

@@ -126,11 +126,11 @@ test("resuming names the runs that catch up", async () => {
 
   expect(effects).toEqual([
     "dropped load 01T18",
-    "dropped report 01T20",
+    "held report 01T20",
     "dropped index 01T18",
     "owed load 02T18",
   ]);
-  expect(nl.runs("report")).toEqual(["01T20 skipped", "02T20 completed"]);
+  expect(nl.runs("report")).toEqual(["01T20 completed", "02T20 completed"]);
   expect(nl.runs("load")).toEqual(["01T18 missed", "02T18 completed"]);
 });
 
@@ -157,7 +157,7 @@ test("a schedule that returns does not pass an old success off as today's", asyn
   await nl.put("report", REPORT);
   nl.until("03T21");
 
-  expect(nl.runs("report").at(-1)).toBe("03T20 skipped");
+  expect(nl.runs("report").at(-1)).toBe("03T20 waiting");
 });
 
 describe("a waiting run", () => {
@@ -306,7 +306,7 @@ describe("a weekly schedule that needs a daily one", () => {
   const weekdays = { cron: "0 7 * * 1-5" };
   const weekly = { cron: "0 6 * * 1", needs: ["load"] };
 
-  test("is skipped without an alert if a holiday costs it the week", async () => {
+  test("is stuck if a holiday costs it the week", async () => {
     const nl = await pipeline({ ...weekdays, except: ["2027-03-05", "2027-03-08", "2027-03-09"] });
     nl.until("01T08");
     await nl.put("weekly", weekly);
@@ -316,6 +316,6 @@ describe("a weekly schedule that needs a daily one", () => {
     const health = [...nl.state.records(SCHEDULE_HEALTH).values()];
     const alerts = health.flatMap(({ id, alerts }) => alerts.map(({ kind }) => `${id} ${kind}`));
     expect(nl.runs("weekly")).toEqual(["08T06 skipped"]);
-    expect(alerts).toEqual([]);
+    expect(alerts).toEqual(["weekly stuck"]);
   });
 });

@@ -72,6 +72,19 @@ export function successOf<T>(result: Result<T, object>): T {
   throw new Error(JSON.stringify(result.error));
 }
 
+export async function applySchedule(
+  context: ApiContext,
+  { name, document }: { readonly name: string; readonly document: object },
+  owner = "alice",
+): Promise<readonly RunEffect[]> {
+  const find = () => Promise.reject(new Error("no schedule uses a template"));
+  const read = successOf(await readSchedule(name, document, { written: () => null, find }));
+  const request = PutScheduleRequest.fromPartial({ takeOver: true, clientLevel: FEATURE_LEVEL });
+  const schedule = scheduleToMessage(read);
+  const put = await putSchedule(context, callerNamed(owner), { ...request, schedule });
+  return successOf(put).effects;
+}
+
 /**
  * A cluster with the real API and leader duties. Only this class touches the replicated state, to
  * play the node that runs the tasks and the receiver of the notifications.
@@ -102,13 +115,8 @@ export class LoadCluster {
 
   newId = (): JobId => job(++this.#lastId);
 
-  async apply(name: string, document: object, owner = "alice"): Promise<readonly RunEffect[]> {
-    const find = () => Promise.reject(new Error("no schedule uses a template"));
-    const read = successOf(await readSchedule(name, document, { written: () => null, find }));
-    const request = PutScheduleRequest.fromPartial({ takeOver: true, clientLevel: FEATURE_LEVEL });
-    const schedule = scheduleToMessage(read);
-    const put = await putSchedule(this.context, callerNamed(owner), { ...request, schedule });
-    return successOf(put).effects;
+  apply(name: string, document: object, owner = "alice"): Promise<readonly RunEffect[]> {
+    return applySchedule(this.context, { name, document }, owner);
   }
 
   /** `nl schedule get`, by default with the latest run. */

@@ -147,7 +147,7 @@ test("a need that has not run alerts, until the dependent is run without it", as
   await load.apply({ ...STEP, needs: ["yearly"] });
 
   load.passHours(25);
-  expect(load.alerts()).toEndWith("to run without yearly: nl schedule run load");
+  expect(load.alerts()).toMatch(/^stuck: .* yearly had not run yet.* nl schedule backfill load /);
   await load.start({}, {});
 
   expect(load.alerts()).toBe("");

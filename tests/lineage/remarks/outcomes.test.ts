@@ -169,10 +169,11 @@ test("a quiet need and a missing input without carry raise no alert", async () =
 
 // For each day, the hours at which a file arrives, and whether its deadline is reported.
 test.each([
-  ["the evening before", {}, "17 17 17 17 - -", "x....x"],
-  ["the evening before, but once not at all", {}, "7,17 17 - 17 17", "...x."],
+  ["the evening before", {}, "7,17 17 17 17 - -", ".....x"],
+  ["the evening before, but once not at all", {}, "7,17 17 - 17 17 17", "...xx."],
+  ["the evening before, but once not at all", { done_from: "13:00" }, "7,17 17 - 17 17", "...x."],
   ["an hour late every day", {}, "10 10 10", "xxx"],
-  ["once in the afternoon, and then not", {}, "7 17 - 7", ".x.."],
+  ["once in the afternoon, and then not", {}, "7 17 - 7", ".xx."],
   ["once in the afternoon, and then not", { done_from: "00:00" }, "7 17 - 7", ".xx."],
   ["23 hours early", {}, "7,10 10 10", ".xx"],
   ["23 hours early", { done_from: "9:30" }, "7,10 10 10", "..."],

@@ -17,6 +17,8 @@ type Knowledge = {
   readonly times: readonly Time[];
 };
 
+type Load = ReturnType<WorkLog["latestOf"]>[number];
+
 type Time = { readonly at: number; readonly work: Work | null };
 
 /** Without `done_from`, the earliest that a file can arrive for its deadline. */
@@ -31,7 +33,7 @@ export function expectedAlerts(scenario: Scenario, log: WorkLog, now: number): E
     "load missed": missed(known),
     "load no_success_for": noSuccess(known),
     "load done_by": deadline(known),
-    "load stuck": noNode(known) ?? heldRows(known),
+    "load stuck": noNode(known) ?? dropped(known) ?? heldRows(known),
     "report missed": reportBehind(known, missedTimes(known)),
     "report stuck": reportStuck(known),
   };
@@ -73,13 +75,27 @@ export function missedTimes({ scenario, times }: Pick<Knowledge, "scenario" | "t
   );
 }
 
-/** With `catch_up: none`, nothing makes up for a time of a drain either. */
 function missed(known: Knowledge): Verdict {
-  const { scenario, times } = known;
-  const last = times.at(-1);
-  if (last === undefined) return null;
-  const isDropped = scenario.catchUp === "none" && isLost(scenario, last);
-  return isDropped || missedTimes(known).includes(last.at) ? "may" : null;
+  const last = known.times.at(-1);
+  return last !== undefined && missedTimes(known).includes(last.at) ? "may" : null;
+}
+
+/** The times of a drain or a dump that have not run. Of these, one may still be waiting. */
+function heldUpTimes({ scenario, times }: Pick<Knowledge, "scenario" | "times">): number[] {
+  const periods = scenario.incidents.filter(isPeriod).filter(({ kind }) => kind !== "outage");
+  return times.flatMap(({ at, work }) =>
+    work === null && periods.some((one) => isWithin(one, at)) ? at : [],
+  );
+}
+
+/** No time is frequent, so one that is dropped alerts until a later one has a result. */
+function dropped(known: Knowledge): Verdict {
+  const { scenario, now, times } = known;
+  const resultAt = times.findLast(({ work }) => work !== null)?.at ?? 0;
+  const period = scenario.incidents.filter(isPeriod).find((one) => isWithin(one, now));
+  const count = heldUpTimes(known).filter((at) => at > resultAt).length;
+  if (count > (period ? 1 : 0)) return scenario.alerts.noSuccessMillis === null ? "must" : "may";
+  return count > 0 && period?.kind === "drain" && scenario.catchUp === "none" ? "may" : null;
 }
 
 /** A late run may count from its scheduled time or from its end. */
@@ -106,7 +122,15 @@ function deadline({ scenario, log, now, times }: Knowledge): Verdict {
   const withFile = loads.filter((load) => load.rows.some((row) => files.includes(row)));
   if (!withFile.some(({ task }) => task.at >= opensAt))
     return loads.some((load) => load.now >= opensAt) ? "may" : "must";
+  if (!alerts.opensAtMidnight && isLateWork(loads, withFile, at)) return "may";
   return since.some(({ work }) => work !== null && work !== "failed") ? null : "may";
+}
+
+/** The first load after a deadline that had none counts as that day's late work, and not for `at`. */
+function isLateWork(loads: readonly Load[], withFile: readonly Load[], at: number): boolean {
+  const first = loads.find(({ task }) => task.at >= at - DAY - EARLY_MILLIS)?.task.at ?? 0;
+  const isLate = at - DAY <= first && first < at - DEADLINE_HOUR * HOUR;
+  return isLate && withFile.every(({ task }) => task.at <= first);
 }
 
 function noNode({ scenario, now, times }: Knowledge): Verdict {
@@ -138,11 +162,14 @@ function reportBehind({ log }: Knowledge, times: readonly number[]): Verdict {
 }
 
 function reportStuck(known: Knowledge): Verdict {
-  const { scenario, times } = known;
-  if (times.some(({ work }) => work === "failed")) return "may";
-  const lost = times.filter((time) => isLost(scenario, time));
-  return reportBehind(
-    known,
-    lost.map(({ at }) => at),
-  );
+  if (known.times.some(({ work }) => work === "failed")) return "may";
+  const { scenario, now } = known;
+  const isWaiting = (at: number) =>
+    scenario.incidents
+      .filter(isPeriod)
+      .some((one) => one.kind === "dump" && isWithin(one, now) && at === heldUpTimes(known)[0]);
+  return reportBehind(known, [
+    ...missedTimes(known),
+    ...heldUpTimes(known).filter((at) => !isWaiting(at)),
+  ]);
 }

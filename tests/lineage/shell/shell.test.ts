@@ -11,9 +11,8 @@ const FIRST_SEEDS = Array.from({ length: HISTORIES / COUNT }, (_, index) => 1 + 
 const FORMER_FAILURES = [
   ["a rerun with another target", 176, "no loss: a sink lacks rows"],
   ["a rerun with a longer timeout", 20, "no repeat: finished rows are read again"],
-  ["a wait for a concurrency key", 33, "quiet: load stuck has no cause"],
+  ["a wait for a concurrency key", 33, "messages: load stuck ends too early"],
   ["an outage at a deadline", 1, "messages: no load done_by"],
-  ["a file that arrives in the evening", 6, "recovery: load done_by remains"],
 ] as const;
 
 test.each([
@@ -21,7 +20,7 @@ test.each([
   ["a step in finally does not hold the cursor after a repair", 19_859],
   ["a success between two failures ends the alert, and it begins again", 16_235],
   ["a change of leader adds no run behind one that waits for its key", 13_671],
-  ["a time that a short drain loses is missed", 4_312],
+  ["a time that a short drain loses is stuck", 4_312],
 ])("%s", (_, seed) => check(seed, 1));
 
 async function check(from: number, count: number): Promise<void> {

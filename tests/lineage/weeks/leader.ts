@@ -23,6 +23,8 @@ const TURNS_MAX = 100_000;
  * once, so a week costs no more than the work in it.
  */
 export class Leader {
+  /** The end of the machine's last sleep. */
+  wokeAt = 0;
   readonly #nl: ApiCluster;
   readonly #timers = new Set<Timer>();
   #suspects = new Set<NodeId>();
@@ -59,10 +61,17 @@ export class Leader {
       planBackfillRun,
     } as unknown as LeaderDutiesOptions;
     const leadership = new Leadership(1 as Term, options);
-    this.#schedules = new FireSchedules(leadership, this.#nodes, {
-      inactiveMillis: (millis) => pausedMillis(nl.state, nl.now - millis, nl.now),
-    });
-    this.#duties = [this.#schedules, new RunBackfills(leadership), new WatchSchedules(leadership)];
+    const sleeps = {
+      inactiveMillis: (millis: number) =>
+        pausedMillis(nl.state, nl.now - millis, nl.now) +
+        Math.max(0, this.wokeAt - nl.now + millis),
+    };
+    this.#schedules = new FireSchedules(leadership, this.#nodes, sleeps);
+    this.#duties = [
+      this.#schedules,
+      new RunBackfills(leadership),
+      new WatchSchedules(leadership, sleeps),
+    ];
     after(0, () => {
       for (const duty of this.#duties) duty.start();
       new CollectJobs(leadership).start();

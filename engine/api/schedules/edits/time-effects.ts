@@ -88,7 +88,7 @@ function dropOverdue(edit: Edit, overdue: Overdue | null): Effects {
   if (overdue === null) return { effects: [] };
   const runs = { of: before, instants: [overdue.at], count: overdue.count };
   const remedy = backfillCommand(before.id, localDate(overdue.at, before.timezone), "today");
-  const skipped = skippedDependents(edit, overdue.at, Number.POSITIVE_INFINITY);
+  const skipped = skippedDependents(edit, { from: overdue.at, end: Number.POSITIVE_INFINITY });
   const own = effectOn(runs, "dropped", `will be dropped, not caught up; instead: ${remedy}`);
   return {
     dropped: [{ ...overdue, schedule: before.id, timezone: before.timezone }],
@@ -96,12 +96,27 @@ function dropOverdue(edit: Edit, overdue: Overdue | null): Effects {
   };
 }
 
-/** The runs that wait for the missed times from `from` up to, but not including, `end`. */
-function skippedDependents({ view, before }: Edit, from: number, end: number): RunEffect[] {
+/** The runs that wait for the missed times from `from` up to, but not including, `end`. `laterAt` runs next. */
+function skippedDependents(
+  { view, before }: Edit,
+  {
+    from,
+    end,
+    laterAt = Infinity,
+  }: { readonly from: number; readonly end: number; readonly laterAt?: number },
+): RunEffect[] {
   const predicate = `will stop waiting for ${before.id}, and be skipped`;
   return dependents(view, before).flatMap((of) => {
     const instants = (of.blocked ?? []).map(({ at }) => at).filter((at) => at >= from && at < end);
-    return effectOn({ of, instants }, "dropped", predicate);
+    const follows = (at: UnixMillis) => laterAt < (runAt(view, of, at)?.followsUntil ?? 0);
+    return [
+      ...effectOn({ of, instants: instants.filter((at) => !follows(at)) }, "dropped", predicate),
+      ...effectOn(
+        { of, instants: instants.filter(follows) },
+        "held",
+        `will follow a later run of ${before.id}`,
+      ),
+    ];
   });
 }
 
@@ -116,9 +131,10 @@ export function catchUp(edit: Edit): readonly RunEffect[] {
   const owedCount = Math.min(after.catchUpMax, overdue.count);
   const instants = owedCount === 0 ? [] : lastInstants(after, now, owedCount);
   const count = overdue.count - owedCount;
+  const laterAt = Math.min(...instants, nextInstant(after, now) ?? Infinity);
   return [
     ...(count > 0 ? effectOn({ ...all, count }, "dropped", "will stay missed (catch_up)") : []),
-    ...skippedDependents(edit, overdue.at, Math.min(...instants)),
+    ...skippedDependents(edit, { from: overdue.at, end: Math.min(...instants), laterAt }),
     ...effectOn({ of: after, instants }, "owed", late),
   ];
 }

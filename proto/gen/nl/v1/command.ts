@@ -30,6 +30,7 @@ import {
   RejectDelivery,
   RemoveSchedule,
   ReviewAlerts,
+  RewindSchedule,
   SetAlerts,
   StartBackfill,
   StartDelivery,
@@ -121,6 +122,7 @@ export interface Command {
     | { $case: "setAlerts"; value: SetAlerts }
     | { $case: "noteAbsence"; value: NoteAbsence }
     | { $case: "withdrawRun"; value: WithdrawRun }
+    | { $case: "rewindSchedule"; value: RewindSchedule }
     | { $case: "maintainRuns"; value: MaintainRuns }
     | { $case: "feedItems"; value: FeedItems }
     | { $case: "recallAttempts"; value: RecallAttempts }
@@ -940,6 +942,9 @@ export const Command: MessageFns<Command> = {
       case "withdrawRun":
         WithdrawRun.encode(message.kind.value, writer.uint32(3026).fork()).join();
         break;
+      case "rewindSchedule":
+        RewindSchedule.encode(message.kind.value, writer.uint32(1914).fork()).join();
+        break;
       case "maintainRuns":
         MaintainRuns.encode(message.kind.value, writer.uint32(2322).fork()).join();
         break;
@@ -1555,6 +1560,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "withdrawRun", value: WithdrawRun.decode(reader, reader.uint32()) };
             continue;
           }
+          case 239: {
+            if (tag !== 1914) {
+              break;
+            }
+
+            message.kind = { $case: "rewindSchedule", value: RewindSchedule.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 290: {
             if (tag !== 2322) {
               break;
@@ -2056,6 +2069,12 @@ export const Command: MessageFns<Command> = {
       case "withdrawRun": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "withdrawRun", value: WithdrawRun.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "rewindSchedule": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "rewindSchedule", value: RewindSchedule.fromPartial(object.kind.value) };
         }
         break;
       }

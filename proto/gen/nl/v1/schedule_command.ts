@@ -257,6 +257,23 @@ export interface WithdrawRun {
   instant: number;
 }
 
+/** Plans a schedule again after clocks that were ahead have been corrected. */
+export interface RewindSchedule {
+  name: string;
+  /** The schedule's revision and last decided time, as the leader knew them. */
+  revision: number;
+  lastAt: number;
+  /** The new last decided time, and the new origin of its times. */
+  to: number;
+  startsAt: number;
+  nextAt?: number | undefined;
+  nextWall?:
+    | number
+    | undefined;
+  /** How many times stay missed, of the series that `to` divides. */
+  missedCount: number;
+}
+
 export interface NeededTime {
   schedule: string;
   /** Absent if it has no such time. */
@@ -2164,6 +2181,154 @@ export const WithdrawRun: MessageFns<WithdrawRun> = {
     message.name = object.name ?? "";
     message.revision = object.revision ?? 0;
     message.instant = object.instant ?? 0;
+    return message;
+  },
+};
+
+function createBaseRewindSchedule(): RewindSchedule {
+  return {
+    name: "",
+    revision: 0,
+    lastAt: 0,
+    to: 0,
+    startsAt: 0,
+    nextAt: undefined,
+    nextWall: undefined,
+    missedCount: 0,
+  };
+}
+
+export const RewindSchedule: MessageFns<RewindSchedule> = {
+  encode(message: RewindSchedule, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.revision !== 0) {
+      writer.uint32(16).uint64(message.revision);
+    }
+    if (message.lastAt !== 0) {
+      writer.uint32(24).uint64(message.lastAt);
+    }
+    if (message.to !== 0) {
+      writer.uint32(32).uint64(message.to);
+    }
+    if (message.startsAt !== 0) {
+      writer.uint32(40).uint64(message.startsAt);
+    }
+    if (message.nextAt !== undefined) {
+      writer.uint32(48).uint64(message.nextAt);
+    }
+    if (message.nextWall !== undefined) {
+      writer.uint32(56).uint64(message.nextWall);
+    }
+    if (message.missedCount !== 0) {
+      writer.uint32(64).uint32(message.missedCount);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RewindSchedule {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRewindSchedule();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.revision = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.lastAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.to = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.startsAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.nextAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.nextWall = longToNumber(reader.uint64());
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.missedCount = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RewindSchedule>): RewindSchedule {
+    return RewindSchedule.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RewindSchedule>): RewindSchedule {
+    const message = createBaseRewindSchedule();
+    message.name = object.name ?? "";
+    message.revision = object.revision ?? 0;
+    message.lastAt = object.lastAt ?? 0;
+    message.to = object.to ?? 0;
+    message.startsAt = object.startsAt ?? 0;
+    message.nextAt = object.nextAt ?? undefined;
+    message.nextWall = object.nextWall ?? undefined;
+    message.missedCount = object.missedCount ?? 0;
     return message;
   },
 };

@@ -1,0 +1,115 @@
+import { utcTime } from "../../lib/local-time.ts";
+import { runAt, runsBefore } from "../runs/read-runs.ts";
+import { dropOf, hasResult } from "../runs/run-state.ts";
+import { SCHEDULED_RUN, type ScheduledRun } from "../runs/scheduled-run.ts";
+import type { OwedTime } from "./owed-times.ts";
+import {
+  DAY_MILLIS,
+  HOUR_MILLIS,
+  inLogTime,
+  MINUTE_MILLIS,
+  onClocks,
+  type Review,
+  waitedMillis,
+} from "./review.ts";
+import { unreviewedDrops } from "./schedule-health.ts";
+
+/** The times that were skipped, missed or replaced, and that are overdue. */
+
+/** On the day on which the clocks go back, daily times are this far apart. */
+const DAILY_MILLIS = 25 * HOUR_MILLIS;
+
+/** The drops since the last review that need a message, even if a result has followed. */
+export function* newlyDropped(review: Review): Generator<OwedTime> {
+  const { view, schedule, health } = review;
+  for (const { at } of unreviewedDrops(health)) {
+    const run = runAt(view, schedule, at);
+    if (run !== undefined && isOverdueAtOnce(review, run)) yield owedTime(review, run);
+  }
+}
+
+/** Whether the newest drop is overdue, and no later result has made up for it. */
+export function hasOverdueDrop(review: Review): boolean {
+  const { view, schedule } = review;
+  const at = view
+    .index(SCHEDULED_RUN)
+    .of(schedule)
+    .dropped.before(schedule.lastAt + 1);
+  const run = at && at > (lastResult(review)?.at ?? 0) && runAt(view, schedule, at);
+  return run ? isOverdueAtOnce(review, run) : false;
+}
+
+/** Of a frequent schedule: the first drop after which no run has ended for a day. */
+export function* droppedForDay(review: Review): Generator<OwedTime> {
+  const run = firstDropSinceEnd(review);
+  if (run && waitedMillis(review, inLogTime(review, run.at)) >= DAY_MILLIS)
+    yield owedTime(review, run, ", and no run has ended since");
+}
+
+/** Undefined if `no_success_for` has set another grace. */
+export function firstDropSinceEnd(review: Review): ScheduledRun | undefined {
+  const { view, schedule, health } = review;
+  const { dropped } = view.index(SCHEDULED_RUN).of(schedule);
+  if (dropped.size === 0 || schedule.noSuccessForMillis > 0) return undefined;
+  const { at: resultAt = 0, finishedAt } = lastResult(review) ?? {};
+  const endedAt = onClocks(review, Math.max(finishedAt ?? 0, health.watchedSince));
+  const at = dropped.after(Math.max(resultAt, endedAt));
+  return at && at <= schedule.lastAt ? runAt(view, schedule, at) : undefined;
+}
+
+/** The latest time that has a result. A run that wrong clocks have started early does not count. */
+export function lastResult({ view, schedule, clockAt }: Review): ScheduledRun | undefined {
+  const { withResult } = view.index(SCHEDULED_RUN).of(schedule);
+  const at = withResult.before(Math.max(clockAt + MINUTE_MILLIS, schedule.lastAt + 1));
+  return at && runAt(view, schedule, at);
+}
+
+/**
+ * Whether the times that an outage or absence has cost, up to `last`, span over an hour until the
+ * next time. That is always so for a time that is not frequent.
+ *
+ * Example: a schedule of every minute may lose 60 times in a row, and an hourly one a single time.
+ */
+export function leavesGap({ view, schedule, times }: Review, last: ScheduledRun): boolean {
+  const since = times.next(schedule, last.missed?.until ?? last.at) - HOUR_MILLIS;
+  if (last.at < since) return true;
+  for (const run of runsBefore(view, schedule, last.at)) {
+    if (run.drop !== "outage" && run.drop !== "absence") return false;
+    if (run.at < since) return true;
+  }
+  return false;
+}
+
+function isOverdueAtOnce(review: Review, run: ScheduledRun): boolean {
+  const { schedule, times } = review;
+  const drop = dropOf(run);
+  if (drop === "absence") return leavesGap(review, run);
+  if ((drop !== "skipped" && drop !== "replaced") || schedule.noSuccessForMillis > 0) return false;
+  const { at } = run;
+  const distance = Math.min(times.next(schedule, at) - at, at - times.previous(schedule, at));
+  // The holiday of a need is also one of a daily schedule that depends on it.
+  if (run.isExcepted) return !schedule.inheritsTimes && distance > DAILY_MILLIS;
+  return distance > HOUR_MILLIS || (drop === "replaced" && followsReplacedRun(review, at));
+}
+
+function followsReplacedRun({ view, schedule }: Review, at: number): boolean {
+  const decisive = runsBefore(view, schedule, at).find(
+    (run) => hasResult(run) || dropOf(run) === "replaced",
+  );
+  return decisive !== undefined && !hasResult(decisive);
+}
+
+function owedTime({ schedule: { id } }: Review, run: ScheduledRun, more = ""): OwedTime {
+  const { at, state, detail = "", isExcepted } = run;
+  const time = utcTime(at);
+  // The detail is the id of a job, or a reason.
+  const reason = detail.includes(" ") ? detail : `job ${detail} was still active`;
+  const fate = state === "cancelled" ? "replaced before it had finished" : `${state}: ${reason}`;
+  const remedy = `to run it: nl schedule backfill ${id} --from ${time} --to ${time}`;
+  const intended = isExcepted ? `; to skip such dates on purpose, add them to except of ${id}` : "";
+  return {
+    at,
+    kind: "record",
+    detail: `the run of ${time} was ${fate}${more}; ${remedy}${intended}`,
+  };
+}

@@ -1,0 +1,89 @@
+import { OVERDUE_LEVEL } from "../../model/feature-level.ts";
+import type { Alert } from "../../model/schedule.ts";
+import { stuckBefore14 } from "../legacy/alerts/stuck-before-14.ts";
+import { runsBefore } from "../runs/read-runs.ts";
+import { droppedForDay, hasOverdueDrop, lastResult, newlyDropped } from "./dropped-times.ts";
+import { jobWaits } from "./job-waits.ts";
+import { heldCursorTime, type OwedTime } from "./owed-times.ts";
+import { HOUR_MILLIS, onClocks, type Review } from "./review.ts";
+import {
+  firstUndecided,
+  overdueForNeeds,
+  overdueInQueue,
+  overdueJobs,
+  overdueUndecided,
+} from "./waiting-times.ts";
+
+/**
+ * The alert `stuck`. Every due time gets a result or a message: a cause may bring the message
+ * forward, but can never turn it off. The first row that applies gives the grace (ADR-0160).
+ *
+ * | A time that                                              | Is overdue                                   |
+ * |----------------------------------------------------------|----------------------------------------------|
+ * | Waits for a need that is invalid, paused or failed       | At once                                      |
+ * | Waits for a node, capacity or quota                      | At the next time; after an hour to a day     |
+ * | Waits for approval, its turn, or a need in progress      | At the next time; after at least a day       |
+ * | Waits for anything else, or was never decided            | After a day                                  |
+ * | Is dropped, and its neighbours are over an hour away     | At once                                      |
+ * | Is the second replaced run since a result                | At once                                      |
+ * | Is dropped in an outage (`missed`) or absence            | If that leaves over an hour without a run    |
+ * | Is dropped for any other reason                          | When no run has ended for a day              |
+ *
+ * An executing run is never overdue, but the times that it holds up are.
+ */
+
+/** Limit on the records that are searched for the last time that was due. */
+const RECORDS_MAX = 200;
+
+/** The present cause of the alert. Undefined if nothing is overdue. */
+export function stuckTime(review: Review): OwedTime | undefined {
+  if (review.view.featureLevel < OVERDUE_LEVEL) return stuckBefore14(review, review.times);
+  // All of them, so that the leader keeps seeing each wait.
+  return review.schedule.paused ? undefined : [...overdueTimes(review)][0];
+}
+
+function* overdueTimes(review: Review): Generator<OwedTime> {
+  const { view, schedule, now } = review;
+  const waits = jobWaits(view, schedule, now);
+  const held = heldCursorTime(review);
+  const byGrace = [
+    ...overdueJobs(review, waits),
+    ...overdueInQueue(review, waits),
+    ...overdueUndecided(review),
+    ...droppedForDay(review),
+  ];
+  yield* overdueForNeeds(review);
+  if (!review.isSettling) yield* byGrace;
+  if (held?.isStuck) yield held;
+  yield* newlyDropped(review);
+}
+
+/**
+ * Whether an active alert ends. Each late run would otherwise end it, and the next begin it again.
+ * It lasts until every due time is settled, or a run that started within an hour has ended since.
+ */
+export function isBackInStep(review: Review, { since }: Alert): boolean {
+  if (stuckTime({ ...review, isSettling: false }) !== undefined) return false;
+  const { view, schedule, now } = review;
+  if (view.featureLevel < OVERDUE_LEVEL) return true;
+  const { waiting, blocked = [] } = schedule;
+  const waits = jobWaits(view, schedule, now).filter(({ job }) => !job.hasOwnValues);
+  const hasOldWait =
+    blocked.some((run) => run.since <= since) ||
+    waits.some(({ job, kind }) => kind !== "running" && job.submittedAt <= since) ||
+    firstUndecided(review) + schedule.jitterMillis + HOUR_MILLIS < review.clockAt;
+  if (waiting.length > 0 || hasOldWait || hasOverdueDrop(review)) return false;
+  const { submittedAt, startedAt, finishedAt } = lastResult(review) ?? {};
+  const wasPunctual = startedAt && submittedAt && startedAt - submittedAt < HOUR_MILLIS;
+  if (wasPunctual && (finishedAt ?? 0) >= onClocks(review, since)) return true;
+  return waits.length + blocked.length === 0 && isLastTimeSettled(review);
+}
+
+/** A time that was dropped below `OVERDUE_LEVEL` begins no alert, but does not end one either. */
+function isLastTimeSettled(review: Review): boolean {
+  const { view, schedule } = review;
+  const last = runsBefore(view, schedule, schedule.lastAt + 1)
+    .take(RECORDS_MAX)
+    .find((run) => !run.hasOwnValues && run.drop !== "waived" && run.drop !== "edited");
+  return last === undefined || last.at <= (lastResult(review)?.at ?? 0);
+}

@@ -1,0 +1,63 @@
+import type { Mutant } from "./mutant.ts";
+
+const DUE_ALERTS = "engine/leader/schedules/due-alerts.ts";
+const WAITING = "engine/state/alerts/waiting-times.ts";
+const DROPPED = "engine/state/alerts/dropped-times.ts";
+const OVERDUE = "engine/state/alerts/overdue-times.ts";
+
+const mutant = (
+  id: string,
+  what: string,
+  [file, find, replace]: readonly [string, string, string],
+): Mutant => ({
+  id,
+  what,
+  detectedBy: { tests: "tests/silence/silence.test.ts" },
+  edits: [{ file, find, replace }],
+});
+
+/** Alerts that are too quiet or too noisy. SI3 to SI13 each remove a row of the table of graces. */
+export const SILENCE_MUTANTS: readonly Mutant[] = [
+  mutant("SI1", "no alert ever begins", [
+    DUE_ALERTS,
+    "changes.push(...beginnings(watched, late));",
+    "",
+  ]),
+  mutant("SI2", "every schedule is stuck", [DUE_ALERTS, "stuckTime(watched)?.detail", '"stuck"']),
+  mutant("SI3", "a failed need has a day", [WAITING, 'owed.need === "broken"', "false"]),
+  mutant("SI4", "a wait for a node has a day", [WAITING, "millis >= HOUR_MILLIS &&", "false &&"]),
+  mutant("SI5", "a need in progress has only a day", [WAITING, 'owed.need !== "busy"', "true"]),
+  mutant("SI6", "a turn has only a day", [
+    WAITING,
+    "return isLong && isNextDue(review, at);",
+    "return isLong;",
+  ]),
+  mutant("SI7", "a queued time is never overdue", [
+    OVERDUE,
+    "...overdueInQueue(review, waits),",
+    "",
+  ]),
+  mutant("SI8", "an undecided time is never overdue", [
+    OVERDUE,
+    "...overdueUndecided(review),",
+    "",
+  ]),
+  mutant("SI9", "a rare drop has a day", [DROPPED, "distance > HOUR_MILLIS ||", ""]),
+  mutant("SI10", "a second replaced run has a day", [
+    DROPPED,
+    'drop === "replaced" && followsReplacedRun',
+    "false && followsReplacedRun",
+  ]),
+  mutant("SI11", "an outage is always brief", [DUE_ALERTS, "!leavesGap(watched, run)", "true"]),
+  mutant("SI12", "an absence is always brief", [
+    DROPPED,
+    "return leavesGap(review, run);",
+    "return false;",
+  ]),
+  mutant("SI13", "a frequent drop is never overdue", [OVERDUE, "...droppedForDay(review),", ""]),
+  mutant("SI14", "each late run ends the alert", [
+    OVERDUE,
+    "if (view.featureLevel < OVERDUE_LEVEL) return true;",
+    "return true;",
+  ]),
+];
