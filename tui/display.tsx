@@ -1,4 +1,5 @@
 import { render, useApp, useInput, usePaste } from "ink";
+import { useLayoutEffect } from "react";
 import { frame } from "../engine/ui/view/frame.ts";
 import type { Line } from "../engine/ui/view/line.ts";
 import { keyNames } from "./keys.ts";
@@ -41,9 +42,10 @@ export function openDisplay(store: TopStore, { stdin, stdout, useColor }: Option
   let isSuspended = false;
   const setMouse = mouseSwitch({ stdin, stdout }, (key) => store.press(key));
   const syncMouse = (): void => setMouse(store.ui.hasMouse && !isSuspended && !isClosed);
+  const releaseMouse = (): void => setMouse(false);
   const view = (lines: readonly Line[]) => (
     <>
-      <Input store={store} onSuspend={(given) => (suspend = given)} />
+      <Input store={store} onUnmount={releaseMouse} onSuspend={(given) => (suspend = given)} />
       <Screen lines={lines} useColor={useColor} />
     </>
   );
@@ -93,11 +95,14 @@ export function openDisplay(store: TopStore, { stdin, stdout, useColor }: Option
 
 type InputProps = {
   readonly store: TopStore;
+  /** Also called when a signal ends the process, which Ink handles by itself. */
+  readonly onUnmount: () => void;
   /** Receives Ink's `suspendTerminal`, which is only available inside a component. */
   readonly onSuspend: (suspend: Suspend) => void;
 };
 
-function Input({ store, onSuspend }: InputProps) {
+function Input({ store, onUnmount, onSuspend }: InputProps) {
+  useLayoutEffect(() => onUnmount, [onUnmount]);
   onSuspend(useApp().suspendTerminal);
   useInput((input, key) => {
     for (const name of keyNames(input, key)) store.press(name);

@@ -59,11 +59,21 @@ test.each<[string, (cluster: RecordedSchedule) => void]>([
   expect(attentionOf(cluster)).toMatchObject({ schedules: [], jobs: [] });
 });
 
+test("a later run also ends the failure of a run that started hours late", () => {
+  const cluster = new RecordedSchedule();
+  cluster.now = minute(200);
+  cluster.fire(1);
+  cluster.exit(1, 3);
+
+  cluster.pass(2);
+
+  expect(attentionOf(cluster)).toMatchObject({ schedules: [], jobs: [] });
+});
+
 test("the failed day of a backfill stays listed while its schedule is well", () => {
   const cluster = new RecordedSchedule();
   cluster.pass(1);
-  cluster.pass(100);
-  cluster.now = minute(100);
+  cluster.pass(2);
 
   cluster.backfill(1, 201, 3);
 

@@ -1,5 +1,4 @@
 import { isUnnamed } from "../../model/default-name.ts";
-import { isPastTime } from "../../model/past-time.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -63,26 +62,26 @@ export function* unrepairedFailures(view: ClusterView, now: number): Sliced<Job[
  * failed days of a backfill and runs with other parameter values need rows of their own.
  */
 function isLeftToSchedule(view: ClusterView, job: Job): boolean {
-  const { scheduled, submittedAt } = job;
+  const { scheduled } = job;
   if (scheduled === null || scheduled.createdIndex === TRIAL_RUN_INDEX) return false;
   const schedule = view.records(SCHEDULE).get(scheduled.schedule);
   if (schedule?.createdIndex !== scheduled.createdIndex) return true;
-  if (runForJob(view, job)?.hasOwnValues === true) return false;
-  if (!isPastTime(scheduled.at, submittedAt)) return true;
-  return standingFailure(view, schedule)?.at === scheduled.at;
+  const run = runForJob(view, job);
+  if (run?.hasOwnValues === true) return false;
+  return run?.cause !== "backfill" || standingFailure(view, schedule)?.at === scheduled.at;
 }
 
 const decoder = new TextDecoder();
 
 /** Equal for the runs of the same work. Jobs without a name of their own differ by command. */
 function workOf(view: ClusterView, job: Job): string {
-  const { principal, scheduled, submittedAt, spec } = job;
-  const name = jobName(job);
+  const { principal, spec } = job;
+  const [name, run] = [jobName(job), runForJob(view, job)];
   const command = wireFields(spec.bytes, SPEC_FIELD.command).map((word) => decoder.decode(word));
   return JSON.stringify([
     principal,
     jobOrigin(view, job)?.name,
-    scheduled !== null && isPastTime(scheduled.at, submittedAt) && scheduled.at,
+    run?.cause === "backfill" && run.at,
     isUnnamed({ name, command }) ? command : name,
   ]);
 }

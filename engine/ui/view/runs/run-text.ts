@@ -2,13 +2,15 @@ import type { Job, ScheduleFiring } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/clean-text.ts";
 import { formatDuration } from "../../../lib/format-duration.ts";
 import { localTime } from "../../../lib/local-time.ts";
-import { isPastTime } from "../../../model/past-time.ts";
 import { qualifier } from "../../../model/schedule-state.ts";
 import type { Mark } from "../format.ts";
 import { jobDisplayName, stateTone } from "../job-rows.ts";
 import type { Qualified } from "./run-outcome.ts";
 
 type Times = Pick<ScheduleFiring, "startedAt" | "finishedAt" | "idleMillis">;
+
+/** Later than this after its scheduled time, a job is a backfill, a catch-up or a rerun. */
+const LATE_MILLIS = 3_600_000;
 
 /** `2026-12-24 02:15` in the schedule's time zone, with seconds if it has any; `-` if unknown. */
 export function runDate(at: number | undefined, timezone = ""): string {
@@ -30,7 +32,7 @@ export const runDuration = (
 
 /** Whether a job does the work of an earlier time, which its age does not show. */
 export const isForPastTime = ({ scheduledAt, submittedAt }: Job): boolean =>
-  isPastTime(scheduledAt ?? submittedAt, submittedAt);
+  submittedAt - (scheduledAt ?? submittedAt) > LATE_MILLIS;
 
 /** The name of a job's schedule or flow. An older server sends only the ID of a flow. */
 export const originName = ({ origin, schedule, flow }: Job): string =>
