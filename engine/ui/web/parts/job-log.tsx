@@ -49,7 +49,9 @@ function LastLines({ jobId }: { readonly jobId: string }) {
         <LogLine key={at} line={line} isFound={false} />
       ))}
       {state === "broken" && <p className="muted">{note}</p>}
-      {state === "ended" && lines.length === 0 && <p className="muted">No output.</p>}
+      {state !== "broken" && lines.length === 0 && (
+        <p className="muted">{state === "ended" ? "No output." : "Loading …"}</p>
+      )}
     </section>
   );
 }
