@@ -7,7 +7,7 @@ const CRONTAB_PROJECT = /^crontab-/;
 export function originNote({ definition, parameters }: Schedule): string | null {
   const { name, project, jobs = [] } = definition ?? {};
   if (project !== undefined && CRONTAB_PROJECT.test(project)) {
-    return `schedule ${name} comes from a crontab, whose line can revert this edit; to change the line: nl crontab edit`;
+    return `schedule ${name} comes from a crontab; change its times and command with crontab -e, and keep entrypoint and empty_on_exit`;
   }
   if (project === undefined && jobs.length <= 1 && parameters.length === 0) return null;
   const source = project === undefined ? "a file" : `a file of the project ${project}`;

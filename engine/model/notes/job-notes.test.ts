@@ -45,7 +45,7 @@ test.each<[Partial<NotedJob>, string]>([
   [notFound(["./build.sh", "all"]), "--upload ."],
   [notFound(["python3", "-V"]), "--image NAME"],
   [notFound(["/home/ann/dump.sh"]), "/home/ann/dump.sh exists, but a sandbox"],
-  [notFound(["sh", "-c", "/home/ann/dump.sh all"]), "use --here"],
+  [notFound(["sh", "-ec", "/home/ann/dump.sh all"]), "use --here"],
   [notFound(["/home/ann/typo.sh"]), "--image NAME"],
   [{ signal: "SIGKILL", attempts: [{ ...attempt(1), end: "cancelled" }] }, "killed with SIGKILL"],
 ])("a job has the same note with and without its spec and attempts: %#", (change, text) => {

@@ -48,8 +48,8 @@ export function notFoundHints(ended: Ended): readonly Hint[] {
   ];
 }
 
-function unseenPathHints([program = "", flag, line = ""]: readonly string[]): readonly Hint[] {
-  const [path] = OWN_PATH.exec(program === "sh" && flag === "-c" ? line : program) ?? [];
+function unseenPathHints([program = "", flag = "", line = ""]: readonly string[]): readonly Hint[] {
+  const [path] = OWN_PATH.exec(program === "sh" && /^-e?c$/.test(flag) ? line : program) ?? [];
   if (path === undefined) return [];
   return [hint(`${path} exists, but a sandbox does not see your files: use --here`, path)];
 }
