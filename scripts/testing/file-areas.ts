@@ -55,6 +55,7 @@ export const CLUSTER_AREAS = areasIn("tests/cluster", {
 export const INTEGRATION_AREAS = areasIn("tests/integrations", {
   "alert-delivery":
     "cmd/cluster/add/ cmd/cluster/outdated-servers.ts engine/api/notifications/ engine/model/node/shared-settings.ts",
+  batch: "cmd/help/scripting.md cmd/jobs/ cmd/output/",
   "container-owners": DOCKER,
   "cron-comparison":
     "engine/leader/ engine/scheduler/ engine/executor/ " +
