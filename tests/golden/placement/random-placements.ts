@@ -27,12 +27,12 @@ export function randomPlacements(seed: number): readonly string[] {
   const limits = { assignmentsMax: 256, keptMax: random.pick([2, 64]) };
   const settings = { policy: random.pick(POLICIES), limits };
   const [hasRuns, hasShortJobs] = [random.chance(0.5), random.chance(0.5)];
+  let nextMinute = 1;
   return Array.from({ length: ROUNDS }, (_, round) => {
-    cluster.wait(random.pick([100, 1_000, 40_000]));
+    cluster.wait(random.pick([100, 1_000, 60_000]));
     const first = FIRST_JOB * (round + 1);
     cluster.batch(random.pick(USERS), [first, first + random.below(12)], random.pick(kinds));
-    if (hasRuns && round % 4 === 0 && cluster.now >= minute(round / 4 + 1))
-      cluster.fire(round / 4 + 1);
+    if (hasRuns && cluster.now >= minute(nextMinute)) cluster.fire(nextMinute++);
     const turnover = endSome(cluster, random);
     cluster.suspects.clear();
     if (random.chance(0.1)) cluster.suspects.add(random.pick([...cluster.state.nodes.keys()]));
@@ -46,7 +46,7 @@ export function randomPlacements(seed: number): readonly string[] {
 
 function randomCluster(random: SimRandom): PlannedCluster {
   const cluster = new PlannedCluster([{}], LEVEL);
-  const count = 2 + random.below(12);
+  const count = 1 + random.below(random.pick([3, 13]));
   for (let number = 2; number <= count; number++) {
     const node = nodeInfo(number, {
       featureLevel: LEVEL,
