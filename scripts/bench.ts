@@ -19,6 +19,7 @@ import { benchNodes } from "./bench/nodes/nodes.ts";
 import { benchPersonal } from "./bench/nodes/personal.ts";
 import { benchWorkers } from "./bench/nodes/workers.ts";
 import { parseOptions } from "./bench/options.ts";
+import { benchOutputs } from "./bench/outputs.ts";
 import { benchOverview } from "./bench/overview.ts";
 import { benchRaft } from "./bench/raft.ts";
 import { benchRecords } from "./bench/records.ts";
@@ -35,7 +36,7 @@ import { benchWatch } from "./bench/watch.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|edits|transfers|large-file|disk-guard|watch|nodes|workers|personal|measuring|memory|burst|snapshot|failover|soak|slow-disk|top|history|overview|schedules|idle-schedules|records [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|edits|transfers|large-file|disk-guard|watch|outputs|nodes|workers|personal|measuring|memory|burst|snapshot|failover|soak|slow-disk|top|history|overview|schedules|idle-schedules|records [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -52,6 +53,7 @@ const BENCHES = new Map([
   ["large-file", benchLargeFile],
   ["disk-guard", benchDiskGuard],
   ["watch", benchWatch],
+  ["outputs", benchOutputs],
   ["nodes", benchNodes],
   ["workers", benchWorkers],
   ["personal", benchPersonal],

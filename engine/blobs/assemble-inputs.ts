@@ -48,11 +48,12 @@ type Found = Buffer | "missing" | "too-large";
 export async function assembleInputs(assembly: Assembly, manifest: Manifest): Promise<Assembled> {
   const { bytes, spec } = assembly;
   const unpacked = manifest.inputs.filter(isUnpacked);
-  const parts = unpacked.flatMap(({ parts, isOptional }) =>
-    parts.flatMap(({ directory, files }) =>
-      files === null ? [] : { directory, files: files.id, isOptional },
-    ),
-  );
+  const parts = unpacked.flatMap(({ parts, isOptional, stdout }) => {
+    const rules = { isOptional, ...(stdout?.hasOutputs && { omitsResult: true }) };
+    return parts.flatMap(({ directory, files }) =>
+      files === null ? [] : { directory, files: files.id, ...rules },
+    );
+  });
   const created: StoredBlob[] = [];
   const values: Values = new Map();
   for (const input of manifest.inputs) {
@@ -72,9 +73,11 @@ export async function assembleInputs(assembly: Assembly, manifest: Manifest): Pr
     await Promise.all(some.map(({ files }) => bytes.unbundle(files)));
   }
   parts.sort((a, b) => Number(a.isOptional) - Number(b.isOptional));
-  const directories = unpacked
-    .flatMap((input) => input.parts)
-    .flatMap(({ isEmpty, directory }) => (isEmpty ? directory : []));
+  const directories = unpacked.flatMap(({ parts, stdout }) =>
+    parts.flatMap(({ isEmpty, isCompleted, files, directory }) =>
+      isEmpty || (stdout?.hasOutputs && isCompleted && files) ? directory : [],
+    ),
+  );
   const upload = manifest.upload?.id ?? null;
   const staged: StagedInputs = { upload, parts, ...(directories.length > 0 && { directories }) };
   const inputs = await bytes.write(
@@ -199,7 +202,7 @@ function rejectIfUsed(spec: JobSpec, input: Input): void {
   const variable = resultVariable(directory);
   const files = spec.files.map(({ content }) => Buffer.from(content, "base64").toString());
   const texts = [...spec.entrypoint, ...spec.command, ...Object.values(spec.env), ...files];
-  const hasFile = isUnpacked(input);
+  const hasFile = isUnpacked(input) && (isList || !stdout?.hasOutputs);
   const parent = spec.here === "" ? directory : `$${INPUTS_VARIABLE}/${directory}`;
   const isNamed = texts.some((text) => text.split(/\W/).includes(variable));
   if (!isNamed && (stdout === undefined || stdout.listsItems || hasFile)) return;

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { NodeId } from "../model/ids.ts";
+import type { JobSpec } from "../model/job-spec.ts";
 import { AT_DESK, addPersonalWorker } from "../state/testing/personal-worker.ts";
 import { job, node, nodeInfo, TestCluster } from "../state/testing/test-cluster.ts";
 import { scheduledJob, TestSchedule } from "../state/testing/test-schedule.ts";
@@ -20,8 +21,11 @@ const explain = (cluster: TestCluster) => new WhyWaiting(inputOf(cluster)).of(jo
 const alert = ({ state }: TestCluster): string =>
   detailWithWorker(state, { schedule: "nightly", kind: "stuck", detail: "late" });
 
-function waitingRun(): TestSchedule {
-  const cluster = new TestSchedule({ jobs: [scheduledJob(AT_DESK)] }, FEATURE_LEVEL);
+function waitingRun(fields: Partial<JobSpec> = {}): TestSchedule {
+  const cluster = new TestSchedule(
+    { jobs: [scheduledJob({ ...AT_DESK, ...fields })] },
+    FEATURE_LEVEL,
+  );
   cluster.fire(1);
   return cluster;
 }
@@ -48,14 +52,20 @@ test("the explanation and the alert name a worker only while it is offline", () 
   expect([explain(cluster)?.words, alert(cluster)]).toEqual([words, `late; a job ${words}`]);
 });
 
-test("the explanation and the alert name a worker that is too old", () => {
-  const cluster = waitingRun();
-  addPersonalWorker(cluster, "user/alice", { featureLevel: 1 });
+test.each([
+  [1, {}],
+  [13, { outputs: "optional" } as const],
+])(
+  "the explanation and the alert name a worker of level %d as too old for %j",
+  (featureLevel, fields) => {
+    const cluster = waitingRun(fields);
+    addPersonalWorker(cluster, "user/alice", { featureLevel });
 
-  for (const text of [explain(cluster)?.words, alert(cluster)]) {
-    expect(text).toEndWith("too old for this job: on desk, upgrade nl and run nl worker up");
-  }
-});
+    for (const text of [explain(cluster)?.words, alert(cluster)]) {
+      expect(text).toEndWith("too old for this job: on desk, upgrade nl and run nl worker up");
+    }
+  },
+);
 
 test("a driver that only a personal worker has keeps no job waiting", () => {
   const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });

@@ -29,7 +29,7 @@ const SOURCES = [
 
 const UNWATCHED: Edit = {
   file: "engine/task-host/disk/task-writes.ts",
-  find: 'if (spec.here !== "") return false;',
+  find: 'if (spec.here !== "") return spec.outputs !== "";',
   replace: "if (true) return false;",
 };
 

@@ -35,6 +35,7 @@ export const CLUSTER_AREAS = areasIn("tests/cluster", {
   members: `${RAFT} engine/api/cluster/ engine/leader/{plan,reconcile}-members.ts`,
   nat: "engine/transport/ engine/api/output/ engine/node/",
   "node-status": "cmd/nodes/ engine/api/nodes/ engine/model/node/ engine/ui/",
+  outputs: "engine/task-host/ engine/blobs/ engine/scheduler/inputs/ engine/api/reruns/",
   "own-accounts": "cmd/worker/ engine/leader/personal/ engine/security/ engine/api/access/",
   pipeline: `cmd/flows/ engine/api/flows/ engine/api/reruns/ ${DOCKER}`,
   "replaced-binary": "cmd/dev-cluster/ engine/task-host/executable.ts",

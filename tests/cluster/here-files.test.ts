@@ -1,7 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { chmodSync, existsSync, mkdirSync, readdirSync, statfsSync, writeFileSync } from "node:fs";
+import { value } from "../../engine/api/testing/live-cluster.ts";
 import { succeeds } from "../../engine/lib/result.ts";
+import { SPEC_DEFAULTS } from "../../engine/model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../../engine/model/job-spec.ts";
 import type { JobDetail } from "../../engine/records/job-schema.ts";
+import {
+  createOutputs,
+  outputsDamage,
+} from "../../engine/task-host/artifacts/outputs-directory.ts";
 import { copyChanges } from "../../engine/task-host/deprecated/copy-changes.ts";
 import { isMissing, processDriver } from "../support/requirements.ts";
 import { mountSmallDisk } from "../support/small-disk.ts";
@@ -211,6 +218,54 @@ test.skipIf(!isRoot)("a copy that would take the disk below min-free fails the j
   expect(job).toMatchObject({ code: 1, kept: ["small f"] });
   expect(job.detail).toContain("large: not enough disk space");
   expect(bavail * bsize).toBeGreaterThan(MIN_FREE_MIB * MIB);
+});
+
+test("a rewritten file arrives although the step has caused more events than the kernel queues", async () => {
+  const cwd = await project("mkdir out; echo 1 >rates; cp -p rates out/");
+  const busy = "for i in $(seq 9000); do echo >>out/x; echo >>out/y; done; rm out/x out/y";
+
+  const job = await run({ cwd, keep: ["out/*"], run: `${busy}; cp -p rates out/` });
+
+  expect(job).toMatchObject({ code: 0, kept: ["out d", "out/rates f"] });
+});
+
+test.skipIf(!isRoot)(
+  "a job that fills the node's disk through $NL_OUTPUTS is stopped",
+  async () => {
+    const script =
+      'while :; do head -c 20M /dev/zero >>"$NL_OUTPUTS/large"; sleep 0.1; done || true';
+
+    const { stderr } = await cluster.nl([
+      "run",
+      "--here",
+      "--outputs",
+      "optional",
+      "--",
+      "sh",
+      "-c",
+      script,
+    ]);
+
+    expect(stderr).toContain(
+      "the node's disk is nearly full, and the job's files there, such as $NL_OUTPUTS",
+    );
+  },
+);
+
+test.skipIf(!isRoot)("outputs on a full disk do not count as complete", async () => {
+  const disk = await project();
+  mountSmallDisk(disk, "size=1m");
+  using _ = { [Symbol.dispose]: () => void Bun.spawnSync(["umount", "--lazy", disk]) };
+  const spec = { ...SPEC_DEFAULTS, here: "/", outputs: "required" } as JobSpec;
+  const path = value(createOutputs(spec, disk, { uid: 0, gid: 0 }));
+  const before = outputsDamage(spec, disk);
+
+  succeeds(() => writeFileSync(`${path}/large`, Buffer.alloc(2 * MIB)));
+
+  expect([before, outputsDamage(spec, disk)]).toEqual([
+    null,
+    expect.stringContaining("no space is left"),
+  ]);
 });
 
 test.skipIf(!isRoot)("a disk that fills during the copy leaves no part of a file", async () => {

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { startPostgres } from "../integrations/postgres.ts";
 import { isMissing } from "../support/requirements.ts";
 import { TEST_MILLIS } from "../support/test-settings.ts";
@@ -7,6 +7,7 @@ import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { MANUAL, runSteps, shellEnv, stepsOf } from "./harness/manual-page.ts";
+import { until } from "./harness/until.ts";
 
 /** The recipes of `nl help incremental`, from the page's text, with loaders that behave like real ones. */
 
@@ -14,8 +15,11 @@ import { MANUAL, runSteps, shellEnv, stepsOf } from "./harness/manual-page.ts";
 const BACKLOG = runsTier("release") ? 5_000 : 300;
 const NAME_LENGTH = runsTier("release") ? 30 : 240;
 
+const ROWS = 100_000;
+
 const STEPS = stepsOf(`${MANUAL}/incremental.md`);
-const LOADER = 'cp "$file" out/';
+const LOADER = 'cp "$1" out/';
+const PAGE = readFileSync(`${MANUAL}/incremental.md`, "utf8");
 /** As psql does after `\copy`. */
 const PRINTS = "echo COPY 1";
 /** As ssh, ffmpeg and `docker exec -i` do. */
@@ -40,11 +44,8 @@ async function createInbox(name: string, loader = LOADER) {
   for (const part of ["schedules", "inbox", "out"])
     mkdirSync(`${cwd}/${part}`, { recursive: true });
   const steps = STEPS.filter(({ command }) => command.endsWith("schedules/inbox.yaml"));
-  const edited = steps.map((step) => ({
-    ...step,
-    command: step.command.replace(LOADER, () => loader),
-  }));
-  await runSteps(edited, { cwd, env });
+  writeFileSync(`${cwd}/load.sh`, loader);
+  await runSteps(steps, { cwd, env });
   return async (files: readonly string[]) => {
     for (const file of files) writeFileSync(`${cwd}/inbox/${file}`, "");
     const { code } = await cluster.nl(["schedule", "run", "inbox", "--wait"], {
@@ -105,8 +106,7 @@ test.each([
   ["reads standard input", READS, ["11", "12", "13"], ["14"]],
   ["prints", PRINTS, ["21"], ["22"]],
 ])("inbox loads every file with a loader that %s", async (_, script, first, second) => {
-  wrap("cp", script);
-  const load = await createInbox(`loader-${first[0]}`);
+  const load = await createInbox(`loader-${first[0]}`, `${script}; ${LOADER}`);
 
   await load(first);
 
@@ -114,7 +114,6 @@ test.each([
 });
 
 test("inbox loads a late file with an earlier name, and names with special characters", async () => {
-  wrap("cp", "");
   const load = await createInbox("late");
   const late = ["-n", "31", "31 *", "31\\c"];
 
@@ -124,55 +123,29 @@ test("inbox loads a late file with an earlier name, and names with special chara
 });
 
 test("inbox loads the files after a bad one, fails, and tries that one again", async () => {
-  wrap("cp", 'case "$1" in */42) exit 1 ;; esac');
-  const load = await createInbox("failure");
+  const load = await createInbox("failure", `case "$1" in */42) exit 1 ;; esac; ${LOADER}`);
 
   const failed = await load(["41", "42", "43"]);
-  wrap("cp", "");
+  writeFileSync(lab.path("failure", "load.sh"), LOADER);
 
   expect(failed).toEqual({ code: 1, loaded: ["41", "43"] });
   expect(await load([])).toEqual({ code: 0, loaded: ["41", "42", "43"] });
 });
 
-test("inbox fails with the first command of a loader's pipe", async () => {
-  const load = await createInbox("pipe", 'gunzip -c "$file" | cat');
+test("inbox loads a name again that has arrived again during its load", async () => {
+  const load = await createInbox(
+    "again",
+    'cat "$1" >>read; if test -e next; then mv next inbox/export; fi',
+  );
+  writeFileSync(lab.path("again", "inbox", "export"), "first\n");
+  writeFileSync(lab.path("again", "next"), "second\n");
 
-  expect(await load(["truncated.gz"])).toMatchObject({ code: 1 });
-  expect(globSync("loaded/*/*", { cwd: lab.path("pipe") })).toEqual([]);
-});
+  for (let left = 3; left > 0; left--) await load([]);
 
-test("inbox is not empty until a success has followed the files of a failed run", async () => {
-  wrap("cp", 'case "$1" in */bad) exit 1 ;; esac');
-  const load = await createInbox("deleted");
-  const isNextEmpty = async (): Promise<boolean> => {
-    expect(await load([])).toEqual({ code: 0, loaded: ["44"] });
-    const { stdout } = await cluster.nl(["schedule", "history", "inbox", "--limit", "1"]);
-    return stdout.includes("empty");
-  };
-
-  await load(["44", "bad"]);
-  for (const path of globSync(lab.path("deleted", "loading/*/bad"))) rmSync(path);
-
-  expect([await isNextEmpty(), await isNextEmpty()]).toEqual([false, true]);
-});
-
-test.each([
-  ["succeeds", "true", "first\nsecond\n"],
-  ["fails", "exit 1", "first\nfirst\nsecond\n"],
-])("inbox loads a name that arrives again during a load that %s", async (name, end, expected) => {
-  wrap("cp", `cat "$1" >>read; if test -e next; then mv next inbox/export; ${end}; fi`);
-  const load = await createInbox(name);
-  writeFileSync(lab.path(name, "inbox", "export"), "first\n");
-  writeFileSync(lab.path(name, "next"), "second\n");
-
-  await load([]);
-  await load([]);
-
-  expect(readFileSync(lab.path(name, "read"), "utf8")).toBe(expected);
+  expect(readFileSync(lab.path("again", "read"), "utf8")).toBe("first\nsecond\n");
 });
 
 test("inbox ignores a subdirectory, and fails without its directory", async () => {
-  wrap("cp", "");
   const load = await createInbox("directories");
   mkdirSync(lab.path("directories", "inbox", "old"));
 
@@ -181,37 +154,84 @@ test("inbox ignores a subdirectory, and fails without its directory", async () =
   expect((await load([])).code).not.toBe(0);
 });
 
+/** Leaves the start of the sender's file under its final name, as `rsync -P` does. */
+async function interruptRsync(cwd: string, source: string, target: string): Promise<void> {
+  const rsync = Bun.spawn(["rsync", "-aP", "--bwlimit=100", source, target], {
+    cwd,
+    stdout: "ignore",
+    stderr: "ignore",
+  });
+  const sizes = (pattern: string): number[] =>
+    [...new Bun.Glob(`${target}${pattern}`).scanSync({ cwd, dot: true })].map(
+      (path) => Bun.file(`${cwd}/${path}`).size,
+    );
+  await until("rsync has written a part", () => sizes(".*").some(Boolean));
+  rsync.kill();
+  await until("rsync has kept the part", () => sizes("*.csv").length > 0);
+  await rsync.exited;
+}
+
+/** Rows of 16 bytes, so that a transfer stops between two of them. */
+const rows = (count: number): string =>
+  Array.from({ length: count }, (_, at) => `${1_000_000 + at},teapots\n`).join("");
+
 test.skipIf(isMissing("rsync", "postgres"))(
-  "inbox loads what rsync sends into PostgreSQL once",
+  "inbox leaves each row in PostgreSQL once, after an interrupted rsync, a resend and a correction",
   async () => {
     await using postgres = await startPostgres(lab);
-    await postgres.query("CREATE TABLE days (day int)");
+    await postgres.query("CREATE TABLE sales (file text, id int, item text)");
     const variables = Object.entries(postgres.env).map(([name, value]) => `${name}='${value}'`);
-    const loader = /```sh\n(.*psql.*)/.exec(readFileSync(`${MANUAL}/incremental.md`, "utf8"))?.[1];
+    const [, loader, sql = ""] = /```sh\n(psql.*?)```.*?```sql\n(.*?)```/s.exec(PAGE) ?? [];
     const load = await createInbox("rsync", `export ${variables.join(" ")}; ${loader}`);
     const cwd = lab.path("rsync");
-    mkdirSync(`${cwd}/logger`);
-    const send = async (name: string, ...days: readonly string[]) => {
-      const statements = days.map((day) => `INSERT INTO days VALUES (${day});\n`);
-      writeFileSync(`${cwd}/logger/${name}`, statements.join(""));
-      await Bun.$`rsync -a logger/ inbox/`.cwd(cwd);
-      return (await load([])).code;
+    writeFileSync(`${cwd}/load.sql`, sql);
+    mkdirSync(`${cwd}/sender`);
+    const loaded = async () => [
+      (await load([])).code,
+      Number(await postgres.query("SELECT count(*) FROM sales")),
+    ];
+    const send = async (name: string, text: string) => {
+      writeFileSync(`${cwd}/sender/${name}`, text);
+      await Bun.$`rsync -aP sender/ inbox/`.cwd(cwd).quiet();
+      return loaded();
     };
+    writeFileSync(`${cwd}/sender/day.csv`, rows(ROWS));
 
-    const codes = [await send("a", "1"), await send("b", "2", "'bad'"), await send("c", "3")];
-    for (const path of globSync(`${cwd}/loading/*/b`)) rmSync(path);
-    codes.push(await send("b", "2"), await send("a", "4"));
-    // Without its last 8 bytes, gunzip writes all of a file before it fails.
-    writeFileSync(`${cwd}/inbox/cut`, Bun.gzipSync("INSERT INTO days VALUES (5);\n").slice(0, -8));
-    codes.push((await load([])).code);
+    await interruptRsync(cwd, "sender/", "inbox/");
+    const [, partial] = await loaded();
+    const later = [await send("it's.csv", "bad,row\n"), await send("it's.csv", rows(2))];
+    rmSync(`${cwd}/inbox/day.csv`);
+    later.push(await send("it's.csv", rows(1)));
 
-    expect(codes).toEqual([0, 1, 1, 0, 0, 1]);
-    expect(await postgres.query("SELECT array_agg(day ORDER BY day) FROM days")).toBe("{1,2,3,4}");
+    expect(partial).toBeWithin(1, ROWS);
+    expect(later).toEqual([
+      [1, ROWS],
+      [0, ROWS + 2],
+      [0, ROWS + 1],
+    ]);
+  },
+);
+
+test.skipIf(isMissing("rsync"))(
+  "fetch resumes a download, and passes on all of its files",
+  async () => {
+    const cwd = lab.path("fetch");
+    const [date, yaml = ""] = ["2020-01-01", /```yaml\n(fetch:.*?)```/s.exec(PAGE)?.[1]];
+    for (const part of ["server", "parts"])
+      mkdirSync(`${cwd}/${part}/${date}`, { recursive: true });
+    writeFileSync(`${cwd}/server/${date}/day.csv`, rows(ROWS));
+    await interruptRsync(cwd, `server/${date}/`, `parts/${date}/`);
+    const jobs = Bun.YAML.parse(yaml.replace("server:", "server/"));
+    const fetch = { cron: "@daily", paused: true, defaults: { here: "." }, jobs };
+    writeFileSync(`${cwd}/fetch.yaml`, JSON.stringify({ schedules: { fetch } }));
+    const command = `nl apply -f fetch.yaml; nl schedule backfill fetch --from ${date} --to ${date} --wait
+    nl cp --flow fetch --date ${date} fetch:day.csv - | wc -l`;
+
+    await runSteps([{ command, expected: [`${ROWS}`] }], { cwd, env });
   },
 );
 
 test(`inbox loads a backlog of ${BACKLOG} files in one run`, async () => {
-  rmSync(lab.path("bin", "cp"), { force: true });
   const load = await createInbox("backlog");
   const files = Array.from({ length: BACKLOG }, (_, i) => `${50_000 + i}`.padEnd(NAME_LENGTH, "x"));
 

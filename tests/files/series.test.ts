@@ -25,6 +25,15 @@ async function backups(keep: number | string | undefined, patterns = ["dump"]): 
   return created;
 }
 
+test("the newest dumps of failed runs stay, and displace none of a success", async () => {
+  const nl = await backups(2);
+
+  for (const isSuccess of [true, true, false, false, false]) nl.run(DUMP, { isSuccess });
+  for (let left = 3; left > 0; left--) nl.run({}, { isSuccess: false });
+
+  expect(nl.stored()).toEqual([1, 2, 4, 5, 7, 8]);
+});
+
 describe.each([true, false])("with file reports: %p", (hasReports) => {
   test.each([
     [1, [2, 3, 8]],
@@ -135,7 +144,9 @@ test.each(SEEDS)("a random history loses no newest file, with seed %d", async (s
     await nl.apply({ steps });
     nl.run(files(), { isSuccess: random.chance(0.8) });
 
+    const asSuccesses = nl.runs.map((run) => ({ ...run, isSuccess: true }));
     expect(nl.stored()).toContainValues(newestFiles(nl.runs, count));
+    expect(nl.stored()).toContainValues(newestFiles(asSuccesses, count));
   }
 });
 

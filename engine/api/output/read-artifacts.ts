@@ -7,6 +7,7 @@ import { unpackFiles } from "../../blobs/formats/files-pack.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { InvariantError } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { STDOUT_RESULT_NAME } from "../../model/artifact-paths.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { attemptId, isJobId } from "../../model/ids.ts";
 import type { ArtifactChunk, ArtifactRequest } from "../../platform/artifact-reader.ts";
@@ -16,6 +17,7 @@ import { hasCollectedFiles } from "../../state/blobs/attempt-data.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isArray } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
 import { notAnId, resolveJob } from "../jobs/resolve-job.ts";
 import type { Reader } from "../pipeline/caller.ts";
 import { rejectUnlessOwner } from "../pipeline/caller.ts";
@@ -53,13 +55,19 @@ export async function* readArtifacts(
   for await (const chunk of artifactsOf(context, attempt.value, wanted)) {
     if (!chunk.ok) return yield chunk;
     isThere = true;
-    // A client that knows only regular files would write a link as an empty one.
-    if (chunk.value.kind !== undefined && !request.allKinds) continue;
+    if (isHidden(chunk.value, job.value, request)) continue;
     sentBytes += chunk.value.data.length;
     const hint = sentBytes > RELAYED_BYTES && { holderAddress };
     yield ok({ ...message(chunk.value), attempt: attempt.value.number, ...hint });
   }
   if (!isThere) yield err(noArtifact(job.value, request.path));
+}
+
+function isHidden({ kind, path }: ArtifactChunk, job: Job, request: ReadArtifactsRequest): boolean {
+  // A client that knows only regular files would write a link as an empty one.
+  if (kind !== undefined && !request.allKinds) return true;
+  // A printed result is stored with the outputs, but is not one of them.
+  return path === STDOUT_RESULT_NAME && request.path === "" && specOf(job.spec).outputs !== "";
 }
 
 /** The address of a server that has the files, unless this one does. Worker nodes serve no users. */

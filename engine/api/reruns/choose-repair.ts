@@ -2,6 +2,7 @@ import { keepsFiles } from "../../model/outputs.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { canStoreResult } from "../../state/runs/carry.ts";
 import { runForJob } from "../../state/runs/read-runs.ts";
+import { historyKey, historyOf } from "../../state/runs/run-history.ts";
 import { type Choice, chooseSteps, type StepSelection, type WantedStep } from "./choose-steps.ts";
 
 /**
@@ -32,7 +33,10 @@ export function chooseRepair(
 function isOvertaken(view: ClusterView, steps: readonly WantedStep[]): boolean {
   const job = steps.find(({ earlier }) => earlier?.job)?.earlier?.job;
   const run = job && runForJob(view, job);
-  return run?.carry?.mayStore === true && run.storedId === undefined && !canStoreResult(view, run);
+  if (!run?.carry || run.storedId !== undefined) return false;
+  // A backfill of a time that the cursor had passed stores none, but its files age too.
+  const movedIndex = historyOf(view, historyKey(run))?.carried?.startedIndex ?? 0;
+  return movedIndex > run.carry.startedIndex || (run.carry.mayStore && !canStoreResult(view, run));
 }
 
 /** The steps that do not run, but whose files a chosen one receives. */

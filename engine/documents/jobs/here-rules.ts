@@ -67,7 +67,8 @@ function checkWithoutHere(spec: JobSpec): SpecError | null {
 }
 
 /** An absolute path inside the directory has already been made relative. */
-function checkFilesInside({ here, artifacts, result }: JobSpec): SpecError | null {
+function checkFilesInside({ here, outputs, artifacts, result }: JobSpec): SpecError | null {
+  if (outputs) return null;
   const paths = result === STDOUT_RESULT ? artifacts : [...artifacts, result];
   const outside = paths.find((path) => path.startsWith("/") || path.split("/").includes(".."));
   if (outside === undefined) return null;

@@ -44,6 +44,8 @@ export type StdoutInput = {
   /** The stored JSON is a string, which the variable has without quotes. */
   readonly isText: boolean;
   readonly hasArtifacts: boolean;
+  /** Its files are exactly its outputs, so the stored result is not unpacked with them. */
+  readonly hasOutputs?: boolean | undefined;
   /** The job is an array of the items in this result. */
   readonly listsItems: boolean;
 };
@@ -79,7 +81,7 @@ export type StagedInputs = {
   readonly upload: BlobId | null;
   /** The optional ones come last. */
   readonly parts: readonly StagedPart[];
-  /** Those of the parts that are empty. Absent if there are none. */
+  /** Those of the parts that may have no files. Absent if there are none. */
   readonly directories?: readonly string[];
 };
 
@@ -88,6 +90,8 @@ export type StagedPart = {
   readonly files: BlobId;
   /** A file whose path is taken is left out. Absent in the packs of earlier versions. */
   readonly isOptional?: boolean;
+  /** See `StdoutInput.hasOutputs`. */
+  readonly omitsResult?: boolean;
 };
 
 export const uploadLocations = ({ upload, archives }: Manifest): readonly BlobLocation[] =>

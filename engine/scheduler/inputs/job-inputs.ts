@@ -115,6 +115,7 @@ function stdoutInput({ runs }: Parts, listsItems: boolean): StdoutInput | undefi
   return {
     isText: specs.at(-1)?.resultFormat === "text",
     hasArtifacts: specs.some(keepsFiles),
+    ...(specs.some(({ outputs }) => outputs) && { hasOutputs: true }),
     listsItems,
   };
 }

@@ -26,6 +26,10 @@ function sh(script: string): void {
   Bun.sleepSync(TICK_MILLIS);
 }
 
+const queueMax = Number(readFileSync("/proc/sys/fs/inotify/max_queued_events", "utf8"));
+/** The kernel merges equal events that follow each other. */
+const OVERFLOW = `for i in $(seq ${queueMax / 2 + 1}); do echo >>out/x; echo >>out/y; done; rm out/x out/y`;
+
 type Rules = Partial<Copying> & { readonly isWatched?: boolean };
 
 /** Runs one attempt, and returns the files that it passes on. */
@@ -48,6 +52,7 @@ async function attempt(script: string, { isWatched = true, ...rules }: Rules = {
     notes: withoutMarks(gaps.notes.join("; ")),
     counts: gaps.tally.get("out/*"),
     hadMatches,
+    isUntraced: gaps.leftOut.has("untraced"),
     period,
   };
 }
@@ -160,6 +165,25 @@ test("no moved file is missed if an attempt moves in more than its report lists"
   expect(retry.passed).toEqual(readdirSync(join(root, "here/out")).sort());
 });
 
+test.each([
+  [MOVED_IN_MAX - 2, false],
+  [MOVED_IN_MAX - 1, true],
+])("after a moved directory with 2 + %d files, the retry fails: %p", async (count, isUntraced) => {
+  sh(`cd src; seq ${count} | xargs touch`);
+  const { period } = await attempt("mv src out/");
+
+  const retry = await attempt("true", { earlierAttempts: [period], resumes: true });
+
+  expect(retry).toMatchObject({ isUntraced, passed: { length: MOVED_IN_MAX } });
+});
+
+test.each([
+  ["cp -p src/a out/old", true],
+  ["true", false],
+])("if the watch overflows before %s, the attempt fails: %p", async (script, isUntraced) => {
+  expect(await attempt(`${OVERFLOW}; ${script}`)).toMatchObject({ isUntraced });
+});
+
 test("attempts leave half of an account's 128 inotify instances to its other programs", () => {
   const instances = Array.from({ length: 65 }, openInstance).filter((one) => one !== null);
   for (const instance of instances) closeInstance(instance);
@@ -170,23 +194,17 @@ test("attempts leave half of an account's 128 inotify instances to its other pro
   expect(later).not.toBeNull();
 });
 
-const queueMax = Number(readFileSync("/proc/sys/fs/inotify/max_queued_events", "utf8"));
-/** The kernel merges equal events that follow each other. */
-const OVERFLOW = `for i in $(seq ${queueMax / 2 + 1}); do echo >>out/x; echo >>out/y; done; rm out/x out/y`;
-
-describe.each([
-  ["without a watch", "true", { isWatched: false }],
-  ["after the watch has overflowed", OVERFLOW, {}],
-])("%s", (_, start, rules) => {
+describe("without a watch", () => {
   test.each([
     ["cp -p src/a out/old", {}],
     ["chmod -R go-r out", {}],
     ["chmod -R go-r out", { resumes: true }],
   ])("the file of %s is left out and named with %j, as in release 1.4.0", async (script, field) => {
-    const result = await attempt(`${start}; ${script}; echo >out/new`, { ...rules, ...field });
+    const result = await attempt(`${script}; echo >out/new`, { isWatched: false, ...field });
 
     expect(result).toMatchObject({
       passed: ["new"],
+      isUntraced: false,
       notes: "artifacts: not kept, because size and modification time are unchanged: out/old",
     });
   });

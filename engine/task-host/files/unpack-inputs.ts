@@ -5,6 +5,7 @@ import { type PackedFile, packedFiles } from "../../blobs/formats/files-pack.ts"
 import { PackReader } from "../../blobs/formats/pack.ts";
 import { linkStaysInside } from "../../lib/link-stays-inside.ts";
 import { err, type Result } from "../../lib/result.ts";
+import { STDOUT_RESULT_NAME } from "../../model/artifact-paths.ts";
 import { type BlobId, blobHash } from "../../model/blobs/blob-id.ts";
 import type { StagedInputs, StagedPart } from "../../model/blobs/manifest.ts";
 import { blobPath } from "../../model/node/host-directories.ts";
@@ -63,10 +64,11 @@ type Part = Omit<Unpacking, "directory"> & {
 /** Returns what is in the way and its remedy, or null. */
 async function unpackPart(
   part: Part,
-  { directory: prefix, isOptional }: StagedPart,
+  { directory: prefix, isOptional, omitsResult }: StagedPart,
 ): Promise<string | null> {
   const unpacked: PackedFile[] = [];
   for await (const member of membersOf(part)) {
+    if (omitsResult && member.path === STDOUT_RESULT_NAME) continue;
     const file = { ...member, path: `${prefix}/${member.path.replace(/^\/+/, "")}` };
     const error = rejectLink(part, file) ?? (await errorOf(file.path, () => unpack(part, file)));
     if (error === null) unpacked.push(file);

@@ -171,6 +171,8 @@ export interface StdoutInput {
   isText: boolean;
   hasArtifacts: boolean;
   listsItems: boolean;
+  /** The result is not among the files that the job receives. */
+  hasOutputs?: boolean | undefined;
 }
 
 export interface InputPart {
@@ -1457,7 +1459,7 @@ export const Input: MessageFns<Input> = {
 };
 
 function createBaseStdoutInput(): StdoutInput {
-  return { isText: false, hasArtifacts: false, listsItems: false };
+  return { isText: false, hasArtifacts: false, listsItems: false, hasOutputs: undefined };
 }
 
 export const StdoutInput: MessageFns<StdoutInput> = {
@@ -1470,6 +1472,9 @@ export const StdoutInput: MessageFns<StdoutInput> = {
     }
     if (message.listsItems !== false) {
       writer.uint32(24).bool(message.listsItems);
+    }
+    if (message.hasOutputs !== undefined) {
+      writer.uint32(32).bool(message.hasOutputs);
     }
     return writer;
   },
@@ -1511,6 +1516,14 @@ export const StdoutInput: MessageFns<StdoutInput> = {
             message.listsItems = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.hasOutputs = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1531,6 +1544,7 @@ export const StdoutInput: MessageFns<StdoutInput> = {
     message.isText = object.isText ?? false;
     message.hasArtifacts = object.hasArtifacts ?? false;
     message.listsItems = object.listsItems ?? false;
+    message.hasOutputs = object.hasOutputs ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,28 @@
+import { expect, test } from "bun:test";
+import { parseJobSpec } from "./parse-job-spec.ts";
+
+const parse = (fields: object) => parseJobSpec({ run: "true", outputs: "required", ...fields });
+
+test.each<[object, string]>([
+  [{ outputs: true }, "required"],
+  [{ artifacts: ["out"] }, "cannot be used with outputs"],
+  [{ here: "/srv", resumes: false }, "cannot be used with outputs"],
+  [{ here: "/srv", result: "/srv/r.json" }, "must be relative to $NL_OUTPUTS"],
+  [{ result: "$NL_OUTPUTS/r.json" }, "must be relative to $NL_OUTPUTS"],
+  [{ result: "../r.json" }, "must be a file in $NL_OUTPUTS"],
+  [{ volumes: ["data:/work/.nl-outputs/x"] }, "overlaps $NL_OUTPUTS"],
+  [{ volumes: ["data:/work", "more:/tmp"] }, "which is /tmp/.nl-outputs"],
+])("rejects outputs with %j", (fields, text) => {
+  expect(parse(fields)).toMatchObject({
+    ok: false,
+    error: { message: expect.stringContaining(text) },
+  });
+});
+
+test.each<object>([
+  { result: "r.json", image: "alpine", workdir: "/app" },
+  { volumes: ["data:/work"] },
+  { volumes: ["data:/work/data"] },
+])("accepts outputs with %j", (fields) => {
+  expect(parse(fields)).toMatchObject({ ok: true });
+});
