@@ -26,7 +26,7 @@ const PLAIN_FIELDS = `known_version
   on_lost overlap path placement prefer pull request_pem require result role search signal since_revision
   done_by done_from accept state
   previous_result states status stdin timezone variable when workdir artifacts devices content source target
-  format here machine umask mailto kill_mode given_limits explicit reserve result_format description approve verify`.split(
+  format here machine umask mailto kill_mode given_limits explicit reserve outputs result_format description approve verify`.split(
   /\s+/,
 );
 
