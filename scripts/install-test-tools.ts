@@ -9,7 +9,7 @@ import { PARTS, partsNamed } from "./testing/parts.ts";
  */
 
 /** Needed by the harness, the benchmarks and this script rather than by one test. */
-const DEBIAN_BASE = ["etcd-server", "mmdebstrap", "procps", "python3-venv"];
+const DEBIAN_BASE = ["etcd-server", "libpam0g-dev", "mmdebstrap", "procps", "python3-venv"];
 /** The release tier compares nl's time zone rules with the machine's, so those must be current. */
 const UPDATED_FOR_RELEASE = ["tzdata"];
 
@@ -17,7 +17,7 @@ const [tier, ...names] = process.argv.slice(2);
 const parts = tier !== "release" ? [] : names.length === 0 ? PARTS : names.flatMap(partsNamed);
 const partPackages = parts.flatMap(({ programs = {} }) => Object.values(programs));
 const tools: readonly Tool[] = Object.values(TOOLS);
-const results = [installDebian(), unpackDebian(), installPython(), installConda()];
+const results = [installDebian(), unpackDebian(), compile(), installPython(), installConda()];
 process.exit(results.includes(false) ? 1 : 0);
 
 function installDebian(): boolean {
@@ -52,6 +52,33 @@ function unpackDebian(): boolean {
     { apt-get download -qq "$@" || { apt-get update -qq && apt-get download -qq "$@"; }; } &&
     for file in *.deb; do dpkg-deb --extract "$file" . && rm "$file" || exit; done`;
   return run("sh", "-c", script, ENVIRONMENTS.unpacked, ...packages);
+}
+
+/** apt gets its own sources and lists, so the machine never sees Debian unstable. */
+function compile(): boolean {
+  if (tools.every((tool) => tool.from !== "compiled" || findTool(tool) !== null)) return true;
+  const packages = packagesFrom("compiled");
+  if (Bun.which("apt-get") === null) {
+    console.log(`not compiled (needs apt-get): ${packages.join(" ")}`);
+    return true;
+  }
+  console.log(`compiling ${packages.join(" ")} in ${ENVIRONMENTS.compiled}`);
+  const script = `work=$(mktemp -d); trap 'rm -r "$work"' EXIT; cd "$work"; mkdir -p lists/partial
+    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
+    echo "deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror sid main" >list
+    apt() {
+      apt-get -qq -o "Dir::Etc::SourceList=$work/list" -o Dir::Etc::SourceParts=- \\
+        -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work" -o APT::Sandbox::User=root "$@"
+    }
+    apt update; apt source --download-only "$@"; mkdir -p "$0/bin"
+    for name; do (
+      tar xf "$name"_*.orig.tar.*; cd "$name"-*/
+      ./configure --quiet --prefix=/usr --sysconfdir=/etc --localstatedir=/var --with-pam \\
+        --with-inotify --with-editor=vi
+      make --quiet install DESTDIR="$work/root"
+    ); done
+    cp root/usr/*bin/* "$0/bin"`;
+  return run("sh", "-ec", script, ENVIRONMENTS.compiled, ...packages);
 }
 
 function installPython(): boolean {

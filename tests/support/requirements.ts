@@ -5,8 +5,11 @@ import { join } from "node:path";
 /** An outside program that tests run, and where `scripts/install-test-tools.ts` gets it. */
 export type Tool = {
   readonly program: string;
-  /** `unpacked` is a Debian package that is not installed, because that would add a service. */
-  readonly from: "debian" | "unpacked" | "python" | "conda";
+  /**
+   * `unpacked` is a Debian package that is not installed, because that would add a service.
+   * `compiled` is a source package that only Debian unstable has.
+   */
+  readonly from: "debian" | "unpacked" | "compiled" | "python" | "conda";
   /** Python and conda packages are pinned to a version. */
   readonly packages: readonly string[];
 };
@@ -61,6 +64,26 @@ export const TOOLS = {
   ssh: debian("ssh", "openssh-client"),
   sshd: { program: "usr/sbin/sshd", from: "unpacked", packages: ["openssh-server", "libwrap0"] },
   crontab: { program: "usr/bin/crontab", from: "unpacked", packages: ["cron"] },
+  cronie: { program: "crond", from: "compiled", packages: ["cronie"] },
+  exim: {
+    program: "usr/sbin/exim4",
+    from: "unpacked",
+    packages: [
+      "exim4-daemon-light",
+      "libgnutls-dane0",
+      "libunbound8",
+      "libevent-2.1-7",
+      "libidn12",
+      "libdb5.3",
+      "libnsl2",
+    ],
+  },
+  logrotate: {
+    program: "usr/sbin/logrotate",
+    from: "unpacked",
+    packages: ["logrotate", "libpopt0"],
+  },
+  gpg: debian("gpg-agent", "gpg", "gpg-agent"),
   postfix: {
     program: "usr/lib/postfix/sbin/master",
     from: "unpacked",
@@ -114,6 +137,7 @@ export const ENVIRONMENTS = {
   python: join(TOOL_CACHE, "python"),
   conda: join(TOOL_CACHE, "conda"),
   unpacked: join(TOOL_CACHE, "unpacked"),
+  compiled: join(TOOL_CACHE, "compiled"),
 } as const;
 
 let missingNames = process.env["NL_TEST_MISSING"]?.split(",");
