@@ -13,6 +13,10 @@ const SCHEDULE_WORDS: Synonyms = {
   guesses: { apply: "nl apply", create: "add", set: "nl apply" },
   hints: { rename: TO_RENAME, mv: TO_RENAME, transfer: TO_HAND_OVER, chown: TO_HAND_OVER },
 };
+const CRONTAB_WORDS: Synonyms = {
+  guesses: { import: "adopt", ls: "nl schedule ls", list: "nl schedule ls" },
+  hints: { edit: "use crontab -e, as before; nl applies an edit within two minutes" },
+};
 const FLOW_WORDS: Synonyms = {
   hints: { skip: TO_MARK_DONE, mark: TO_MARK_DONE, done: TO_MARK_DONE },
 };
@@ -53,7 +57,6 @@ const WORDS: Synonyms = {
     tail: "logs",
     attach: "logs",
     cron: "schedule",
-    crontab: "schedule",
     retry: "rerun",
     watch: "top",
     leader: "cluster status",
@@ -87,6 +90,17 @@ export const tree: NlGroup = group(
         link: async () => (await import("./slurm/slurm-link.ts")).slurmLink,
       }),
       apply: async () => (await import("./apply/apply.ts")).apply,
+      crontab: subGroup(
+        "crontab",
+        "Run your crontab in nl, or return it to cron",
+        {
+          adopt: async () => (await import("./crontab/adopt.ts")).adopt,
+          sync: async () => (await import("./crontab/sync.ts")).sync,
+          release: async () => (await import("./crontab/release.ts")).release,
+          check: async () => (await import("./crontab/check.ts")).check,
+        },
+        CRONTAB_WORDS,
+      ),
       validate: async () => (await import("./validate/validate.ts")).validate,
       schema: async () => (await import("./validate/schema.ts")).schema,
       schedule: subGroup(

@@ -37,6 +37,7 @@ export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     "rerun",
     "flow",
     "schedule",
+    "crontab",
     "template",
     "apply",
     "validate",

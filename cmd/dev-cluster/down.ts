@@ -7,6 +7,7 @@ import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
 import type { CommandContext, World } from "../cli/world.ts";
+import { noteStoppedLines } from "../crontab/note-stopped-lines.ts";
 import { type LocalCluster, readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot } from "../data-root/data-root.ts";
 import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
@@ -52,6 +53,9 @@ async function runDown(invocation: Invocation, world: World): Promise<number> {
   if (!read.ok && stopped.nodes.length === 0) throw new NlFailure(read.error);
   if (stopped.nodes.length === 0) rejectClusterElsewhere(root);
   reportStopped(stopped, cluster, world);
+  if (only === undefined || cluster?.nodes.length === 1) {
+    noteStoppedLines(root, "while the cluster is down", world);
+  }
   if (only === undefined) reportJoinedNodes({ invocation, world });
   return stopped.stuck.length === 0 ? 0 : EXIT_FAILED;
 }

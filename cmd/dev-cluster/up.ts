@@ -17,6 +17,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
 import { changeOfUp, reportOutdatedServers } from "../cluster/outdated-servers.ts";
+import { noteStoppedLines } from "../crontab/note-stopped-lines.ts";
 import {
   type Choices,
   LOOPBACK_HOST,
@@ -104,8 +105,10 @@ async function runUp(typed: Invocation, world: World): Promise<number> {
     const isFresh = invocation.isSet("fresh");
     // A fresh cluster takes the old one's setup.
     const isAtBoot = invocation.toggle("at-boot") ?? (isFresh && readBootFile(root) !== null);
-    if (invocation.toggle("at-boot") === false)
+    if (invocation.toggle("at-boot") === false) {
       disableAtBoot(new NodeUnits(root, world.env), starting);
+      noteStoppedLines(root, "after a reboot", starting);
+    }
     if (isFresh) await moveAside(root, starting);
     const known = orFail(readClusterFile(root));
     if (known?.nodes.length === 0) return reportMovedAway(invocation, starting);

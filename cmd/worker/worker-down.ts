@@ -9,6 +9,7 @@ import type { CommandContext } from "../cli/world.ts";
 import { HostNode } from "../cluster/add/host-node.ts";
 import { awaitLeave, startLeave } from "../cluster/cluster-leave.ts";
 import { withClient } from "../connection/with-client.ts";
+import { noteStoppedLines } from "../crontab/note-stopped-lines.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 import { findLocalWorker, type LocalWorker } from "./local-worker.ts";
 import { findMember } from "./plan-worker.ts";
@@ -69,6 +70,7 @@ async function stop(host: HostNode, local: LocalWorker, { world }: CommandContex
   await host.stop({ graceMillis: SHUTDOWN_MILLIS_MAX, report });
   const outcome = local.isRunning ? `stopped ${local.nodeId}` : `${local.nodeId} was not running`;
   world.err(`${outcome}; it does not start at boot\n`);
+  noteStoppedLines(host.directory, "without your worker", world);
 }
 
 async function leave(client: Client, local: LocalWorker, context: CommandContext): Promise<void> {

@@ -16,7 +16,7 @@ beforeAll(async () => {
   symlinkSync("nl", join(BINARY, "scheduler"));
   mkdirSync(LINK);
   symlinkSync(join(import.meta.dir, "../../scripts/nl"), join(LINK, "nl"));
-  for (const name of ["text", "-dash", "version", "list"])
+  for (const name of ["text", "-dash", "version", "list", "crontab", "adopt"])
     writeFileSync(lab.path(name), "a\n\nb\n");
 });
 afterAll(() => lab.close());
@@ -36,6 +36,8 @@ describe("a call meant for coreutils has its output and exit code", () => {
   test.each([
     ...EVERY_INSTALLATION,
     "nl <text",
+    "nl crontab",
+    "nl -ba crontab text",
     "nl text - <text",
     "nl -b a -n rz -w3 -s ': ' -v 10 <text",
     "nl -pba text -h a",
@@ -62,6 +64,9 @@ test.each([
   ["nl version", `nl ${VERSION}`],
   ["nl -h list", "nl ps"],
   ["nl -ba version", "unknown flag -ba"],
+  ["nl crontab --help", "Run your crontab"],
+  ["nl crontab adopt", "no cluster"],
+  ["cd binary; nl crontab", "Run your crontab"],
   ["nl text missing", "unknown command"],
   ["scheduler <text", "job scheduler"],
 ])("%s stays with the scheduler", (script, expected) => {

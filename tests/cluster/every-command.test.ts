@@ -15,6 +15,7 @@ import {
   stopAndRestore,
   usePersonalWorker,
 } from "./every-command/cluster-steps.ts";
+import { adoptCrontab } from "./every-command/crontab-steps.ts";
 import { manageSchedules, manageTemplates, runFlows } from "./every-command/flow-steps.ts";
 import {
   controlJobs,
@@ -72,6 +73,7 @@ concurrently("jobs run, and their output, files and history are read", runJobs);
 concurrently("running and pending jobs are controlled", controlJobs);
 concurrently("users get certificates, roles, teams and contexts", manageUsers);
 concurrently("schedules are created, run and removed", manageSchedules);
+concurrently("a crontab is adopted, edited and released", adoptCrontab);
 concurrently("flows are approved, rejected and cancelled", runFlows);
 concurrently("Slurm's commands work through their links", useSlurmCommands);
 concurrently("failed jobs are retried and dropped", useDeadLetters);

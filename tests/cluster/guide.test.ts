@@ -83,7 +83,6 @@ describe.skipIf(isMissing("sandbox", "curl", "git", "sqlite"))("the guide", () =
       if (isRoot) chownSync(homeOf(user), NOBODY, NOBODY);
     }
     const setup = [
-      "echo '15 4 * * * /bin/date' >crontab",
       "git config --global user.name ann && git config --global user.email ann@example.com",
     ].map((command) => ({ command, expected: [] }));
     await runSteps(setup, { cwd: homeOf(""), env, sh });

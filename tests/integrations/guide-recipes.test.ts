@@ -166,22 +166,19 @@ test.skipIf(isMissing("root", "ip", "crontab"))(
     const type = (line: string) => box.type(`PATH=~/.local/bin:$PATH; ${line}`);
     const entry = "15 4 * * * whoami";
     await box.boot();
-    await type(`mkdir -p schedules .local/bin; install /usr/local/bin/nl .local/bin
-      echo '${entry}' | crontab -; nl up --nodes 1; ${recipe("replace-cron", "--at-boot")}`);
+    await type(`mkdir -p .local/bin; install /usr/local/bin/nl .local/bin
+      echo '${entry}' | crontab -; nl up --nodes 1`);
 
-    await type(`${recipe("replace-cron", "crontab -l")}\nEDITOR='sed -i /whoami/d' crontab -e`);
+    await type(`${recipe("replace-cron", "crontab adopt")} --yes`);
     await box.powerOff();
     await box.boot();
     await until("nl has started at boot", () => type("nl status"));
     await type(`cp /usr/local/bin/nl .; ${recipe("operations", "install nl")}; nl cluster upgrade`);
     const output = await type("nl schedule run whoami --wait >&2; nl logs whoami");
-    await type(`${recipe("operations", "--no-at-boot")}
-      sed -i /@reboot/d crontab.saved; ${recipe("operations", "crontab crontab.saved")}`);
+    await type(recipe("operations", "--no-at-boot"));
 
     expect(output).toBe("ann");
     expect(await type("crontab -l")).toBe(entry);
-    expect(await type("find . -type f | sort | xargs")).toBe(
-      "./.local/bin/nl ./crontab.saved ./nl ./schedules/cron.yaml",
-    );
+    expect(await type("find . -type f | sort | xargs")).toBe("./.local/bin/nl ./nl");
   },
 );

@@ -65,12 +65,14 @@ export class Repository {
     return { code, out: relative(out), err: relative(err) };
   }
 
+  /** The flags with which the user ci connects. */
+  connection(): Readonly<Record<string, string>> {
+    return { addr: `${this.#cluster.addresses}`, data: join(this.root, ".ci") };
+  }
+
   /** Reads the cluster without the code of `nl apply`. */
   async call(work: (client: Client) => Promise<void>): Promise<void> {
-    const flags = new Map([
-      ["addr", `${this.#cluster.addresses}`],
-      ["data", join(this.root, ".ci")],
-    ]);
+    const flags = new Map(Object.entries(this.connection()));
     const invocation = new Invocation({ flags, positionals: [], command: [] });
     const world = { env: {}, interrupted: new AbortController().signal } as World;
     await withClient({ invocation, world }, work);

@@ -13,6 +13,10 @@ const COREUTILS_NL = "/usr/bin/nl";
 /** Set for the program at /usr/bin/nl, which may be a wrapper that starts this one again. */
 const HANDED_OVER = "NL_HANDED_OVER";
 
+/** A common name of a file, so it is a command only before one of these words. */
+const CRONTAB = "crontab";
+const CRONTAB_WORDS: ReadonlySet<string> = new Set(["adopt", "sync", "release", "check", "--help"]);
+
 /** Whether each option takes a value. */
 const LONG_OPTIONS: Readonly<Record<string, boolean>> = {
   "body-numbering": true,
@@ -60,6 +64,7 @@ function isCoreutilsCall(words: readonly string[]): boolean {
   if (words.length === 1 && (first === "--help" || first === "--version")) return false;
   // `-h` is help here and takes a value there.
   if (isCommand(first) || (first === "-h" && isCommand(words[1] ?? ""))) return false;
+  if (isCrontabCommand(words)) return false;
   const operands = operandIndexes(words);
   if (operands === null || operands.some((at) => isCommand(words[at] ?? ""))) return false;
   const raw = rawArguments(words);
@@ -68,8 +73,11 @@ function isCoreutilsCall(words: readonly string[]): boolean {
 
 const isCommand = (word: string): boolean =>
   word === "help" ||
-  Object.hasOwn(tree.subCommands ?? {}, word) ||
+  (Object.hasOwn(tree.subCommands ?? {}, word) && word !== CRONTAB) ||
   Object.hasOwn(tree.words.aliases ?? {}, word);
+
+const isCrontabCommand = (words: readonly string[]): boolean =>
+  words.some((word, at) => word === CRONTAB && CRONTAB_WORDS.has(words[at + 1] ?? ""));
 
 /** Reads the options as getopt_long does. Null if one is unknown to coreutils or lacks its value. */
 function operandIndexes(words: readonly string[]): readonly number[] | null {

@@ -6,10 +6,17 @@ import { shellWord } from "../../cli/program-name.ts";
 import type { World } from "../../cli/world.ts";
 
 /** Ends the crontab line that starts a local cluster. */
-export const CRON_MARK = "# added by nl up --at-boot";
+const CRON_MARK = "# added by nl up --at-boot";
 
 /** Ends the one that starts a personal worker. */
 export const WORKER_CRON_MARK = "# added by nl worker up";
+
+/** Ends the one that applies edits of adopted lines. */
+export const ADOPT_CRON_MARK = "# added by nl crontab adopt";
+
+/** Whether nl has added this line, and needs cron to run it. */
+export const isOwnLine = (line: string): boolean =>
+  [CRON_MARK, WORKER_CRON_MARK, ADOPT_CRON_MARK].some((mark) => line.endsWith(mark));
 
 /** Receives the output of a local cluster's line. */
 export const bootLog = (root: string): string => join(root, "at-boot.log");

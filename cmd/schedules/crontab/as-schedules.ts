@@ -2,7 +2,7 @@ import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { checkTokens } from "../../../engine/documents/yaml/yaml-tokens.ts";
 import { cleanLine, escapeControls } from "../../../engine/lib/clean-text.ts";
-import { CRON_MARK, WORKER_CRON_MARK } from "../../dev-cluster/at-boot/cron-line.ts";
+import { isOwnLine } from "../../dev-cluster/at-boot/cron-line.ts";
 import type { Fields, Item, SourceLine } from "./read-crontab.ts";
 import { scheduleName } from "./schedule-name.ts";
 
@@ -40,8 +40,7 @@ export function asSchedules(
     if (item.kind === "comment") return trailingComment(item.text);
     if (item.kind === "warning") return warn(item.where, item.message);
     if (item.kind === "error") return leaveOut(item, item.message);
-    if ([CRON_MARK, WORKER_CRON_MARK].some((mark) => item.written.endsWith(mark)))
-      return trailingComment(`stays in the crontab: ${item.written}`);
+    if (isOwnLine(item.written)) return trailingComment(`stays in the crontab: ${item.written}`);
     const name = scheduleName(item.command, schedules);
     const fields = complete(item.fields);
     const error = validationError(name, fields);

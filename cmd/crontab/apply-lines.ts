@@ -1,0 +1,116 @@
+import type { Client } from "../../engine/client/client.ts";
+import { parseSchedule } from "../../engine/documents/schedules/schedule-document.ts";
+import { ERROR_CODES, type NlError } from "../../engine/model/error-code.ts";
+import { scheduleRecord } from "../../engine/records/schedule-record.ts";
+import { asFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
+import { rejection } from "../jobs/submit/spec-values.ts";
+import type { Fields } from "../schedules/crontab/read-crontab.ts";
+import { type Adoption, type AppliedLine, crontabProject } from "./adoption.ts";
+import { type ClusterSchedules, leftSchedules, readSchedules } from "./crontab-schedules.ts";
+import type { CrontabText } from "./crontab-text.ts";
+import { type EntryLine, entryLines } from "./entry-lines.ts";
+import { nameLines } from "./line-names.ts";
+import { mergeEdit } from "./merge-edit.ts";
+import { startFields } from "./start-script.ts";
+
+export type Applied = {
+  readonly lines: Adoption["lines"];
+  /** By the name of the schedule: why its line was not applied. */
+  readonly problems: ReadonlyMap<string, string>;
+  /** Why a schedule without a line still exists. */
+  readonly unremoved: ReadonlyMap<string, string>;
+  /** The schedules that were missing although their lines had been applied. */
+  readonly recreated: readonly string[];
+};
+
+type Applying = {
+  readonly client: Client;
+  readonly directory: string;
+  readonly adoption: Adoption;
+};
+
+/** Makes the crontab's project have a schedule for each line with a prefix, and no other. */
+export async function applyLines(text: CrontabText, applying: Applying): Promise<Applied> {
+  const { client, directory, adoption } = applying;
+  const stored = await readSchedules(client);
+  const named = nameLines(entryLines(text, adoption.measurement), adoption.lines, stored.foreign);
+  const lines = new Map<string, AppliedLine>();
+  const problems = new Map<string, string>();
+  const recreated: string[] = [];
+  const unremoved = new Map<string, string>();
+  for (const name of leftSchedules(stored, named)) {
+    const problem = await problemOf(async () => orFail(await client.removeSchedule(name)));
+    if (problem !== null) unremoved.set(name, problem);
+  }
+  for (const [name, line] of named) {
+    const before = Object.hasOwn(adoption.lines, name) ? adoption.lines[name]?.fields : undefined;
+    const keep = (fields: Fields): unknown =>
+      lines.set(name, { prefix: line.prefix ?? "", text: line.text, fields });
+    if (before !== undefined) keep(before);
+    const problem = await problemOf(async () => {
+      const after = lineFields(line, { name, directory });
+      await putLine(client, name, { before, after, stored });
+      if (before !== undefined && !stored.own.has(name)) recreated.push(name);
+      keep(after);
+    });
+    if (problem !== null) problems.set(name, problem);
+  }
+  return { lines: Object.fromEntries(lines), problems, unremoved, recreated };
+}
+
+/** Throws if nl cannot run the line. */
+function lineFields(
+  line: EntryLine,
+  { name, directory }: { readonly name: string; readonly directory: string },
+): Fields {
+  const fields = line.translate();
+  if (!fields.ok) throw nlFailure("invalid_spec", fields.error);
+  return { ...fields.value, ...startFields(directory, name) };
+}
+
+/** Whether the cluster has given no answer, so that the request may succeed later. */
+export const isOutage = ({ code }: NlError): boolean =>
+  ERROR_CODES[code].exit === ERROR_CODES.unreachable.exit ||
+  code === "draining" ||
+  code === "overloaded";
+
+async function problemOf(work: () => Promise<unknown>): Promise<string | null> {
+  try {
+    await work();
+    return null;
+  } catch (cause) {
+    const { error } = asFailure(cause);
+    if (isOutage(error)) throw cause;
+    return error.hint === "" ? error.message : `${error.message}; ${error.hint}`;
+  }
+}
+
+async function putLine(
+  client: Client,
+  name: string,
+  change: { before: Fields | undefined; after: Fields; stored: ClusterSchedules },
+): Promise<void> {
+  const { before = {}, after, stored } = change;
+  if (stored.foreign.has(name)) {
+    const hint = "delete the line, or change the name in its prefix";
+    throw nlFailure("wrong_state", "its schedule now belongs to another project or user", hint);
+  }
+  if (stored.own.has(name) && Bun.deepEquals(before, after)) return;
+  const fields = stored.own.has(name) ? await merged(client, name, { before, after }) : after;
+  const parsed = parseSchedule(name, fields);
+  if (!parsed.ok) throw rejection(parsed.error);
+  orFail(await client.putSchedule({ ...parsed.value, project: crontabProject() }, false));
+}
+
+async function merged(
+  client: Client,
+  name: string,
+  edit: Parameters<typeof mergeEdit>[2],
+): Promise<Fields> {
+  const { schedule } = orFail(await client.getSchedule(name));
+  const definition = schedule && scheduleRecord(schedule).definition;
+  const fields = definition && mergeEdit(name, definition, edit);
+  if (fields) return fields;
+  const hint = `to start again from the line: nl schedule rm ${name}`;
+  throw nlFailure("wrong_state", `its schedule no longer has the job ${name}`, hint);
+}

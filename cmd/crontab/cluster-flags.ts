@@ -1,0 +1,85 @@
+import { dirname, resolve } from "node:path";
+import { Invocation } from "../cli/invocation.ts";
+import { nlFailure } from "../cli/nl-failure.ts";
+import { selfCommand } from "../cli/process/self-command.ts";
+import { shellWord } from "../cli/program-name.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { CommandContext, World } from "../cli/world.ts";
+import { contextName, inContext } from "../connection/contexts.ts";
+import { dataRoot } from "../data-root/data-root.ts";
+
+/** The values of the flags that select a cluster, whatever the shell and the current context. */
+export type ClusterFlags = Readonly<Record<string, string>>;
+
+const VARIABLES = {
+  addr: "NL_ADDR",
+  "ca-cert": "NL_CA",
+  cert: "NL_CERT",
+  key: "NL_KEY",
+} as const;
+
+/** With these, nl finds its files. */
+const DIRECTORIES = ["HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_CACHE_HOME"];
+
+/** `invocation` is as it was typed, without the flags of a context. */
+export function clusterFlags({ invocation, world: { env } }: CommandContext): ClusterFlags {
+  const context = contextName(invocation, env);
+  const selected = inContext(invocation, env);
+  const isOfContext = (flag: string): boolean =>
+    selected.isGiven(flag) && !invocation.isGiven(flag);
+  const given = Object.entries(VARIABLES).flatMap(([flag, variable]) => {
+    const value = isOfContext(flag) ? "" : (invocation.text(flag) ?? env[variable]);
+    return value ? [[flag, flag === "addr" ? value : resolve(value)]] : [];
+  });
+  return {
+    ...(context !== "" && { context }),
+    ...(!isOfContext("data") && { data: dataRoot(invocation.text("data"), env) }),
+    ...Object.fromEntries(given),
+  };
+}
+
+export const flagWords = (flags: ClusterFlags): readonly string[] =>
+  Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
+
+export const namesCluster = (invocation: Invocation): boolean =>
+  ["context", "addr", "data"].some((flag) => invocation.isGiven(flag));
+
+/** The schedules of a second cluster would run the same lines again. */
+export function requireSameCluster(saved: ClusterFlags, given: ClusterFlags): void {
+  if (Bun.deepEquals(saved, given)) return;
+  const message = `your crontab was adopted with ${flagWords(saved).map(shellWord).join(" ")}`;
+  throw nlFailure("wrong_state", message, "use those flags, or first run nl crontab release");
+}
+
+/** Connects exactly as the line in the crontab will, so that a success here holds there too. */
+export function asInCron(
+  flags: ClusterFlags,
+  { invocation, world }: CommandContext,
+): CommandContext {
+  const env = directoriesIn(world.env);
+  const timeout = invocation.text("request-timeout") ?? "20s";
+  const all = new Map(Object.entries({ ...flags, "request-timeout": timeout }));
+  const own = new Invocation({ flags: all, positionals: [], command: [] });
+  return { invocation: inContext(own, env), world: { ...world, env } };
+}
+
+/** Has the programs that nl's own lines and scripts run. */
+export function toolPath(env: World["env"]): string {
+  const crontab = Bun.which("crontab", { PATH: env["PATH"] ?? "" });
+  if (crontab === null) throw nlFailure("refused", "crontab is not installed", "install cron");
+  return [...new Set([dirname(resolve(crontab)), "/usr/bin", "/bin"])].join(":");
+}
+
+/** Starts this nl without the crontab's variables. On cron's PATH, `nl` is that of coreutils. */
+export function isolatedCommand(words: readonly string[], env: World["env"]): readonly string[] {
+  const variables = Object.entries({ ...directoriesIn(env), PATH: toolPath(env) });
+  const command = ["/usr/bin/env", "-i", ...variables.map((one) => one.join("="))];
+  const all = [...command, ...selfCommand(...words)];
+  const unusable = all.find((word) => /[\p{Cc}\\]/u.test(word));
+  if (unusable === undefined) return all;
+  const message = `a crontab line cannot have the backslash or control character in ${unusable}`;
+  throw new UsageError(message, "use another directory");
+}
+
+const directoriesIn = (env: World["env"]): World["env"] =>
+  Object.fromEntries(DIRECTORIES.flatMap((name) => (env[name] ? [[name, env[name]]] : [])));

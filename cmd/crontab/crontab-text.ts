@@ -1,0 +1,57 @@
+import { nlFailure } from "../cli/nl-failure.ts";
+import { runTool } from "../cli/process/run-tool.ts";
+import type { World } from "../cli/world.ts";
+import { ADOPT_CRON_MARK, cronWord, readCronLines } from "../dev-cluster/at-boot/cron-line.ts";
+
+/** The lines of a crontab, with one character for each byte. */
+export type CrontabText = readonly string[];
+
+const PREFIX = /^([ \t]*)#nl:([\w.-]+)[ \t]/;
+
+const PROBE_MARK = "# temporary line of nl crontab adopt";
+const EXPLANATION =
+  "# Lines that start with #nl: run in nl. Edit them as usual. To undo: nl crontab release";
+
+const SETS_RECIPIENT = /^\s*MAILTO\s*=[\s"']*[^\s"']/;
+
+/** The name in a line's `#nl:NAME `, or null. */
+export const prefixOf = (line: string): string | null => PREFIX.exec(line)?.[2] ?? null;
+
+export const withPrefix = (name: string, line: string): string => `#nl:${name} ${line}`;
+
+export const withoutPrefix = (line: string): string => line.replace(PREFIX, "$1");
+
+export const decoded = (line: string): string => Buffer.from(line, "latin1").toString();
+
+export const withoutProbe = (text: CrontabText): CrontabText =>
+  text.filter((line) => !line.endsWith(PROBE_MARK));
+
+/** It comes first, where none of the crontab's variables applies. */
+export const withProbe = (text: CrontabText, command: string): CrontabText => [
+  `* * * * * ${command} ${PROBE_MARK}`,
+  ...withoutProbe(text),
+];
+
+/** Removes the lines that `nl crontab adopt` adds, except the `@reboot` line. */
+export const withoutAddedLines = (text: CrontabText): CrontabText =>
+  withoutProbe(text).filter((line) => line !== EXPLANATION && !line.endsWith(ADOPT_CRON_MARK));
+
+/** It follows the first `MAILTO`, so that its reports reach a mailbox that is read. */
+export function withSyncLine(text: CrontabText, command: readonly string[]): CrontabText {
+  const line = `* * * * * ${command.map(cronWord).join(" ")} ${ADOPT_CRON_MARK}`;
+  const at = text.findIndex((one) => SETS_RECIPIENT.test(one)) + 1;
+  return text.toSpliced(at, 0, EXPLANATION, line);
+}
+
+export function readInstalled(env: World["env"]): CrontabText {
+  const lines = readCronLines(env);
+  if (lines.ok) return lines.value;
+  throw nlFailure("refused", `cannot read your crontab: ${lines.error}`, "make crontab -l work");
+}
+
+export function install(text: CrontabText, env: World["env"]): void {
+  const written = runTool(["crontab", "-"], env, text.map((line) => `${line}\n`).join(""));
+  if (written.ok) return;
+  const hint = "fix that, then repeat this command";
+  throw nlFailure("refused", `cannot change your crontab: ${written.error}`, hint);
+}

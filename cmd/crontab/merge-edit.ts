@@ -1,0 +1,42 @@
+import { mapping } from "../../engine/documents/flows/each-job.ts";
+import { SCHEDULE_FIELDS } from "../../engine/model/schedule-fields.ts";
+import type { Fields } from "../schedules/crontab/read-crontab.ts";
+
+/** The fields of a line, as they were last applied and as they are now. */
+type Edit = { readonly before: Fields; readonly after: Fields };
+
+/**
+ * Applies the edit of a line to its stored definition, and keeps every field and variable that the
+ * edit does not concern. Null if the definition no longer has the line's job.
+ *
+ * Example: a user has set `retries` and `mailto` in nl. A new command in the crontab keeps both,
+ * and a new `MAILTO` replaces `mailto`.
+ */
+export function mergeEdit(name: string, stored: Fields, edit: Edit): Fields | null {
+  const { paused: _, jobs, ...settings } = stored;
+  if (!Object.hasOwn(mapping(jobs), name)) return null;
+  const { run, ...job } = mapping(mapping(jobs)[name]);
+  const own = withEdit(job, partOf(edit, false));
+  const env = withEdit(mapping(job["env"]), {
+    before: mapping(edit.before["env"]),
+    after: mapping(edit.after["env"]),
+  });
+  const merged = { ...(!("command" in own) && { run }), ...own, env };
+  return { ...withEdit(settings, partOf(edit, true)), jobs: { ...mapping(jobs), [name]: merged } };
+}
+
+function partOf({ before, after }: Edit, isOfSchedule: boolean): Edit {
+  const part = (fields: Fields): Fields =>
+    Object.fromEntries(
+      Object.entries(fields).filter(([key]) => key in SCHEDULE_FIELDS === isOfSchedule),
+    );
+  return { before: part(before), after: part(after) };
+}
+
+function withEdit(stored: Fields, { before, after }: Edit): Fields {
+  const isEdited = (key: string): boolean => !Bun.deepEquals(before[key], after[key]);
+  return Object.fromEntries([
+    ...Object.entries(stored).filter(([key]) => !isEdited(key)),
+    ...Object.entries(after).filter(([key]) => isEdited(key)),
+  ]);
+}

@@ -1,0 +1,103 @@
+import { nlFailure } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+import { isOwnLine } from "../dev-cluster/at-boot/cron-line.ts";
+import type { Steps } from "../print/steps.ts";
+import { type Adoption, saveAdoption } from "./adoption.ts";
+import { applyLines } from "./apply-lines.ts";
+import { awaitBetweenStarts } from "./between-starts.ts";
+import { type ClusterFlags, flagWords, isolatedCommand } from "./cluster-flags.ts";
+import type { ListedLine } from "./confirm.ts";
+import { readSchedules } from "./crontab-schedules.ts";
+import {
+  type CrontabText,
+  install,
+  readInstalled,
+  withoutAddedLines,
+  withPrefix,
+  withSyncLine,
+} from "./crontab-text.ts";
+import type { NamedLines } from "./line-names.ts";
+import type { Measuring } from "./measure.ts";
+import { planMove } from "./plan-move.ts";
+import { markSynced, saveStartScript } from "./start-script.ts";
+
+export type Moving = Measuring & {
+  /** The crontab to which the user has agreed. */
+  readonly text: CrontabText;
+  /** The lines that the preview has listed as staying in cron. */
+  readonly staying: readonly ListedLine[];
+  readonly sync: readonly string[];
+  readonly steps: Steps;
+};
+
+export type Moved = {
+  readonly count: number;
+  /** The lines that stay in cron, although the preview has listed them as moving. */
+  readonly rejected: readonly ListedLine[];
+  /** The lines that had a prefix already, and that cannot be applied. */
+  readonly problems: readonly ListedLine[];
+};
+
+export const syncCommand = (cluster: ClusterFlags, env: World["env"]): readonly string[] =>
+  isolatedCommand(["crontab", "sync", "--quiet", ...flagWords(cluster)], env);
+
+/**
+ * A schedule starts its line only while the crontab has the prefix, and cron only while it has none.
+ * The schedules can therefore be created first, and one write of the crontab moves all lines. If the
+ * command is killed before that write, cron keeps the lines, and the schedules skip their times.
+ */
+export async function moveLines(adoption: Adoption, moving: Moving): Promise<Moved> {
+  const { client, directory, world, steps } = moving;
+  const text = readUnchanged(moving);
+  const { foreign } = await readSchedules(client);
+  const plan = planMove(text, { ...adoption, foreign });
+  saveStartScript(directory, adoption.measurement, world.env);
+  saveAdoption(directory, adoption);
+  const { lines, problems } = await steps.step(
+    "creating the schedules",
+    () => applyLines(withPrefixes(text, plan.moving), { client, directory, adoption }),
+    () => null,
+  );
+  saveAdoption(directory, { ...adoption, lines });
+  await awaitBetweenStarts(plan.moving.values(), steps, world);
+  if (!Bun.deepEquals(readUnchanged(moving), text)) throw changedMeanwhile();
+  const accepted = new Map([...plan.moving].filter(([name]) => !problems.has(name)));
+  const moved = withSyncLine(withPrefixes(text, accepted), moving.sync);
+  install(moved, world.env);
+  markSynced(directory, lines);
+  const rowsOf = (named: NamedLines): readonly ListedLine[] =>
+    [...named].flatMap(([name, { text }]) => {
+      const remark = problems.get(name);
+      return remark === undefined ? [] : { text, remark };
+    });
+  const count = Object.keys(lines).length;
+  const expected = new Set(moving.staying.map((line) => line.text));
+  const rejected = [
+    ...plan.staying.filter((line) => !expected.has(line.text)),
+    ...rowsOf(plan.moving),
+  ];
+  return { count, rejected, problems: rowsOf(plan.adopted) };
+}
+
+/** Only nl's own `@reboot` line may have changed. */
+function readUnchanged({ text, world }: Moving): CrontabText {
+  const present = withoutAddedLines(readInstalled(world.env));
+  const ofUser = (lines: CrontabText): CrontabText => lines.filter((line) => !isOwnLine(line));
+  if (Bun.deepEquals(ofUser(present), ofUser(text))) return present;
+  throw changedMeanwhile();
+}
+
+const changedMeanwhile = (): Error =>
+  nlFailure(
+    "wrong_state",
+    "no line was moved, because your crontab has changed",
+    "repeat this command",
+  );
+
+function withPrefixes(text: CrontabText, lines: NamedLines): CrontabText {
+  const names = new Map([...lines].map(([name, { at }]) => [at, name]));
+  return text.map((line, at) => {
+    const name = names.get(at);
+    return name === undefined ? line : withPrefix(name, line);
+  });
+}

@@ -1,0 +1,134 @@
+import { rmSync } from "node:fs";
+import { orNull } from "../../engine/lib/result.ts";
+import { counted } from "../../engine/ui/view/format.ts";
+import { command } from "../cli/command.ts";
+import { ignoringClosedPipe } from "../cli/interrupted.ts";
+import { asFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
+import { shellWord } from "../cli/program-name.ts";
+import type { CommandContext, World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { withRootLock } from "../data-root/root-lock.ts";
+import { Steps } from "../print/steps.ts";
+import { readLine } from "../schedules/crontab/read-line.ts";
+import { adoptionDirectory, readAdoption } from "./adoption.ts";
+import { awaitBetweenStarts } from "./between-starts.ts";
+import { asInCron, type ClusterFlags, clusterFlags, namesCluster } from "./cluster-flags.ts";
+import { confirm, type ListedLine, listLines } from "./confirm.ts";
+import { type ClusterSchedules, leftSchedules, readSchedules } from "./crontab-schedules.ts";
+import {
+  type CrontabText,
+  decoded,
+  install,
+  prefixOf,
+  readInstalled,
+  withoutAddedLines,
+  withoutPrefix,
+} from "./crontab-text.ts";
+import { entryLines, type Surroundings, UNMEASURED } from "./entry-lines.ts";
+
+export const release = command({
+  name: "release",
+  summary: "Restore the adopted lines in cron, and remove their schedules",
+  operation: "Schedules.RemoveSchedule",
+  examples: ["nl crontab release"],
+  ignoresContext: true,
+  run: (invocation, world) => runRelease({ invocation, world: ignoringClosedPipe(world) }),
+});
+
+/** The crontab comes first, so the lines return to cron even while nl is down. */
+async function runRelease(context: CommandContext): Promise<void> {
+  const { invocation, world } = context;
+  const directory = adoptionDirectory(world.env);
+  const text = readInstalled(world.env);
+  const saved = orNull(() => readAdoption(directory));
+  if (saved === null && Bun.deepEquals(released(text), text)) {
+    world.err("your crontab has no adopted lines\n");
+    return;
+  }
+  const cluster =
+    saved === null || namesCluster(invocation) ? clusterFlags(context) : saved.cluster;
+  preview(text, await tryReadSchedules(cluster, context), context);
+  await confirm(context);
+  const steps = new Steps(world);
+  await withRootLock(directory, world, async () => {
+    await restoreCrontab(saved?.measurement ?? UNMEASURED, steps, world);
+    const count = await removeSchedules(cluster, context).catch((cause: unknown) => {
+      const { code, message } = asFailure(cause).error;
+      throw nlFailure(
+        code,
+        `cron runs your lines, but their schedules remain and skip every time: ${message}`,
+        `repeat this command when the cluster works; if it no longer exists: rm -r ${shellWord(directory)}`,
+      );
+    });
+    rmSync(directory, { recursive: true, force: true });
+    steps.line(`  ✓ removed ${counted(count, "schedule")}`);
+  });
+}
+
+const released = (text: CrontabText): CrontabText =>
+  withoutAddedLines(text).map((line) => (isReleased(line) ? withoutPrefix(line) : line));
+
+/** Other text has never run, and would be a syntax error or a new variable for cron. */
+const isReleased = (line: string): boolean =>
+  prefixOf(line) !== null &&
+  ["entry", "comment"].includes(readLine(withoutPrefix(line), false).kind);
+
+async function tryReadSchedules(
+  cluster: ClusterFlags,
+  { invocation, world }: CommandContext,
+): Promise<ClusterSchedules | null> {
+  const brief = invocation.with(new Map([["request-timeout", "3s"]]));
+  try {
+    return await withClient(asInCron(cluster, { invocation: brief, world }), readSchedules);
+  } catch (cause) {
+    asFailure(cause);
+    return null;
+  }
+}
+
+function preview(
+  text: CrontabText,
+  stored: ClusterSchedules | null,
+  { world }: CommandContext,
+): void {
+  const rowOf = (line: string): ListedLine => ({
+    name: prefixOf(line) ?? "",
+    text: decoded(withoutPrefix(line)),
+  });
+  const unreadable = text.filter((line) => prefixOf(line) !== null && !isReleased(line));
+  listLines(
+    "These lines lose their prefix, and run in cron:",
+    text.filter(isReleased).map(rowOf),
+    world,
+  );
+  listLines(
+    "These lines are no cron entries, so they stay comments:",
+    unreadable.map(rowOf),
+    world,
+  );
+  const schedules = [...(stored?.own.values() ?? [])];
+  for (const { name } of schedules.filter(({ isPaused }) => isPaused)) {
+    world.err(`! ${name} is paused in nl, but cron has no pauses\n`);
+  }
+  const count = stored === null ? "Their schedules" : counted(schedules.length, "schedule");
+  world.err(`${count} will be removed, with the fields that were set in nl.\n`);
+}
+
+async function restoreCrontab(cron: Surroundings, steps: Steps, world: World): Promise<void> {
+  const adopted = entryLines(readInstalled(world.env), cron).filter(
+    ({ prefix }) => prefix !== null,
+  );
+  await awaitBetweenStarts(adopted, steps, world);
+  const text = readInstalled(world.env);
+  if (Bun.deepEquals(released(text), text)) return;
+  install(released(text), world.env);
+  steps.line(`  ✓ cron runs ${counted(text.filter(isReleased).length, "line")} again`);
+}
+
+async function removeSchedules(cluster: ClusterFlags, context: CommandContext): Promise<number> {
+  return withClient(asInCron(cluster, context), async (client) => {
+    const names = leftSchedules(await readSchedules(client));
+    for (const name of names) orFail(await client.removeSchedule(name));
+    return names.length;
+  });
+}

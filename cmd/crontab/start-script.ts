@@ -1,0 +1,74 @@
+import { statSync } from "node:fs";
+import { join } from "node:path";
+import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
+import { shellWord } from "../cli/program-name.ts";
+import type { World } from "../cli/world.ts";
+import type { Fields } from "../schedules/crontab/read-crontab.ts";
+import { type Adoption, saveFile } from "./adoption.ts";
+import { isolatedCommand, toolPath } from "./cluster-flags.ts";
+import { withPrefix } from "./crontab-text.ts";
+import type { Measurement } from "./probe.ts";
+
+/** No shell, signal or convention uses this exit code, so a line is unlikely to end with it. */
+export const EXIT_SKIP = 197;
+
+/** For this long, the former version of an edited line runs in its stead, so that no time is lost. */
+const EDIT_DELAY_MINUTES_MAX = 2;
+
+const scriptPath = (directory: string): string => join(directory, "start");
+const syncedPath = (directory: string): string => join(directory, "synced");
+
+export const startFields = (directory: string, name: string): Fields => ({
+  entrypoint: ["/bin/sh", scriptPath(directory), name],
+  empty_on_exit: EXIT_SKIP,
+});
+
+/**
+ * Every run starts with this script, which ends by becoming the line's shell. It starts nl only if
+ * its line has changed or the last synchronization is old, so forty lines do not cost forty of nl.
+ */
+export function saveStartScript(directory: string, cron: Measurement, env: World["env"]): void {
+  const check = isolatedCommand(["crontab", "check"], env).map(shellWord).join(" ");
+  const synced = shellWord(syncedPath(directory));
+  const script = `\
+# Written by nl crontab adopt. Usage: sh start SCHEDULE COMMAND...
+# Runs COMMAND with cron's limits and niceness, if the crontab still has the schedule's line.
+(
+  PATH=${shellWord(toolPath(env))}; export LC_ALL=C
+  find ${synced} -mmin -${EDIT_DELAY_MINUTES_MAX} 2>/dev/null | grep -q . &&
+    crontab -l 2>/dev/null | sed "s/^/$1 /" | grep -qxFf ${synced} ||
+    exec ${check} "$1"
+) </dev/null || exit
+shift
+${withSurroundings(cron, env)}`;
+  saveFile(scriptPath(directory), script);
+}
+
+/**
+ * Shell commands that run "$@". They set absolute values, because nl has other limits when it starts
+ * at boot than when it starts from a login. A hard limit can also shrink with the machine's memory.
+ */
+export function withSurroundings({ limits, niceness }: Measurement, env: World["env"]): string {
+  const nice = shellWord(Bun.which("nice", { PATH: toolPath(env) }) ?? "nice");
+  return [
+    'limit() { ulimit -S "$1" "$2" || ulimit -S "$1" "$(ulimit -H "$1")"; } 2>/dev/null',
+    ...Object.entries(limits).map(([option, value]) => `limit -${option} ${value}`),
+    `exec ${nice} -n "$((${niceness} - $(${nice})))" "$@"\n`,
+  ].join("\n");
+}
+
+/** Lists the lines that need no further check. Of equal lines, only `nl crontab check` can count how many remain. */
+export function markSynced(directory: string, lines: Adoption["lines"]): void {
+  const byText = Map.groupBy(Object.entries(lines), ([, { prefix, text }]) =>
+    withPrefix(prefix, text),
+  );
+  const rows = [...byText].flatMap(([text, [first, copy]]) =>
+    first === undefined || copy !== undefined ? [] : `${first[0]} ${text}\n`,
+  );
+  replaceFile(syncedPath(directory), rows.join(""));
+}
+
+export function isRecentlySynced(directory: string, now: number): boolean {
+  const syncedAt = statSync(syncedPath(directory), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  return now - syncedAt < EDIT_DELAY_MINUTES_MAX * 60_000;
+}

@@ -1,0 +1,192 @@
+import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { Repository } from "../apply/testing/repository.ts";
+import { runInProcess } from "../cli/testing/run-in-process.ts";
+import { adoptionDirectory, saveAdoption } from "./adoption.ts";
+import { ESCAPES, parseMeasurement } from "./probe.ts";
+import { EXIT_SKIP, saveStartScript } from "./start-script.ts";
+
+/** `tests/integrations/crontab-adoption.test.ts` has real crons. */
+const CRONTAB = `#!/bin/sh
+cd "$HOME"; if [ -e denied ]; then echo 'not allowed' >&2; exit 1; fi
+if [ "$1" = - ]; then cat >table; else cat table; fi`;
+
+const MEASUREMENT = parseMeasurement(
+  ["0", "0", "0027", "19", ESCAPES.debian, "readable", "n 200", "PATH=/bin", ""].join("\0"),
+);
+const YEARLY = "0 3 1 1 *";
+
+let repository: Repository;
+let env: Readonly<Record<string, string>>;
+
+beforeAll(async () => {
+  repository = await Repository.start();
+  const home = join(repository.root, "home");
+  mkdirSync(home);
+  writeFileSync(join(home, "crontab"), CRONTAB, { mode: 0o755 });
+  env = { HOME: home, PATH: `${home}:/usr/bin:/bin` };
+});
+afterAll(() => repository.stop());
+
+beforeEach(async () => {
+  rmSync(file("denied"), { force: true });
+  adopt(repository.connection());
+  await synced();
+});
+
+const file = (name: string): string => join(repository.root, "home", name);
+
+const adopt = (cluster: Readonly<Record<string, string>>): void =>
+  saveAdoption(adoptionDirectory(env), {
+    format: 1,
+    runner: "",
+    lines: {},
+    cluster,
+    measurement: MEASUREMENT,
+  });
+
+/** The clock is in the middle of a minute, at most 30 s from the real one. */
+const crontab = (words: string, laterMillis = 0) =>
+  runInProcess(["crontab", ...words.split(" ")], "", {
+    env,
+    now: () => Math.floor(Date.now() / 60_000) * 60_000 + 30_000 + laterMillis,
+  });
+
+const write = (...lines: readonly string[]): void =>
+  writeFileSync(file("table"), lines.map((line) => `${line}\n`).join(""), "latin1");
+
+async function synced(...lines: readonly string[]): Promise<string> {
+  write(...lines);
+  return (await crontab("sync -q")).err;
+}
+
+const names = async (): Promise<string> => (await repository.nl(["schedule", "ls", "-q"])).out;
+const exported = async (name: string): Promise<string> =>
+  (await repository.nl(["schedule", "export", name])).out;
+const checked = async (name: string, laterMillis = 0): Promise<number> =>
+  (await crontab(`check ${name}`, laterMillis)).code;
+
+test("an edit keeps the pause, the fields and the variables that were set in nl", async () => {
+  await synced("A=1", "B=1", `#nl:a ${YEARLY} old`);
+  const own = (await exported("a"))
+    .replace("once: true", "retries: 2\n    paused: true")
+    .replace("env:", "env:\n      OWN: kept");
+  await repository.nl(["apply", "-"], { stdin: own });
+
+  expect(await synced("A=2", "#nl:a 5 4 1 1 * new")).toBe("");
+
+  const definition = await exported("a");
+  for (const text of ["count: 2", "paused: true", "kept", 'A: "2"', "5 4 1 1 *", "new"])
+    expect(definition).toContain(text);
+  expect(definition).not.toMatch(/once|B:|\bold\b/);
+});
+
+test("a copy gets its own schedule, and each keeps it when the other is deleted", async () => {
+  await synced(`#nl:a ${YEARLY} first`, `${YEARLY} for-cron`);
+  await synced(`#nl:a ${YEARLY} copy`, `#nl:a ${YEARLY} first`, `${YEARLY} for-cron`);
+  expect(await names()).toBe("a\na-2\n");
+
+  write(`#nl:a ${YEARLY} copy`);
+
+  expect([await checked("a"), await checked("a-2")]).toEqual([EXIT_SKIP, 0]);
+  await crontab("sync");
+  expect(await names()).toBe("a-2\n");
+  expect(await exported("a-2")).toContain("copy");
+});
+
+test.each([
+  ["61 3 1 1 * old", "cron"],
+  ["@reboot old", "@reboot"],
+  ["A=1", "neither a cron entry"],
+  [`${YEARLY} caf\xe9`, "not UTF-8"],
+  [`${YEARLY} old\r`, "carriage return"],
+])("%j is reported once, and its former version continues", async (line, cause) => {
+  await synced(`#nl:a ${YEARLY} old`, `#nl:b ${YEARLY} other`);
+  const before = [await exported("a"), await exported("b")];
+
+  expect(await synced(`#nl:a ${line}`, `#nl:b ${YEARLY} other`)).toContain(cause);
+
+  expect(await crontab("sync -q")).toMatchObject({ code: 0, err: "" });
+  expect([await exported("a"), await exported("b")]).toEqual(before);
+  expect(await checked("a", 600_000)).toBe(0);
+});
+
+test.each([[[]], [[`${YEARLY} x`]], [[`# #nl:a ${YEARLY} x`]], [[`#nl:a # ${YEARLY} x`]]])(
+  "a time is skipped once the crontab is %j",
+  async (lines) => {
+    await synced(`#nl:a ${YEARLY} x`);
+
+    write(...lines);
+
+    expect(await checked("a")).toBe(EXIT_SKIP);
+  },
+);
+
+test("the former version of an edited line starts for two minutes, and other lines always", async () => {
+  await synced(`#nl:a ${YEARLY} x`, `#nl:b ${YEARLY} y`);
+
+  write(`#nl:a ${YEARLY} x`, "A=1", `#nl:b ${YEARLY} y`);
+
+  expect(await checked("b")).toBe(0);
+  expect([await checked("a", 180_000), await checked("b", 180_000)]).toEqual([0, EXIT_SKIP]);
+});
+
+test("a crontab that cannot be read is reported once, and keeps its lines", async () => {
+  await synced(`#nl:a ${YEARLY} x`);
+
+  writeFileSync(file("denied"), "");
+
+  expect((await crontab("sync -q")).err).toContain("cannot read your crontab: not allowed");
+  expect((await crontab("sync -q")).err).toBe("");
+  expect([await names(), await checked("a")]).toEqual(["a\n", 0]);
+});
+
+test("a removed schedule returns, and that of another project is never replaced", async () => {
+  await repository.nl(["apply", "-"], { stdin: "schedules: {b: {cron: '@yearly', run: own}}" });
+  await synced(`#nl:a ${YEARLY} x`, `#nl:b ${YEARLY} y`);
+
+  await repository.nl(["schedule", "rm", "a"]);
+
+  expect((await crontab("sync -q")).err).toContain("has created the schedule a again");
+  expect(await names()).toBe("a\nb\nb-2\n");
+  await synced();
+  expect(await exported("b")).toContain("own");
+  await repository.nl(["schedule", "rm", "b"]);
+});
+
+test("while nl is down, sync is silent, and release still restores the crontab", async () => {
+  adopt({ data: file("no-cluster") });
+
+  expect(await synced("# caf\xe9", `#nl:a  ${YEARLY} x `, "#nl:is a comment")).toBe("");
+  const released = await crontab("release -y");
+
+  expect(readFileSync(file("table"), "latin1")).toBe(
+    `# caf\xe9\n ${YEARLY} x \n#nl:is a comment\n`,
+  );
+  expect(released).toMatchObject({ code: 5, err: expect.stringContaining("cron runs your lines") });
+});
+
+test("release changes nothing without a confirmation", async () => {
+  await synced(`#nl:a ${YEARLY} x`);
+
+  expect((await crontab("release")).err).toContain("add --yes");
+
+  expect(await names()).toBe("a\n");
+  expect(readFileSync(file("table"), "utf8")).toStartWith("#nl:a");
+});
+
+test("the start script runs only a line that exists, with cron's limits and niceness", async () => {
+  saveStartScript(adoptionDirectory(env), MEASUREMENT, env);
+  await synced(`#nl:a ${YEARLY} x`, `#nl:a ${YEARLY} y`);
+  const start = (name: string) => {
+    const words = [join(adoptionDirectory(env), "start"), name, "sh", "-c", "cat; nice; ulimit -n"];
+    const ran = Bun.spawnSync(["sh", ...words], { env, stdin: Buffer.from("input\n") });
+    return [ran.exitCode, `${ran.stdout}`];
+  };
+
+  write(`#nl:a ${YEARLY} x`);
+
+  expect(start("a")).toEqual([0, "input\n19\n200\n"]);
+  expect(start("a-2")).toEqual([EXIT_SKIP, ""]);
+});

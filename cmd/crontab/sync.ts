@@ -1,0 +1,95 @@
+import { rmSync } from "node:fs";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
+import { command } from "../cli/command.ts";
+import { fsFailure } from "../cli/fs-failure.ts";
+import { asFailure, nlFailure } from "../cli/nl-failure.ts";
+import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
+import type { CommandContext } from "../cli/world.ts";
+import { withScheduleClient } from "../connection/with-schedule-client.ts";
+import { withRootLock } from "../data-root/root-lock.ts";
+import { adoptionDirectory, readAdoption, saveAdoption, saveFile } from "./adoption.ts";
+import { type Applied, applyLines, isOutage } from "./apply-lines.ts";
+import { waitUntil } from "./between-starts.ts";
+import { asInCron, clusterFlags, namesCluster, requireSameCluster } from "./cluster-flags.ts";
+import { prefixOf, readInstalled } from "./crontab-text.ts";
+import { markSynced } from "./start-script.ts";
+
+export const sync = command({
+  name: "sync",
+  summary: "Send your edits of adopted lines to nl now, instead of within two minutes",
+  operation: "Schedules.PutSchedule",
+  examples: ["nl crontab sync"],
+  ignoresContext: true,
+  run(invocation, world): Promise<number> {
+    const directory = adoptionDirectory(world.env);
+    const isQuiet = invocation.isSet("quiet");
+    const context = { invocation, world: isQuiet ? { ...world, err: () => {} } : world };
+    return withRootLock(directory, context.world, async () => {
+      const reports = await (isQuiet ? syncQuietly : synchronize)(directory, context);
+      for (const report of reports) world.err(`${report}\n`);
+      if (!isQuiet && reports.length === 0) world.err("the schedules match your crontab\n");
+      return reports.length === 0 ? 0 : EXIT_PARTLY_FAILED;
+    });
+  },
+});
+
+/** A change of a schedule's times would drop a time that is due, but has not started yet. */
+const AFTER_START_MILLIS = 3_000;
+
+/** Never writes the crontab, so it cannot lose an edit. Returns what the user should know. */
+async function synchronize(directory: string, context: CommandContext): Promise<readonly string[]> {
+  const { invocation, world } = context;
+  await waitUntil(() => world.now() % 60_000 >= AFTER_START_MILLIS, world);
+  const text = readInstalled(world.env);
+  const adoption = readAdoption(directory);
+  if (adoption === null) {
+    if (invocation.isSet("quiet") && text.every((line) => prefixOf(line) === null)) return [];
+    const message = `nl has not adopted your crontab on ${hostname()}, so no line with #nl: runs there`;
+    throw nlFailure("wrong_state", message, "run nl crontab adopt, or nl crontab release");
+  }
+  if (namesCluster(invocation)) requireSameCluster(adoption.cluster, clusterFlags(context));
+  const applied = await withScheduleClient(asInCron(adoption.cluster, context), (client) =>
+    applyLines(text, { client, directory, adoption }),
+  );
+  const { lines } = applied;
+  if (!Bun.deepEquals(lines, adoption.lines)) saveAdoption(directory, { ...adoption, lines });
+  markSynced(directory, lines);
+  return reportsOf(applied);
+}
+
+function reportsOf({ lines, problems, unremoved, recreated }: Applied): readonly string[] {
+  return [
+    ...[...problems].map(([name, problem]) => {
+      const result = Object.hasOwn(lines, name)
+        ? "its former version continues"
+        : "it does not run";
+      return `nl cannot apply the line ${name} of your crontab, so ${result}: ${problem}`;
+    }),
+    ...[...unremoved].map(
+      ([name, problem]) =>
+        `the schedule ${name} has no line and skips every time, but cannot be removed: ${problem}`,
+    ),
+    ...recreated.map(
+      (name) =>
+        `nl has created the schedule ${name} again, because your crontab has its line; to remove it: crontab -e`,
+    ),
+  ].map(cleanLine);
+}
+
+/** Cron mails each output. This returns a report only once, and nothing while nl is down. */
+async function syncQuietly(directory: string, context: CommandContext): Promise<readonly string[]> {
+  const path = join(directory, "reported");
+  const earlier = (tryReadFile(path) ?? "").split("\n").filter(Boolean);
+  const reports = await synchronize(directory, context).catch((cause: unknown) => {
+    const error = fsFailure(cause)?.error ?? asFailure(cause).error;
+    if (isOutage(error)) return earlier;
+    const report = `nl cannot apply edits of your crontab: ${error.message}; ${error.hint}`;
+    return [...new Set([...earlier, cleanLine(report)])];
+  });
+  if (reports.length === 0) rmSync(path, { force: true });
+  else if (!Bun.deepEquals(reports, earlier)) saveFile(path, `${reports.join("\n")}\n`);
+  return reports.filter((report) => !earlier.includes(report));
+}
