@@ -64,11 +64,14 @@ export const INTEGRATION_AREAS = areasIn("tests/integrations", {
     "cmd/worker/ tests/integrations/cron/",
   "cron-import":
     "cmd/schedules/crontab/ cmd/schedules/schedule-import.ts engine/task-host/files/prepare-here.ts",
+  "crontab-adoption":
+    "cmd/crontab/ cmd/schedules/crontab/ cmd/dev-cluster/at-boot/ " +
+    "engine/task-host/drivers/process/ tests/integrations/crontab/",
   "docker-users": DOCKER,
   "first-machine": "cmd/nodes/ cmd/cluster/add/ engine/leader/blobs/",
   "gnu-parallel": "cmd/map/ engine/leader/arrays/ engine/task-host/drivers/warm/",
   "guide-recipes":
-    "cmd/help/{alerts,getting-started,incremental,job-settings,operations,python,repairs,replace-cron,schedules}.md cmd/cli/completion.ts cmd/dev-cluster/ tests/integrations/cron/",
+    "cmd/help/{alerts,getting-started,incremental,job-settings,operations,python,repairs,replace-cron,schedules}.md cmd/cli/completion.ts cmd/crontab/ cmd/dev-cluster/ tests/integrations/cron/",
   lintian: PACKAGE,
   "lost-machines":
     "engine/leader/losses/ engine/leader/{plan,reconcile}-members.ts " +

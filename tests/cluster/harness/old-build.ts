@@ -86,6 +86,7 @@ export const RELEASES = [
 export const RELEASE_1_1: Release = RELEASES[4];
 export const RELEASE_1_3: Release = RELEASES[6];
 export const RELEASE_1_4: Release = RELEASES[7];
+export const RELEASE_1_5: Release = RELEASES[9];
 export const LAST_RELEASE: Release = RELEASES.at(-1) ?? RELEASES[0];
 export const EARLIER_RELEASES: readonly Release[] = RELEASES.slice(0, -1);
 
