@@ -24,7 +24,7 @@ export type Surroundings = Pick<Measurement, "variables" | "escapes" | "umask">;
 /** For a preview, which precedes the measurement. */
 export const UNMEASURED: Surroundings = { variables: {}, escapes: ESCAPES.debian, umask: "022" };
 
-/** Replaces bytes that a schedule cannot hold, so that they are found in its fields. */
+/** Replaces bytes that a schedule cannot hold, so that they can be found after parsing. */
 const UNREADABLE = "\ufffd";
 const NOT_TEXT = "it or a variable has a carriage return, or bytes that are not UTF-8";
 
@@ -37,10 +37,10 @@ export function entryLines(crontab: CrontabText, measurement: Surroundings): rea
     if (item.kind !== "entry" && item.kind !== "error") return [];
     const line = crontab[item.line - 1] ?? "";
     const translate = (): Result<Fields, string> => {
+      const parts = item.kind === "entry" ? [item.written, item.variables, owner] : [item.written];
+      if (JSON.stringify(parts).includes(UNREADABLE)) return err(NOT_TEXT);
       const fields = item.kind === "entry" ? scheduleOfLine(item, owner) : err(item.message);
-      if (!fields.ok) return fields;
-      if (JSON.stringify(fields.value).includes(UNREADABLE)) return err(NOT_TEXT);
-      return ok({ ...fields.value, umask: measurement.umask });
+      return fields.ok ? ok({ ...fields.value, umask: measurement.umask }) : fields;
     };
     return {
       at: item.line - 1,

@@ -237,7 +237,6 @@ describe.skipIf(isMissing(...NEEDS))("a crontab", () => {
         "overlapping",
         "gpg",
         "logrotate",
-        "ssh",
       ]),
     );
   });
