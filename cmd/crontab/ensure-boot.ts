@@ -1,15 +1,18 @@
 import { dirname } from "node:path";
+import { withoutSettings } from "../agent/settings/settings.ts";
+import { Invocation } from "../cli/invocation.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { readInstallation } from "../cluster/add/installation.ts";
 import { UNSUPERVISED, WITH_CRON } from "../cluster/add/node-service.ts";
 import { localNodes } from "../data-root/cluster-file.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
+import { readBootFile } from "../dev-cluster/at-boot/boot-file.ts";
 import { bootState } from "../dev-cluster/at-boot/boot-state.ts";
 import { cronWord } from "../dev-cluster/at-boot/cron-line.ts";
-import { startUnits } from "../dev-cluster/at-boot/managed-nodes.ts";
 import { NodeUnits } from "../dev-cluster/at-boot/node-units.ts";
 import { enableAtBoot } from "../dev-cluster/at-boot/set-at-boot.ts";
+import { up } from "../dev-cluster/up.ts";
 import { type MachineNode, machineNodes } from "../nodes/machine-nodes.ts";
 import type { Steps } from "../print/steps.ts";
 import { workerCommand } from "../worker/worker-directory.ts";
@@ -56,9 +59,13 @@ async function startLocalCluster(
   const nodes = localNodes(root);
   const ids = nodes.map(({ id }) => id);
   if (bootState(units, ids).ok) return root;
-  await withRootLock(root, world, async () => {
-    await enableAtBoot(units, { nodes }, steps);
-    startUnits(units, ids, steps);
-  });
+  await withRootLock(root, world, () => enableAtBoot(units, { nodes }, steps));
+  if (readBootFile(root)?.method === "systemd") {
+    // The agents have stopped, so that their units can start them.
+    const flags = new Map([["data", root]]);
+    const silent = { ...world, env: withoutSettings(world.env), out: () => {}, err: () => {} };
+    const start = () => up.start(new Invocation({ flags, positionals: [], command: [] }), silent);
+    await steps.step("starting the agents", start, () => "started the agents again");
+  }
   return root;
 }

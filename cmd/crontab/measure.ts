@@ -25,6 +25,7 @@ export type Measuring = {
 
 /** Cron starts a new line within a minute. The rest allows for a busy machine. */
 const CRON_LIMIT_MILLIS = 90_000;
+const USUAL_TRIAL_MILLIS = 3_000;
 const TRIAL_LIMIT_MILLIS = 30_000;
 
 const NEEDS_NODE =
@@ -106,8 +107,12 @@ async function runJob({ client, world }: Measuring, fields: unknown): Promise<st
   if (!spec.ok) throw rejection(spec.error);
   const jobId = newId();
   orFail(await client.submitJob({ jobId, spec: spec.value }));
-  const signal = AbortSignal.any([world.interrupted, AbortSignal.timeout(TRIAL_LIMIT_MILLIS)]);
-  const ended = await client.waitJob(jobId, signal);
+  const wait = (limitMillis: number) =>
+    client.waitJob(jobId, AbortSignal.any([world.interrupted, AbortSignal.timeout(limitMillis)]));
+  const soon = await wait(USUAL_TRIAL_MILLIS);
+  // A job with a remedy waits for a change that only the user can make.
+  const isDecided = soon.ok || Boolean(orFail(await client.getJob(jobId)).remedy);
+  const ended = isDecided ? soon : await wait(TRIAL_LIMIT_MILLIS);
   if (ended.ok) {
     await client.removeJob(jobId);
     const { state, nodeId, detail, reason } = ended.value;
