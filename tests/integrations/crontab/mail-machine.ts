@@ -9,7 +9,7 @@ import { ENVIRONMENTS, toolPath } from "../../support/requirements.ts";
 
 export type Variant = { readonly cron: "Debian's cron" | "cronie"; readonly user: "ann" | "root" };
 
-export type Mail = { readonly to: string; readonly subject: string; readonly text: string };
+type Mail = { readonly to: string; readonly subject: string; readonly text: string };
 
 /** Its only transport is one directory, so no message can leave. */
 const EXIM = `primary_hostname = desk

@@ -3,7 +3,7 @@ import type { MailMachine } from "./mail-machine.ts";
 /** A job also has these, and the manual lists them. */
 const ADDED_BY_NL = "NL_[A-Z_]*|USER|TMPDIR|PYTHONUNBUFFERED|TRACEPARENT|SHLVL|_";
 
-export const SLEEPERS = 40;
+const SLEEPERS = 40;
 
 /** `note NAME WORD…` records the minute, the program that has started the line, and a result. */
 const FILES: Readonly<Record<string, string>> = {

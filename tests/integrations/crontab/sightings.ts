@@ -8,7 +8,7 @@ type Sighting = { readonly minute: number; readonly by: string; readonly result:
 export type Sightings = ReadonlyMap<string, readonly Sighting[]>;
 
 /** In minutes since 1970, like the other minutes here. */
-export const currentMinute = (): number => Math.floor(Date.now() / 60_000);
+const currentMinute = (): number => Math.floor(Date.now() / 60_000);
 
 export const sleepUntil = (minute: number, second: number): Promise<void> =>
   Bun.sleep(new Date(minute * 60_000 + second * 1_000));
