@@ -4,6 +4,7 @@ import { stuckBefore14 } from "../legacy/alerts/stuck-before-14.ts";
 import { runsBefore } from "../runs/read-runs.ts";
 import { droppedForDay, hasOverdueDrop, lastResult, newlyDropped } from "./dropped-times.ts";
 import { jobWaits } from "./job-waits.ts";
+import { overdueOnLostNodes } from "./lost-jobs.ts";
 import { heldCursorTime, type OwedTime } from "./owed-times.ts";
 import { HOUR_MILLIS, onClocks, type Review } from "./review.ts";
 import {
@@ -21,6 +22,7 @@ import {
  * | A time that                                              | Is overdue                                   |
  * |----------------------------------------------------------|----------------------------------------------|
  * | Waits for a need that is invalid, paused or failed       | At once                                      |
+ * | Has or awaits a job past its `timeout` on a lost node    | At once, also for a manual run               |
  * | Waits for a node, capacity or quota                      | At the next time; after an hour to a day     |
  * | Waits for approval, its turn, or a need in progress      | At the next time; after at least a day       |
  * | Waits for anything else, or was never decided            | After a day                                  |
@@ -47,6 +49,7 @@ function* overdueTimes(review: Review): Generator<OwedTime> {
   const waits = jobWaits(view, schedule, now);
   const held = heldCursorTime(review);
   const byGrace = [
+    ...overdueOnLostNodes(review),
     ...overdueJobs(review, waits),
     ...overdueInQueue(review, waits),
     ...overdueUndecided(review),
