@@ -8,6 +8,7 @@ import { workersOf } from "../state/nodes/personal-workers.ts";
 import { isAway } from "../state/schedules/absence.ts";
 import { SCHEDULE, type Schedule } from "../state/schedules/schedule.ts";
 import { type Demand, type NodeRequirements, readDemand } from "../state/store/demand.ts";
+import { namesMissingNode } from "./away.ts";
 import { demandOf } from "./capacity.ts";
 import { isOutdated } from "./feasibility.ts";
 
@@ -17,6 +18,8 @@ type ScheduleAlert = { readonly schedule: string; readonly kind: string; readonl
 
 /** The alerts that a waiting job can cause. */
 const WAITING_KINDS = ["stuck", "no_success_for", "done_by", "running_for"];
+
+const ADD_MACHINE = "run nl worker up on that machine, or change the schedule (nl help machines)";
 
 /** Why a job waits for a personal worker that otherwise suits it. */
 export function workerCause(node: NodeRecord, problem: "offline" | "outdated"): Cause {
@@ -46,7 +49,10 @@ export function detailWithWorker(view: ClusterView, alert: ScheduleAlert): strin
 export function workerOfAbsence(view: ClusterView, schedule: Schedule): Cause | null {
   const jobs = isAway(schedule) ? schedule.jobs : [];
   const demands = jobs.map(({ spec }) => readDemand(spec, schedule.principal));
-  return firstCause(view, demands);
+  const missing = demands.find((demand) => namesMissingNode(view, demand));
+  const cause = firstCause(view, missing ? [missing] : demands);
+  // The text of such an absence names the machine, but no account.
+  return missing && cause ? { ...cause, remedy: ADD_MACHINE } : cause;
 }
 
 function firstCause(view: ClusterView, demands: readonly Demand[]): Cause | null {

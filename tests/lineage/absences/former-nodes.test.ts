@@ -30,7 +30,8 @@ test.each([
   expect(await Promise.all([1, 2, 3].map((number) => laptop.outcome(number)))).toEqual(expected);
   if (level < AWAY_LEVEL) return;
   const { waitingRuns } = await laptop.cluster.get("load");
-  expect(waitingRuns[0]?.detail).toBe("a node on desk that can run it");
+  const remedy = expect.stringContaining("run nl worker up on that machine");
+  expect(waitingRuns).toMatchObject([{ detail: "a node on desk that can run it", remedy }]);
 });
 
 test.each([

@@ -90,7 +90,7 @@ const firstStarts = ({ laptop }: History) =>
   laptop.starts.filter((one, i) => laptop.starts.findIndex(({ at }) => at === one.at) === i);
 
 const keepsAll = ({ overlap, keeps }: History): boolean =>
-  overlap === "allow" || (overlap === "queue" && keeps === 1);
+  (overlap === "allow" && keeps > 0) || (overlap === "queue" && keeps === 1);
 
 /** No time starts after as many newer ones as `catch_up` allows have passed in an absence. */
 function* newest(history: History): Generator<string> {
@@ -105,7 +105,7 @@ function* newest(history: History): Generator<string> {
 }
 
 function* punctual(history: History): Generator<string> {
-  if (history.keeps > 0 || history.overlap === "allow") return;
+  if (history.keeps > 0) return;
   const passed = history.absences.flatMap(timesIn);
   for (const { at, now } of firstStarts(history)) {
     if (passed.includes(numberOf(at)) && now - at > MINUTE) yield `${numberOf(at)} started late`;

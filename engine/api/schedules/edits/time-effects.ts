@@ -121,7 +121,7 @@ function skippedDependents(
 }
 
 /** What `catch_up` does to the paused times, if the edit ends a pause. */
-export function catchUp(edit: Edit): readonly RunEffect[] {
+export function catchUp(edit: Edit, cause = "catch_up"): readonly RunEffect[] {
   const { before, after, now } = edit;
   const overdue = before.paused && !after.paused ? overdueTimes(after, now) : null;
   if (overdue === null) return [];
@@ -133,7 +133,7 @@ export function catchUp(edit: Edit): readonly RunEffect[] {
   const count = overdue.count - owedCount;
   const laterAt = Math.min(...instants, nextInstant(after, now) ?? Infinity);
   return [
-    ...(count > 0 ? effectOn({ ...all, count }, "dropped", "will stay missed (catch_up)") : []),
+    ...(count > 0 ? effectOn({ ...all, count }, "dropped", `will stay missed (${cause})`) : []),
     ...skippedDependents(edit, { from: overdue.at, end: Math.min(...instants), laterAt }),
     ...effectOn({ of: after, instants }, "owed", late),
   ];
