@@ -1,5 +1,5 @@
 import { utcTime } from "../../lib/local-time.ts";
-import { OVERDUE_LEVEL } from "../../model/feature-level.ts";
+import { AWAY_LEVEL, OVERDUE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
 import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../model/schedule.ts";
@@ -55,10 +55,7 @@ export function surplusTimes(
 
 /** Records that a deferred time will not start. During an absence, the alerts report that as a whole. */
 export function dropDeferred(applying: Applying, schedule: Schedule, at: UnixMillis): Schedule {
-  const detail =
-    schedule.absence === undefined
-      ? "it could not be started in time"
-      : "its nodes were offline or drained";
+  const detail = whyDropped(applying.state, schedule);
   const isOverlap = schedule.overlap === "skip" && !isIdle(applying.state, schedule);
   const isQuiet = schedule.catchUpMax > 0 || isAway(schedule) || isOverlap;
   const wasPaused = wasPausedSince(applying, schedule, at);
@@ -71,6 +68,13 @@ export function dropDeferred(applying: Applying, schedule: Schedule, at: UnixMil
   const drop = wasPaused ? "waived" : cause;
   const firing = { instant: at, outcome: "missed", detail, drop } as const;
   return recorded(applying, { ...schedule, waiting }, firing);
+}
+
+function whyDropped({ featureLevel }: ClusterView, { absence }: Schedule): string {
+  if (absence === undefined) return "it could not be started in time";
+  return featureLevel < AWAY_LEVEL
+    ? "its nodes were offline or drained"
+    : `it was waiting for ${absence.awaited}`;
 }
 
 /** The newest time of a dependent schedule would be skipped without this one, also through other schedules. */

@@ -43,7 +43,7 @@ test("a deferred time waits for its node, and the one before it is missed", asyn
 
   const { history, state, missedRuns } = await cluster.get("load", { historyLimit: 2 });
   expect(history.map(({ outcome, detail }) => `${outcome}: ${detail}`).sort()).toEqual([
-    "missed: its nodes were offline or drained",
+    `missed: it was waiting for ${awaited}`,
     `waiting: ${awaited}`,
   ]);
   expect([state, missedRuns, messages]).toEqual(["waiting", 1, []]);

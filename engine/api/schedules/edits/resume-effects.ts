@@ -10,7 +10,9 @@ import { catchUp } from "./time-effects.ts";
 export function resumeEffects(edit: Edit): readonly RunEffect[] {
   const { view, now, after } = edit;
   const skipsCatchUp = missedBefore(after, now) >= now;
-  const paused = skipsCatchUp ? catchUp({ ...edit, after: { ...after, catchUpMax: 0 } }, "no catch-up") : catchUp(edit);
+  const paused = skipsCatchUp
+    ? catchUp({ ...edit, after: { ...after, catchUpMax: 0 } }, "no catch-up")
+    : catchUp(edit);
   // The paused times are deferred behind the queue, where they take the place of older ones.
   const first = undecidedInstant(after) ?? Number.POSITIVE_INFINITY;
   const newer = lastInstants(after, now, after.catchUpMax).filter((at) => at >= first);
