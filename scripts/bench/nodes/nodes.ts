@@ -6,13 +6,14 @@ import { buildBoth } from "../release.ts";
 import { CHAINS } from "./chains.ts";
 import { HollowCluster } from "./hollow-cluster.ts";
 import { MANY_JOBS } from "./many-jobs.ts";
+import { MANY_SCHEDULES } from "./many-schedules.ts";
 import { MANY_WORKERS } from "./many-workers.ts";
 import type { Figure, Scenario } from "./scenario.ts";
 import { THREE_SERVERS } from "./three-servers.ts";
 
 type Row = Figure & { readonly baseline: number };
 
-const SCENARIOS = [MANY_WORKERS, MANY_JOBS, CHAINS, THREE_SERVERS];
+const SCENARIOS = [MANY_WORKERS, MANY_JOBS, MANY_SCHEDULES, CHAINS, THREE_SERVERS];
 
 /** How a leader's cost grows with its workers and jobs, in this build and in the last release. */
 export async function benchNodes(lab: Lab, options: BenchOptions): Promise<void> {
