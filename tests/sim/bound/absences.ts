@@ -1,5 +1,6 @@
 import type { JobId } from "../../../engine/model/ids.ts";
 import { must } from "../checker.ts";
+import { NODE_SIZE } from "../checkers/jobs/tasks-fit-their-node.ts";
 import type { Fleet } from "../machines/fleet.ts";
 import type { FleetClient } from "../machines/fleet-client.ts";
 import type { Site, SiteNode } from "../machines/site.ts";
@@ -122,6 +123,24 @@ export function removeWhileAway(scene: Scene): void {
   jobs.awaitState(removed, "failed");
   jobs.awaitState(next, "completed");
   worker?.retire();
+}
+
+/** Jobs with `oversubscribe` neither wait for a full machine nor fill it, also under a new leader. */
+export function oversubscribe(scene: Scene): void {
+  const { client, jobs, personal } = scene;
+  const job = { machine: personal.site.name, killGraceMillis: 50, script: ENDLESS };
+  const submit = (count: number, oversubscribe: boolean) =>
+    jobs.submitAll(Array.from({ length: count }, () => ({ ...job, oversubscribe })));
+  const early = submit(NODE_SIZE.slots + 1, true);
+  const ordinary = submit(NODE_SIZE.slots, false);
+  const late = submit(2, true);
+  restartLeader(scene);
+  const all = [...early, ...ordinary, ...late];
+  for (const jobId of all) jobs.awaitState(jobId, "running");
+  for (const jobId of all) {
+    jobs.giveUp(jobId);
+    client.write({ kind: "cancel-job", jobId });
+  }
 }
 
 export function restartLeader({ fleet, client }: Scene): void {

@@ -15,6 +15,7 @@ import {
   finishWhileAway,
   leaveAndReturn,
   leaveWithQueue,
+  oversubscribe,
   removeWhileAway,
   type Scene,
   takeOver,
@@ -96,6 +97,8 @@ function runAbsences(scene: Scene, nemesisRandom: SimRandom, limits: Limits): vo
 /** These wait for the leader's decisions, so no other faults interfere. */
 function runLongAbsences(scene: Scene): void {
   scene.random.pick([cancelWhileAway, cancelWhileAway, takeOver])(scene);
+  awaitCalm(scene);
+  oversubscribe(scene);
   awaitCalm(scene);
   removeWhileAway(scene);
   scene.jobs.awaitResults();

@@ -7,17 +7,21 @@ const NAME = "tasks fit their node";
 /** What every simulated node registers. */
 export const NODE_SIZE = { slots: 6, cpuMillis: 4_000 } as const;
 
-/** The tasks that actually run never exceed a node's slots or CPU. O(slots) */
+/** The tasks that actually run never exceed a node's slots or CPU, unless they oversubscribe it. O(slots) */
 export function tasksFitTheirNode(): Checker {
   const cpuOf = new Map<JobId, number>();
+  const oversubscribed = new Set<JobId>();
   const running = new Map<NodeId, Map<AttemptId, number>>();
   return {
     name: NAME,
     onJobState: (jobId, state, job) => {
       if (state !== "assigned" || job === undefined) return;
-      cpuOf.set(jobId, specOf(job.spec).resources.cpuMillis);
+      const { resources, oversubscribe } = specOf(job.spec);
+      cpuOf.set(jobId, resources.cpuMillis);
+      if (oversubscribe) oversubscribed.add(jobId);
     },
     onTaskStarted: ({ nodeId, attemptId, jobId }) => {
+      if (oversubscribed.has(jobId)) return;
       const tasks = running.get(nodeId) ?? new Map<AttemptId, number>();
       running.set(nodeId, tasks.set(attemptId, cpuOf.get(jobId) ?? 0));
       const cpuMillis = tasks.values().reduce((sum, one) => sum + one, 0);
