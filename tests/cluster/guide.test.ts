@@ -115,7 +115,7 @@ describe.skipIf(isMissing("sandbox", "curl", "git", "sqlite"))("the guide", () =
       { cwd: lab.path("ann", "shop"), env, sh },
     );
   const runFails = (name: string): string =>
-    `nl schedule run ${name} --wait || true; nl flow show ${name} -o json | grep '"state": "failed"'`;
+    `nl schedule run ${name} --wait || true; nl schedule history ${name} --limit 1 | grep -w failed`;
 
   test.each([
     ["inbox", "its directory is missing", "mv inbox inbox.away"],
