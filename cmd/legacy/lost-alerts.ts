@@ -63,15 +63,14 @@ async function lostHoliday(
   const [first, second = Infinity] = await timesOf(needName, 2);
   if (first === undefined || second - first > RARE_MILLIS) return [];
   const times = await timesOf(name, RARE_TIMES_MAX);
-  const neededDate = (at: number): string =>
-    localDate(at - minuteAt(first, timezone) * MINUTE_MILLIS, timezone);
   const skipped = times.find(
-    (at, i) => (times[i + 1] ?? at) - at > RARE_MILLIS && except.includes(neededDate(at)),
+    (at, i) =>
+      (times[i + 1] ?? at) - at > RARE_MILLIS && except.includes(neededDate(at, first, timezone)),
   );
   if (skipped === undefined) return [];
   return [
     `stuck no longer reports this of schedule ${name}: it is skipped because ${needName} does not ` +
-      `run on ${neededDate(skipped)}; set alert.no_success_for to be alerted`,
+      `run on ${neededDate(skipped, first, timezone)}; set alert.no_success_for to be alerted`,
   ];
 }
 
@@ -126,9 +125,14 @@ async function usuallyArrives(
   return 3 * minutes.filter((one) => from <= one && one < to).length > 2 * minutes.length;
 }
 
-const minuteOf = (text: string): number => 60 * Number(text.slice(0, 2)) + Number(text.slice(3, 5));
+/** The date of the last time up to `at` of a daily need, of which `needAt` is any time. */
+export const neededDate = (at: number, needAt: number, timezone: string): string =>
+  localDate(at - minuteAt(needAt, timezone) * MINUTE_MILLIS, timezone);
 
-const minuteAt = (at: number, timezone: string): number =>
+export const minuteOf = (text: string): number =>
+  60 * Number(text.slice(0, 2)) + Number(text.slice(3, 5));
+
+export const minuteAt = (at: number, timezone: string): number =>
   minuteOf(localTime(at, timezone).slice("YYYY-MM-DDT".length));
 
 const timeOfDay = (minute: number): string =>

@@ -3,11 +3,13 @@ import { MACHINES_LEVEL, OUTCOMES_LEVEL } from "../../engine/model/feature-level
 import { affectedSchedules } from "./affected-schedules.ts";
 import { formerAdminWarnings } from "./former-admins.ts";
 import { lostVotes } from "./lost-votes.ts";
+import { newAlerts } from "./new-alerts.ts";
 
 /** Lines about the schedules and votes that change once `level` has risen. */
 export async function upgradeWarnings(client: Client, level: number): Promise<readonly string[]> {
   return [
     ...(await outcomesAndVotes(client, level)),
+    ...(await newAlerts(client, level)),
     ...(await formerAdminWarnings(client, level)),
   ];
 }

@@ -1,10 +1,8 @@
 import { expect, test } from "bun:test";
 import { affectedSchedules } from "../../cmd/legacy/affected-schedules.ts";
-import { getSchedule, listSchedules } from "../../engine/api/schedules/read-schedules.ts";
 import { OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../engine/model/feature-level.ts";
-import { GetScheduleRequest } from "../../proto/gen/nl/v1/schedules.ts";
 import { runsTier } from "../support/tier.ts";
-import { ALICE } from "./api-cluster.ts";
+import { readerOf } from "./api-reader.ts";
 import { LoadCluster } from "./loads/load-cluster.ts";
 
 /**
@@ -51,7 +49,7 @@ async function pass(level: number, days: Days, alert: object = {}) {
   });
   for (const [name, fields] of Object.entries(days.schedules(alert)))
     await cluster.apply(name, { notify: "command", ...fields });
-  const list = () => affectedSchedules(readerOf(cluster), level);
+  const list = () => affectedSchedules(readerOf(cluster.context), level);
   let listed = await list();
   for (let hour = 1; hour <= days.hours; hour++) {
     cluster.nl.wait(MONDAY + hour * HOUR + 1_000 - cluster.nl.now);
@@ -61,17 +59,6 @@ async function pass(level: number, days: Days, alert: object = {}) {
     sent.length = 0;
   }
   return { sent, listed };
-}
-
-function readerOf({ context }: LoadCluster): Parameters<typeof affectedSchedules>[0] {
-  const get = (request: Partial<GetScheduleRequest>) =>
-    getSchedule(context, ALICE, GetScheduleRequest.fromPartial(request));
-  return {
-    listSchedules: () => listSchedules(context, ALICE, {}),
-    getSchedule: (name, next) => get({ name, ...next }),
-    getScheduleHistory: (name, { limit, foldEmpty }) =>
-      get({ name, historyLimit: limit, foldEmpty }),
-  };
 }
 
 /** Wednesday's file is late by `delay` hours, and Thursday's does not come. */

@@ -1,0 +1,96 @@
+import { expect, test } from "bun:test";
+import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
+import { LoadCluster } from "../lineage/loads/load-cluster.ts";
+import { DAY, HOUR, MINUTE, START } from "./scenario.ts";
+
+/** An hourly load on a machine whose clock is set to one time after another, also back. */
+async function hourlyLoad(fields: object = { cron: "0 * * * *" }, createdHour = 0) {
+  const hourOf = (at: number) => (at - START) / HOUR;
+  /** The hours of `NL_PREVIOUS_AT` and of the run. */
+  const ranges: number[][] = [];
+  const load = { exitCode: 0, clockAt: START + createdHour * HOUR };
+  const cluster = new LoadCluster({
+    seed: 1,
+    level: FEATURE_LEVEL,
+    startAt: load.clockAt,
+    settings: {},
+    run({ at, env }) {
+      ranges.push(
+        [Date.parse(env["NL_PREVIOUS_AT"] ?? "") || START, at].map(hourOf).map(Math.round),
+      );
+      return { exitCode: load.exitCode };
+    },
+    listItems: () => [],
+    onMessage: () => {},
+  });
+  Object.assign(cluster.context.replica, { clockTime: () => load.clockAt });
+  await cluster.apply("load", { run: "true", ...fields });
+  const setClock = (...hours: readonly number[]): void => {
+    for (const hour of hours) {
+      load.clockAt = START + hour * HOUR + 1_000;
+      cluster.nl.wait(Math.max(MINUTE, load.clockAt - cluster.nl.now));
+      cluster.settle();
+    }
+  };
+  return { cluster, load, ranges, setClock };
+}
+
+test("after a correction, each time runs once, and the ranges leave no gap", async () => {
+  const { cluster, ranges, setClock } = await hourlyLoad();
+
+  setClock(1, 4, 1.5, 2, 3, 4, 5);
+
+  expect(ranges.join(" ")).toBe("0,1 1,4 1,2 2,3 3,5");
+  expect(cluster.runAt("load", START + 4 * HOUR)).toMatchObject({
+    outcome: "skipped",
+    detail: expect.stringContaining("while the clocks were ahead"),
+  });
+});
+
+test("the success of an early run does not hide a later failure", async () => {
+  const { cluster, load, setClock } = await hourlyLoad();
+  setClock(1, 9, 1.5);
+
+  load.exitCode = 1;
+  setClock(2);
+
+  expect((await cluster.get("load")).state).toBe("failed");
+});
+
+test("an interval that was created while the clock was ahead keeps its phase", async () => {
+  const { ranges, setClock } = await hourlyLoad({ every: "1h" }, 8);
+
+  setClock(0.5, 1, 2);
+
+  expect(ranges.join(" ")).toBe("0,1 1,2");
+});
+
+test.each(["latest", "all"])(
+  "a clock that is behind for a while repeats no time and loses no success, with catch_up %s",
+  async (catchUp) => {
+    const { cluster, ranges, setClock } = await hourlyLoad({
+      cron: "0 * * * *",
+      catch_up: catchUp,
+    });
+
+    setClock(1, 2, 3, 4, 1.5, 4.5, 5);
+
+    expect(ranges.join(" ")).toBe("0,1 1,2 2,3 3,4 4,5");
+    const states = [2, 3, 4].map((hour) => cluster.runAt("load", START + hour * HOUR)?.state);
+    expect(states).toEqual(["completed", "completed", "completed"]);
+  },
+);
+
+test("a clock that is years behind starts nothing, and raises stuck after a day", async () => {
+  const { cluster, ranges, setClock } = await hourlyLoad();
+  const longAgo = (-3_000 * DAY) / HOUR;
+
+  setClock(1, longAgo);
+  cluster.nl.wait(DAY + HOUR);
+  setClock(longAgo + 25, longAgo + 26);
+
+  expect(ranges).toEqual([[0, 1]]);
+  expect(cluster.status("load").alerts).toMatchObject([
+    { kind: "stuck", detail: expect.stringContaining("clocks were set back") },
+  ]);
+});

@@ -1,0 +1,133 @@
+import { expect, test } from "bun:test";
+import { OVERDUE_LEVEL } from "../../engine/model/feature-level.ts";
+import { EMPTY, FAILED, POLL, ScriptedLoad, STEP } from "../lineage/remarks/scripted-load.ts";
+import { HOUR } from "./scenario.ts";
+
+/** The rules that need what the histories lack: polls, trials, repairs, approvals and deadlines. */
+
+const LEVELS = [
+  [OVERDUE_LEVEL - 1, false],
+  [OVERDUE_LEVEL, true],
+] as const;
+
+test.each(LEVELS)("at level %d, failures between empty runs alert: %p", async (level, alerts) => {
+  const load = await ScriptedLoad.create({ ...POLL, alert: { failing: 2 } }, level);
+
+  for (const end of [FAILED, EMPTY, FAILED]) load.passHours(1, { load: end });
+
+  expect(load.alerts().startsWith("failing")).toBe(alerts);
+});
+
+test("an empty run ends the alert failing, and its count restarts", async () => {
+  const load = await ScriptedLoad.create({ ...POLL, alert: { failing: 2 } });
+
+  for (const end of [FAILED, FAILED, EMPTY, FAILED]) load.passHours(1, { load: end });
+
+  expect(load.alerts()).toBe("");
+});
+
+const WITH_REGION = {
+  jobs: { load: STEP },
+  notify: "command",
+  parameters: [{ name: "region", default: "eu" }],
+};
+const TRIAL = { parameters: { region: "us" } };
+
+test.each(LEVELS)(
+  "at level %d, a failed trial sends the ordinary message: %p",
+  async (level, does) => {
+    const load = await ScriptedLoad.create({ ...WITH_REGION, alert: { failing: true } }, level);
+
+    await load.start(TRIAL, { load: FAILED });
+
+    expect(load.subjects.map(({ kind }) => kind)).toEqual([does ? "job" : "alert"]);
+  },
+);
+
+test.each(LEVELS)("at level %d, alerts outlast a successful trial: %p", async (level, does) => {
+  const alert = { failing: true, no_success_for: "90m" };
+  const load = await ScriptedLoad.create({ ...WITH_REGION, alert }, level);
+  load.passHours(2, { load: FAILED });
+
+  await load.start(TRIAL, {});
+
+  expect(/^failing.*no_success_for/.test(load.alerts())).toBe(does);
+});
+
+test.each(LEVELS)("at level %d, a poll's repair starts its dependents: %p", async (level, does) => {
+  const load = await ScriptedLoad.create(POLL, level);
+  await load.cluster.apply("rollup", { ...STEP, needs: ["load"] });
+  await load.cluster.apply("report", { ...STEP, needs: ["rollup"] });
+  for (const end of [0, FAILED, 0]) load.passHours(1, { load: end });
+  expect(load.run(2, "report").outcome).toBe("skipped");
+
+  await load.backfill(2, 2, {});
+
+  expect(load.tasks.map(({ name }) => name)).toEqual(
+    does ? ["load", "rollup", "report"] : ["load"],
+  );
+});
+
+test("a dependent passes over a failed later run, and is dropped when none can come", async () => {
+  const load = await ScriptedLoad.create({ ...STEP, catch_up: "none" });
+  await load.cluster.apply("report", { ...STEP, cron: "0 */3 * * *", needs: ["load"] });
+  load.passHours(2);
+  load.cluster.nl.wait(1.5 * HOUR);
+  load.settle({});
+  load.skipToHour(4, { load: FAILED });
+  expect([load.run(3, "report").outcome, load.alerts("report")]).toEqual(["waiting", ""]);
+
+  load.skipToHour(5, { load: FAILED });
+
+  expect(load.run(3, "report").outcome).toBe("skipped");
+  expect(load.alerts("report")).toMatch(/^stuck: .* did not run; to run it: nl schedule backfill/);
+});
+
+test("a waiting run that a user cancels skips its dependents without an alert", async () => {
+  const load = await ScriptedLoad.create({ ...STEP, cron: "0 2 * * *" });
+  await load.cluster.apply("rollup", { ...STEP, needs: ["load"] });
+  await load.cluster.apply("report", { ...STEP, cron: "0 2 * * *", needs: ["rollup"] });
+  load.skipToHour(2, { load: FAILED });
+  const { instant } = load.run(2, "rollup");
+
+  load.cluster.nl.apply({
+    kind: "cancel-waiting-run",
+    name: "rollup",
+    instant,
+    mayChangeAny: true,
+  });
+  load.settle({});
+
+  expect(load.run(2, "report").outcome).toBe("skipped");
+  expect([load.alerts("rollup"), load.alerts("report")]).toEqual(["", ""]);
+});
+
+test.each([
+  ["0 2 * * 1", 2 + 6 * 24, false],
+  ["0 2 * * 1", 2 + 7 * 24, true],
+  ["0 2,3 * * *", 25, false],
+  ["0 2,3 * * *", 26, true],
+])("with %j, a run that awaits approval is stuck at hour %d: %p", async (cron, hour, isStuck) => {
+  const load = await ScriptedLoad.create({ ...STEP, cron, overlap: "allow", approve: "Ship?" });
+
+  for (const one of [2, 3, hour]) load.skipToHour(one, {});
+
+  expect(load.alerts().includes("is waiting for approval")).toBe(isStuck);
+});
+
+test.each(LEVELS)("at level %d, a time after a pause is due for done_by: %p", async (level, is) => {
+  const load = await ScriptedLoad.create(
+    { ...STEP, cron: "0 2 * * *", alert: { done_by: "07:00" } },
+    level,
+  );
+  const pause = (paused: boolean) =>
+    load.cluster.nl.apply({ kind: "pause-schedule", name: "load", paused, mayChangeAny: true });
+  pause(true);
+  load.skipToHour(3, {});
+  pause(false);
+  load.settle({ load: FAILED });
+
+  load.skipToHour(7, {});
+
+  expect(load.alerts().startsWith("done_by")).toBe(is);
+});
