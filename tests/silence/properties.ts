@@ -4,7 +4,7 @@ import { type Line, type Message, Site, type Trace } from "./site.ts";
 
 /** The five properties of `nl help schedule-alerts`. They see only calendars, lines and messages. */
 
-export type Finding = {
+type Finding = {
   readonly kind: "miss" | "false alarm" | "repeated run";
   readonly text: string;
 };

@@ -184,6 +184,12 @@ export const TROUBLES: Readonly<Record<string, Story>> = {
     story(2, [plan("sync", daily(3, 4), { work: takes(FOR_EVER), expects: on(1, 4) })]),
   "an outage of hours": (random) =>
     story(0, [plan("tick", HOURLY, { expects: on(0, 6.5) })], during(down(random), 0, [3, 3.5])),
+  "a long outage costs a few frequent times": (random) =>
+    story(
+      2,
+      [plan("outbox", NIGHT_MINUTES, { expects: on(1, 9) })],
+      during(down(random), 1, [3, 6]),
+    ),
   "a rare run is missed": (random) =>
     story(
       6,

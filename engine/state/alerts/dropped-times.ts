@@ -66,12 +66,14 @@ export function lastResult({ view, schedule, clockAt }: Review): ScheduledRun | 
 
 /**
  * Whether the times that an outage or absence has cost, up to `last`, span over an hour until the
- * next time. That is always so for a time that is not frequent.
+ * next time can start. That is always so for a time that is not frequent.
  *
  * Example: a schedule of every minute may lose 60 times in a row, and an hourly one a single time.
  */
-export function leavesGap({ view, schedule, times }: Review, last: ScheduledRun): boolean {
-  const since = times.next(schedule, last.missed?.until ?? last.at) - HOUR_MILLIS;
+export function leavesGap(review: Review, last: ScheduledRun): boolean {
+  const { view, schedule, times, clockAt } = review;
+  const next = times.next(schedule, last.missed?.until ?? last.at);
+  const since = Math.max(next, clockAt) - HOUR_MILLIS;
   if (last.at < since) return true;
   for (const run of runsBefore(view, schedule, last.at)) {
     if (run.drop !== "outage" && run.drop !== "absence") return false;
