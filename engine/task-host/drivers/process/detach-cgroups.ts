@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { succeeds } from "../../../lib/result.ts";
 import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
-import { isInScope } from "./host-scope.ts";
+import { isBelowScope } from "./host-scope.ts";
 import { hierarchies } from "./own-cgroup.ts";
 import { readProcess } from "./process-table.ts";
 import { isRoot } from "./sandbox.ts";
@@ -21,7 +21,7 @@ const SCOPE_MILLIS = 30_000;
  * signal that other programs ignore, so a process in it would delay a shutdown until the timeout.
  */
 export async function detachCgroups(pids: Pids): Promise<boolean> {
-  if (!isRoot()) return isInScope() ? moveToNewScope(pids) : true;
+  if (!isRoot()) return isBelowScope() ? moveToNewScope(pids) : true;
   const directories = hierarchies(CGROUPS)
     .map((hierarchy) => join(hierarchy, "nl", "detached"))
     .filter((directory) => succeeds(() => mkdirSync(directory, { recursive: true })));

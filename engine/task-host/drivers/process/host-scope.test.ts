@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { inScope, userScope } from "./host-scope.ts";
+import { inScope, isBelowScope, userScope } from "./host-scope.ts";
 
 /** A fake systemd-run that records how it was called. */
 
@@ -59,4 +59,12 @@ test("does not mistake another cgroup for its own", () => {
   );
   expect(userScope(`0::${MANAGER}/vte-spawn-7.scope\n`)).toBeNull();
   expect(userScope("4:memory:/nl-task-host-7.scope\n0::/\n")).toBeNull();
+});
+
+test.each([
+  [`/app.slice/nl-task-host-${process.pid}.scope`, true],
+  [`/app.slice/nl-task-host-${process.pid}.scope/nl/key/host`, true],
+  [`/app.slice/nl-task-host-${process.pid}0.scope`, false],
+])("a host in %s is below its scope: %p", (path, expected) => {
+  expect(isBelowScope(`0::${path}\n`)).toBe(expected);
 });

@@ -56,6 +56,10 @@ export const hasMissedScope = (pid: number): boolean =>
 export const isInScope = (cgroups = ownCgroups()): boolean =>
   cgroups.includes(`/${PREFIX}${process.pid}.scope\n`);
 
+/** Like `isInScope`, but also after the host has moved itself to a cgroup inside that scope. */
+export const isBelowScope = (cgroups = ownCgroups()): boolean =>
+  cgroups.includes(`/${PREFIX}${process.pid}.scope`);
+
 /** The directory of the scope created for this process, or null. */
 export function userScope(cgroups = ownCgroups()): string | null {
   // Only cgroup v2 can be delegated. Any other group holds processes that we must not move.
