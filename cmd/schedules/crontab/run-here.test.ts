@@ -157,3 +157,11 @@ test.each([
 
   expect(rules.filter((rule) => rule in a)).toEqual(rules.filter((rule) => rule !== replaced));
 });
+
+test.each([
+  ["/usr/bin/flock -n a.lock a >>log 2>&1", "skip"],
+  ["flock a.lock a", "allow"],
+  ["flock -n a.lock a; b", "allow"],
+])("`%s` gets overlap: %s", (command, overlap) => {
+  expect(importHere(`@daily ${command}`).schedules["a"]).toMatchObject({ overlap });
+});
