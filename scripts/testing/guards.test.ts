@@ -18,6 +18,7 @@ const SIMULATORS = ["simulator-long", "simulator-sqlite", "shell-histories", "mu
 const OF_REAL_NODES = [
   ...["fault-seeds", "fault-upgrades", "systems", "soak", "soak-small"],
   ...["vm-added-nodes", "vm-apparmor", "vm-one-machine", "vm-quotas", "vm-rolling-reboot"],
+  "vm-survivors",
   ...["year-one-node", "year-three-nodes"],
 ];
 
