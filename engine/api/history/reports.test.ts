@@ -138,6 +138,15 @@ describe("history", () => {
     ]);
   });
 
+  test("suggests no limits for a job that has none", () => {
+    const cluster = new TestCluster({ nodes: 2 });
+    run(cluster, { here: "/srv" }, { seconds: 10, peakMemoryBytes: MIB, cpuTimeMillis: 2_000 });
+
+    expect(historyOf(cluster, "test").jobs).toMatchObject([
+      { peakMemoryBytes: MIB, suggestedMemoryBytes: undefined, suggestedCpuMillis: undefined },
+    ]);
+  });
+
   test("keeps the jobs of different users apart", () => {
     const cluster = newCluster();
     run(cluster, {}, { seconds: 10 });

@@ -38,7 +38,7 @@ function memoryFit(runs: readonly Run[]): Partial<JobHistory> {
     oomKills: runs.flatMap(({ attempts }) => attempts.filter(isOomKill)).length,
     reservedMemoryBytes: memoryLimitOf(runs[0]),
     suggestedMemoryBytes:
-      needed === 0 || !hasMemoryLimit(runs[0]) ? undefined : roundedMemory(needed),
+      needed === 0 || !hasLimit(runs[0], "memoryBytes") ? undefined : roundedMemory(needed),
   };
 }
 
@@ -58,10 +58,10 @@ function limitThatKills(runs: readonly Run[]): number {
 const memoryLimitOf = (run: Run | undefined): number | undefined =>
   run?.attempts.at(-1)?.memoryBytes ?? reserved(run, SPEC_FIELD.memoryBytes);
 
-/** For a job with `here` and no limit, `--memory` would not lower a limit but impose one. */
-function hasMemoryLimit(run: Run | undefined): boolean {
+/** For a job with `here` and no limit, a suggested flag would not lower a limit but impose one. */
+function hasLimit(run: Run | undefined, limit: "memoryBytes" | "cpuMillis"): boolean {
   const spec = run && specOf(run.job.spec);
-  return !!spec && Number.isFinite(enforcedLimit(spec, "memoryBytes", spec.resources.memoryBytes));
+  return !!spec && Number.isFinite(enforcedLimit(spec, limit, spec.resources[limit]));
 }
 
 const isOomKill = ({ end }: Attempt): boolean => end === "oom-killed";
@@ -83,7 +83,9 @@ function cpuFit(runs: readonly Run[]): Partial<JobHistory> {
   const high = percentile(cores, 0.9);
   const isThrottled = (throttledPercent ?? 0) >= THROTTLED_PERCENT_MIN;
   const needed =
-    high === undefined ? 0 : Math.max(1, high * HEADROOM, isThrottled ? 2 * (limit ?? 0) : 0);
+    high === undefined || !hasLimit(runs[0], "cpuMillis")
+      ? 0
+      : Math.max(1, high * HEADROOM, isThrottled ? 2 * (limit ?? 0) : 0);
   return {
     usualCpuMillis: median(cores),
     throttledPercent,

@@ -129,24 +129,26 @@ const range = (usual: number | undefined, worst: number | undefined): Line =>
 
 function memoryUse(history: JobHistory): Line {
   const { usualMemoryBytes: usual, peakMemoryBytes: peak, reservedMemoryBytes, oomKills } = history;
-  const reserved = bytes(reservedMemoryBytes);
-  // Only a job with a limit gets a suggestion.
-  const hasLimit = history.suggestedMemoryBytes !== undefined;
   return [
     ...(peak === undefined ? UNKNOWN : plainLine(`usual ${bytes(usual)}, peak ${bytes(peak)}`)),
-    span(hasLimit ? `  of ${reserved}` : `  ${reserved} reserved`, "muted"),
+    reservation(bytes(reservedMemoryBytes), history.suggestedMemoryBytes),
     span(oomKills === 0 ? "" : `  ${counted(oomKills, "OOM kill")}`, "error"),
   ];
 }
 
-function cpuUse({ usualCpuMillis, reservedCpuMillis = 0, throttledPercent = 0 }: JobHistory): Line {
+function cpuUse(history: JobHistory): Line {
+  const { usualCpuMillis, reservedCpuMillis = 0, throttledPercent = 0 } = history;
   const cores = (millis: number): string => (millis < 10 ? "<0.01" : (millis / 1_000).toFixed(2));
   return [
     ...(usualCpuMillis === undefined ? UNKNOWN : plainLine(`usual ${cores(usualCpuMillis)} cores`)),
-    span(`  of ${formatNumber("cpu", reservedCpuMillis)}`, "muted"),
+    reservation(formatNumber("cpu", reservedCpuMillis), history.suggestedCpuMillis),
     span(throttledPercent === 0 ? "" : `  throttled ${throttledPercent}% of the time`, "warn"),
   ];
 }
+
+/** Only a job with a limit gets a suggestion, so without one the amount may be no limit. */
+const reservation = (amount: string | number, suggested: number | undefined): Line[number] =>
+  span(suggested === undefined ? `  ${amount} reserved` : `  of ${amount}`, "muted");
 
 /** Durations, oldest first. With `marksFailures`, a failed run is recognizable without colour. */
 function sparkline(runs: readonly PastRun[], marksFailures: boolean): Line {
