@@ -33,8 +33,17 @@ export async function recordTop(stage: Stage, columns: number): Promise<Recordin
 
 async function play({ cluster, terminal }: Stage, show: (caption: string) => void): Promise<void> {
   const killed = await cluster.leader();
-  show("Three nodes run jobs.");
+  show("Three nodes run jobs. What needs attention comes first.");
+  await terminal.untilShows(/^ > ✗/m);
   await Bun.sleep(READ_MILLIS);
+
+  show("Enter shows why it has failed.");
+  await terminal.press("Enter");
+  await terminal.untilShows(/output · .*complete/);
+  await Bun.sleep(READ_MILLIS);
+  await terminal.press("Escape");
+  await terminal.untilShows(/^ > ✗/m);
+  await terminal.press("Down");
 
   show(`kill -9 the leader, ${killed}. Another node takes over, and the jobs continue.`);
   await cluster.kill(killed);
@@ -61,7 +70,7 @@ async function play({ cluster, terminal }: Stage, show: (caption: string) => voi
 
 async function confirmOn(terminal: Terminal, nodeId: string, key: string): Promise<void> {
   const selected = new RegExp(`^ > ${nodeId} `, "m");
-  for (const move of ["Up", "Up", "Down", "Down"]) {
+  for (const move of ["Down", "Down", "Down", "Up", "Up", "Up"]) {
     if (selected.test(await terminal.screen())) break;
     await terminal.press(move);
     await Bun.sleep(KEY_MILLIS);
