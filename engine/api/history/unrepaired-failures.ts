@@ -11,8 +11,11 @@ import { isCurrentFailure, jobOrigin } from "../reruns/latest-row.ts";
 import { standingFailure } from "../schedules/schedule-state.ts";
 import { wasLeftOut } from "./job-times.ts";
 import { DAY_MILLIS } from "./period.ts";
-import { filterInSlices, type Sliced, scanJobs } from "./slices.ts";
+import { filterInSlices, mapInSlices, type Sliced, scanJobs } from "./slices.ts";
 import { jobName } from "./spec-texts.ts";
+
+/** The cost of `workOf`, in records. */
+const WORK_RECORDS = 4;
 
 /** A job that failed because of a dependency would only repeat that failure. */
 export const isOwnFailure = (view: ClusterView, job: Job): boolean =>
@@ -35,26 +38,44 @@ export function* unrepairedFailures(view: ClusterView, now: number): Sliced<Job[
     if (isRecent && !isElement(job) && isOwnFailure(view, job)) failures.push(job);
     return true;
   });
-  const names = new Set<string>();
-  let earliest = now;
-  const open = yield* filterInSlices(failures, (job) => {
-    if (isLeftToSchedule(view, job)) return false;
-    names.add(jobName(job));
-    earliest = Math.min(earliest, job.run?.finishedAt ?? 0);
-    return true;
-  });
-  const submittedAt = new Map<string, number>();
-  yield* scanJobs(view, (job) => {
-    const hasResult = isJobFinished(job) && job.state !== "cancelled" && !wasLeftOut(job);
-    if (hasResult && names.has(jobName(job)) && !isElement(job)) {
-      submittedAt.getOrInsert(workOf(view, job), job.submittedAt);
-    }
-    return job.submittedAt > earliest;
-  });
+  const open = yield* filterInSlices(failures, (job) => !isLeftToSchedule(view, job));
+  const submittedAt = yield* latestSubmissions(view, open);
   return yield* filterInSlices(
     open,
     (job) => (submittedAt.get(workOf(view, job)) ?? 0) <= (job.run?.finishedAt ?? 0),
   );
+}
+
+/**
+ * When the newest job with a result was submitted, for the work of each failure. Reading a job's
+ * work is slow, so the scan does that only while some work of the same name has not been found.
+ */
+function* latestSubmissions(
+  view: ClusterView,
+  failures: readonly Job[],
+): Sliced<ReadonlyMap<string, number>> {
+  const wanted = new Map<string, Set<string>>();
+  let earliest = Number.POSITIVE_INFINITY;
+  yield* mapInSlices(
+    failures,
+    () => WORK_RECORDS,
+    (job) => {
+      wanted.getOrInsertComputed(jobName(job), () => new Set()).add(workOf(view, job));
+      earliest = Math.min(earliest, job.run?.finishedAt ?? 0);
+    },
+  );
+  const submittedAt = new Map<string, number>();
+  yield* scanJobs(view, (job) => {
+    const works = wanted.get(jobName(job));
+    const hasResult = isJobFinished(job) && job.state !== "cancelled" && !wasLeftOut(job);
+    if (works !== undefined && hasResult && !isElement(job)) {
+      const work = workOf(view, job);
+      if (works.delete(work)) submittedAt.set(work, job.submittedAt);
+      if (works.size === 0) wanted.delete(jobName(job));
+    }
+    return wanted.size > 0 && job.submittedAt > earliest;
+  });
+  return submittedAt;
 }
 
 /**

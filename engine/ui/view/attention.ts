@@ -6,7 +6,7 @@ import type { Model } from "./model.ts";
 import { type Problem, problemsOf } from "./problems.ts";
 
 /** What `nl top` shows first. */
-export type Urgent = {
+type Urgent = {
   readonly problems: readonly Problem[];
   /** The jobs of the problems, by ID. Any other failure is history. */
   readonly failures: ReadonlyMap<string, Job>;
