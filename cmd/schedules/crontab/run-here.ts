@@ -38,8 +38,7 @@ export function runHere(items: readonly Item[], options: Options): readonly Item
     if (user !== importer.name) {
       return [warning(item, `stays in a sandbox, because it ran as ${user}`), item];
     }
-    const overlap = SKIPS_ITSELF.test(item.command) && { overlap: "skip" };
-    const entry = { ...item, fields: { ...withCronRules(item, importer), ...overlap } };
+    const entry = { ...item, fields: { ...withCronRules(item, importer), ...ownOverlap(item) } };
     return [
       ...(item === own[0] ? credentialWarnings(item, importer) : []),
       ...zoneWarnings(item, importer),
@@ -50,6 +49,9 @@ export function runHere(items: readonly Item[], options: Options): readonly Item
 
 /** Next to its previous run, such a line only exits with 1, which nl would report as a failure. */
 const SKIPS_ITSELF = /^(?:\S*\/)?flock +(?:-x?n|-nx|--nonblock) (?:[^;&|]|>&)*$/;
+
+const ownOverlap = ({ command }: ConvertedEntry): Fields =>
+  SKIPS_ITSELF.test(command) ? { overlap: "skip" } : {};
 
 const SANDBOX_ADVICE = suggestAlternative({ name: "HOME", value: "/" });
 const MAIL_ADVICE = [MAIL_WARNING, suggestAlternative({ name: "MAILTO", value: "root" })];
