@@ -31,16 +31,16 @@ function clusterWith(jobs: readonly Job[], chunks: readonly Chunk[] = []): Compa
   const nodes = ListNodesResponse.fromPartial({ nodes: [{ id: "n1", peerId: 1 }] });
   const call = async (path: string, _caller: unknown, bytes: Uint8Array) => {
     if (path !== listJobs.path) return ok(NodesService.listNodes.responseSerialize(nodes));
-    const asked = listJobs.requestDeserialize(asBuffer(bytes));
+    const request = listJobs.requestDeserialize(asBuffer(bytes));
     const matching = jobs.filter(
       ({ nodeId, submittedAt }) =>
-        (asked.nodeId || nodeId) === nodeId &&
-        asked.submittedSince <= submittedAt &&
-        submittedAt < (asked.submittedBefore || Infinity),
+        (request.nodeId || nodeId) === nodeId &&
+        request.submittedSince <= submittedAt &&
+        submittedAt < (request.submittedBefore || Infinity),
     );
-    const start = matching.findIndex(({ id }) => asked.cursor.endsWith(id)) + 1;
-    const page = matching.slice(start, start + asked.limit);
-    const nextCursor = start + asked.limit < matching.length ? (page.at(-1)?.id ?? "") : "";
+    const start = matching.findIndex(({ id }) => request.cursor.endsWith(id)) + 1;
+    const page = matching.slice(start, start + request.limit);
+    const nextCursor = start + request.limit < matching.length ? (page.at(-1)?.id ?? "") : "";
     const empty = listJobs.responseDeserialize(Buffer.alloc(0));
     return ok(listJobs.responseSerialize({ ...empty, jobs: page, nextCursor, total: jobs.length }));
   };
