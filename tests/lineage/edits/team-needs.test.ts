@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { healthMessage } from "../../../engine/api/schedules/alerts.ts";
 import { TEAM_NEEDS_LEVEL } from "../../../engine/model/feature-level.ts";
+import { nodeInfo } from "../../../engine/state/testing/test-cluster.ts";
 import { EditedCluster } from "./edited-cluster.ts";
 
 /** Bob's `report` needs Alice's `build`. */
@@ -13,9 +14,17 @@ function setMembers(nl: EditedCluster, ...members: readonly string[]): void {
   nl.work();
 }
 
+/** Without its machine, the times of `report` would be deferred. */
+function registerBox(nl: EditedCluster): void {
+  const labels = { "nl.machine": "box", "nl.account/user/alice": "", "nl.account/user/bob": "" };
+  const box = nodeInfo(1, { featureLevel: nl.state.featureLevel, labels });
+  nl.apply({ kind: "register-node", node: box });
+}
+
 function withTeam(level?: number): EditedCluster {
   const nl = new EditedCluster(level);
   nl.submitters = ["alice", "bob", "cy", "team:data"];
+  registerBox(nl);
   setMembers(nl, "alice", "bob");
   return nl;
 }
@@ -157,6 +166,7 @@ test("after a plain restore, runs wait until the team exists again", async () =>
   const nl = await afterOneDay();
 
   nl.restore();
+  registerBox(nl);
   nl.until("02T12");
   const alert = alertOf(nl);
   setMembers(nl, "alice", "bob");
@@ -175,6 +185,7 @@ test("an earlier level rejects the need, and the upgrade releases a run that a t
   const before = nl.runs("report");
 
   nl.upgrade();
+  registerBox(nl);
   nl.until("01T13");
 
   expect([before, nl.runs("report")]).toEqual([["01T02 waiting"], ["01T02 completed"]]);
