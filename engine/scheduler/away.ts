@@ -37,7 +37,8 @@ export function awayNodes(presence: Presence, demand: Demand): readonly AwayNode
 export function namesMissingNode(view: ClusterView, { requirements }: Demand): boolean {
   const { needs, requires, principal } = requirements;
   const names = requires.filter((label) => NAMING.some((name) => label.startsWith(`${name}=`)));
-  const here = needs.filter(({ field }) => field === "here" && names.length === requires.length);
+  const namesMachine = names.length === requires.length && needs.some(({ machine }) => machine);
+  const here = namesMachine ? needs.filter(({ field }) => field === "here") : [];
   const isNamed = (node: NodeRecord): boolean =>
     mayReceive(node, requirements) &&
     names.every((label) => hasLabel(node, label)) &&
