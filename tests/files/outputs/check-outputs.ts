@@ -98,10 +98,18 @@ function wrongInputs(logged: Logged, all: readonly Logged[]): readonly string[] 
 const below = (index: number, listing: Listing): Listing =>
   index < 0 ? listing : [`./${index}`, ...listing.map((line) => line.replace("./", `./${index}/`))];
 
-/** Only an attempt that has run may fail a step. */
+/** Only an attempt that has run may fail a step, or the failure of the job that recomputes lost files. */
 async function stoppedSteps(played: PlayedSchedule): Promise<readonly string[]> {
-  return (await played.jobs())
-    .filter(({ state, startedAt }) => state === "failed" && startedAt === 0)
+  const jobs = await played.jobs();
+  const hasFailedAgain = jobs.some(
+    ({ rerunOf, state, startedAt }) => rerunOf !== "" && state === "failed" && startedAt > 0,
+  );
+  const isExcused = (detail: string): boolean =>
+    played.history.losesNode && hasFailedAgain && detail.startsWith("cannot read the files of a");
+  return jobs
+    .filter(
+      ({ state, startedAt, detail }) => state === "failed" && startedAt === 0 && !isExcused(detail),
+    )
     .map(({ id, detail }) => `${id} failed before it started: ${detail}`);
 }
 
