@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 
 /** Always three lines, so that the line numbers in an error hold when it replaces the header. */
-export type Header = readonly [string, string, string];
+type Header = readonly [string, string, string];
 
 const HEADER_LINES = /^(?:# nl:.*\r?\n)*/;
 
