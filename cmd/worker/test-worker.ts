@@ -1,6 +1,5 @@
 import { hostname } from "node:os";
 import type { Client } from "../../engine/client/client.ts";
-import type { JobId } from "../../engine/model/ids.ts";
 import { instanceOf } from "../../engine/model/node/instance.ts";
 import { directoryInstance } from "../../engine/task-host/lease/machine-labels.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
@@ -29,11 +28,12 @@ export async function testWorker(nodeId: string, test: Test): Promise<string> {
   const command = ["sh", "-c", `test "$(id -u)" = ${uid}`];
   const signal = AbortSignal.any([world.interrupted, AbortSignal.timeout(timeoutMillis)]);
   await awaitOwnInstance(nodeId, test, signal);
-  const jobId = await submitTestJob(client, nodeId, { command, here: "/", machine: hostname() });
+  const fields = { command, here: "/", machine: hostname() };
+  const jobId = await submitTestJob(client, nodeId, fields).catch(unlessForbidden);
+  if (jobId === "forbidden") {
+    return `${nodeId} ran no job: it takes new jobs only from your credentials with the admin role`;
+  }
   try {
-    if (await needsAdminRole(client, jobId, nodeId)) {
-      return `${nodeId} ran no job: it takes new jobs only from your credentials with the admin role`;
-    }
     const outcome = await awaitTestJob(client, {
       jobId,
       nodeId,
@@ -57,15 +57,10 @@ export async function testWorker(nodeId: string, test: Test): Promise<string> {
   }
 }
 
-/** An administrator's worker is no candidate for the jobs of her other credentials (ADR-0139). */
-async function needsAdminRole(
-  client: Client,
-  jobId: JobId | null,
-  nodeId: string,
-): Promise<boolean> {
-  if (jobId === null || !orFail(await client.getJob(jobId)).remedy) return false;
-  const { state, nodes } = orFail(await client.explainJob(jobId));
-  return state === "pending" && !nodes.some((one) => one.nodeId === nodeId);
+/** An administrator's worker takes no job from her other credentials (ADR-0139). */
+function unlessForbidden(cause: unknown): "forbidden" {
+  if (cause instanceof NlFailure && cause.error.code === "forbidden") return "forbidden";
+  throw cause;
 }
 
 /** Until then, the test job could succeed on the machine from which this one was cloned. */

@@ -7,6 +7,7 @@ import { accountNeedsAdmin, hereNeeds } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isPlainReserved } from "../../model/node/plain-access.ts";
 import { isLesser, isRestricted, withoutRestriction } from "../../model/restricted.ts";
+import { hasLabel } from "../../scheduler/feasibility.ts";
 import { isSameWork } from "../../state/access/is-same-work.ts";
 import { hasWorkers } from "../../state/access/remove-workers.ts";
 import { type Mark, markOf, markSpec, strongestMark } from "../../state/access/restricted-spec.ts";
@@ -156,7 +157,9 @@ export function lesserWorkCheck(caller: Caller, view: ClusterView): SpecCheck | 
     if (!spec.ok || spec.value.here === "") return undefined;
     const suits = (wanted: JobSpec) => {
       const needs = hereNeeds(wanted, principal);
-      return ({ labels }: NodeRecord): boolean => firstLack(needs, labels, principal) === null;
+      return (node: NodeRecord): boolean =>
+        firstLack(needs, node.labels, principal) === null &&
+        wanted.require.every((label) => hasLabel(node, label));
     };
     const worker = workers.find(suits(withoutRestriction(spec.value)));
     if (worker === undefined || view.commonNodes.values().some(suits(spec.value))) return undefined;

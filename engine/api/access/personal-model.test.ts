@@ -216,9 +216,11 @@ describe("the work of a lesser credential", () => {
     const { office, program } = await history("issue join promote", "a token", "nl user set");
     office.addCommonNode(account);
 
-    const outcomes = await submitBatch(office, program, [here("desk"), specWith({})]);
+    const pinned = { ...here("pinned"), require: ["node=w1"] };
 
-    expect(outcomes).toEqual([outcome, "ok"]);
+    const outcomes = await submitBatch(office, program, [here("desk"), specWith({}), pinned]);
+
+    expect(outcomes).toEqual([outcome, "ok", "refused"]);
   });
 
   test("includes none of hers once a rotation has ended her administrator's certificate", async () => {
