@@ -51,6 +51,6 @@ const NAMING = [NAME_LABEL, HOST_LABEL];
 function causeOf(node: NodeRecord, presence: Presence, demand: Demand): AwayCause | null {
   if (node.drain !== null) return "drained";
   if (node.liveness === "lost" || presence.down.has(node.id)) return "offline";
-  const isFull = presence.lowOnDisk?.has(node.id) && !demand.requirements.mayPruneCache;
+  const isFull = presence.lowOnDisk?.has(node.id) && !demand.requirements.runsOnLowDisk;
   return isFull ? "low on disk space" : null;
 }

@@ -62,7 +62,7 @@ export function permanentObstacle(capacity: Capacity, demand: Demand): Obstacle 
 export function unsuitedFor(capacity: Capacity, requirements: NodeRequirements): Obstacle | null {
   if (!mayReceive(capacity.node, requirements)) return { kind: "personal" };
   const closed = closedTo(capacity);
-  const isExempt = closed?.kind === "low-disk" && requirements.mayPruneCache === true;
+  const isExempt = closed?.kind === "low-disk" && requirements.runsOnLowDisk === true;
   if (closed !== null && !isExempt) return closed;
   if (!hasDriver(capacity, requirements))
     return { kind: "no-driver", drivers: requirements.drivers };

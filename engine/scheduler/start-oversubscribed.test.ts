@@ -45,14 +45,22 @@ test("they wait for a quota", () => {
   expect(cluster.cycle(1)).toEqual(jobs(4));
 });
 
-test("they do not start on a node that is silent or low on disk space", () => {
-  for (const closed of ["suspects", "lowOnDisk"] as const) {
-    const cluster = desk();
-    cluster.batch("alice", [1, 1], LINE);
-    cluster[closed].add(node(1));
+test("they do not start on a node that is silent", () => {
+  const cluster = desk();
+  cluster.batch("alice", [1, 1], LINE);
+  cluster.suspects.add(node(1));
 
-    expect(cluster.fill()).toEqual([]);
-  }
+  expect(cluster.fill()).toEqual([]);
+});
+
+test("they start on a low disk, unless they store files", () => {
+  const cluster = desk();
+  cluster.batch("alice", [1, 1], { ...LINE, outputs: "required" });
+  cluster.batch("alice", [2, 2], AT_DESK);
+  cluster.batch("alice", [3, 3], LINE);
+  cluster.lowOnDisk.add(node(1));
+
+  expect(cluster.fill()).toEqual(jobs(3));
 });
 
 test("a retry waits for its backoff, but not for a slot", () => {

@@ -2,9 +2,6 @@ import { leavesFiles } from "../artifact-paths.ts";
 import type { JobSpec } from "../job-spec.ts";
 import { USER_CACHE } from "../permissions.ts";
 
-/** This much of the output of a job that may prune is stored even on an almost full disk. */
-export const PRUNING_OUTPUT_BYTES = 256 * 1024;
-
 export const writesUserCache = ({ volumes }: JobSpec): boolean =>
   volumes.some(({ source, readOnly }) => source === USER_CACHE && !readOnly);
 

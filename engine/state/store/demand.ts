@@ -1,5 +1,5 @@
 import { type Need, needsOf } from "../../model/constraints.ts";
-import { mayPruneCache } from "../../model/disk/user-cache.ts";
+import { runsOnLowDisk } from "../../model/disk/runs-on-low-disk.ts";
 import { hereNeeds } from "../../model/here.ts";
 import { levelOfSpec } from "../../model/job-fields/spec-defaults.ts";
 import type { DriverChoice, JobSpec, Placement } from "../../model/job-spec.ts";
@@ -44,7 +44,7 @@ export type NodeRequirements = {
   /** Only temporary workers can fail to meet it. */
   readonly tenure: Tenure | null;
   /** It can run on a node that is low on disk space. */
-  readonly mayPruneCache?: boolean;
+  readonly runsOnLowDisk?: boolean;
   /** Set only for a job with `here`: the feature level that a personal worker needs for it. */
   readonly hereLevel?: number | undefined;
   /** An administrator's lesser credential has submitted it, so no personal worker gets it. */
@@ -176,14 +176,14 @@ function readRequirements(
   const principal = mayBeOwner || isHere ? submitter : "";
   const labels = needs.map(({ label, writes }) => [label, writes]);
   const claims = claimsOf(decoded.value);
-  const prunes = mayPruneCache(decoded.value);
+  const ignoresLowDisk = runsOnLowDisk(decoded.value);
   const hereLevel = isHere ? levelOfSpec(decoded.value) : undefined;
   const machines = machineList(decoded.value, bytes);
   const key = JSON.stringify([
     hereLevel,
     decoded.value.oversubscribe,
     machines,
-    prunes,
+    ignoresLowDisk,
     driver,
     isRestricted,
     isLesser(decoded.value),
@@ -205,7 +205,7 @@ function readRequirements(
     requires,
     prefers,
     placement,
-    mayPruneCache: prunes,
+    runsOnLowDisk: ignoresLowDisk,
     hereLevel,
     isLesser: isLesser(decoded.value),
     isOversubscribed: decoded.value.oversubscribe,

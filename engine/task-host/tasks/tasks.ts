@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { mayPruneCache, PRUNING_OUTPUT_BYTES } from "../../model/disk/user-cache.ts";
+import { LOW_DISK_OUTPUT_BYTES, runsOnLowDisk } from "../../model/disk/runs-on-low-disk.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import {
   ATTEMPTS_DIRECTORY,
@@ -347,7 +347,7 @@ export class Tasks {
     const { outputKeepBytes: keepBytes, held } = request.spec;
     const hold = held ? new ReaderHold() : null;
     const { hasFreeSpace } = this.#options.outputRetention;
-    const reserveBytes = mayPruneCache(request.spec) ? PRUNING_OUTPUT_BYTES : 0;
+    const reserveBytes = runsOnLowDisk(request.spec) ? LOW_DISK_OUTPUT_BYTES : 0;
     const output: TaskOutput = new TaskOutput(this.#outputOf(request.attemptId), {
       keepBytes,
       hasFreeSpace: () => hasFreeSpace() || output.totalBytes < reserveBytes,
