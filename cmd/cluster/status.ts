@@ -20,6 +20,7 @@ import { addressesNamed, memberCache } from "../connection/connect.ts";
 import { saveMembers } from "../connection/known-members.ts";
 import { nodesUp } from "../connection/nodes-up.ts";
 import { usingClient } from "../connection/with-client.ts";
+import { crontabNotes } from "../crontab/open-reports.ts";
 import { localNodes } from "../data-root/cluster-file.ts";
 import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
@@ -61,6 +62,7 @@ export const status = command({
         ...capacityNotes(nodes, down),
         ...nodeNotes(others, world.now()),
         ...lossNotes(losses, world),
+        ...crontabNotes(world.env),
       ];
       printNotes({ found, nodes, down, notes, here, world });
       world.err(problems.map((note) => `${note}\n`).join(""));

@@ -52,7 +52,7 @@ async function runRelease(context: CommandContext): Promise<void> {
   const steps = new Steps(world);
   await withRootLock(directory, world, async () => {
     await restoreCrontab(saved?.measurement ?? UNMEASURED, steps, world);
-    const count = await removeSchedules(cluster, context).catch((cause: unknown) => {
+    const count = await removeSchedules(cluster, context, steps).catch((cause: unknown) => {
       const { code, message } = asFailure(cause).error;
       throw nlFailure(
         code,
@@ -125,10 +125,17 @@ async function restoreCrontab(cron: Surroundings, steps: Steps, world: World): P
   steps.line(`  ✓ cron runs ${counted(text.filter(isReleased).length, "line")} again`);
 }
 
-async function removeSchedules(cluster: ClusterFlags, context: CommandContext): Promise<number> {
+async function removeSchedules(
+  cluster: ClusterFlags,
+  context: CommandContext,
+  steps: Steps,
+): Promise<number> {
   return withClient(asInCron(cluster, context), async (client) => {
     const names = leftSchedules(await readSchedules(client));
-    for (const name of names) orFail(await client.removeSchedule(name));
+    const remove = async (): Promise<void> => {
+      for (const name of names) orFail(await client.removeSchedule(name));
+    };
+    await steps.step("removing the schedules", remove, () => null);
     return names.length;
   });
 }

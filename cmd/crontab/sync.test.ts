@@ -112,6 +112,21 @@ test.each([
   expect(await checked("a", 600_000)).toBe(0);
 });
 
+test("nl status names a line that is not applied, also on a machine without mail", async () => {
+  const flags = Object.entries(repository.connection()).map(
+    ([flag, value]) => `--${flag}=${value}`,
+  );
+  const notes = async () => (await runInProcess(["status", ...flags], "", { env })).err;
+  await synced(`#nl:a ${YEARLY} x`);
+
+  await synced("#nl:a 61 3 1 1 * x");
+  expect(await notes()).toContain("! nl cannot apply the line a of your crontab");
+
+  write(`#nl:a ${YEARLY} x`);
+  await crontab("sync");
+  expect(await notes()).not.toContain("crontab");
+});
+
 test.each([[[]], [[`${YEARLY} x`]], [[`# #nl:a ${YEARLY} x`]], [[`#nl:a # ${YEARLY} x`]]])(
   "a time is skipped once the crontab is %j",
   async (lines) => {

@@ -1,8 +1,5 @@
-import { rmSync } from "node:fs";
 import { hostname } from "node:os";
-import { join } from "node:path";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import { command } from "../cli/command.ts";
 import { fsFailure } from "../cli/fs-failure.ts";
 import { asFailure, nlFailure } from "../cli/nl-failure.ts";
@@ -10,11 +7,12 @@ import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withScheduleClient } from "../connection/with-schedule-client.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
-import { adoptionDirectory, readAdoption, saveAdoption, saveFile } from "./adoption.ts";
+import { adoptionDirectory, readAdoption, saveAdoption } from "./adoption.ts";
 import { type Applied, applyLines, isOutage } from "./apply-lines.ts";
 import { waitUntil } from "./between-starts.ts";
 import { asInCron, clusterFlags, namesCluster, requireSameCluster } from "./cluster-flags.ts";
 import { prefixOf, readInstalled } from "./crontab-text.ts";
+import { readReports, saveReports } from "./open-reports.ts";
 import { markSynced } from "./start-script.ts";
 
 export const sync = command({
@@ -29,6 +27,7 @@ export const sync = command({
     const context = { invocation, world: isQuiet ? { ...world, err: () => {} } : world };
     return withRootLock(directory, context.world, async () => {
       const reports = await (isQuiet ? syncQuietly : synchronize)(directory, context);
+      if (!isQuiet) saveReports(directory, reports);
       for (const report of reports) world.err(`${report}\n`);
       if (!isQuiet && reports.length === 0) world.err("the schedules match your crontab\n");
       return reports.length === 0 ? 0 : EXIT_PARTLY_FAILED;
@@ -81,15 +80,13 @@ function reportsOf({ lines, problems, unremoved, recreated }: Applied): readonly
 
 /** Cron mails each output. This returns a report only once, and nothing while nl is down. */
 async function syncQuietly(directory: string, context: CommandContext): Promise<readonly string[]> {
-  const path = join(directory, "reported");
-  const earlier = (tryReadFile(path) ?? "").split("\n").filter(Boolean);
+  const earlier = readReports(directory);
   const reports = await synchronize(directory, context).catch((cause: unknown) => {
     const error = fsFailure(cause)?.error ?? asFailure(cause).error;
     if (isOutage(error)) return earlier;
     const report = `nl cannot apply edits of your crontab: ${error.message}; ${error.hint}`;
     return [...new Set([...earlier, cleanLine(report)])];
   });
-  if (reports.length === 0) rmSync(path, { force: true });
-  else if (!Bun.deepEquals(reports, earlier)) saveFile(path, `${reports.join("\n")}\n`);
+  saveReports(directory, reports);
   return reports.filter((report) => !earlier.includes(report));
 }
