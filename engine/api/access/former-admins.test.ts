@@ -53,7 +53,10 @@ class Office {
   }
 
   async store(owner: Holder): Promise<void> {
-    for (const [name, secrets] of Object.entries({ own: [], borrowing: [{ name: "db", variable: "" }] })) {
+    for (const [name, secrets] of Object.entries({
+      own: [],
+      borrowing: [{ name: "db", variable: "" }],
+    })) {
       const jobs = [{ name, spec: specToMessage(specWith({ secrets })) }];
       const schedule = { name, everyMillis: 300 * DAY, overlap: "allow", jobs };
       const request = PutScheduleRequest.fromPartial({ schedule });
@@ -205,6 +208,26 @@ describe("an owner without a record", () => {
     expect(await office.running()).toEqual(expected);
   });
 });
+
+test.each([
+  [null, []],
+  ["submitter", OWN],
+] as const)(
+  "nl user rm ignores the invitation that it revokes: with a %p, %p run",
+  async (role, expected) => {
+    const { office } = await withBea();
+    const user = { name: "bea", role: "admin" };
+    await office.cluster.administer(AccessService.setUser, user);
+    office.cluster.finishRotation();
+    if (role !== null) await office.certificate("bea", role);
+    value(await office.cluster.call(office.ann, AccessService.inviteUser, user));
+    await office.cluster.administer(AccessService.setUser, { ...user, disabled: true });
+
+    await office.cluster.administer(AccessService.removeUser, { name: "bea" });
+
+    expect(await office.running()).toEqual([...expected]);
+  },
+);
 
 describe("after a finished rotation, a certificate of the old CA", () => {
   test.each([

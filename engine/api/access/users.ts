@@ -65,25 +65,31 @@ export const removeUser: Handler<"removeUser"> = async (context, caller, { name 
     return err(rejectionError({ kind: "unknown-user", name }));
   }
   const subject = `removing user ${name}`;
+  // Removing one's own record may be rejected as the last administrator, and must then change nothing.
+  const isSelf = isOwner(caller, { principal: `user/${name}` });
   // First, so that no run starts between the removal and the pause.
-  const paused = await pauseSchedules(context, caller, { name, subject });
+  const paused = isSelf ? ok(null) : await revokeAndPause(context, caller, { name, subject });
   if (!paused.ok) return paused;
   if (hasState) {
     const body = { kind: "remove-user", name, ...trustField(context) } as const;
     const removed = await proposeOne(context, caller, { body, subject });
     if (!removed.ok) return removed;
   }
-  const revoked = await revokeInvitations(context, caller, ({ user }) => user === name);
+  const revoked = isSelf ? await revokeInvitationsOf(context, caller, name) : ok(null);
   return revoked.ok ? ok({ index: context.replica.view.appliedIndex }) : revoked;
 };
 
-async function pauseSchedules(
+const revokeInvitationsOf = (context: ApiContext, caller: Caller, name: string) =>
+  revokeInvitations(context, caller, ({ user }) => user === name);
+
+/** In this order: an open invitation counts as a credential, and would keep the schedules running. */
+async function revokeAndPause(
   context: ApiContext,
   caller: Caller,
   { name, subject }: { readonly name: string; readonly subject: string },
 ): Promise<Result<unknown, NlError>> {
-  // Removing one's own record may be rejected as the last administrator, and must then change nothing.
-  if (isOwner(caller, { principal: `user/${name}` })) return ok(null);
+  const revoked = await revokeInvitationsOf(context, caller, name);
+  if (!revoked.ok) return revoked;
   for (const { id } of schedulesToPause(context.replica.view, name, validityOf(context))) {
     const body = { kind: "pause-schedule", name: id, paused: true, mayChangeAny: true } as const;
     const paused = await proposeOne(context, caller, { body, subject });
