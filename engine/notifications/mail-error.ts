@@ -71,8 +71,12 @@ function connectionProblem(error: SMTPError, { tls }: Session): string {
     "originalCode" in error && error.originalCode === "ERR_SSL_WRONG_VERSION_NUMBER";
   return isPlainPort && tls === "implicit"
     ? "the mail server's port does not start with TLS (use smtp:// in notify-smtp)"
-    : `cannot connect to the mail server: ${clip(cleanLine(error.message), LINE_LENGTH_MAX)}${hint}`;
+    : `cannot connect to the mail server: ${clip(cleanLine(messageOf(error)), LINE_LENGTH_MAX)}${hint}`;
 }
+
+/** If a name has several addresses, only the error of each has a message. */
+const messageOf = (error: Error): string =>
+  error instanceof AggregateError ? error.errors.map(messageOf).join(", ") : error.message;
 
 /** A server may quote the command that it rejects, and the reply is stored. */
 function withoutPassword(reply: string, { auth }: Session): string {

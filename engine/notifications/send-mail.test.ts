@@ -51,6 +51,19 @@ test("the server's name is resolved by the system, and never by a DNS query of i
   expect(query).not.toHaveBeenCalled();
 });
 
+test("a name with two addresses reports the error of each", async () => {
+  const server = await startMailServer();
+  await server.stop();
+  const addresses = ["127.0.0.1", "127.0.0.2"].map((address) => ({ address, family: 4 }));
+  const lookup = (_host: string, _options: object, done: (...result: unknown[]) => void): void =>
+    done(null, addresses);
+  using _lookup = spyOn(dns, "lookup").mockImplementation(lookup as never);
+
+  expect(await send(server, { host: "localhost" })).toMatchObject({
+    problem: expect.stringMatching(/ECONNREFUSED 127.0.0.1.*ECONNREFUSED 127.0.0.2/),
+  });
+});
+
 test("line breaks in a job's name add no header or recipient, and output stays text", async () => {
   await using server = await startMailServer();
 

@@ -23,6 +23,9 @@ type MailOptions = {
 const PUBLIC_NAME =
   /^(?!localhost\.)[\w.-]+\.(?!(?:local|localdomain|localhost|internal|lan)$)[a-z][a-z\d-]*$/i;
 
+/** By default an address is abandoned after 250 ms, which a distant server or one lost packet exceeds. */
+const EACH_ADDRESS = { autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 5_000 };
+
 /** Sends one plain-text message over a connection of its own. Returns the status on success. */
 export const sendMail = (mail: Mail, options: MailOptions): Promise<DeliveryError | number> =>
   sendTrusting(mail, options, null);
@@ -98,7 +101,7 @@ export const greetingName = (
 /** Nodemailer would query DNS itself, and read /etc/hosts only if that finds nothing. */
 function openSocket(settings: MailSettings, ca: readonly string[] | null): Socket {
   const { host, port, tls } = settings;
-  const address = { host, port, autoSelectFamily: true };
+  const address = { host, port, ...EACH_ADDRESS };
   if (tls !== "implicit") return connect(address);
   const serverName = isIP(host) === 0 && { servername: host };
   return connectTls({ ...address, ...serverName, ...tlsOptions(settings, ca) });
