@@ -53,6 +53,16 @@ test("an upgrade names each schedule whose owner loses an administrator's rights
   expect(await formerAdminWarnings(cluster, FORMER_ADMIN_LEVEL)).toEqual([]);
 });
 
+test("an owner who still has a valid credential loses them only when that expires", async () => {
+  const remaining = revoked("leaver", { revoked: false, expiresAt: Date.UTC(2000, 0, 2) });
+  const listCredentials = async () => ok({ credentials: [revoked("leaver"), remaining] });
+  const reader = { ...cluster, listCredentials } as unknown as Reader;
+
+  const [line] = await formerAdminWarnings(reader, FORMER_ADMIN_LEVEL - 1);
+
+  expect(line).toContain("administrator on 2000-01-02, when the last valid");
+});
+
 test("an upgrade reports that it cannot list them", async () => {
   const listCredentials = async () => err(nlError("no_leader", "there is no leader"));
 

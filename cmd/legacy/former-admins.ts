@@ -1,5 +1,6 @@
 import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { localDate } from "../../engine/lib/local-time.ts";
 import { isOwnedBy } from "../../engine/model/constraints.ts";
 import { FLOWS_LEVEL, FORMER_ADMIN_LEVEL } from "../../engine/model/feature-level.ts";
 import { endOfAdminRights } from "../../engine/model/users/credential-validity.ts";
@@ -18,7 +19,8 @@ export async function formerAdminWarnings(client: Reader, level: number): Promis
     if (owners.size === 0) return [];
     return orFail(await client.listSchedules()).schedules.flatMap(({ principal, definition }) => {
       const owner = principal.replace(/^user\//, "");
-      return owners.has(owner) ? [describeLoss(definition?.name ?? "", owner)] : [];
+      const endsAt = owners.get(owner);
+      return endsAt === undefined ? [] : [describeLoss(definition?.name ?? "", owner, endsAt)];
     });
   } catch (error) {
     const { message } = asFailure(error);
@@ -26,24 +28,29 @@ export async function formerAdminWarnings(client: Reader, level: number): Promis
   }
 }
 
-async function formerAdmins(client: Reader): Promise<ReadonlySet<string>> {
+/** The time at which each loses the rights, or 0 if she does at once. */
+async function formerAdmins(client: Reader): Promise<ReadonlyMap<string, number>> {
   const { credentials } = orFail(await client.listCredentials());
-  const names = [...Map.groupBy(credentials, ({ user }) => user)].flatMap(([name, held]) =>
-    endOfAdminRights(held, AS_LISTED) === null ? [] : [name],
-  );
-  if (names.length === 0) return new Set();
+  const ends = [...Map.groupBy(credentials, ({ user }) => user)].flatMap(([name, held]) => {
+    const endsAt = endOfAdminRights(held, AS_LISTED);
+    return endsAt === null ? [] : [[name, endsAt] as const];
+  });
+  if (ends.length === 0) return new Map();
   const { users } = orFail(await client.listUsers());
   const { nodes } = orFail(await client.listNodes());
   const servers = nodes.filter(({ roles }) => roles.includes("server"));
   const isUnaffected = (name: string): boolean =>
     users.some((user) => user.name === name && (user.role !== "" || user.disabled)) ||
     servers.some(({ labels }) => isOwnedBy(labels, `user/${name}`));
-  return new Set(names.filter((name) => !isUnaffected(name)));
+  return new Map(ends.filter(([name]) => !isUnaffected(name)));
 }
 
-const describeLoss = (schedule: string, owner: string): string =>
+const describeEnd = (endsAt: number): string =>
+  endsAt === 0 ? "" : ` on ${localDate(endsAt, "UTC")}, when the last valid credential expires`;
+
+const describeLoss = (schedule: string, owner: string, endsAt: number): string =>
   cleanLine(
-    `at level ${FORMER_ADMIN_LEVEL}, schedule ${schedule} loses the rights of an administrator, ` +
-      `because such a credential of ${owner} was revoked. It stops if it uses them, as for another ` +
-      `user's secret. To keep them: nl user set ${owner} --role admin`,
+    `at level ${FORMER_ADMIN_LEVEL}, schedule ${schedule} loses the rights of an administrator` +
+      `${describeEnd(endsAt)}, because an administrator's credential of ${owner} was revoked. ` +
+      `It stops if it uses them, as for another user's secret. To keep them: nl user set ${owner} --role admin`,
   );
