@@ -108,7 +108,7 @@ const wasAlerting = (messages: readonly Message[], from: number, until: number):
 /** Property 3. It also holds for the part of a history that precedes its first trouble. */
 function* quietIfHealthy({ scenario, plan, times, lines, messages }: Case): Generator<Finding> {
   const [first] = messages;
-  if (first === undefined) return;
+  if (first === undefined || hasBrokenNeed(scenario, plan, first.receivedAt)) return;
   const isHealthy = ({ at, next }: DueTime): boolean => {
     const [line, again] = lines.filter((one) => one.at === at);
     const isPunctual = line !== undefined && at <= line.startedAt && line.startedAt < at + HOUR;
@@ -123,6 +123,14 @@ function* quietIfHealthy({ scenario, plan, times, lines, messages }: Case): Gene
   const earlier = times.filter(({ at }) => earliestOf(scenario, at) <= first.receivedAt);
   if (earlier.every(isHealthy) && !earlier.some(isDecidedEarly) && !lines.some(isCatchingUp))
     yield { kind: "false alarm", text: `every run was punctual, but ${textOf(first)}` };
+}
+
+/** A need that is paused or has failed alerts at once, also if the dependent then starts in time. */
+function hasBrokenNeed(scenario: Scenario, { need }: Plan, at: number): boolean {
+  const needed = scenario.plans.find(({ name }) => name === need);
+  if (needed === undefined) return false;
+  const hasFailed = timesOf(needed.calendar, START, at).some((one) => needed.work(one).exitCode);
+  return hasFailed || isPaused(scenario, needed, [at - MINUTE, at]);
 }
 
 /** The first half of property 4. */
