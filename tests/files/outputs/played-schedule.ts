@@ -10,7 +10,11 @@ import type { OutputsCluster } from "./outputs-cluster.ts";
 
 const SCRIPT = readFileSync(`${import.meta.dir}/step.sh`, "utf8");
 const RUN_MILLIS_MAX = 300_000;
-const RESULTS = { none: {}, file: { result: "result.json" }, stdout: { result: { from: "stdout" } } };
+const RESULTS = {
+  none: {},
+  file: { result: "result.json" },
+  stdout: { result: { from: "stdout" } },
+};
 
 /** The schedule of one history, and what its owner does with it. */
 export class PlayedSchedule {
@@ -47,7 +51,9 @@ export class PlayedSchedule {
 
   /** With the elements of arrays. */
   async jobs(): Promise<readonly Job[]> {
-    return value(await this.client.listJobs({ schedule: this.name, withElements: true, limit: 500 })).jobs;
+    return value(
+      await this.client.listJobs({ schedule: this.name, withElements: true, limit: 500 }),
+    ).jobs;
   }
 
   async #act(action: Action): Promise<void> {
@@ -77,16 +83,25 @@ export class PlayedSchedule {
   async #backfill(): Promise<void> {
     const [from, before] = [`2020-01-0${this.#version}`, (await this.jobs()).length];
     const range = { from, to: from, maxParallel: 1, rerun: false, dryRun: false };
-    value(await this.client.backfillSchedule({ name: this.name, backfillId: newJobId(), ...range }));
-    await until("the backfill starts", async () => (await this.jobs()).length > before, RUN_MILLIS_MAX);
+    value(
+      await this.client.backfillSchedule({ name: this.name, backfillId: newJobId(), ...range }),
+    );
+    await until(
+      "the backfill starts",
+      async () => (await this.jobs()).length > before,
+      RUN_MILLIS_MAX,
+    );
     await this.#settle();
-    const hasEnded = async () => value(await this.client.getSchedule(this.name)).schedule?.backfill?.state !== "running";
+    const hasEnded = async () =>
+      value(await this.client.getSchedule(this.name)).schedule?.backfill?.state !== "running";
     await until("the backfill ends", hasEnded, RUN_MILLIS_MAX);
   }
 
   /** Of the oldest failed run, which later ones may have overtaken. */
   async #repair(): Promise<void> {
-    const { schedule } = value(await this.client.getScheduleHistory(this.name, { limit: 100, before: 0 }));
+    const { schedule } = value(
+      await this.client.getScheduleHistory(this.name, { limit: 100, before: 0 }),
+    );
     const runs = (schedule?.history ?? []).toSorted((a, b) => a.instant - b.instant);
     const flow = runs.find(({ state }) => state === "failed")?.flowId;
     if (!flow || this.history.losesNode) return;
@@ -98,19 +113,31 @@ export class PlayedSchedule {
     const job = (await this.jobs()).find(({ spec }) => spec?.name === "a");
     const script = 'ls -A "$NL_OUTPUTS" && echo debug >"$NL_OUTPUTS/rows.csv"';
     const options = { env: this.#cluster.envOf(this.history.user), limitMillis: RUN_MILLIS_MAX };
-    const { code, stdout, stderr } = await this.#cluster.local.nl(["debug", job?.id ?? "", "--", "sh", "-c", script], options);
+    const { code, stdout, stderr } = await this.#cluster.local.nl(
+      ["debug", job?.id ?? "", "--", "sh", "-c", script],
+      options,
+    );
     this.debugListings.push(code === 0 ? stdout : stderr);
   }
 
   async #settle(): Promise<void> {
     const unfinished = async () => (await this.jobs()).filter(({ finishedAt }) => finishedAt === 0);
     for (let jobs = await unfinished(); jobs.length > 0; jobs = await unfinished()) {
-      const waiting = this.client.waitJobs(jobs.map(({ id }) => id), AbortSignal.timeout(RUN_MILLIS_MAX));
+      const waiting = this.client.waitJobs(
+        jobs.map(({ id }) => id),
+        AbortSignal.timeout(RUN_MILLIS_MAX),
+      );
       for await (const finished of waiting) value(finished);
     }
   }
 
-  async #apply({ mayFail, hasGate }: { readonly mayFail: boolean; readonly hasGate: boolean }): Promise<void> {
+  async #apply({
+    mayFail,
+    hasGate,
+  }: {
+    readonly mayFail: boolean;
+    readonly hasGate: boolean;
+  }): Promise<void> {
     const { steps, isArray, hasHandler, carries } = this.history;
     const job = (step: Step, after: readonly string[], role: string) => ({
       run: SCRIPT,
@@ -147,6 +174,9 @@ export class PlayedSchedule {
   #placement(site: Site): object {
     if (site === "here") return { here: this.directory, machine: hostname() };
     if (site === "worker") return { driver: "process", require: { site } };
-    return { require: { node: "n1" }, ...(site === "docker" ? { image: "alpine:latest" } : { driver: site }) };
+    return {
+      require: { node: "n1" },
+      ...(site === "docker" ? { image: "alpine:latest" } : { driver: site }),
+    };
   }
 }
