@@ -110,16 +110,18 @@ async function selectJobs(client: Client, given: CommandContext): Promise<readon
   const pages = run?.jobs
     ? [run.jobs]
     : await Array.fromAsync(selectedJobs(client, context, { states, selects, marksReplaced }));
+  const isGrouped = marksReplaced && isSelection(context.invocation);
+  const printed = new Set(isGrouped ? pages.flat().map(({ id }) => id) : []);
   const expand = (one: Selected): Promise<readonly Selected[]> => {
     const latestRuns = one.isByName ?? isNamed;
     return expandArrays(client, one, { states: wanted, flow, latestRuns }, (job, found) => {
       fetched.set(one.id, job);
-      if (!latestRuns && one.replaced === undefined) noteNewerRun(job, world);
+      const isWithRerun = one.replaced !== undefined || printed.has(job.newerRun ?? "");
+      if (!latestRuns && !isWithRerun) noteNewerRun(job, world);
       notes.add(outOfDateNote(job));
       if (hasAllFinished(wanted)) notes.add(deletedElementsNote(job, found, latestRuns));
     });
   };
-  const isGrouped = marksReplaced && isSelection(context.invocation);
   const jobs = await expandGroups(inOutputOrder(pages.flat(), { isGrouped, flow }), expand);
   printRepairNotes(notes, world);
   if (jobs.length === 0) {
