@@ -81,12 +81,14 @@ test("the failed day of a backfill stays listed while its schedule is well", () 
 });
 
 const [BUILD, SCRIPT] = [
-  { name: "build", command: ["make", "tset"] },
+  { name: "build", command: ["make", "a"] },
   { name: "sh", command: ["sh", "-c", "a"] },
 ];
 
 test.each([
-  ["the success of its name", BUILD, { ...BUILD, command: ["make", "test"] }, 0, []],
+  ["its success with a longer timeout", BUILD, { ...BUILD, timeoutMillis: 9_000_000 }, 0, []],
+  ["the success of its name for another file", BUILD, { ...BUILD, command: ["make", "b"] }, 0, [1]],
+  ["its success with other variables", SCRIPT, { ...SCRIPT, env: { CUSTOMER: "b" } }, 0, [1]],
   ["a newer failure of its name", BUILD, BUILD, 1, [2]],
   ["the success of another name", BUILD, { ...BUILD, name: "lint" }, 0, [1]],
   ["the success of its command", SCRIPT, SCRIPT, 0, []],

@@ -1,4 +1,3 @@
-import { isUnnamed } from "../../model/default-name.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -92,17 +91,26 @@ function isLeftToSchedule(view: ClusterView, job: Job): boolean {
   return run?.cause !== "backfill" || standingFailure(view, schedule)?.at === scheduled.at;
 }
 
-const decoder = new TextDecoder();
+/** What a loop over files or customers varies. A repair may change the other fields. */
+const STEP_FIELDS = [
+  SPEC_FIELD.name,
+  SPEC_FIELD.env,
+  SPEC_FIELD.stdin,
+  SPEC_FIELD.here,
+  SPEC_FIELD.array,
+];
+const JOB_FIELDS = [...STEP_FIELDS, SPEC_FIELD.command];
 
-/** Equal for the runs of the same work. Jobs without a name of their own differ by command. */
+/**
+ * Equal for the runs of the same work. A name is not enough: the success of `convert b.png` does
+ * not repair `convert a.png`, even if both jobs are named `convert`. A step gets its parameters as
+ * variables, so a change of its command is a correction.
+ */
 function workOf(view: ClusterView, job: Job): string {
   const { principal, spec } = job;
-  const [name, run] = [jobName(job), runForJob(view, job)];
-  const command = wireFields(spec.bytes, SPEC_FIELD.command).map((word) => decoder.decode(word));
-  return JSON.stringify([
-    principal,
-    jobOrigin(view, job)?.name,
-    run?.cause === "backfill" && run.at,
-    isUnnamed({ name, command }) ? command : name,
-  ]);
+  const [origin, run] = [jobOrigin(view, job), runForJob(view, job)];
+  const values = (origin === undefined ? JOB_FIELDS : STEP_FIELDS).map((field) =>
+    wireFields(spec.bytes, field).map((value) => Buffer.from(value).toString("latin1")),
+  );
+  return JSON.stringify([principal, origin?.name, run?.cause === "backfill" && run.at, values]);
 }

@@ -17,6 +17,7 @@ export const SPEC_FIELD = {
   user: 20,
   network: 21,
   tmpBytes: 22,
+  stdin: 24,
   upload: 28,
   volumes: 29,
   devices: 32,
