@@ -534,6 +534,7 @@ var wasDeclined = ({ state, end, driver, startedAt }) => state === "declined" ||
 
 // engine/model/notes/not-found-hints.ts
 var EXIT_NOT_FOUND = 127;
+var OWN_PATH = /^\/(?!(?:usr|s?bin|lib\w*|etc|run)\/)[\w./-]+(?=\s|$)/;
 function notFoundHints(ended) {
   const { exitCode, spec, driver } = ended;
   if (exitCode !== EXIT_NOT_FOUND)
@@ -553,14 +554,22 @@ function notFoundHints(ended) {
   const local = `${program} is in your current directory: use --upload . and run it as ./${program}`;
   const image = "the job ran in the node's default image: choose another with --image NAME, or use the " + "node's programs with --driver process";
   return [
+    ...unseenPathHints(spec.command),
     ...program.includes("/") ? [] : [hint(local, program)],
     ...spec.image === "" && driver === "docker" ? [hint(image)] : []
   ];
+}
+function unseenPathHints([program = "", flag = "", line = ""]) {
+  const [path] = OWN_PATH.exec(program === "sh" && /^-e?c$/.test(flag) ? line : program) ?? [];
+  if (path === undefined)
+    return [];
+  return [hint(`${path} exists, but a sandbox does not see your files: use --here`, path)];
 }
 var hint = (text, localFile = "") => ({ text, localFile });
 var needsNoGuess = ({ detail, spec }) => Boolean(spec.here) || detail !== "" && spec.artifacts.length === 0;
 
 // engine/model/notes/job-notes.ts
+var KILLED = "did not exit within its grace period (--grace), and was killed with SIGKILL";
 function jobNotes(job, hasLocalFile = () => false) {
   const outcome = outcomeText(job);
   const notes = job.attemptNotes?.notes ?? attemptNotes(job);
@@ -580,6 +589,8 @@ function attemptNotes(job) {
   if (tries.length > 1) {
     notes.push(note("restart", `was restarted, and ended with attempt ${last.number}`));
   }
+  if (last.end === "cancelled" && job.signal === "SIGKILL")
+    notes.push(note("outcome", KILLED));
   if (last.driver === "plain" && reason !== "not-started" && !spec?.here) {
     notes.push(note("isolation", "ran as a plain process, without isolation"));
   }

@@ -14,6 +14,7 @@ const NOT_SOURCE = /\.test\.tsx?$|\/testing\//;
 
 /** The lines that submit, store or print a link, or test for one, without deciding what counts. */
 const HANDLES_LINKS: Readonly<Record<string, number>> = {
+  "cmd/jobs/select/replacements.ts": 1,
   "cmd/output/array-artifacts.ts": 1,
   "cmd/output/cp.ts": 1,
   "cmd/output/expand-arrays.ts": 1,

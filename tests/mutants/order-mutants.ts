@@ -79,8 +79,8 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
   }),
   order("F20", "a finally step starts when any other step has finished", {
     file: "engine/state/flows/advance-flow.ts",
-    find: "steps.every((one) => one.isFinally || isStepFinished(one))",
-    replace: "steps.some(isStepFinished)",
+    find: "position < own && !one.isFinally && !isStepFinished(one)",
+    replace: "position < own && !steps.some(isStepFinished)",
   }),
   order("F30", "a release passes a request for approval", {
     file: "engine/state/approvals/request-approval.ts",

@@ -53,7 +53,8 @@ function rememberTitle(job: Job): string {
 export function commandText({ spec }: Job): string {
   const command = spec?.command ?? [];
   const text = scriptOf(command) ?? command.map(shellWord).join(" ");
-  return cleanLine(text.trim().replace(/\s*\n\s*/g, " ↵ "));
+  const lines = text.split("\n").map((line) => line.trim());
+  return cleanLine(lines.filter((line) => line !== "").join(" ↵ "));
 }
 
 /** The job's image, or its driver if it runs without one. */
