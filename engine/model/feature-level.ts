@@ -206,6 +206,8 @@ export const COPY_LEVEL = 14;
 
 /** From this level on, a node that was removed or renamed, or has a full disk, is away too. */
 export const AWAY_LEVEL = 14;
+/** From this level on, a failing receiver records whether a schedule or a setting named it. */
+export const NAMED_RECEIVER_LEVEL = 14;
 /** From this level on, the number of worker nodes has a limit. */
 export const WORKER_LIMIT_LEVEL = 14;
 /** From this level on, a record states why its time was dropped, and an overdue time raises `stuck`. */

@@ -90,6 +90,21 @@ test("a receiver that has dropped a message is reported for as long as something
   expect(reported()).toEqual([]);
 });
 
+test("that report ends as soon as nothing names the receiver, unless only a job did", () => {
+  const cluster = withDefault();
+  const { principal: owner } = cluster.schedule;
+  for (const to of [MAIL, "mailto:once@example.com"]) {
+    const failure = { owner, host: to, problem: "status 410", retryAfterMillis: 0, dropped: 1 };
+    const receiver = receiverId(owner, { to, secret: "" });
+    cluster.run({ kind: "record-delivery", receiver, ...failure });
+  }
+
+  cluster.run(setDefaults());
+
+  const reported = failingReceivers(cluster.state, cluster.now);
+  expect(reported).toMatchObject([{ host: "mailto:once@example.com" }]);
+});
+
 test("a success, and the failure of an unscheduled job, are not reported", () => {
   const cluster = withDefault();
 

@@ -1,11 +1,11 @@
-import { MAIL_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { MAIL_LEVEL, NAMED_RECEIVER_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Notify } from "../../model/job-spec.ts";
 import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { hashBytes } from "../snapshot/record-hash.ts";
 import type { RecordOf } from "../store/record-fields.ts";
-import { number, omittable, text } from "../store/record-fields.ts";
+import { flag, number, omittable, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import { namedReceivers } from "./named-receivers.ts";
 
@@ -27,6 +27,8 @@ const FIELDS = {
   dropped: number(),
   /** The mail server's reply. It can name the recipient, so only administrators may read it. */
   reply: omittable(MAIL_LEVEL, text()),
+  /** Set if messages were dropped, and a schedule or a setting named the receiver at its last failure. */
+  wasNamed: omittable(NAMED_RECEIVER_LEVEL, flag()),
 };
 
 export const FAILING_RECEIVER = recordKind<FailingReceiver>({
@@ -44,19 +46,22 @@ export function receiverId(owner: string, { to, secret }: Pick<Notify, "to" | "s
   return `${owner}/${(high >>> 0).toString(36)}-${(low >>> 0).toString(36)}`;
 }
 
+/** The ids of the receivers that an owner's schedules or settings name. */
+export const namedReceiverIds = (view: ClusterView, owner: string): ReadonlySet<string> =>
+  new Set(namedReceivers(view, owner).map((one) => receiverId(owner, one)));
+
 /**
  * The receivers that `nl status` and the metrics report, most recent failure first. One that has
  * lost messages stays while it is in use: the next failure may be a month away, and be lost too.
+ * A receiver that only a single job has named is never in use, so it stays for a day instead.
  */
 export function failingReceivers(view: ClusterView, now: UnixMillis): readonly FailingReceiver[] {
   const idsByOwner = new Map<string, ReadonlySet<string>>();
-  const isNamed = ({ id, owner }: FailingReceiver): boolean => {
-    const find = () => new Set(namedReceivers(view, owner).map((one) => receiverId(owner, one)));
-    return idsByOwner.getOrInsertComputed(owner, find).has(id);
-  };
+  const isNamed = ({ id, owner }: FailingReceiver): boolean =>
+    idsByOwner.getOrInsertComputed(owner, () => namedReceiverIds(view, owner)).has(id);
   const isRecent = ({ failedAt }: FailingReceiver): boolean =>
     now - failedAt < LIMITS.failingReceiverMillis;
   return [...view.records(FAILING_RECEIVER).values()]
-    .filter((one) => isRecent(one) || (one.dropped > 0 && isNamed(one)))
+    .filter((one) => (isRecent(one) && !one.wasNamed) || (one.dropped > 0 && isNamed(one)))
     .sort((a, b) => b.failedAt - a.failedAt);
 }

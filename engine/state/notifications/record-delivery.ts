@@ -1,11 +1,11 @@
-import { MAIL_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { MAIL_LEVEL, NAMED_RECEIVER_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { evictOldest } from "../quotas/evict-oldest.ts";
-import { FAILING_RECEIVER } from "./failing-receiver.ts";
+import { FAILING_RECEIVER, namedReceiverIds } from "./failing-receiver.ts";
 
 /** Proposed for each failed delivery, and for the first successful one after it. */
 type RecordDelivery = {
@@ -54,7 +54,9 @@ function applyRecordDelivery(applying: Applying, command: RecordDelivery): Outco
     const notBefore = (at + command.retryAfterMillis) as UnixMillis;
     const reply = state.featureLevel < MAIL_LEVEL ? undefined : command.reply;
     const failure = { problem, reply, failedAt: at, notBefore, dropped };
-    applying.put(FAILING_RECEIVER, { id, owner, host, ...failure });
+    const needsNames = dropped > 0 && state.featureLevel >= NAMED_RECEIVER_LEVEL;
+    const named = needsNames && namedReceiverIds(state, owner).has(id) && { wasNamed: true };
+    applying.put(FAILING_RECEIVER, { id, owner, host, ...failure, ...named });
   }
   return applying.done();
 }
