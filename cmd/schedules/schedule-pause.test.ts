@@ -40,6 +40,12 @@ test("a pause ends in the schedule's zone, and names the dependents", async () =
   expect(await nl("schedule get load")).toContain("paused until 2099-01-05 00:00 UTC+1");
 });
 
+test("the name of today's weekday means next week", async () => {
+  const today = new Date().toLocaleString("en", { weekday: "long", timeZone: "Europe/Berlin" });
+
+  expect(await nl(`schedule pause load --until ${today}`)).toMatch(/paused until \S+ 00:00 UTC/);
+});
+
 test("dependents pause first and resume last", async () => {
   const order = async (line: string) => (await nl(line)).match(/(?<=^schedule )\w+|^warning/gm);
 

@@ -158,7 +158,9 @@ function endOf(
 ): number | undefined {
   const text = invocation.text("until");
   if (text === null) return undefined;
-  const end = parseInstant(text, { now, timezone: zoneOf(schedule), isFuture: true });
+  // With a time of day, `monday` on a Monday is the next one.
+  const instant = /^[a-z]+$/i.test(text) ? `${text} 00:00` : text;
+  const end = parseInstant(instant, { now, timezone: zoneOf(schedule), isFuture: true });
   if (!end.ok) throw new UsageError(`--until "${text}" ${end.error}`);
   if (end.value > now) return end.value;
   const time = zonedTime(end.value, zoneOf(schedule));
