@@ -20,9 +20,10 @@ export function backfillsRunOnce(): Checker {
   };
 }
 
-/** Empty once every backfill has counted a result for each of its times. */
+/** Empty once every backfill has counted a result for each of its times, or a take-over has stopped it. */
 export function unfinishedBackfill(view: ClusterView): string {
-  for (const { id, state, completed, failed, total } of view.records(BACKFILL).values()) {
+  for (const { id, state, detail, completed, failed, total } of view.records(BACKFILL).values()) {
+    if (state === "stopped" && detail === "the schedule has a new owner") continue;
     if (state === "running" || completed + failed !== total) {
       return `the backfill of ${id} is ${state} after ${completed + failed} of ${total} runs`;
     }
