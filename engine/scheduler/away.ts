@@ -1,33 +1,19 @@
 import { firstLack, HOST_LABEL } from "../model/constraints.ts";
 import type { Impairments } from "../model/node/losses.ts";
 import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
+import { type AwayNode, awayAmong } from "../state/nodes/away.ts";
 import { mayReceive } from "../state/nodes/personal-workers.ts";
 import type { Demand } from "../state/store/demand.ts";
 import { hasLabel, NAME_LABEL } from "./feasibility.ts";
 import type { IdleNodes } from "./unmet-demands.ts";
 
-/** Why a node starts no job. A busy node is not away, because it needs only time. */
-export type AwayCause = "offline" | "drained" | "low on disk space";
+type Presence = Pick<Impairments, "down" | "lowOnDisk"> & { readonly idle: IdleNodes };
 
-export type AwayNode = { readonly node: NodeRecord; readonly cause: AwayCause };
-
-/** `down` and `lowOnDisk` are what only the leader knows. The state has the lost and drained nodes. */
-export type Presence = Pick<Impairments, "down" | "lowOnDisk"> & { readonly idle: IdleNodes };
-
-/**
- * Whether any node could start a job now. Absences, stranded runs and the list of schedules that
- * cannot run all decide by this, so that a new cause cannot be missing from one of them.
- *
- * Null if a node could. Otherwise the nodes that suit the job, which is empty if none does.
- */
+/** `awayAmong` for the nodes that suit a job which has not started. Empty if none does. */
 export function awayNodes(presence: Presence, demand: Demand): readonly AwayNode[] | null {
-  const away: AwayNode[] = [];
-  for (const node of presence.idle.suitableFor(demand)) {
-    const cause = causeOf(node, presence, demand);
-    if (cause === null) return null;
-    away.push({ node, cause });
-  }
-  return away;
+  const { idle, down, lowOnDisk = new Set() } = presence;
+  const full = demand.requirements.runsOnLowDisk ? {} : { lowOnDisk };
+  return awayAmong(idle.suitableFor(demand), { to: "start", down, ...full });
 }
 
 /**
@@ -47,10 +33,3 @@ export function namesMissingNode(view: ClusterView, { requirements }: Demand): b
 }
 
 const NAMING = [NAME_LABEL, HOST_LABEL];
-
-function causeOf(node: NodeRecord, presence: Presence, demand: Demand): AwayCause | null {
-  if (node.drain !== null) return "drained";
-  if (node.liveness === "lost" || presence.down.has(node.id)) return "offline";
-  const isFull = presence.lowOnDisk?.has(node.id) && !demand.requirements.runsOnLowDisk;
-  return isFull ? "low on disk space" : null;
-}

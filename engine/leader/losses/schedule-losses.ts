@@ -1,7 +1,7 @@
 import { addToSet } from "../../lib/set-map.ts";
 import { offersAccount } from "../../model/here.ts";
 import type { StoppedSchedule } from "../../model/node/losses.ts";
-import { type AwayCause, type AwayNode, awayNodes } from "../../scheduler/away.ts";
+import { awayNodes } from "../../scheduler/away.ts";
 import { missingWorker } from "../../scheduler/missing-worker.ts";
 import { strandedJobs, strandedText } from "../../scheduler/stranded-jobs.ts";
 import { type IdleNodes, idleNodes } from "../../scheduler/unmet-demands.ts";
@@ -10,6 +10,7 @@ import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
 import { summarize } from "../../state/log-command.ts";
+import type { AwayCause, AwayNode } from "../../state/nodes/away.ts";
 import { workersOf } from "../../state/nodes/personal-workers.ts";
 import { needObstacle } from "../../state/schedules/may-need.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";

@@ -1,12 +1,13 @@
 import { AWAY_LEVEL, DEFERRAL_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
-import { type AwayNode, awayNodes, namesMissingNode } from "../../scheduler/away.ts";
+import { awayNodes, namesMissingNode } from "../../scheduler/away.ts";
 import { withdrawnTimes } from "../../scheduler/stranded-jobs.ts";
 import { type IdleNodes, idleNodes } from "../../scheduler/unmet-demands.ts";
 import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { summarize } from "../../state/log-command.ts";
+import { type AwayNode, awayAmong } from "../../state/nodes/away.ts";
 import type { NoteAbsence } from "../../state/schedules/absence.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import type { WithdrawRun } from "../../state/schedules/withdraw-run.ts";
@@ -37,6 +38,8 @@ type Survey = {
   readonly lowOnDisk: ReadonlySet<NodeId>;
   readonly hasClosedNode: boolean;
   readonly removedAt: number;
+  /** The cluster has a token for temporary workers. */
+  readonly expectsTemporary: boolean;
   /** By the key of a demand: whether it names a node that the cluster does not have. */
   readonly missing: Map<string, boolean>;
   idle?: IdleNodes;
@@ -94,13 +97,15 @@ export class Absences {
     if (limitsItsWait) return null;
     const { view } = this.#leadership.options.replica;
     const survey = this.#currentSurvey();
+    // The next temporary worker may have the label or the host name that no node has now.
+    const mayLackNode = !(survey.expectsTemporary && suitsTemporaryWorker(demand));
     const isMissing = survey.missing.getOrInsertComputed(
       demand.key,
-      () => view.featureLevel >= AWAY_LEVEL && namesMissingNode(view, demand),
+      () => view.featureLevel >= AWAY_LEVEL && mayLackNode && namesMissingNode(view, demand),
     );
     if (isMissing) return { demand, nodes: [] };
     const down = schedule.absence ? survey.silentOrUnheard : survey.silent;
-    const mayBeRemoved = survey.removedAt > lastWorkedAt(view, schedule);
+    const mayBeRemoved = mayLackNode && survey.removedAt > lastWorkedAt(view, schedule);
     if (down.size === 0 && !survey.hasClosedNode && !mayBeRemoved) return null;
     survey.idle ??= idleNodes(view);
     const nodes = awayNodes({ idle: survey.idle, down, lowOnDisk: survey.lowOnDisk }, demand);
@@ -121,15 +126,16 @@ export class Absences {
     const silent = this.#contacts.suspects();
     const lowOnDisk =
       view.featureLevel < AWAY_LEVEL ? new Set<NodeId>() : this.#contacts.lowOnDisk();
-    const isClosed = ({ liveness, drain }: NodeRecord): boolean =>
-      liveness === "lost" || drain !== null;
+    const isClosed = (node: NodeRecord): boolean =>
+      awayAmong([node], { to: "start", lowOnDisk }) !== null;
     this.#survey = {
       atMillis,
       silent,
       silentOrUnheard: silent.union(new Set(unheard.map(({ nodeId }) => nodeId))),
       lowOnDisk,
-      hasClosedNode: lowOnDisk.size > 0 || view.nodes.values().some(isClosed),
+      hasClosedNode: view.nodes.values().some(isClosed),
       removedAt: lastRemovalAt(view),
+      expectsTemporary: view.joinTokens.values().some((one) => one.isTemporary && !one.revoked),
       missing: new Map(),
     };
     return this.#survey;
@@ -138,14 +144,15 @@ export class Absences {
 
 /**
  * A job that requires a label does not show which node had it. If no node suits it any more, and one
- * was removed since it last worked, it is away. A cluster with temporary workers may get the label
- * from the next of them, so there it is 0.
+ * was removed since it last worked, it is away.
  */
 function lastRemovalAt(view: ClusterView): number {
-  const hasTemporary = view.joinTokens.values().some((one) => one.isTemporary && !one.revoked);
-  if (view.featureLevel < AWAY_LEVEL || hasTemporary) return 0;
+  if (view.featureLevel < AWAY_LEVEL) return 0;
   return view.formerNodes.values().reduce((last, { removedAt }) => Math.max(last, removedAt), 0);
 }
+
+const suitsTemporaryWorker = ({ requirements: { tenure } }: Demand): boolean =>
+  tenure === null || "millis" in tenure;
 
 const lastWorkedAt = (view: ClusterView, { id, updatedAt }: Schedule): number =>
   view.records(SCHEDULE_HEALTH).get(id)?.lastSuccessAt ?? updatedAt;

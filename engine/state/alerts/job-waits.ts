@@ -5,6 +5,7 @@ import { pausedMillis } from "../cluster/pause.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { awayAmong } from "../nodes/away.ts";
 import { tasksOf } from "../runs/run-attempts.ts";
 import type { FireSchedule } from "../schedules/fire-schedule.ts";
 import type { Schedule } from "../schedules/schedule.ts";
@@ -64,10 +65,11 @@ export function isStarved(applying: Applying, schedule: Schedule, command: FireS
   return isOwed || waits.some(({ kind, job }) => kind === "node" && lacksNode(job));
 }
 
-/** The node of the job's last attempt, if that node is lost. */
+/** The node of the job's last attempt, if that node cannot finish it. */
 export function lostNodeOf(view: ClusterView, { id }: Job): NodeId | undefined {
   const nodeId = view.attemptsOf(id).at(-1)?.nodeId;
-  return nodeId && view.nodes.get(nodeId)?.liveness === "lost" ? nodeId : undefined;
+  const node = nodeId && view.nodes.get(nodeId);
+  return node && awayAmong([node], { to: "finish" }) ? nodeId : undefined;
 }
 
 function waitOf(view: ClusterView, job: Job, now: number): JobWait["kind"] {
@@ -100,5 +102,5 @@ function hasStoppedNode(view: ClusterView, array: Job): boolean {
   const last = tasksOf(view, array).findLast(({ id }) => view.attemptsOf(id).length > 0);
   const nodeId = last && view.attemptsOf(last.id).at(-1)?.nodeId;
   const node = nodeId && view.nodes.get(nodeId);
-  return nodeId !== undefined && !(node && node.liveness === "alive" && node.drain === null);
+  return nodeId !== undefined && awayAmong(node ? [node] : [], { to: "start" }) !== null;
 }

@@ -57,6 +57,24 @@ test.each([
   expect(await laptop.outcome(1)).toBe(outcome);
 });
 
+test.each([
+  ["rerun", "started"],
+  ["wait", "waiting"],
+])(
+  "with on_lost: %s, a time for the host of a temporary worker that has left is %s",
+  async (onLost, outcome) => {
+    const laptop = new Laptop();
+    await laptop.cluster.apply("load", { ...EVERY_INTERVAL, ...ON_DESK, on_lost: onLost });
+    const [createToken] = joinCommands("temporary", {});
+    if (createToken) laptop.cluster.nl.apply(createToken);
+
+    laptop.cluster.isAway = true;
+    laptop.until(1.5);
+
+    expect(await laptop.outcome(1)).toBe(outcome);
+  },
+);
+
 /** The second time was submitted just before the machine became `desk`, and the fourth has passed. */
 async function renamedUnderRun(fields: object): Promise<Laptop> {
   const laptop = new Laptop();
