@@ -1,6 +1,7 @@
 import type { RerunPlan } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { OLDER_ITEMS_REASON } from "../../engine/model/job-fields/items-from.ts";
+import { OLDER_FILES_REASON } from "../../engine/model/outputs.ts";
 import type { World } from "../cli/world.ts";
 import type { Printing } from "../print/print.ts";
 
@@ -51,6 +52,12 @@ export function noteOlderItems({ steps }: RerunPlan, world: World): void {
     const hint = `if the list has changed, rerun with --from-step ${name}`;
     note(`step ${name} ${reason.slice(start)}; ${hint}`, world);
   }
+}
+
+/** Names the completed steps that `--failed` repeats. */
+export function noteOlderFiles({ steps }: RerunPlan, world: World): void {
+  for (const { name, reason } of steps)
+    if (reason === OLDER_FILES_REASON) note(`step ${name} runs again, because ${reason}`, world);
 }
 
 const note = (text: string, world: World): void => world.err(`nl: ${cleanLine(text)}\n`);

@@ -6,7 +6,13 @@ import type { CommandContext } from "../cli/world.ts";
 import { printId } from "../jobs/submit/run-job.ts";
 import { isForPeople, outputFormat, printRows } from "../print/print.ts";
 import { type NamedRun, onlyJob, runName } from "../schedules/named-run.ts";
-import { noteChangedSteps, noteKeptSteps, noteOlderItems, PLAN_PRINTING } from "./plan-lines.ts";
+import {
+  noteChangedSteps,
+  noteKeptSteps,
+  noteOlderFiles,
+  noteOlderItems,
+  PLAN_PRINTING,
+} from "./plan-lines.ts";
 import {
   ownerNotes,
   parameterNotes,
@@ -52,7 +58,10 @@ export async function submitRerun(
     noteChangedSteps(plan, world);
     noteKeptSteps(plan, world);
   }
-  if (plan !== undefined) noteOlderItems(plan, world);
+  if (plan !== undefined) {
+    noteOlderFiles(plan, world);
+    noteOlderItems(plan, world);
+  }
   return awaitStarted(client, { flowId, onlyStep }, context);
 }
 

@@ -10,6 +10,9 @@ export const NO_OUTPUTS = "/dev/null/this-job-lacks-the-field-outputs";
 /** Stands for all of a job's outputs in its file report, and in the series of `keep`. */
 export const OUTPUTS_PATTERN = "$NL_OUTPUTS";
 
+/** Why a repair repeats a step that has completed. */
+export const OLDER_FILES_REASON = "its files are older than the cursor";
+
 /** Of a `JobSpec`, or of its message. */
 type FileFields = Pick<JobSpec, "artifacts"> & { readonly outputs: string };
 

@@ -1,5 +1,6 @@
 import { keepsFiles } from "../../model/outputs.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { skipsEarlierFiles } from "../../state/deprecated/skips-earlier-files.ts";
 import { canStoreResult } from "../../state/runs/carry.ts";
 import { runForJob } from "../../state/runs/read-runs.ts";
 import { historyKey, historyOf } from "../../state/runs/run-history.ts";
@@ -21,8 +22,12 @@ export function chooseRepair(
   if (!selection.onlyFailed || selection.onlyStep !== "" || !isOvertaken(view, steps))
     return chosen;
   const stale = new Set<string>();
+  const findStale = (): readonly string[] =>
+    usedSteps(steps, chosen)
+      .filter((step) => mayRepeat(view, step))
+      .map(({ name }) => name);
   // The other dependents of a repeated step run too, and may use further files.
-  for (let found = usedSteps(steps, chosen); found.length > 0; found = usedSteps(steps, chosen)) {
+  for (let found = findStale(); found.length > 0; found = findStale()) {
     for (const name of found) stale.add(name);
     chosen = chooseSteps(steps, selection, stale);
   }
@@ -39,11 +44,17 @@ function isOvertaken(view: ClusterView, steps: readonly WantedStep[]): boolean {
   return movedIndex > run.carry.startedIndex || (run.carry.mayStore && !canStoreResult(view, run));
 }
 
+/** The stored files may be the only copy. The step with `carry` can always read its rows again. */
+function mayRepeat(view: ClusterView, { definition, earlier }: WantedStep): boolean {
+  if (definition?.once && !definition.carry) return false;
+  return earlier?.job === undefined || !skipsEarlierFiles(view, earlier.job);
+}
+
 /** The steps that do not run, but whose files a chosen one receives. */
 function usedSteps(
   steps: readonly WantedStep[],
   chosen: ReadonlyMap<string, Choice>,
-): readonly string[] {
+): readonly WantedStep[] {
   const receivers = steps.filter(({ name, spec }) => chosen.has(name) && !spec.isFinally);
   const needed = new Set(receivers.flatMap(({ spec }) => spec.after.map(({ job }) => job)));
   return steps
@@ -51,6 +62,5 @@ function usedSteps(
       ({ name, earlier }) =>
         needed.has(name) && !chosen.has(name) && earlier?.status === "completed",
     )
-    .filter(({ definition }) => definition !== null && keepsFiles(definition))
-    .map(({ name }) => name);
+    .filter(({ definition }) => definition !== null && keepsFiles(definition));
 }

@@ -1,4 +1,5 @@
 import type { Dependency, JobSpec } from "../../model/job-spec.ts";
+import { OLDER_FILES_REASON } from "../../model/outputs.ts";
 import { isUnsuccessful } from "../../state/flows/flow-progress.ts";
 import type { EarlierStep } from "./earlier-steps.ts";
 
@@ -46,7 +47,7 @@ export function chooseSteps(
     const upstream = step.spec.after.find(({ job }) => chosen.has(job));
     const reason =
       ownReason(step, selection) ??
-      (stale.has(step.name) ? "its files are older than the cursor" : undefined) ??
+      (stale.has(step.name) ? OLDER_FILES_REASON : undefined) ??
       (upstream && `after ${upstream.job}`) ??
       outOfDateReason(step, earlier);
     const choice = reason === undefined ? byOutcome(step, selection) : whole(reason);

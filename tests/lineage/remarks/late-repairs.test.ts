@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { FORWARD_RANGE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { EMPTY_REPORT, NO_FILES } from "../../../engine/model/file-report.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { ALICE } from "../api-cluster.ts";
 import { successOf } from "../loads/load-cluster.ts";
@@ -61,6 +62,26 @@ test.each([
     expect(await rerun(load, 0, { onlyFailed: true })).toEqual(expected);
   },
 );
+
+const PATTERNS = { here: "/data", artifacts: ["*.csv"] };
+
+test.each([
+  ["has left the earlier files out", PATTERNS, "earlier", ["load"]],
+  ["has found them unchanged", PATTERNS, "unchanged", ["load"]],
+  ["has written all its matches", PATTERNS, "", ["fetch", "load"]],
+  ["has resumed them", { ...PATTERNS, resumes: true }, "unchanged", ["fetch", "load"]],
+  ["has once", { ...FILES, once: true }, "", ["load"]],
+])("a late repair, if the later run of fetch %s", async (_, fields, kind, expected) => {
+  const load = await ScriptedLoad.create({
+    jobs: { bound: CARRY, fetch: { ...STEP, ...fields }, load: { ...STEP, after: "fetch" } },
+  });
+  const groups = kind === "" ? [] : [{ kind, count: 1, names: ["monday.csv"] }];
+  const fetch = { exitCode: 0, fileReport: { ...EMPTY_REPORT, patterns: [NO_FILES], groups } };
+  load.passHours(1, { bound: "1", load: FAILED });
+  load.passHours(1, { bound: "2", fetch });
+
+  expect(await rerun(load, 1, { onlyFailed: true })).toEqual(expected);
+});
 
 test.each([
   [FORWARD_RANGE_LEVEL, 2],
