@@ -16,8 +16,8 @@ export function hereArtifacts(steps: readonly NamedStep[]): readonly Warning[] {
   const more =
     others.length === 0 ? "" : `; change ${others.map((one) => one.name).join(", ")} too`;
   const sentence =
-    `${name} passes on files with artifacts, which is deprecated with here; remove ${removed}, and write ` +
-    `${name}: {outputs: required, run: '${run.replaceAll("'", "''")}'}, which passes on every match, ` +
+    `${name} passes on files with artifacts, which is deprecated with here; remove ${removed}, keep its other fields, and set ` +
+    `{outputs: required, run: '${run.replaceAll("'", "''")}'}, which passes on every match, ` +
     `also older ones (nl help deprecated)${more}`;
   return [{ name: "here-artifacts", sentence }];
 }

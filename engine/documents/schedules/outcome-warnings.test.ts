@@ -26,14 +26,14 @@ function warnings(
 test.each<[string, object]>([
   ["a has empty_on_exit: 1,", { a: { empty_on_exit: 1 } }],
   [
-    `remove artifacts, and write a: {outputs: required, run: 'echo ''x'' && cp -R --parents out *.csv r.json "$NL_OUTPUTS"'}`,
+    `remove artifacts, keep its other fields, and set {outputs: required, run: 'echo ''x'' && cp -R --parents out *.csv r.json "$NL_OUTPUTS"'}`,
     {
       a: { ...HERE, run: "echo 'x'", artifacts: ["out/**", "*.csv"], result: "r.json" },
       b: { after: "a" },
     },
   ],
   [
-    `remove artifacts and resumes, and write a: {outputs: required, run: '… && cp -R --parents FILES`,
+    `remove artifacts and resumes, keep its other fields, and set {outputs: required, run: '… && cp -R --parents FILES`,
     { a: { ...HERE, run: "x\ny", artifacts: ["**/*.csv"], resumes: true }, b: { after: "a" } },
   ],
   ["; change b too", { a: HERE, b: { ...HERE, after: "a" }, c: { after: "b" } }],
