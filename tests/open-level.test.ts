@@ -57,6 +57,13 @@ describe("the feature level", () => {
     expect(named.filter((one) => evaluate(one, levels) > FEATURE_LEVEL)).toEqual([]);
   });
 
+  test("is open only if a rule needs it, because dating a release opens none", () => {
+    const declared = mentions(DECLARES).map((one) => evaluate(one, levels));
+    const needed = declared.filter((level) => level > LAST_RELEASE.featureLevel);
+
+    expect(needed.length > 0).toBe(FEATURE_LEVEL > LAST_RELEASE.featureLevel);
+  });
+
   test("is declared by its number, which stays when the next level is opened", () => {
     const moving = mentions(DECLARES).filter(({ expression }) =>
       /^FEATURE_LEVEL\b/.test(expression),
