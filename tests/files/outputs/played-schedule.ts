@@ -74,6 +74,8 @@ export class PlayedSchedule {
     const jobs = await this.jobs();
     const idOf = (name: string): string => jobs.find(({ spec }) => spec?.name === name)?.id ?? "";
     const first = value(await this.client.waitJob(idOf("a"), AbortSignal.timeout(RUN_MILLIS_MAX)));
+    // The handler of a failure runs now. Its log must be read before it is lost with the node.
+    if (first.state !== "completed") await this.#settle();
     await loseNode();
     if (first.state === "completed") value(await this.client.approveJob(idOf("gate")));
     await this.#settle();
