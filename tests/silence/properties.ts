@@ -1,5 +1,15 @@
 import { type DueTime, deadlineOf, dueTimes, isPaused, SLACK } from "./due-times.ts";
-import { HOUR, MINUTE, type Plan, type Scenario, START, timesOf, timeText } from "./scenario.ts";
+import {
+  DAY,
+  dateOf,
+  HOUR,
+  MINUTE,
+  type Plan,
+  type Scenario,
+  START,
+  timesOf,
+  timeText,
+} from "./scenario.ts";
 import { type Line, type Message, Site, type Trace } from "./site.ts";
 
 /** The five properties of `nl help schedule-alerts`. They see only calendars, lines and messages. */
@@ -109,6 +119,7 @@ const wasAlerting = (messages: readonly Message[], from: number, until: number):
 function* quietIfHealthy({ scenario, plan, times, lines, messages }: Case): Generator<Finding> {
   const [first] = messages;
   if (first === undefined || hasBrokenNeed(scenario, plan, first.receivedAt)) return;
+  if (hasLostOtherTime(scenario, plan, first.receivedAt)) return;
   const isHealthy = ({ at, next }: DueTime): boolean => {
     const [line, again] = lines.filter((one) => one.at === at);
     const isPunctual = line !== undefined && at <= line.startedAt && line.startedAt < at + HOUR;
@@ -131,6 +142,20 @@ function hasBrokenNeed(scenario: Scenario, { need }: Plan, at: number): boolean 
   if (needed === undefined) return false;
   const hasFailed = timesOf(needed.calendar, START, at).some((one) => needed.work(one).exitCode);
   return hasFailed || isPaused(scenario, needed, [at - MINUTE, at]);
+}
+
+/**
+ * `dueTimes` omits two kinds of times that can still be due, and so be lost. A paused time is due
+ * once `catch_up` starts it. A holiday of the need must be decided, which split clocks prevent.
+ */
+function hasLostOtherTime({ disturbances }: Scenario, plan: Plan, now: number): boolean {
+  const hasTime = (from: number, until: number): boolean =>
+    timesOf(plan.calendar, from, until).some((at) => !plan.except?.includes(dateOf(at)));
+  return disturbances.some(({ kind, schedule, from, until }) => {
+    if (kind === "split") return now <= until && hasTime(from, now - DAY);
+    const isResumed = schedule === plan.name && until <= now && now <= until + SLACK;
+    return isResumed && plan.catchUp !== "none" && hasTime(from, until);
+  });
 }
 
 /** The first half of property 4. */
