@@ -18,6 +18,13 @@ export function hasData(needed: Ledger | undefined, at: number): boolean {
   );
 }
 
+/** If the needed time did not run, a later success before the dependent's next time stands in. */
+export function hasLaterData(needed: Ledger | undefined, at: number, nextAt: number): boolean {
+  if (needed === undefined || needed.runs.has(needed.neededTime(at))) return false;
+  const time = needed.neededTime(at);
+  return needed.sortedRuns.some((run) => hasCompleted(run) && time < run.at && run.at < nextAt);
+}
+
 /**
  * Whether a cluster without records has nothing left of the result of a backfill's run. Only its
  * jobs, and the range and counts of the schedule's latest backfill, connect it with its time.

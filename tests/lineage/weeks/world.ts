@@ -4,7 +4,11 @@ import type { LeaderSettings } from "../../../engine/leader/settings.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
-import { FEATURE_LEVEL, RUN_RECORDS_LEVEL } from "../../../engine/model/feature-level.ts";
+import {
+  FEATURE_LEVEL,
+  LATER_NEED_LEVEL,
+  RUN_RECORDS_LEVEL,
+} from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
 import type { Job } from "../../../engine/state/cluster-state.ts";
@@ -24,7 +28,7 @@ import { Mismatch } from "../world.ts";
 import { type Definition, definitionMessage, nextTime } from "./definition.ts";
 import { Leader } from "./leader.ts";
 import { Ledger, type SeenJob, type SeenRun } from "./ledger.ts";
-import { hasData, isRegularAndBusy, leavesNoTrace, mayExpire } from "./rules.ts";
+import { hasData, hasLaterData, isRegularAndBusy, leavesNoTrace, mayExpire } from "./rules.ts";
 
 export type Setup = {
   readonly seed: number;
@@ -324,10 +328,12 @@ export class World {
     this.trace.push(`  ${schedule} starts ${new Date(at).toISOString()} (${run.cause})`);
     const isChecked = this.hasRecords && !ledger.releasedEarlier.has(at);
     if (isChecked && run.cause === "needs" && definition.needs !== null) {
+      const mayFollow = this.nl.state.featureLevel >= LATER_NEED_LEVEL;
+      const nextAt = nextTime(definition, at);
       const needed = [ledger.due.get(at), this.ledger(definition.needs)];
       this.expect(
         "a dependent run has its data",
-        needed.some((one) => hasData(one, at)),
+        needed.some((one) => hasData(one, at) || (mayFollow && hasLaterData(one, at, nextAt))),
         true,
       );
     }
