@@ -41,11 +41,11 @@ export const scheduleEdit = command({
   positionals: { name: "NAME", min: 1, max: 1 },
   async run(invocation, world) {
     const name = invocation.first();
-    const edit = findEditor(world);
     const { schedule } = await withClient({ invocation, world }, async (client) =>
       orFail(await client.getSchedule(name)),
     );
     const opened = orFail(readableDefinition(name, schedule, "edit"));
+    const edit = findEditor(world);
     const origin = schedule && originNote(schedule);
     if (origin) world.err(`warning: ${asTyped(cleanLine(origin), world.env)}\n`);
     const header = [
