@@ -20,6 +20,8 @@ test(
         (name) => !name.endsWith("Millis") && !(name in OTHER_TABLES || name in DISK_ROWS),
       ),
     );
+    // The scheduler enforces this one, and its own tests reach it.
+    neverFull.delete("oversubscribedAttempts");
 
     const failed: number[] = [];
 
