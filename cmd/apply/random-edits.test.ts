@@ -22,7 +22,7 @@ type Row = {
 type State = Record<string, { value: number; needs: string[]; project: string; stamp: unknown }>;
 
 const KINDS = ["schedule", "schedule", "schedule", "template", "resource"];
-const ROUNDS = runsTier("ci") ? 10 : 4;
+const ROUNDS = runsTier("ci") ? 10 : 2;
 const SEED_COUNT = runsTier("release") ? 20 : runsTier("ci") ? 3 : 1;
 const SEEDS = Array.from({ length: SEED_COUNT }, (_, at) => at + 1);
 

@@ -11,7 +11,7 @@ import { WhyWaiting } from "./why-waiting.ts";
 type Between = (least: number, most: number) => number;
 type Workload = Pick<History, "large"> & Partial<History> & { readonly first: readonly Work[] };
 
-const SEEDS = runsTier("ci") ? 25 : 5;
+const SEEDS = runsTier("ci") ? 25 : 2;
 
 const times = <T>(count: number, create: () => T): T[] => Array.from({ length: count }, create);
 const array = (count: number) => ({ array: { count, items: [], only: [], maxParallel: 0 } });

@@ -6,7 +6,7 @@ import { runSequence } from "./sequence.ts";
 import { type Subject, World } from "./world.ts";
 
 const FIRST_SEED = Number(process.env["NL_LINEAGE_FROM"] ?? 1);
-const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? (runsTier("ci") ? 400 : 20));
+const SEQUENCES = Number(process.env["NL_LINEAGE_SEQUENCES"] ?? (runsTier("ci") ? 400 : 6));
 
 test("the rerun of an alarm's rerun receives the failure that it reports", async () => {
   expect((await runSequence(9538)).trace).toContain("step alarm after [a:failure] ");

@@ -8,7 +8,7 @@ import { type Scenario, timeText } from "./scenario.ts";
 import { HEALTHY, TROUBLES } from "./stories.ts";
 
 const { NL_SILENCE_FROM = "1", NL_SILENCE_HISTORIES, NL_SILENCE_LEVEL } = process.env;
-const USUAL_HISTORIES = runsTier("ci") ? 100 : 3;
+const USUAL_HISTORIES = runsTier("ci") ? 100 : 1;
 const HISTORIES = Number(NL_SILENCE_HISTORIES ?? (runsTier("release") ? 10_000 : USUAL_HISTORIES));
 const COUNT = Math.min(HISTORIES, 250);
 const FIRST_SEEDS = Array.from(

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { runsTier } from "../../support/tier.ts";
 import { runHistory } from "./history.ts";
 
-const HISTORIES = runsTier("ci") ? 200 : 2;
+const HISTORIES = runsTier("ci") ? 200 : 1;
 
 async function check(seed: number): Promise<void> {
   const failure = await runHistory(seed);

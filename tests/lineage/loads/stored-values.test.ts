@@ -9,7 +9,7 @@ import { noLoss } from "./invariants/no-loss.ts";
 import { randomSetup } from "./setup.ts";
 import type { Invariant, World } from "./world.ts";
 
-const SEEDS = runsTier("ci") ? 60 : 8;
+const SEEDS = runsTier("ci") ? 60 : 2;
 
 /** No user can see a leak, so this check reads the state. */
 function storedValues({ cluster }: World): Invariant {

@@ -3,7 +3,7 @@ import { FEATURE_LEVEL, OUTCOMES_LEVEL } from "../../../engine/model/feature-lev
 import { runsTier } from "../../support/tier.ts";
 import { compareSeeds, explain } from "./compare.ts";
 
-const SHORT_COUNT = runsTier("ci") ? 250 : 20;
+const SHORT_COUNT = runsTier("ci") ? 250 : 6;
 const HISTORIES = runsTier("release") ? 2_000 : SHORT_COUNT;
 const COUNT = Math.min(HISTORIES, 500);
 const FIRST_SEEDS = Array.from({ length: HISTORIES / COUNT }, (_, index) => 1 + index * COUNT);

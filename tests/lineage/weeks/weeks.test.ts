@@ -9,7 +9,7 @@ import { runSequence } from "./sequence.ts";
 const FILLING_SEQUENCES = 120;
 const FIRST_SEED = Number(process.env["NL_LINEAGE_FROM"] ?? 1);
 const SEQUENCES = Number(
-  process.env["NL_LINEAGE_SEQUENCES"] ?? (runsTier("ci") ? FILLING_SEQUENCES : 10),
+  process.env["NL_LINEAGE_SEQUENCES"] ?? (runsTier("ci") ? FILLING_SEQUENCES : 3),
 );
 
 test(
