@@ -43,8 +43,13 @@ export class Timetable {
     const what = `the run of ${this.name} for ${new Date(instant).toISOString()}`;
     const wasHeld = year.isDiskHeld;
     this.#due.add(instant);
-    const decided = await until(`${what} is decided`, () => this.#recordOf(instant));
+    await until(`${what} is recorded`, () => this.#recordOf(instant));
     await year.onceDiskIsFree(async () => {
+      // While the disks are full, a time waits, and then follows `catch_up`.
+      const decided = await until(`${what} is decided`, async () => {
+        const run = await this.#recordOf(instant);
+        return wasHeld && run?.outcome === "waiting" ? null : run;
+      });
       const { outcome, detail, jobs } = decided;
       if (outcome !== "started") {
         check(wasHeld, `${what} was ${outcome}: ${detail}`);
