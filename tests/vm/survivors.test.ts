@@ -18,7 +18,8 @@ const leave = (name: string): string =>
   `nl run --here --kill-mode process --grace 1s -- sh -c 'sh /opt/daemon ${name} &' >/dev/null`;
 /** A write without a reader would end it within a second. */
 const STILL_RUNS = "sleep 3; kill -0 $(cat first.pid)";
-const HOST_SCOPES = "find /sys/fs/cgroup -name 'nl-task-host-*' -user $(id -u)";
+const HOST_SCOPES =
+  "find /sys/fs/cgroup ! -readable -prune -o -name 'nl-task-host-*' -user $(id -u) -print";
 
 let guest: Guest;
 
