@@ -18,7 +18,7 @@ const DIRECTORIES = ["engine", "tui", "cmd/print"];
 const EXEMPT = [
   "engine/documents/durations.ts",
   "engine/documents/quoted-line.ts",
-  "engine/lib/markdown.ts",
+  "engine/lib/text/markdown.ts",
   "engine/ui/view/format.ts",
 ];
 

@@ -1,6 +1,6 @@
 import type { CallResult, Client, QueuedJob, ScheduleRun } from "../engine/client/client.ts";
 import { ok } from "../engine/lib/result.ts";
-import type { JobFilter } from "../engine/model/job-filter.ts";
+import type { JobFilter } from "../engine/model/jobs/job-filter.ts";
 import { jobMatches } from "../engine/ui/view/job-order.ts";
 import { flowMatches, queuedMatches, runMatches } from "../engine/ui/view/lists/row-filters.ts";
 import { chosenSchedule } from "../engine/ui/view/schedule-selection.ts";

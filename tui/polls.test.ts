@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { fixedRules, TEST_ZONE } from "../engine/calendar/testing/fixed-rules.ts";
 import type { Client } from "../engine/client/client.ts";
-import { offsetName } from "../engine/lib/local-time.ts";
 import { err, ok } from "../engine/lib/result.ts";
-import { zoneTable } from "../engine/lib/zone-table.ts";
+import { offsetName } from "../engine/lib/time/local-time.ts";
+import { zoneTable } from "../engine/lib/time/zone-table.ts";
 import { nlError } from "../engine/model/error-code.ts";
 import { orderModel } from "../engine/ui/view/testing/order-model.ts";
 import { createPolls } from "./polls.ts";

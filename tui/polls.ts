@@ -1,6 +1,6 @@
 import type { Client } from "../engine/client/client.ts";
-import { zoneRules } from "../engine/lib/zone-rules.ts";
-import { adoptZoneTable } from "../engine/lib/zone-table.ts";
+import { zoneRules } from "../engine/lib/time/zone-rules.ts";
+import { adoptZoneTable } from "../engine/lib/time/zone-table.ts";
 import { LOSSES_MILLIS, lossesKey } from "../engine/ui/view/losses-key.ts";
 import { FIRST_PAGE, TEXT_VIEWS, type View } from "../engine/ui/view/ui-state.ts";
 import { eventsPoll, nodeLoadPoll, nodeLogPoll, type SpecText, specPoll } from "./detail-polls.ts";

@@ -1,5 +1,5 @@
 import type { Client } from "../engine/client/client.ts";
-import type { JobFilter } from "../engine/model/job-filter.ts";
+import type { JobFilter } from "../engine/model/jobs/job-filter.ts";
 import { jobMatches } from "../engine/ui/view/job-order.ts";
 import { type JobSearch, wantedSearch } from "../engine/ui/view/lists/job-search.ts";
 import { keptFilter } from "../engine/ui/view/typing.ts";

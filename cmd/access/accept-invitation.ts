@@ -1,7 +1,7 @@
 import { mkdir, mkdtemp } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { redeemInvitation, trustNode } from "../../engine/client/log-in.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { parseInvitation } from "../../engine/model/users/invitation.ts";
 import { saveIdentity } from "../../engine/security/certificates/certificate-files.ts";
 import { createKeyRequest } from "../../engine/security/certificates/certificates.ts";

@@ -1,5 +1,5 @@
 import { type FileHandle, open } from "node:fs/promises";
-import { ignoreMissing } from "../../engine/lib/missing-file.ts";
+import { ignoreMissing } from "../../engine/lib/files/missing-file.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
 

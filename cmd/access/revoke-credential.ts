@@ -1,5 +1,5 @@
 import type { Client, Credential } from "../../engine/client/client.ts";
-import { offerNearest } from "../../engine/lib/nearest.ts";
+import { offerNearest } from "../../engine/lib/text/nearest.ts";
 import { isInvitation } from "../../engine/model/users/invitation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";

@@ -1,6 +1,6 @@
 import type { Client, Node } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { accountNeedsAdmin, machineName, REJOIN_WORKER } from "../../engine/model/here.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { accountNeedsAdmin, machineName, REJOIN_WORKER } from "../../engine/model/jobs/here.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { stoppedSchedules } from "../cluster/report-losses.ts";

@@ -1,5 +1,5 @@
 import { connect } from "node:net";
-import { splitAddress } from "../../engine/lib/host-of.ts";
+import { splitAddress } from "../../engine/lib/network/host-of.ts";
 import type { NodeAddresses } from "../../engine/node/node-addresses.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { isFree } from "../data-root/ports.ts";

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { unlessMissing } from "../../engine/lib/missing-file.ts";
+import { unlessMissing } from "../../engine/lib/files/missing-file.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import type { JoinPlan } from "../../engine/node/join-node.ts";

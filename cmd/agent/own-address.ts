@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import { splitAddress } from "../../engine/lib/host-of.ts";
+import { splitAddress } from "../../engine/lib/network/host-of.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import type { NodeLogger } from "../../engine/node/bun-platform.ts";
 import { listeningEndpoint, readNodeAddresses } from "../../engine/node/node-addresses.ts";

@@ -1,6 +1,6 @@
-import { isMapping } from "../../engine/lib/is-mapping.ts";
+import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
 import { ok, orNull, type Result } from "../../engine/lib/result.ts";
-import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
+import { tryParseJson } from "../../engine/lib/text/try-parse-json.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
 import { CHECK_MILLIS_MAX, type NodeFindings } from "../../engine/model/node/diagnosis.ts";
 import { selfCommand } from "../cli/process/self-command.ts";

@@ -1,4 +1,4 @@
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { promptYesNo } from "../cli/input/prompt-yes-no.ts";
 import { Interrupted } from "../cli/interrupted.ts";

@@ -1,9 +1,9 @@
 import type { Client, Node } from "../../engine/client/client.ts";
 import { plainSpec } from "../../engine/documents/jobs/plain-spec.ts";
 import { warningTexts } from "../../engine/documents/warnings.ts";
-import { MACHINE_LABEL, machineName, offersAccount } from "../../engine/model/here.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
-import { hasSeveralMachines, listedMachines } from "../../engine/model/machine-list.ts";
+import { MACHINE_LABEL, machineName, offersAccount } from "../../engine/model/jobs/here.ts";
+import { hasSeveralMachines, listedMachines } from "../../engine/model/jobs/machine-list.ts";
 import type { MachineLoss } from "../../engine/model/node/losses.ts";
 import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
 import { orFail } from "../cli/nl-failure.ts";

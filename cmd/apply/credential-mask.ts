@@ -1,5 +1,5 @@
-import { isMapping } from "../../engine/lib/is-mapping.ts";
-import { REDACTED } from "../../engine/model/redacted.ts";
+import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
+import { REDACTED } from "../../engine/model/jobs/redacted.ts";
 
 /** A preview is published, so these rules prefer hiding a harmless value to printing a credential. */
 

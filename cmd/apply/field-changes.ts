@@ -1,6 +1,6 @@
-import { isMapping } from "../../engine/lib/is-mapping.ts";
-import { FROM_CALLER_LABEL } from "../../engine/model/here.ts";
+import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
+import { FROM_CALLER_LABEL } from "../../engine/model/jobs/here.ts";
 import { credentialMask } from "./credential-mask.ts";
 
 /** The old and the new value of one field, with credentials masked. Null means not set. */

@@ -1,8 +1,8 @@
 import { mapping } from "../../engine/documents/flows/each-job.ts";
-import { INHERITED_VARIABLE } from "../../engine/model/here.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
-import { listedMachines } from "../../engine/model/machine-list.ts";
-import { isProxyVariable } from "../../engine/model/proxy-variables.ts";
+import { INHERITED_VARIABLE } from "../../engine/model/jobs/here.ts";
+import { listedMachines } from "../../engine/model/jobs/machine-list.ts";
+import { isProxyVariable } from "../../engine/model/node/proxy-variables.ts";
 import type { RunEffect } from "../../engine/records/schedule-record.ts";
 import type { World } from "../cli/world.ts";
 import { ownUmask } from "../jobs/submit/here.ts";

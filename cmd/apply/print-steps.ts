@@ -1,5 +1,5 @@
 import { hostname } from "node:os";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { effectsField } from "../../engine/records/schedule-record.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";

@@ -3,9 +3,9 @@ import { FIELD_DESCRIPTIONS } from "../../engine/documents/jobs/field-descriptio
 import { specError } from "../../engine/documents/jobs/spec-error.ts";
 import { isScheduleRecord } from "../../engine/documents/returned-records.ts";
 import type { FindTemplate } from "../../engine/documents/templates/typed-jobs.ts";
-import { isMapping } from "../../engine/lib/is-mapping.ts";
-import { nearest } from "../../engine/lib/nearest.ts";
+import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
 import { ok } from "../../engine/lib/result.ts";
+import { nearest } from "../../engine/lib/text/nearest.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import {

@@ -1,4 +1,4 @@
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { RunEffect } from "../../engine/records/schedule-record.ts";
 import type { PrintedStep } from "./plan.ts";
 

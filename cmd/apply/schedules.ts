@@ -1,6 +1,6 @@
 import type { Client, Schedule } from "../../engine/client/client.ts";
 import { assert } from "../../engine/lib/assert.ts";
-import { isMapping } from "../../engine/lib/is-mapping.ts";
+import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
 import { ok } from "../../engine/lib/result.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
 import { LIMITS } from "../../engine/model/limits.ts";

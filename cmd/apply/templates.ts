@@ -4,7 +4,7 @@ import { specError } from "../../engine/documents/jobs/spec-error.ts";
 import type { Template } from "../../engine/documents/templates/template.ts";
 import type { TemplateTypeError } from "../../engine/documents/templates/typed-jobs.ts";
 import { withWrittenValues } from "../../engine/documents/templates/written-values.ts";
-import { isMapping } from "../../engine/lib/is-mapping.ts";
+import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { USER_LIMITS } from "../../engine/model/users/user-limits.ts";
 import { orFail } from "../cli/nl-failure.ts";

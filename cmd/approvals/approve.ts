@@ -1,4 +1,4 @@
-import { awaitsApproval } from "../../engine/model/approval.ts";
+import { awaitsApproval } from "../../engine/model/jobs/approval.ts";
 import { changeCommand } from "../jobs/select/change-jobs.ts";
 
 const DECIDING = {

@@ -1,5 +1,5 @@
 import type { ArgsDef } from "citty";
-import { nearest, onlyMisspelt } from "../../engine/lib/nearest.ts";
+import { nearest, onlyMisspelt } from "../../engine/lib/text/nearest.ts";
 import { isJobId } from "../../engine/model/ids.ts";
 import type { NlCommand } from "./command.ts";
 import { UsageError } from "./usage-error.ts";

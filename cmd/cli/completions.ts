@@ -1,7 +1,7 @@
 import type { CommandDef } from "citty";
 import type { Client } from "../../engine/client/client.ts";
-import { JOB_STATES } from "../../engine/model/run-facts.ts";
-import { TASK_SIGNALS } from "../../engine/model/task-signals.ts";
+import { JOB_STATES } from "../../engine/model/jobs/run-facts.ts";
+import { TASK_SIGNALS } from "../../engine/model/jobs/task-signals.ts";
 import { readContexts } from "../connection/contexts.ts";
 import { FORMATS } from "../print/print.ts";
 import { type NlCommand, resolve } from "./command.ts";

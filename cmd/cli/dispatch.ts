@@ -1,5 +1,5 @@
 import type { CommandDef } from "citty";
-import { nearest } from "../../engine/lib/nearest.ts";
+import { nearest } from "../../engine/lib/text/nearest.ts";
 import { TOPIC_ALIASES, TOPICS } from "../help/topics.ts";
 import { commandSynonyms, type NlCommand, resolve } from "./command.ts";
 import { findCommand } from "./find-command.ts";

@@ -1,5 +1,5 @@
 import { type CommandDef, runCommand, type SubCommandsDef } from "citty";
-import { nearest } from "../../engine/lib/nearest.ts";
+import { nearest } from "../../engine/lib/text/nearest.ts";
 import { missingValue, spellingsOf } from "./check-flags.ts";
 import { commandSynonyms, GLOBAL_ARGS, isLeaf, type NlCommand, resolve } from "./command.ts";
 import { UsageError } from "./usage-error.ts";

@@ -1,5 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
-import { offerNearest } from "../../engine/lib/nearest.ts";
+import { offerNearest } from "../../engine/lib/text/nearest.ts";
 import { teamNameOf, teamUser } from "../../engine/model/users/team-name.ts";
 
 /**

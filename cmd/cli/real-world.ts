@@ -1,8 +1,8 @@
 import { createReadStream, existsSync, fstatSync, write as writeLater, writeSync } from "node:fs";
-import { asBuffer } from "../../engine/lib/as-buffer.ts";
-import { escapeControls } from "../../engine/lib/clean-text.ts";
-import { setLocalZone } from "../../engine/lib/local-time.ts";
-import { setZoneRules } from "../../engine/lib/zone-rules.ts";
+import { asBuffer } from "../../engine/lib/bytes/as-buffer.ts";
+import { escapeControls } from "../../engine/lib/text/clean-text.ts";
+import { setLocalZone } from "../../engine/lib/time/local-time.ts";
+import { setZoneRules } from "../../engine/lib/time/zone-rules.ts";
 import { installedRules } from "../../engine/node/zones/installed-rules.ts";
 import { machineTimezone, unknownZoneText } from "../../engine/node/zones/machine-timezone.ts";
 import { type OutputTarget, type OwnWrites, positionInFile } from "../print/output-target.ts";

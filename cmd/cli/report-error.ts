@@ -1,4 +1,4 @@
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { ERROR_CODES } from "../../engine/model/error-code.ts";
 import { isJsonFormat } from "../print/print.ts";
 import { fsFailure } from "./fs-failure.ts";

@@ -1,6 +1,6 @@
 import type { ListMembersResponse } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { ok } from "../../engine/lib/result.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { command } from "../cli/command.ts";
 import { answered, TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
 import { nlFailure } from "../cli/nl-failure.ts";

@@ -1,5 +1,5 @@
 import type { Client, ClusterStatus, PeerStatus } from "../../engine/client/client.ts";
-import { formatLatency } from "../../engine/lib/format-duration.ts";
+import { formatLatency } from "../../engine/lib/time/format-duration.ts";
 import { displayedRole } from "../../engine/model/node/peer-role.ts";
 import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { command } from "../cli/command.ts";

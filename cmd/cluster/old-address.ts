@@ -1,4 +1,4 @@
-import { hostOf, splitAddress } from "../../engine/lib/host-of.ts";
+import { hostOf, splitAddress } from "../../engine/lib/network/host-of.ts";
 import { isLoopback } from "../../engine/model/node/is-loopback.ts";
 import { isOwnHost } from "../data-root/ports.ts";
 

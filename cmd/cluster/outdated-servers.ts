@@ -1,5 +1,5 @@
 import type { Client, Node } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { groupByMachine } from "../../engine/model/node/group-by-machine.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import { hostNameOf } from "../../engine/model/node/node-labels.ts";

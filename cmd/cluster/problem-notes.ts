@@ -1,5 +1,5 @@
 import type { Client, ClusterStatus } from "../../engine/client/client.ts";
-import { clip } from "../../engine/lib/clean-text.ts";
+import { clip } from "../../engine/lib/text/clean-text.ts";
 import { formatAge } from "../../engine/ui/view/format.ts";
 import { type Problem, problemCounts, problemsOf } from "../../engine/ui/view/problems.ts";
 import { alertText } from "../../engine/ui/view/schedule-text.ts";

@@ -1,5 +1,5 @@
 import type { Client, ClusterStatus } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { Losses } from "../../engine/model/node/losses.ts";
 import { lossWarnings, survivalText, warningLine } from "../../engine/ui/view/loss-text.ts";
 import { asTyped } from "../cli/program-name.ts";

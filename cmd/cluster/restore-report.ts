@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { listedMachines } from "../../engine/model/machine-list.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { listedMachines } from "../../engine/model/jobs/machine-list.ts";
 import { contentFiles, MAIL_PASSWORD } from "../../engine/model/node/shared-settings.ts";
 import type { BackupNode, GivenSettings } from "../../engine/model/wire/backup-manifest.ts";
 import type { RestoreReport } from "../../engine/node/restore-cluster.ts";

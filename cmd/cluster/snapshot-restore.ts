@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { NodeId } from "../../engine/model/ids.ts";
 import { createCluster, type NewCluster } from "../../engine/node/create-cluster.ts";
 import type { RestoreSource } from "../../engine/node/restore-cluster.ts";

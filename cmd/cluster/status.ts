@@ -1,5 +1,5 @@
 import type { ClusterStatus, Node } from "../../engine/client/client.ts";
-import { formatDuration } from "../../engine/lib/format-duration.ts";
+import { formatDuration } from "../../engine/lib/time/format-duration.ts";
 import type { Losses } from "../../engine/model/node/losses.ts";
 import { statusOf, takesJobs } from "../../engine/model/node/node-status.ts";
 import { withoutHints } from "../../engine/model/node/node-warnings.ts";

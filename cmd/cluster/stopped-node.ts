@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import type { Credentials } from "../../engine/client/diagnose-dial.ts";
 import { connect } from "../../engine/client/grpc-client.ts";
-import { splitAddress } from "../../engine/lib/host-of.ts";
+import { splitAddress } from "../../engine/lib/network/host-of.ts";
 import type { OtherMember } from "../../engine/offline/examine-node.ts";
 import { certificateDirectory } from "../../engine/security/certificates/certificate-files.ts";
 import { nodeServerName } from "../../engine/security/certificates/server-name.ts";

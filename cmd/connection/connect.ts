@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import type { PoolEvents } from "../../engine/client/node-pool.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import { parseAddresses } from "../cli/input/address-flag.ts";
 import { decodeLossless } from "../cli/input/decode-text.ts";

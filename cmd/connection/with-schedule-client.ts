@@ -1,6 +1,6 @@
 import type { Client } from "../../engine/client/client.ts";
-import { RUNTIME_RULES, setZoneRules, zoneRules } from "../../engine/lib/zone-rules.ts";
-import { adoptZoneTable } from "../../engine/lib/zone-table.ts";
+import { RUNTIME_RULES, setZoneRules, zoneRules } from "../../engine/lib/time/zone-rules.ts";
+import { adoptZoneTable } from "../../engine/lib/time/zone-table.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient, withClient } from "./with-client.ts";
 

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { dirname, join } from "node:path";
-import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
+import { tryParseJson } from "../../engine/lib/text/try-parse-json.ts";
 import { replaceDurably } from "../../engine/storage/small-files/replace-durably.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
 import { nlFailure } from "../cli/nl-failure.ts";

@@ -1,5 +1,5 @@
 import { hostname } from "node:os";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { command } from "../cli/command.ts";
 import { fsFailure } from "../cli/fs-failure.ts";
 import { asFailure, nlFailure } from "../cli/nl-failure.ts";

@@ -1,6 +1,6 @@
 import { fstatSync, statSync } from "node:fs";
 import { pause } from "../../engine/client/pause.ts";
-import { hostOf } from "../../engine/lib/host-of.ts";
+import { hostOf } from "../../engine/lib/network/host-of.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { asTyped } from "../cli/program-name.ts";

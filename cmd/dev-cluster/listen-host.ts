@@ -1,5 +1,5 @@
 import { lookup } from "node:dns/promises";
-import { hostOf } from "../../engine/lib/host-of.ts";
+import { hostOf } from "../../engine/lib/network/host-of.ts";
 import { isLoopback } from "../../engine/model/node/is-loopback.ts";
 import { isWildcard } from "../agent/settings/listen-addresses.ts";
 import type { Invocation } from "../cli/invocation.ts";

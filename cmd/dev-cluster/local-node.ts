@@ -1,5 +1,5 @@
 import { hostname } from "node:os";
-import { HOST_LABEL } from "../../engine/model/constraints.ts";
+import { HOST_LABEL } from "../../engine/model/jobs/constraints.ts";
 import { namedNode } from "../../engine/model/node/named-node.ts";
 import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { type LocalCluster, type LocalNode, readClusterFile } from "../data-root/cluster-file.ts";

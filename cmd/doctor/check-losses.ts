@@ -1,6 +1,6 @@
 import type { PeerStatus } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { hostOf } from "../../engine/lib/host-of.ts";
+import { hostOf } from "../../engine/lib/network/host-of.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { Losses, MachineLoss } from "../../engine/model/node/losses.ts";
 import { lossEffects, lossWarnings, machinesAtRisk } from "../../engine/ui/view/loss-text.ts";
 import { type Finding, warning } from "./finding.ts";

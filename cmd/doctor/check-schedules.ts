@@ -6,7 +6,7 @@ import {
 } from "../../engine/documents/schedules/outcome-warnings.ts";
 import { warningTexts } from "../../engine/documents/warnings.ts";
 import { orNull } from "../../engine/lib/result.ts";
-import { listedMachines } from "../../engine/model/machine-list.ts";
+import { listedMachines } from "../../engine/model/jobs/machine-list.ts";
 import { type StoredDefinition, storedDefinitions } from "../schedules/stored-definitions.ts";
 import { type Finding, warning } from "./finding.ts";
 import type { ReachedCluster } from "./reach-cluster.ts";

@@ -14,7 +14,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import { ok } from "../../engine/lib/result.ts";
-import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
+import { NO_PERMISSIONS } from "../../engine/model/node/permissions.ts";
 import { writePermissions } from "../../engine/task-host/server/permissions-file.ts";
 import { findSpace, withStoreLimit } from "./check-space.ts";
 

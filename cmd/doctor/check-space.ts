@@ -7,7 +7,7 @@ import {
   isHostDirectory,
   KEPT_WORK_DIRECTORY,
 } from "../../engine/model/node/host-directories.ts";
-import { USER_CACHE } from "../../engine/model/permissions.ts";
+import { USER_CACHE } from "../../engine/model/node/permissions.ts";
 import { measureFileSystem } from "../../engine/storage/disk/free-space.ts";
 import { readPermissions } from "../../engine/task-host/server/permissions-file.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";

@@ -1,5 +1,5 @@
 import type { ClusterStatus } from "../../engine/client/client.ts";
-import { RUNTIME_RULES } from "../../engine/lib/zone-rules.ts";
+import { RUNTIME_RULES } from "../../engine/lib/time/zone-rules.ts";
 import { ZONE_RULES_LEVEL } from "../../engine/model/feature-level.ts";
 import { machineTimezone, unknownZoneText } from "../../engine/node/zones/machine-timezone.ts";
 import { type Finding, fine, warning } from "./finding.ts";

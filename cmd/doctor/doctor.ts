@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { orNull } from "../../engine/lib/result.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { Losses } from "../../engine/model/node/losses.ts";
 import { namedNode } from "../../engine/model/node/named-node.ts";
 import { personalOwner } from "../../engine/node/known-servers.ts";

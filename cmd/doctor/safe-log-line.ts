@@ -1,4 +1,4 @@
-import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
+import { tryParseJson } from "../../engine/lib/text/try-parse-json.ts";
 
 /** Fields of log lines that never come from a job, a user or a setting. */
 const FIELDS = new Set([

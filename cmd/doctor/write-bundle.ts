@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism, release, totalmem } from "node:os";
 import type { ClusterStatus, Node } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
 import type { Result } from "../../engine/lib/result.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import { compareNaturally } from "../../engine/model/node/compare-naturally.ts";
 import { VERSION } from "../cli/version.ts";

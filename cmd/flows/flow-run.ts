@@ -1,6 +1,6 @@
 import { stepWarnings } from "../../engine/documents/flows/step-warnings.ts";
 import { acceptAt, warningTexts } from "../../engine/documents/warnings.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";

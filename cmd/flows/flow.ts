@@ -1,5 +1,5 @@
 import type { Client, FlowInfo, FlowStep } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { flowRecord, stepRecord } from "../../engine/records/flow-record.ts";
 import { changesRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";

@@ -1,5 +1,5 @@
 import type { Client, Job, JobSelection, OutputChunk } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { jobPages } from "../jobs/select/job-pages.ts";

@@ -1,7 +1,7 @@
 import type { RerunPlan } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { OLDER_FILES_REASON } from "../../engine/model/files/outputs.ts";
 import { OLDER_ITEMS_REASON } from "../../engine/model/job-fields/items-from.ts";
-import { OLDER_FILES_REASON } from "../../engine/model/outputs.ts";
 import type { World } from "../cli/world.ts";
 import type { Printing } from "../print/print.ts";
 

@@ -1,5 +1,5 @@
 import type { FlowInfo, Job, RerunPlan } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import {
   affectsRerun,
   changedText,

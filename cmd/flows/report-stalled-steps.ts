@@ -1,7 +1,7 @@
 import type { Client, FlowStep, Job } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { awaitsApproval } from "../../engine/model/approval.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { awaitsApproval } from "../../engine/model/jobs/approval.ts";
 import type { World } from "../cli/world.ts";
 import { withHint } from "../jobs/submit/report-waiting.ts";
 

@@ -1,5 +1,5 @@
 import type { Client, FlowInfo, FlowStep, Job } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { exitText } from "../../engine/model/notes/job-notes.ts";
 import { createWaitLimit, type WaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";

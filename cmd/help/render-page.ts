@@ -1,4 +1,4 @@
-import { parseMarkdown } from "../../engine/lib/markdown.ts";
+import { parseMarkdown } from "../../engine/lib/text/markdown.ts";
 
 type Terminal = {
   readonly columns: number;

@@ -1,5 +1,5 @@
 import type { Client, Comparison } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { changeText } from "../../engine/model/notes/change-text.ts";
 import { formatAge } from "../../engine/ui/view/format.ts";
 import type { World } from "../cli/world.ts";

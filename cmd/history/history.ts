@@ -1,5 +1,5 @@
 import type { Client, Comparison, GetHistoryResponse } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { changesRecord, historyRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { namedLines, rankingLines } from "../../engine/ui/view/history/history-lines.ts";

@@ -1,4 +1,4 @@
-import { localZone } from "../../engine/lib/local-time.ts";
+import { localZone } from "../../engine/lib/time/local-time.ts";
 import { timelineRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { chartWidth, timelineLines } from "../../engine/ui/view/history/timeline-lines.ts";

@@ -1,6 +1,6 @@
 import type { Job } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { failureExitCode } from "../../engine/model/failure-exit-code.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { failureExitCode } from "../../engine/model/jobs/failure-exit-code.ts";
 import { outcomeText } from "../../engine/model/notes/job-notes.ts";
 import { EXIT_FAILED, EXIT_NL_ERROR } from "../cli/report-error.ts";
 

@@ -1,5 +1,5 @@
 import type { Job } from "../../engine/client/client.ts";
-import { formatDuration } from "../../engine/lib/format-duration.ts";
+import { formatDuration } from "../../engine/lib/time/format-duration.ts";
 import { cancellerText } from "../../engine/model/notes/job-notes.ts";
 import { jobRecord } from "../../engine/records/job-record.ts";
 import { failureExitCode, jobDisplayName, progressText } from "../../engine/ui/view/job-rows.ts";

@@ -1,6 +1,6 @@
 import type { Client, Job, JobSelection } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
-import { UNKNOWN_AGE_MILLIS } from "../../engine/model/unknown-age.ts";
+import { UNKNOWN_AGE_MILLIS } from "../../engine/model/wire/unknown-age.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";

@@ -1,5 +1,5 @@
 import type { Client, QueuedJob } from "../../engine/client/client.ts";
-import { formatDuration } from "../../engine/lib/format-duration.ts";
+import { formatDuration } from "../../engine/lib/time/format-duration.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";

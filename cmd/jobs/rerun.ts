@@ -1,5 +1,5 @@
 import type { Client, Job } from "../../engine/client/client.ts";
-import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
+import { tryParseJson } from "../../engine/lib/text/try-parse-json.ts";
 import { failWith } from "../../engine/model/error-code.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
 import { definitionOf } from "../../engine/records/definition.ts";

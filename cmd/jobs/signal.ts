@@ -1,4 +1,4 @@
-import { TASK_SIGNALS } from "../../engine/model/task-signals.ts";
+import { TASK_SIGNALS } from "../../engine/model/jobs/task-signals.ts";
 import { valueFlag } from "../cli/command.ts";
 import { changeCommand } from "./select/change-jobs.ts";
 import { SELECT_ARGS } from "./select/selection.ts";

@@ -5,7 +5,7 @@ import {
   type ReviewedSchedule,
 } from "../../engine/documents/schedules/outcome-warnings.ts";
 import { warningTexts } from "../../engine/documents/warnings.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { FLOWS_LEVEL, OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../engine/model/feature-level.ts";
 import { asFailure, orFail } from "../cli/nl-failure.ts";
 import { storedDefinitions } from "../schedules/stored-definitions.ts";

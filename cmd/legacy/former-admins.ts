@@ -1,8 +1,8 @@
 import type { Client } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { localDate } from "../../engine/lib/local-time.ts";
-import { isOwnedBy } from "../../engine/model/constraints.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { localDate } from "../../engine/lib/time/local-time.ts";
 import { FLOWS_LEVEL, FORMER_ADMIN_LEVEL } from "../../engine/model/feature-level.ts";
+import { isOwnedBy } from "../../engine/model/jobs/constraints.ts";
 import { endOfAdminRights } from "../../engine/model/users/credential-validity.ts";
 import { asFailure, orFail } from "../cli/nl-failure.ts";
 

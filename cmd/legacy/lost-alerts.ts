@@ -5,7 +5,7 @@ import {
   isPoll,
   mayBeEmptyAmong,
 } from "../../engine/documents/schedules/outcome-warnings.ts";
-import { localDate, localTime } from "../../engine/lib/local-time.ts";
+import { localDate, localTime } from "../../engine/lib/time/local-time.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { StoredDefinition } from "../schedules/stored-definitions.ts";
 

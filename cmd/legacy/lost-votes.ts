@@ -1,5 +1,5 @@
 import type { Member } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { MACHINES_LEVEL } from "../../engine/model/feature-level.ts";
 import {
   groupByMachine,

@@ -1,6 +1,6 @@
 import type { Client, ScheduleFiring } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { localTime } from "../../engine/lib/local-time.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { localTime } from "../../engine/lib/time/local-time.ts";
 import { OVERDUE_LEVEL, RUN_RECORDS_LEVEL } from "../../engine/model/feature-level.ts";
 import { asFailure, orFail } from "../cli/nl-failure.ts";
 import { minuteAt, minuteOf, neededDate } from "./lost-alerts.ts";

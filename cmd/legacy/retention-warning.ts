@@ -1,5 +1,5 @@
 import type { Node } from "../../engine/client/client.ts";
-import { formatDuration } from "../../engine/lib/format-duration.ts";
+import { formatDuration } from "../../engine/lib/time/format-duration.ts";
 import { hasPublished, longestKeepMillis } from "../../engine/model/node/server-settings.ts";
 
 /** At an earlier level, the longest `keep-jobs` leaves with its server. Empty if it stays. */

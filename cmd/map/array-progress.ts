@@ -1,5 +1,5 @@
 import type { Job, WaitElementsResponse } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { withHint } from "../jobs/submit/report-waiting.ts";

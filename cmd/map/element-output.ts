@@ -1,7 +1,7 @@
 import type { Client, FinishedElement, Job, OutputChunk } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import { type ItemLayout, splitValues } from "../../engine/model/job-fields/item-values.ts";
 import type { World } from "../cli/world.ts";

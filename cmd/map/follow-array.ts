@@ -6,7 +6,7 @@ import type {
   WaitElementsResponse,
 } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import type { ArraySpec } from "../../engine/model/job-spec.ts";
 import { formatCount } from "../../engine/ui/view/format.ts";

@@ -1,5 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { followArray } from "./follow-array.ts";
 

@@ -9,7 +9,7 @@ import {
 } from "../../engine/model/job-fields/item-placeholders.ts";
 import { VALUES_ANALYSED_MAX } from "../../engine/model/job-fields/item-rules.ts";
 import { COLUMNS_MAX, quoteWord } from "../../engine/model/job-fields/item-values.ts";
-import { readInterpreter } from "../../engine/model/script-file.ts";
+import { readInterpreter } from "../../engine/model/jobs/script-file.ts";
 import { rejection } from "../jobs/submit/spec-values.ts";
 import type { WrittenPlaceholders } from "./written-placeholders.ts";
 

@@ -1,4 +1,3 @@
-import { nameOfProgram } from "../../engine/model/default-name.ts";
 import { codeArguments } from "../../engine/model/job-fields/code-readers.ts";
 import {
   formatPlaceholder,
@@ -12,6 +11,7 @@ import {
   quoteWord,
 } from "../../engine/model/job-fields/item-values.ts";
 import type { ArraySpec } from "../../engine/model/job-spec.ts";
+import { nameOfProgram } from "../../engine/model/jobs/default-name.ts";
 import { ItemScript } from "./item-script.ts";
 import type { MapInput } from "./map-input.ts";
 import type { WrittenPlaceholders } from "./written-placeholders.ts";

@@ -1,5 +1,5 @@
 import type { ArgsDef } from "citty";
-import { cleanText } from "../../engine/lib/clean-text.ts";
+import { cleanText } from "../../engine/lib/text/clean-text.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";

@@ -1,4 +1,4 @@
-import { cleanLine, clip } from "../../engine/lib/clean-text.ts";
+import { cleanLine, clip } from "../../engine/lib/text/clean-text.ts";
 import type { Placeholder } from "../../engine/model/job-fields/item-placeholders.ts";
 import { itemWidth } from "../../engine/model/job-fields/item-values.ts";
 import { UsageError } from "../cli/usage-error.ts";

@@ -1,6 +1,6 @@
 import type { Client, Node } from "../../engine/client/client.ts";
 import { parseDeadline } from "../../engine/documents/durations.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import {
   allowedMillis,
   type DrainChange,

@@ -1,4 +1,4 @@
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { LOG_LINES, LOG_LINES_MAX } from "../../engine/model/node/diagnosis.ts";
 import { logLineFields, logLineText } from "../../engine/ui/view/log-line-text.ts";
 import { command, valueFlag } from "../cli/command.ts";

@@ -1,5 +1,5 @@
 import { basename, dirname } from "node:path";
-import { splitAddress } from "../../engine/lib/host-of.ts";
+import { splitAddress } from "../../engine/lib/network/host-of.ts";
 import { moveNode } from "../../engine/node/join-node.ts";
 import { isWorkerOnly } from "../../engine/node/known-servers.ts";
 import { type NodeAddresses, readNodeAddresses } from "../../engine/node/node-addresses.ts";

@@ -1,5 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
-import { formatDuration } from "../../engine/lib/format-duration.ts";
+import { formatDuration } from "../../engine/lib/time/format-duration.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import type { World } from "../cli/world.ts";
 

@@ -1,6 +1,6 @@
 import type { Client, Job } from "../../engine/client/client.ts";
 import { ok } from "../../engine/lib/result.ts";
-import { resultName } from "../../engine/model/artifact-paths.ts";
+import { resultName } from "../../engine/model/files/artifact-paths.ts";
 import { NO_RESULT, resultText } from "../../engine/records/result-text.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { NlFailure } from "../cli/nl-failure.ts";

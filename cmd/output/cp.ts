@@ -1,7 +1,7 @@
 import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { resultName } from "../../engine/model/artifact-paths.ts";
-import { keepsFiles } from "../../engine/model/outputs.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { resultName } from "../../engine/model/files/artifact-paths.ts";
+import { keepsFiles } from "../../engine/model/files/outputs.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";

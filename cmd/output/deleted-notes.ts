@@ -1,5 +1,5 @@
 import type { Client, Job } from "../../engine/client/client.ts";
-import { patternTest } from "../../engine/lib/text-pattern.ts";
+import { patternTest } from "../../engine/lib/text/text-pattern.ts";
 import { expectedElements } from "./array-artifacts.ts";
 
 /** Notes on what has been deleted, so that a part of the output is not taken for the whole. */

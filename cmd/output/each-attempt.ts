@@ -1,5 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
-import { wasDeclined } from "../../engine/model/run-facts.ts";
+import { wasDeclined } from "../../engine/model/jobs/run-facts.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { NamedJob } from "./log-labels.ts";
 

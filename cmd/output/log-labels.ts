@@ -1,4 +1,4 @@
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import type { World } from "../cli/world.ts";
 import type { Selected } from "../jobs/select/selection.ts";

@@ -1,5 +1,5 @@
 import type { Client, OutputChunk } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { programName } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { type LineOptions, LogLines, type Targets } from "./log-lines.ts";

@@ -1,5 +1,5 @@
 import type { OutputChunk } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { formatCount } from "../../engine/ui/view/format.ts";
 
 type Gap = Pick<OutputChunk, "skippedBytes" | "skippedCause" | "nodeId">;

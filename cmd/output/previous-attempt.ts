@@ -1,5 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
-import { wasDeclined } from "../../engine/model/run-facts.ts";
+import { wasDeclined } from "../../engine/model/jobs/run-facts.ts";
 
 /** The number of the last attempt before this one that its node did not decline; 0 if none. */
 export async function previousAttempt(

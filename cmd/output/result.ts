@@ -1,5 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
-import { resultName } from "../../engine/model/artifact-paths.ts";
+import { resultName } from "../../engine/model/files/artifact-paths.ts";
 import { NO_RESULT, resultText } from "../../engine/records/result-text.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";

@@ -1,7 +1,7 @@
 import { lstatSync, mkdirSync, realpathSync, rmSync, symlinkSync, utimesSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import type { ArtifactPiece } from "../../engine/client/client.ts";
-import { linkStaysInside } from "../../engine/lib/link-stays-inside.ts";
+import { linkStaysInside } from "../../engine/lib/files/link-stays-inside.ts";
 
 /** A directory or a symbolic link among the artifacts. */
 export type Entry = { readonly chunk: ArtifactPiece; readonly destination: string };

@@ -1,4 +1,4 @@
-import { cleanLine, lineWithoutControls } from "../../engine/lib/clean-text.ts";
+import { cleanLine, lineWithoutControls } from "../../engine/lib/text/clean-text.ts";
 
 /** Text from outside, for a table or a message. In a pipe, words stay as they are, so `grep` finds them. */
 export const displayLine = (text: string, isTerminal: boolean): string =>

@@ -1,4 +1,4 @@
-import { escapeControls } from "../../engine/lib/clean-text.ts";
+import { escapeControls } from "../../engine/lib/text/clean-text.ts";
 import { type Line, lineText } from "../../engine/ui/view/line.ts";
 import { styled } from "../../engine/ui/view/styled.ts";
 import type { World } from "../cli/world.ts";

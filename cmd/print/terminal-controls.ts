@@ -1,4 +1,4 @@
-import { escapeControls } from "../../engine/lib/clean-text.ts";
+import { escapeControls } from "../../engine/lib/text/clean-text.ts";
 
 /** nl's own escape sequences. They are bytes, because `World` escapes controls in strings. */
 

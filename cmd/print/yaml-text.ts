@@ -1,4 +1,4 @@
-import { escapeControls } from "../../engine/lib/clean-text.ts";
+import { escapeControls } from "../../engine/lib/text/clean-text.ts";
 
 /**
  * Data as YAML, without aliases. Bun leaves a string with C1 controls or direction overrides unquoted,

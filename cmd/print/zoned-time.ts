@@ -1,4 +1,4 @@
-import { localTime, offsetName } from "../../engine/lib/local-time.ts";
+import { localTime, offsetName } from "../../engine/lib/time/local-time.ts";
 
 /** `2026-12-25 02:15 UTC+1`: the local time in that zone. */
 export function zonedTime(at: number, timezone: string): string {

@@ -1,6 +1,6 @@
 import type { ArgsDef } from "citty";
 import type { Client, FlowInfo, GetRunResponse, Job } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { isJobId } from "../../engine/model/ids.ts";
 import { OTHER_RUN_TEXT } from "../../engine/model/notes/run-changes.ts";
 import { newerFilesText } from "../../engine/model/notes/run-remarks.ts";

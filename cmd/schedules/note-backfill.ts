@@ -1,5 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { backfillNotes } from "../../engine/records/backfill-notes.ts";
 import { backfillTimeRecord } from "../../engine/records/schedule-record.ts";
 import type { World } from "../cli/world.ts";

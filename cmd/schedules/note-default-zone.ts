@@ -1,4 +1,4 @@
-import { offsetName } from "../../engine/lib/local-time.ts";
+import { offsetName } from "../../engine/lib/time/local-time.ts";
 import { machineTimezone } from "../../engine/node/zones/machine-timezone.ts";
 import type { World } from "../cli/world.ts";
 

@@ -2,7 +2,7 @@ import type { Schedule } from "../../engine/client/client.ts";
 import { ok, type Result } from "../../engine/lib/result.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
-import { hasHiddenValue } from "../../engine/model/redacted.ts";
+import { hasHiddenValue } from "../../engine/model/jobs/redacted.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
 
 /** The fields of a schedule's file. Fails if some are hidden, as applying them would store the mask. */

@@ -6,7 +6,7 @@ import type {
   GetRunResponse,
   Job,
 } from "../../engine/client/client.ts";
-import { clip } from "../../engine/lib/clean-text.ts";
+import { clip } from "../../engine/lib/text/clean-text.ts";
 import { notFoundHints } from "../../engine/model/notes/not-found-hints.ts";
 import { REPLACED_TEXT, withVersions } from "../../engine/model/notes/run-changes.ts";
 import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";

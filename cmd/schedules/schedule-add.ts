@@ -1,10 +1,13 @@
 import type { ArgsDef } from "citty";
 import { parseTime } from "../../engine/documents/parse-time.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { orNull } from "../../engine/lib/result.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../engine/model/schedule.ts";
-import { SCHEDULE_FIELDS, type ScheduleField } from "../../engine/model/schedule-fields.ts";
+import {
+  SCHEDULE_FIELDS,
+  type ScheduleField,
+} from "../../engine/model/schedules/schedule-fields.ts";
 import { linkEffects } from "../apply/link-effects.ts";
 import { effectLines } from "../apply/run-effects.ts";
 import { willBePaused } from "../apply/schedules.ts";

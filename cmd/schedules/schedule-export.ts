@@ -1,11 +1,11 @@
 import type { Client } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { inBatches } from "../../engine/lib/in-batches.ts";
+import { inBatches } from "../../engine/lib/collections/in-batches.ts";
 import type { Result } from "../../engine/lib/result.ts";
-import { toYaml } from "../../engine/lib/to-yaml.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { toYaml } from "../../engine/lib/text/to-yaml.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
-import { REDACTED } from "../../engine/model/redacted.ts";
+import { REDACTED } from "../../engine/model/jobs/redacted.ts";
 import { fieldChanges } from "../apply/field-changes.ts";
 import { TO_PRINT_CRONTAB } from "../cli/alternatives.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";

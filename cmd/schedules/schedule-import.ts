@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 import { resolve } from "node:path";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { CRON_FIELDS_LEVEL, FEATURE_LEVEL, MAIL_LEVEL } from "../../engine/model/feature-level.ts";
 import { unknownZoneText } from "../../engine/node/zones/machine-timezone.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";

@@ -1,7 +1,7 @@
 import type { Client, Schedule } from "../../engine/client/client.ts";
 import { parseInstant } from "../../engine/documents/parse-time.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
 import type { Result } from "../../engine/lib/result.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import { orderByNeeds } from "../../engine/model/triggers/order-by-needs.ts";
 import { counted } from "../../engine/ui/view/format.ts";

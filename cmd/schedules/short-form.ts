@@ -1,6 +1,6 @@
 import { mapping, STEP_PARTS } from "../../engine/documents/flows/each-job.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
-import { SCHEDULE_FIELDS } from "../../engine/model/schedule-fields.ts";
+import { SCHEDULE_FIELDS } from "../../engine/model/schedules/schedule-fields.ts";
 import { withoutEmpty } from "../../engine/records/definition.ts";
 
 /** Where the steps run. A step's value replaces the default. */

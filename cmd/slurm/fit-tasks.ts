@@ -1,7 +1,7 @@
 import type { Client } from "../../engine/client/client.ts";
-import { firstLack } from "../../engine/model/constraints.ts";
-import { hereNeeds } from "../../engine/model/here.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { firstLack } from "../../engine/model/jobs/constraints.ts";
+import { hereNeeds } from "../../engine/model/jobs/here.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { Size, TaskRequest } from "./task-request.ts";
 

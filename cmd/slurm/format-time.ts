@@ -1,5 +1,5 @@
 import type { SlurmJob } from "../../engine/client/client.ts";
-import { localTime, localZone } from "../../engine/lib/local-time.ts";
+import { localTime, localZone } from "../../engine/lib/time/local-time.ts";
 
 /** `[DAYS-]HH:MM:SS`, as sacct prints it. */
 export function longDuration(millis: number): string {

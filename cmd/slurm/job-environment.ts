@@ -1,6 +1,6 @@
 import { SLURM_PREFIX } from "../../engine/model/ids.ts";
-import { shellQuote } from "../../engine/model/script-file.ts";
-import { isShellName } from "../../engine/model/variable-name.ts";
+import { shellQuote } from "../../engine/model/jobs/script-file.ts";
+import { isShellName } from "../../engine/model/jobs/variable-name.ts";
 import { inheritedValue } from "../cli/input/invalid-utf8.ts";
 import type { World } from "../cli/world.ts";
 import { SET_ON_NODE } from "../jobs/submit/batch/batch-job.ts";

@@ -1,9 +1,9 @@
 import { hostname } from "node:os";
 import type { SpecError } from "../../engine/documents/jobs/spec-error.ts";
 import { TOO_LARGE_HINT } from "../../engine/documents/jobs/spec-rules.ts";
-import { nameOfProgram } from "../../engine/model/default-name.ts";
 import { SLURM_ID_MAX } from "../../engine/model/ids.ts";
 import type { Dependency, JobSpec } from "../../engine/model/job-spec.ts";
+import { nameOfProgram } from "../../engine/model/jobs/default-name.ts";
 import type { NlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";

@@ -1,6 +1,6 @@
 import { constants } from "node:os";
 import { parseInstant, TIME_FORMS } from "../../engine/documents/parse-time.ts";
-import { localZone } from "../../engine/lib/local-time.ts";
+import { localZone } from "../../engine/lib/time/local-time.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";

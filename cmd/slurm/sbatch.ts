@@ -1,6 +1,6 @@
 import { fstatSync } from "node:fs";
 import type { Client } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { slurmJobId } from "../../engine/model/ids.ts";
 import { DEPENDENCIES_MAX, type Dependency, type JobSpec } from "../../engine/model/job-spec.ts";
 import { Interrupted } from "../cli/interrupted.ts";

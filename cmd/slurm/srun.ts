@@ -1,7 +1,7 @@
 import { appendFileSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { succeeds } from "../../engine/lib/result.ts";
-import { REJECTED_STEP_FILE } from "../../engine/model/script-file.ts";
+import { REJECTED_STEP_FILE } from "../../engine/model/jobs/script-file.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { execProgram } from "../cli/process/exec-program.ts";
 import { UsageError } from "../cli/usage-error.ts";

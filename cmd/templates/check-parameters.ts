@@ -1,7 +1,7 @@
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { fixedFieldError } from "../../engine/documents/templates/fixed-fields.ts";
 import { parameterWarnings } from "../../engine/documents/templates/parameter-warnings.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { World } from "../cli/world.ts";
 import { locateError } from "../jobs/submit/locate-error.ts";
 

@@ -1,5 +1,5 @@
 import type { Job } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { definitionOf } from "../../engine/records/definition.ts";
 import { command, switchFlag } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";

@@ -1,4 +1,4 @@
-import { hostOf } from "../../engine/lib/host-of.ts";
+import { hostOf } from "../../engine/lib/network/host-of.ts";
 import { isLoopback } from "../../engine/model/node/is-loopback.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";

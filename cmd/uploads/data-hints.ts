@@ -1,5 +1,5 @@
 import { join, posix } from "node:path";
-import { artifactPattern, WORK_DIRECTORY } from "../../engine/model/artifact-paths.ts";
+import { artifactPattern, WORK_DIRECTORY } from "../../engine/model/files/artifact-paths.ts";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
 import type { UploadedDirectory } from "./ignored-hint.ts";
 

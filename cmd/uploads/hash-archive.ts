@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import type { TarEntry } from "../../engine/lib/tar-header.ts";
+import type { TarEntry } from "../../engine/lib/files/tar-header.ts";
 import type { ReadObserver } from "./large-upload.ts";
 import { partDigest, type UploadIndex } from "./last-upload.ts";
 import { changedFile, PART_BYTES_MAX, type TarPart, tarEntry, tarParts } from "./tar-parts.ts";

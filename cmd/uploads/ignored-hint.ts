@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { join, posix } from "node:path";
 import { mapping } from "../../engine/documents/flows/each-job.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { WORK_DIRECTORY } from "../../engine/model/artifact-paths.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { WORK_DIRECTORY } from "../../engine/model/files/artifact-paths.ts";
 import type { Listing } from "./directory-files.ts";
 
 export type UploadedDirectory = Pick<Listing, "names" | "ignored"> & { readonly path: string };

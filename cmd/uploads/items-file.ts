@@ -1,7 +1,7 @@
 import { dirname, isAbsolute } from "node:path";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob } from "../../engine/documents/flows/each-job.ts";
-import { isMapping } from "../../engine/lib/is-mapping.ts";
+import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
 import { type ArraySpec, SPEC_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";

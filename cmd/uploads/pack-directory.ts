@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import type { TarEntry } from "../../engine/lib/tar-header.ts";
+import type { TarEntry } from "../../engine/lib/files/tar-header.ts";
 import { listHash } from "../../engine/security/list-hash.ts";
 import { directoryFiles, type ListedFile, type ListOptions } from "./directory-files.ts";
 import { divideFiles, isWorthDividing } from "./divide-files.ts";

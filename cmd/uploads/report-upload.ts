@@ -1,4 +1,4 @@
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { counted, formatBytes, formatCount } from "../../engine/ui/view/format.ts";
 import type { World } from "../cli/world.ts";
 import type { Listing } from "./directory-files.ts";

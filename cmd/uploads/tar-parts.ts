@@ -14,7 +14,7 @@ import {
   TAR_END_BYTES,
   type TarEntry,
   tarHeader,
-} from "../../engine/lib/tar-header.ts";
+} from "../../engine/lib/files/tar-header.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 
 export const PART_BYTES_MAX = 256 * 1024;

@@ -1,5 +1,5 @@
 import type { JobSpec } from "../../engine/model/job-spec.ts";
-import { carryLargePayload, payloadTar } from "../../engine/model/large-payload.ts";
+import { carryLargePayload, payloadTar } from "../../engine/model/jobs/large-payload.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import type { Uploads } from "./uploads.ts";
 

@@ -1,5 +1,5 @@
 import type { PatchStep } from "../../engine/client/client.ts";
-import { asBuffer } from "../../engine/lib/as-buffer.ts";
+import { asBuffer } from "../../engine/lib/bytes/as-buffer.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import { PATCH_BYTES_MAX, PATCH_STEPS_MAX } from "../../engine/model/blobs/store-limits.ts";
 import type { HashedArchive } from "./hash-archive.ts";

@@ -11,11 +11,11 @@ import {
   valueWarnings,
 } from "../../engine/documents/value-warnings.ts";
 import { acceptAt, type Warning, warningTexts } from "../../engine/documents/warnings.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { orNull } from "../../engine/lib/result.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { UNDATED_MILLIS } from "../../engine/model/files/undated-files.ts";
 import { specBlobs } from "../../engine/model/job-fields/spec-blobs.ts";
 import type { ArraySpec, JobSpec } from "../../engine/model/job-spec.ts";
-import { UNDATED_MILLIS } from "../../engine/model/undated-files.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { credentialPaths } from "../connection/connect.ts";
 import { dataRoot } from "../data-root/data-root.ts";

@@ -1,4 +1,4 @@
-import { isMapping } from "../../engine/lib/is-mapping.ts";
+import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
 import { asFailure, NlFailure } from "../cli/nl-failure.ts";
 
 const ERRORS_MAX = 20;

@@ -2,7 +2,7 @@ import { lintWarnings } from "../../engine/documents/schedules/lint-warnings.ts"
 import { allOutcomeWarnings } from "../../engine/documents/schedules/outcome-warnings.ts";
 import type { FindTemplate } from "../../engine/documents/templates/typed-jobs.ts";
 import { warningTexts } from "../../engine/documents/warnings.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import { type NamedResource, subjectOf } from "../apply/desired-resource.ts";
 import { desiredSet } from "../apply/desired-set.ts";

@@ -1,4 +1,4 @@
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { report } from "../cli/report-error.ts";

@@ -1,5 +1,5 @@
 import type { Node } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { ownerName } from "../../engine/model/node/personal-node.ts";
 
 /** For example, "the personal workers w1 (bea), w2 (cy)". */

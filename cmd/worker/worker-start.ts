@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import type { Client } from "../../engine/client/client.ts";
 import { unreachable } from "../../engine/lib/assert.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { hostNameOf } from "../../engine/model/node/node-labels.ts";
 import { markPersonal, personalOwner } from "../../engine/node/known-servers.ts";
 import {

@@ -14,7 +14,7 @@ import {
   RESULT_PARSED_BYTES_MAX,
   RESULT_VARIABLE_BYTES_MAX,
 } from "../model/job-spec.ts";
-import { resultVariable } from "../model/variable-name.ts";
+import { resultVariable } from "../model/jobs/variable-name.ts";
 import type { Assembled, BlobBytes } from "../platform/blob-store.ts";
 import { packedFiles, packFiles } from "./formats/files-pack.ts";
 import { type PackReader, writePack } from "./formats/pack.ts";

@@ -1,4 +1,4 @@
-import { formatBytes } from "../lib/format-bytes.ts";
+import { formatBytes } from "../lib/text/format-bytes.ts";
 import type { BlobId, Holder } from "../model/blobs/blob-id.ts";
 import type { BlobLocation, BlobSource } from "../model/blobs/manifest.ts";
 import type { AttemptId } from "../model/ids.ts";

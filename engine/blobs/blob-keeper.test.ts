@@ -3,7 +3,7 @@ import { err, ok } from "../lib/result.ts";
 import { type BlobId, packBlob } from "../model/blobs/blob-id.ts";
 import { type BlobOrders, type BlobReport, NO_ORDERS } from "../model/blobs/blob-sync.ts";
 import type { AttemptId, Index, NodeId, UnixMillis } from "../model/ids.ts";
-import { NOTHING_RAN } from "../model/run-facts.ts";
+import { NOTHING_RAN } from "../model/jobs/run-facts.ts";
 import type { BlobStore } from "../platform/blob-store.ts";
 import type { TaskHost, TaskRequest } from "../platform/task-host.ts";
 import { specWith } from "../state/testing/test-cluster.ts";

@@ -1,4 +1,4 @@
-import { inBatches } from "../lib/in-batches.ts";
+import { inBatches } from "../lib/collections/in-batches.ts";
 import { BadCopyError } from "../model/blobs/bad-copy-error.ts";
 import type { BlobId } from "../model/blobs/blob-id.ts";
 import type { StoredBlob } from "../model/blobs/blob-sync.ts";

@@ -1,4 +1,4 @@
-import { onlyMisspelt } from "../lib/nearest.ts";
+import { onlyMisspelt } from "../lib/text/nearest.ts";
 
 /** Corrections of invalid expressions. Each means what was written; a guess is no correction. */
 

@@ -1,5 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
-import { RUNTIME_RULES, setZoneRules } from "../lib/zone-rules.ts";
+import { RUNTIME_RULES, setZoneRules } from "../lib/time/zone-rules.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { When } from "../model/schedule.ts";
 import { lastInstants, nextInstant, nextInstants } from "./instants.ts";

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from "bun:test";
-import { RUNTIME_RULES, setZoneRules } from "../lib/zone-rules.ts";
+import { RUNTIME_RULES, setZoneRules } from "../lib/time/zone-rules.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { Timing, When } from "../model/schedule.ts";
 import { lastInstants, nextInstants } from "./instants.ts";

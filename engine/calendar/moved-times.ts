@@ -1,4 +1,4 @@
-import { localDate } from "../lib/local-time.ts";
+import { localDate } from "../lib/time/local-time.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import {
   type Calendar,

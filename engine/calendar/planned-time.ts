@@ -1,4 +1,4 @@
-import { runtimeOffset, zoneRules } from "../lib/zone-rules.ts";
+import { runtimeOffset, zoneRules } from "../lib/time/zone-rules.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { followsElapsedTime } from "./cron-times.ts";
 import { type Calendar, nextInstant } from "./instants.ts";

@@ -1,6 +1,6 @@
-import { onlyMisspelt } from "../lib/nearest.ts";
 import { succeeds } from "../lib/result.ts";
-import { zoneRules } from "../lib/zone-rules.ts";
+import { onlyMisspelt } from "../lib/text/nearest.ts";
+import { zoneRules } from "../lib/time/zone-rules.ts";
 import type { CronError } from "./cron-error.ts";
 
 /** Null for a valid named time zone, as known to the cluster's machines. */

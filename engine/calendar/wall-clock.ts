@@ -1,4 +1,4 @@
-import { zoneOffset } from "../lib/zone-rules.ts";
+import { zoneOffset } from "../lib/time/zone-rules.ts";
 import type { UnixMillis } from "../model/ids.ts";
 
 /** A wall time is what the clocks of a zone show, as the Unix milliseconds of that time in UTC. */

@@ -1,6 +1,6 @@
 import { CallsService, type ManyResponse } from "../../proto/gen/nl/v1/calls.ts";
-import { asBuffer, asIs } from "../lib/as-buffer.ts";
-import { inBatches } from "../lib/in-batches.ts";
+import { asBuffer, asIs } from "../lib/bytes/as-buffer.ts";
+import { inBatches } from "../lib/collections/in-batches.ts";
 import { ok } from "../lib/result.ts";
 import { fromFailure, nlError } from "../model/error-code.ts";
 import type { Rpc } from "../model/wire/rpc.ts";

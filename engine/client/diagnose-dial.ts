@@ -1,5 +1,5 @@
 import { connect, type TLSSocket } from "node:tls";
-import { splitAddress } from "../lib/host-of.ts";
+import { splitAddress } from "../lib/network/host-of.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
 import { unreachable } from "./call-error.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";

@@ -1,6 +1,6 @@
 import { createHash, X509Certificate } from "node:crypto";
 import { err, ok, type Result } from "../lib/result.ts";
-import { tryParseJson } from "../lib/try-parse-json.ts";
+import { tryParseJson } from "../lib/text/try-parse-json.ts";
 import { failWith, fromFailure, type NlError, nlError } from "../model/error-code.ts";
 import { callHttps, type HttpsResponse } from "./call-https.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";

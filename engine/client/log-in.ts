@@ -1,4 +1,4 @@
-import { isMapping } from "../lib/is-mapping.ts";
+import { isMapping } from "../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { failWith, type NlError, nlError } from "../model/error-code.ts";
 import type { IdentityProvider } from "../security/tokens/provider.ts";

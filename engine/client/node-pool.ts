@@ -5,7 +5,7 @@ import {
   credentials as grpcCredentials,
 } from "@grpc/grpc-js";
 import { assert } from "../lib/assert.ts";
-import { DIRECT_CHANNEL } from "../lib/direct-channel.ts";
+import { DIRECT_CHANNEL } from "../lib/network/direct-channel.ts";
 import type { NlError } from "../model/error-code.ts";
 import { linkOf, watchedClient } from "../transport/grpc/watched-client.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";

@@ -1,5 +1,5 @@
-import { backoffMillis } from "../lib/backoff.ts";
 import { firstOf, whenAborted } from "../lib/first-of.ts";
+import { backoffMillis } from "../lib/time/backoff.ts";
 
 const BASE_MILLIS = 50;
 const MAX_MILLIS = 1_000;

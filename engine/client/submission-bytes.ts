@@ -1,6 +1,6 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { JobsService, SubmitJobRequest } from "../../proto/gen/nl/v1/jobs.ts";
-import { asBuffer } from "../lib/as-buffer.ts";
+import { asBuffer } from "../lib/bytes/as-buffer.ts";
 import { ok, type Result } from "../lib/result.ts";
 import { failWith, type NlError } from "../model/error-code.ts";
 import { levelOfSpec, withDefaults } from "../model/job-fields/spec-defaults.ts";

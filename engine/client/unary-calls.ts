@@ -1,6 +1,6 @@
 import type { Client as Channel, ClientUnaryCall, ServiceError } from "@grpc/grpc-js";
 import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
-import { asIs } from "../lib/as-buffer.ts";
+import { asIs } from "../lib/bytes/as-buffer.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type ErrorCode, failWith, type NlError, nlError } from "../model/error-code.ts";
 import { POLICIES_BY_PATH } from "../model/operations.ts";

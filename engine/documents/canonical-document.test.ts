@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { z } from "zod";
 import { runsTier } from "../../tests/support/tier.ts";
-import { isMapping } from "../lib/is-mapping.ts";
+import { isMapping } from "../lib/collections/is-mapping.ts";
 import { canonicalDocument } from "./canonical-document.ts";
 import { mapping } from "./flows/each-job.ts";
 import { parseSpecDocument } from "./jobs/spec-document.ts";

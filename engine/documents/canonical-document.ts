@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { isMapping } from "../lib/is-mapping.ts";
+import { isMapping } from "../lib/collections/is-mapping.ts";
 import type { SpecDocument, Written } from "./document-error.ts";
 import { mapping } from "./flows/each-job.ts";
 import { ARGUMENT_LISTS, anyDocument, EXTENSION_KEY } from "./published-schemas.ts";

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { cronError } from "../calendar/cron-error.ts";
 import { nextInstants } from "../calendar/instants.ts";
 import { timezoneError } from "../calendar/time-zones.ts";
-import { RUNTIME_RULES, setZoneRules } from "../lib/zone-rules.ts";
+import { RUNTIME_RULES, setZoneRules } from "../lib/time/zone-rules.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { shippedRules } from "../node/zones/shipped-rules.ts";
 import { parseDuration, parsePeriod } from "./durations.ts";

@@ -1,5 +1,5 @@
 import { ok, type Result } from "../lib/result.ts";
-import { tryParseJson } from "../lib/try-parse-json.ts";
+import { tryParseJson } from "../lib/text/try-parse-json.ts";
 import {
   DEPTH_MAX,
   type DocumentError,

@@ -1,6 +1,6 @@
 import { type Period, periodOfText } from "../calendar/periods.ts";
-import { localDate, localTime } from "../lib/local-time.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { localDate, localTime } from "../lib/time/local-time.ts";
 import { parseDuration } from "./durations.ts";
 
 /** The one parser of the times that flags and routes take (`nl help past-runs`). */

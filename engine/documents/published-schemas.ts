@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { CRON_EXPRESSIONS_MAX } from "../model/cron-list.ts";
-import { SCHEDULE_FIELDS } from "../model/schedule-fields.ts";
+import { CRON_EXPRESSIONS_MAX } from "../model/schedules/cron-list.ts";
+import { SCHEDULE_FIELDS } from "../model/schedules/schedule-fields.ts";
 import { jobFileSchema, NUMBER_SCHEMAS } from "./jobs/job-file-schema.ts";
 import { OPTION_SCHEMAS } from "./schedules/option-syntax.ts";
 import { TRIGGER_SCHEMAS } from "./schedules/trigger-fields.ts";

@@ -1,4 +1,4 @@
-import { isMapping } from "../lib/is-mapping.ts";
+import { isMapping } from "../lib/collections/is-mapping.ts";
 import type { Values } from "../model/job-fields/field.ts";
 
 /** Recognizes what nl printed or returned, by fields that no job or schedule file has. */

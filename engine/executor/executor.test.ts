@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { err } from "../lib/result.ts";
 import type { AttemptId, JobId, NodeId } from "../model/ids.ts";
 import { SPEC_DEFAULTS } from "../model/job-fields/spec-defaults.ts";
-import { traceIdOf } from "../model/trace-ids.ts";
+import { traceIdOf } from "../model/jobs/trace-ids.ts";
 import { WorkCluster, type WorkNode } from "./testing/work-cluster.ts";
 
 const JOB = "0123456789ab";

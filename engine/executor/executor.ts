@@ -1,8 +1,8 @@
-import { pollDelayMillis } from "../lib/poll-delay.ts";
+import { pollDelayMillis } from "../lib/time/poll-delay.ts";
 import { type AttemptId, type NodeId, parseAttemptId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
-import { SteadyTime } from "../model/steady-time.ts";
-import { traceIdOf } from "../model/trace-ids.ts";
+import { traceIdOf } from "../model/jobs/trace-ids.ts";
+import { SteadyTime } from "../model/node/steady-time.ts";
 import type { ControlLink } from "../platform/control-link.ts";
 import type { Ports } from "../platform/ports.ts";
 import type { TaskHost, TaskHostEvent, TaskRequest } from "../platform/task-host.ts";

@@ -1,4 +1,4 @@
-import { backoffMillis } from "../lib/backoff.ts";
+import { backoffMillis } from "../lib/time/backoff.ts";
 import type { AttemptId } from "../model/ids.ts";
 import type { Random } from "../platform/random.ts";
 import type { ExecutorSettings } from "./settings.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { AttemptId, Index, JobId, NodeId, UnixMillis } from "../model/ids.ts";
-import { NOTHING_RAN } from "../model/run-facts.ts";
+import { NOTHING_RAN } from "../model/jobs/run-facts.ts";
 import type { TaskPhase, TaskStatus } from "../platform/task-host.ts";
 import type { Attempt, AttemptState, DrainIntent } from "../state/cluster-state.ts";
 import {

@@ -1,5 +1,5 @@
 import type { AttemptId, Index, NodeId, UnixMillis } from "../model/ids.ts";
-import { ABANDONED_ENDS, neverStarted } from "../model/run-facts.ts";
+import { ABANDONED_ENDS, neverStarted } from "../model/jobs/run-facts.ts";
 import type { Declined, StopReason, TaskStatus } from "../platform/task-host.ts";
 import type { Attempt, DrainIntent } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";

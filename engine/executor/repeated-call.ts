@@ -1,5 +1,5 @@
-import { backoffMillis } from "../lib/backoff.ts";
-import { pollDelayMillis } from "../lib/poll-delay.ts";
+import { backoffMillis } from "../lib/time/backoff.ts";
+import { pollDelayMillis } from "../lib/time/poll-delay.ts";
 import type { Platform } from "../platform/ports.ts";
 
 const FRACTIONS = 2 ** 32;

@@ -1,5 +1,5 @@
 import type { AttemptId } from "../model/ids.ts";
-import { NOTHING_RAN } from "../model/run-facts.ts";
+import { NOTHING_RAN } from "../model/jobs/run-facts.ts";
 import type { HostOrders } from "../platform/host-link.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
 

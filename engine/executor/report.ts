@@ -1,8 +1,8 @@
 import { assert } from "../lib/assert.ts";
-import { inBatches } from "../lib/in-batches.ts";
-import { boundedReport, fileReportBytes } from "../model/file-report.ts";
+import { inBatches } from "../lib/collections/in-batches.ts";
+import { boundedReport, fileReportBytes } from "../model/files/file-report.ts";
 import type { NodeId } from "../model/ids.ts";
-import { type AttemptEnd, NOTHING_RAN, type RunFacts } from "../model/run-facts.ts";
+import { type AttemptEnd, NOTHING_RAN, type RunFacts } from "../model/jobs/run-facts.ts";
 import { measuredUseOf } from "../model/usage/measured-use.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
 import type { Attempt } from "../state/cluster-state.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { assert } from "../lib/assert.ts";
 import { V1_LEVEL } from "../model/feature-level.ts";
 import type { UnixMillis } from "../model/ids.ts";
-import { NOTHING_RAN } from "../model/run-facts.ts";
+import { NOTHING_RAN } from "../model/jobs/run-facts.ts";
 import type { TaskRequest, TaskStatus } from "../platform/task-host.ts";
 import { node, TestCluster } from "../state/testing/test-cluster.ts";
 import { decideForHost } from "./decide-for-host.ts";

@@ -3,7 +3,7 @@ import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { AttemptId, Index, NodeId, UnixMillis } from "../model/ids.ts";
-import { NOTHING_RAN } from "../model/run-facts.ts";
+import { NOTHING_RAN } from "../model/jobs/run-facts.ts";
 import { LEVEL_HOLD_USER } from "../model/users/rolling-users.ts";
 import type { Heartbeat, HeartbeatAnswer } from "../platform/control-link.ts";
 import type { AttemptReport, CommandBody } from "../state/command.ts";

@@ -1,4 +1,4 @@
-import { pollDelayMillis } from "../lib/poll-delay.ts";
+import { pollDelayMillis } from "../lib/time/poll-delay.ts";
 import type { NodeId, Term } from "../model/ids.ts";
 import type { Placement } from "../model/job-spec.ts";
 import type { Clock, SleepStore } from "../platform/clock.ts";

@@ -1,6 +1,6 @@
-import { clip } from "../lib/clean-text.ts";
-import { localDate } from "../lib/local-time.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { clip } from "../lib/text/clean-text.ts";
+import { localDate } from "../lib/time/local-time.ts";
 import type { JobId } from "../model/ids.ts";
 import { withoutFileNames } from "../model/legacy/without-file-names.ts";
 import { remarkText } from "../model/notes/run-remarks.ts";

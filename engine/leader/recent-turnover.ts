@@ -1,4 +1,4 @@
-import { addCount } from "../lib/add-count.ts";
+import { addCount } from "../lib/collections/add-count.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { Turnover } from "../scheduler/ahead/plan-ahead.ts";
 import type { ClusterView } from "../state/cluster-state.ts";

@@ -1,4 +1,4 @@
-import { escapeControls } from "../lib/clean-text.ts";
+import { escapeControls } from "../lib/text/clean-text.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Logger, LogLevel, LogValue } from "../platform/logger.ts";

@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { type Joined, joinCluster } from "../client/join-cluster.ts";
-import { backoffMillis } from "../lib/backoff.ts";
 import { err, ok, orNull, type Result } from "../lib/result.ts";
+import { backoffMillis } from "../lib/time/backoff.ts";
 import { failWith, type NlError, nlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { NodeId, PeerId } from "../model/ids.ts";

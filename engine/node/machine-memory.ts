@@ -1,6 +1,6 @@
 import { freemem, totalmem } from "node:os";
 import { dirname, join } from "node:path";
-import type { NodeLabels } from "../model/constraints.ts";
+import type { NodeLabels } from "../model/jobs/constraints.ts";
 import { memoryCgroupLabels } from "../model/node/machine-id.ts";
 import { tryReadFile } from "../storage/small-files/try-read-file.ts";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { flipped } from "../../tests/support/corruption.ts";
 import { isMissing } from "../../tests/support/requirements.ts";
 import { seeded } from "../../tests/support/seeded.ts";
-import { splitAddress } from "../lib/host-of.ts";
+import { splitAddress } from "../lib/network/host-of.ts";
 import { nodeAddressesPath, nodeAddressesText, readNodeAddresses } from "./node-addresses.ts";
 
 const FLIPS = 200;

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { splitAddress } from "../lib/host-of.ts";
+import { splitAddress } from "../lib/network/host-of.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
 import { isLoopback } from "../model/node/is-loopback.ts";

@@ -8,7 +8,7 @@ import { LegacyCopies } from "../blobs/legacy/legacy-copies.ts";
 import type { LocalData } from "../blobs/local-data.ts";
 import { NodeBlobStore } from "../blobs/node-blob-store.ts";
 import { BLOB_DEFAULTS } from "../blobs/settings.ts";
-import { addCount } from "../lib/add-count.ts";
+import { addCount } from "../lib/collections/add-count.ts";
 import { type BlobId, blobHash, type Holder, uploadBlob } from "../model/blobs/blob-id.ts";
 import type { BlobSource } from "../model/blobs/manifest.ts";
 import { defaultSizeLimit } from "../model/blobs/store-limits.ts";

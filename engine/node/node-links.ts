@@ -1,4 +1,4 @@
-import { splitAddress } from "../lib/host-of.ts";
+import { splitAddress } from "../lib/network/host-of.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Timers } from "../platform/timers.ts";

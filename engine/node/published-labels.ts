@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import type { NodeLabels } from "../model/constraints.ts";
+import type { NodeLabels } from "../model/jobs/constraints.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { settingsLabels } from "../model/node/server-settings.ts";
 import type { Vault } from "../security/secrets/vault.ts";

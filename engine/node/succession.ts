@@ -1,4 +1,4 @@
-import { pollDelayMillis } from "../lib/poll-delay.ts";
+import { pollDelayMillis } from "../lib/time/poll-delay.ts";
 import { NOBODY, type PeerId } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Timers } from "../platform/timers.ts";

@@ -10,7 +10,7 @@ import { preferRelay } from "../blobs/prefer-relay.ts";
 import { Departure } from "../executor/departure.ts";
 import { RemoteExecutor } from "../executor/remote-executor.ts";
 import { personalPollMillis } from "../executor/settings.ts";
-import { splitAddress } from "../lib/host-of.ts";
+import { splitAddress } from "../lib/network/host-of.ts";
 import type { NlError } from "../model/error-code.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { NOBODY } from "../model/ids.ts";

@@ -1,4 +1,4 @@
-import { cleanLine, cleanText, clip } from "../lib/clean-text.ts";
+import { cleanLine, cleanText, clip } from "../lib/text/clean-text.ts";
 import type { Summary } from "./report.ts";
 
 const LINE_LENGTH_MAX = 400;

@@ -1,4 +1,4 @@
-import { clip } from "../lib/clean-text.ts";
+import { clip } from "../lib/text/clean-text.ts";
 import { type Topic, topicOfAlert, topicOfJob } from "../model/notifications/topic.ts";
 import type { Message, ReportedAlert, ReportedJob } from "../platform/notifier.ts";
 import { alertState, alertsOf, dayOf, runQualifier } from "./report.ts";

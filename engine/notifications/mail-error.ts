@@ -1,5 +1,5 @@
 import type { SMTPError } from "nodemailer/lib/smtp-connection";
-import { cleanLine, clip } from "../lib/clean-text.ts";
+import { cleanLine, clip } from "../lib/text/clean-text.ts";
 import { isUnknownCa } from "../model/node/describe-fetch-error.ts";
 import { CA_HINT, type MailSettings } from "../model/notifications/notification-settings.ts";
 import { type DeliveryError, temporaryError } from "../platform/notifier.ts";

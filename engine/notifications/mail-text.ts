@@ -1,4 +1,4 @@
-import { cleanLine, cleanText, clip } from "../lib/clean-text.ts";
+import { cleanLine, cleanText, clip } from "../lib/text/clean-text.ts";
 import { rejectionText } from "../model/notes/rejection-text.ts";
 import type { ReportedJob } from "../platform/notifier.ts";
 import {

@@ -1,9 +1,9 @@
-import { localDate, localTime } from "../lib/local-time.ts";
+import { localDate, localTime } from "../lib/time/local-time.ts";
 import { type Change, changeText } from "../model/notes/change-text.ts";
 import { rejectionText } from "../model/notes/rejection-text.ts";
 import { REPLACED_TEXT, withVersions } from "../model/notes/run-changes.ts";
 import { topicOfAlert, topicOfJob } from "../model/notifications/topic.ts";
-import { qualifier } from "../model/schedule-state.ts";
+import { qualifier } from "../model/schedules/schedule-state.ts";
 import type { FailedElement, Message, ReportedAlert, ReportedJob } from "../platform/notifier.ts";
 
 /** A message with what only the sending node can add. */

@@ -1,6 +1,6 @@
 import { z } from "zod";
+import { numberAt, paddingAfter, TAR_END_BYTES } from "../lib/files/tar-header.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { numberAt, paddingAfter, TAR_END_BYTES } from "../lib/tar-header.ts";
 import {
   BACKUP_ENTRIES,
   BACKUP_FORMAT,

@@ -1,6 +1,6 @@
 import type { Result } from "../lib/result.ts";
 import type { AttemptId } from "../model/ids.ts";
-import type { TaskSignal } from "../model/task-signals.ts";
+import type { TaskSignal } from "../model/jobs/task-signals.ts";
 import type { TaskUsageReader } from "../model/usage/local-usage.ts";
 import type { ArtifactReader } from "./artifact-reader.ts";
 import type { OutputReader } from "./output-reader.ts";

@@ -1,9 +1,9 @@
 import type { BlobId } from "../model/blobs/blob-id.ts";
-import type { FileReport } from "../model/file-report.ts";
+import type { FileReport } from "../model/files/file-report.ts";
 import type { AttemptId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
+import type { RunFacts } from "../model/jobs/run-facts.ts";
 import type { Exemption } from "../model/node/exemption-watch.ts";
-import type { RunFacts } from "../model/run-facts.ts";
 import type { Done } from "./completion.ts";
 import type { LinkedNode } from "./leader-link.ts";
 

@@ -1,5 +1,5 @@
-import { cleanLine } from "../lib/clean-text.ts";
-import { localDate } from "../lib/local-time.ts";
+import { cleanLine } from "../lib/text/clean-text.ts";
+import { localDate } from "../lib/time/local-time.ts";
 import type { BackfillTimeRecord } from "./schedule-schema.ts";
 
 const LISTED_MAX = 7;

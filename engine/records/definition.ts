@@ -12,8 +12,8 @@ import { formatNumber } from "../model/job-fields/format-value.ts";
 import { isListedAtStart } from "../model/job-fields/items-from.ts";
 import { JOB_FIELDS } from "../model/job-fields/job-fields.ts";
 import { STDOUT_RESULT } from "../model/job-spec.ts";
+import { REDACTED } from "../model/jobs/redacted.ts";
 import { TO_NONE } from "../model/notifications/receiver.ts";
-import { REDACTED } from "../model/redacted.ts";
 
 /**
  * A spec as a job file, which `nl submit -f` and `nl apply` accept. Default values are omitted. Values

@@ -7,7 +7,7 @@ import type {
   MeasuredUse,
 } from "../../proto/gen/nl/v1/jobs.ts";
 import { jobFileSchema } from "../documents/jobs/job-file-schema.ts";
-import { JOB_STATES } from "../model/run-facts.ts";
+import { JOB_STATES } from "../model/jobs/run-facts.ts";
 import { jobUsage } from "./live-usage-schema.ts";
 import {
   boolean,

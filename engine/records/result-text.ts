@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { ArtifactPiece } from "../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../lib/result.ts";
-import { isJson } from "../lib/try-parse-json.ts";
+import { isJson } from "../lib/text/try-parse-json.ts";
 import { failWith, type NlError, nlError } from "../model/error-code.ts";
 
 const BYTES_MAX = 64 * 1024;

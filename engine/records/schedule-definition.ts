@@ -1,10 +1,10 @@
 import { withWrittenValues } from "../documents/templates/written-values.ts";
-import { isMapping } from "../lib/is-mapping.ts";
+import { isMapping } from "../lib/collections/is-mapping.ts";
 import type { Values } from "../model/job-fields/field.ts";
 import { formatNumber } from "../model/job-fields/format-value.ts";
-import { REDACTED } from "../model/redacted.ts";
+import { REDACTED } from "../model/jobs/redacted.ts";
 import { SCHEDULE_DEFAULTS } from "../model/schedule.ts";
-import { optionFields } from "../model/schedule-options.ts";
+import { optionFields } from "../model/schedules/schedule-options.ts";
 import { pickTriggers } from "../model/triggers/triggers.ts";
 import { definitionOf, withoutEmpty } from "./definition.ts";
 import type { ScheduleSettings, SourceRecord } from "./schedule-schema.ts";

@@ -1,5 +1,5 @@
 import type { ScheduleOptions } from "../model/schedule.ts";
-import { OPTION_ROWS, pickOptions } from "../model/schedule-options.ts";
+import { OPTION_ROWS, pickOptions } from "../model/schedules/schedule-options.ts";
 
 type Nullable = "noSuccessForMillis" | "runningForMillis";
 

@@ -6,7 +6,7 @@ import type {
   ScheduleFiring,
   WaitingRun,
 } from "../../proto/gen/nl/v1/schedules.ts";
-import { localDate } from "../lib/local-time.ts";
+import { localDate } from "../lib/time/local-time.ts";
 import { triggersToWire } from "../model/triggers/triggers.ts";
 import { remarkFields } from "./flow-record.ts";
 import { knownTimes, timeOrNull } from "./job-record.ts";

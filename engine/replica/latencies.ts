@@ -1,4 +1,4 @@
-import { type LatencySummary, LatencyWindow } from "../lib/latency-window.ts";
+import { type LatencySummary, LatencyWindow } from "../lib/time/latency-window.ts";
 import type { PeerId } from "../model/ids.ts";
 import type { Message } from "../raft/types.ts";
 

@@ -1,5 +1,5 @@
 import type { PeerId, UnixMillis } from "../model/ids.ts";
-import { SteadyTime } from "../model/steady-time.ts";
+import { SteadyTime } from "../model/node/steady-time.ts";
 import type { Clock } from "../platform/clock.ts";
 
 /** How far the leader's clock may differ from the other clocks before it counts as wrong. */

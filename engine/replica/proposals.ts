@@ -1,4 +1,4 @@
-import { BoundedQueue } from "../lib/bounded-queue.ts";
+import { BoundedQueue } from "../lib/collections/bounded-queue.ts";
 import type { Done } from "../platform/completion.ts";
 import type { Command } from "../state/command.ts";
 import type { Applied, ProposeFailure } from "./replica.ts";

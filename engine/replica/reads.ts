@@ -1,5 +1,5 @@
+import { TransientMap } from "../lib/collections/transient-map.ts";
 import { err, ok } from "../lib/result.ts";
-import { TransientMap } from "../lib/transient-map.ts";
 import type { Index } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 

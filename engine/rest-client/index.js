@@ -38,10 +38,10 @@ var SECRET_BYTES_MAX = 64 * 1024;
 var RESULT_VARIABLE_BYTES_MAX = 64 * 1024;
 var RESULT_PARSED_BYTES_MAX = 1024 * 1024;
 
-// engine/model/plain-path.ts
+// engine/model/files/plain-path.ts
 var plainPath = (path) => `/${path.split("/").filter((part) => part !== "" && part !== ".").join("/")}`;
 
-// engine/model/artifact-paths.ts
+// engine/model/files/artifact-paths.ts
 var WORK_DIRECTORY = "/work";
 var artifactPattern = (glob, workdir) => plainPath(glob.startsWith("/") ? glob : `${workdir || WORK_DIRECTORY}/${glob}`);
 function artifactName(path, workdir) {
@@ -487,7 +487,7 @@ async function* eventsOf(body) {
   }
 }
 
-// engine/lib/clean-text.ts
+// engine/lib/text/clean-text.ts
 function cleanText(text) {
   return text.replace(UNSAFE, visible);
 }
@@ -510,7 +510,7 @@ var NOT_MEASURED = {
   throttledMillis: null
 };
 
-// engine/model/run-facts.ts
+// engine/model/jobs/run-facts.ts
 var ABANDONED_ENDS = new Set([
   "cancelled",
   "lease-lost",

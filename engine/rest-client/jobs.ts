@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { resultName } from "../model/artifact-paths.ts";
+import { resultName } from "../model/files/artifact-paths.ts";
 import { hasCode, NlError } from "./errors.ts";
 import type { Request } from "./exchange.ts";
 import type { Artifact, CallOptions, Job } from "./index.d.ts";

@@ -1,4 +1,4 @@
-import { cleanLine } from "../lib/clean-text.ts";
+import { cleanLine } from "../lib/text/clean-text.ts";
 import { jobNotes, type Note, noteSentence } from "../model/notes/job-notes.ts";
 import { NoteGroups } from "../model/notes/note-groups.ts";
 import type { CallOptions, FlowStatus, Job } from "./index.d.ts";

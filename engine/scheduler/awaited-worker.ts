@@ -1,5 +1,5 @@
-import { firstLack } from "../model/constraints.ts";
 import { PERSONAL_LEVEL } from "../model/feature-level.ts";
+import { firstLack } from "../model/jobs/constraints.ts";
 import { hostNameOf } from "../model/node/node-labels.ts";
 import { teamNameOf } from "../model/users/team-name.ts";
 import { scheduleJobs } from "../state/alerts/schedule-jobs.ts";

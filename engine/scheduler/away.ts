@@ -1,4 +1,4 @@
-import { firstLack, HOST_LABEL } from "../model/constraints.ts";
+import { firstLack, HOST_LABEL } from "../model/jobs/constraints.ts";
 import type { Impairments } from "../model/node/losses.ts";
 import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
 import { type AwayNode, awayAmong } from "../state/nodes/away.ts";

@@ -1,5 +1,5 @@
-import { awaitsApproval } from "../model/approval.ts";
 import type { JobId } from "../model/ids.ts";
+import { awaitsApproval } from "../model/jobs/approval.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { runningStep } from "../state/flows/advance-flow.ts";
 import { isStepFinished, type Step, stepDependencies } from "../state/flows/flow-progress.ts";

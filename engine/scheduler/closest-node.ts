@@ -1,5 +1,5 @@
-import { conflictingLabels, lacks, type Need, offeredParent } from "../model/constraints.ts";
-import { listedMachines } from "../model/machine-list.ts";
+import { conflictingLabels, lacks, type Need, offeredParent } from "../model/jobs/constraints.ts";
+import { listedMachines } from "../model/jobs/machine-list.ts";
 import {
   type NodeChange,
   remedyText,

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
-import { labelsOfNode } from "../model/constraints.ts";
 import type { JobSpec } from "../model/job-spec.ts";
-import { NO_PERMISSIONS, type Permissions } from "../model/permissions.ts";
-import { restricted } from "../model/restricted.ts";
+import { labelsOfNode } from "../model/jobs/constraints.ts";
+import { restricted } from "../model/jobs/restricted.ts";
+import { NO_PERMISSIONS, type Permissions } from "../model/node/permissions.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
 import { job, node, nodeInfo, specWith, TestCluster } from "../state/testing/test-cluster.ts";
 import { PLAN_LIMITS, type PlanInput, plan } from "./plan.ts";

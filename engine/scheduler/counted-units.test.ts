@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
-import { labelsOfNode } from "../model/constraints.ts";
 import { STORE_LEVEL } from "../model/feature-level.ts";
 import type { JobSpec } from "../model/job-spec.ts";
-import { NO_PERMISSIONS } from "../model/permissions.ts";
+import { labelsOfNode } from "../model/jobs/constraints.ts";
+import { NO_PERMISSIONS } from "../model/node/permissions.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { taskSpec } from "../state/jobs/task-spec.ts";
 import { RESERVATION } from "../state/resources/reservation.ts";

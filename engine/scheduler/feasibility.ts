@@ -1,4 +1,4 @@
-import { firstLack, type Need } from "../model/constraints.ts";
+import { firstLack, type Need } from "../model/jobs/constraints.ts";
 import { isFull } from "../model/limits.ts";
 import { isPlainReserved } from "../model/node/plain-access.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";

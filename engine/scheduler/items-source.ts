@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../lib/result.ts";
-import { resultName } from "../model/artifact-paths.ts";
+import { resultName } from "../model/files/artifact-paths.ts";
 import type { AttemptId, JobId } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { specOf } from "../state/jobs/spec-of.ts";

@@ -1,4 +1,4 @@
-import { Heap } from "../lib/heap.ts";
+import { Heap } from "../lib/collections/heap.ts";
 import type { QueuedJob } from "../state/cluster-state.ts";
 import type { Demand } from "../state/store/demand.ts";
 import { isBefore, type ReadyKinds } from "../state/store/pending-queue.ts";

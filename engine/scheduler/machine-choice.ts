@@ -1,4 +1,4 @@
-import { machineName } from "../model/here.ts";
+import { machineName } from "../model/jobs/here.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { MachineList, NodeRequirements } from "../state/store/demand.ts";
 import type { Capacity } from "./capacity.ts";

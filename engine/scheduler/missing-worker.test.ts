@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
-import { lesser, restricted } from "../model/restricted.ts";
+import { lesser, restricted } from "../model/jobs/restricted.ts";
 import { AT_DESK, addPersonalWorker } from "../state/testing/personal-worker.ts";
 import { job, TestCluster } from "../state/testing/test-cluster.ts";
 import { demandOf } from "./capacity.ts";

@@ -1,5 +1,5 @@
-import { firstLack, lacks, type Need } from "../model/constraints.ts";
-import { accountNeedsAdmin, REJOIN_WORKER } from "../model/here.ts";
+import { firstLack, lacks, type Need } from "../model/jobs/constraints.ts";
+import { accountNeedsAdmin, REJOIN_WORKER } from "../model/jobs/here.ts";
 import { teamNameOf } from "../model/users/team-name.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import { mayReceive } from "../state/nodes/personal-workers.ts";

@@ -1,4 +1,4 @@
-import { formatDuration } from "../lib/format-duration.ts";
+import { formatDuration } from "../lib/time/format-duration.ts";
 import { TEMPORARY_LOST_AFTER_MILLIS_MAX, type Tenure } from "../state/jobs/node-tenure.ts";
 import type { Capacity } from "./capacity.ts";
 

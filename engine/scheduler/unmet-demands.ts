@@ -1,4 +1,4 @@
-import { lacks } from "../model/constraints.ts";
+import { lacks } from "../model/jobs/constraints.ts";
 import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
 import type { Demand } from "../state/store/demand.ts";
 import { type Capacity, capacitiesOf } from "./capacity.ts";

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { NodeLabels } from "../model/constraints.ts";
+import type { NodeLabels } from "../model/jobs/constraints.ts";
 import { GPU_MACHINE } from "../model/node/gpus.ts";
 import { MACHINE_ID } from "../model/node/machine-id.ts";
 

@@ -1,6 +1,6 @@
-import type { Approval } from "../model/approval.ts";
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
-import type { JOB_STATES, RunFacts } from "../model/run-facts.ts";
+import type { Approval } from "../model/jobs/approval.ts";
+import type { JOB_STATES, RunFacts } from "../model/jobs/run-facts.ts";
 import type { RunCause } from "../model/triggers/triggers.ts";
 import type { BlobIndex } from "./blobs/blob-index.ts";
 import type { JobRelations } from "./flows/job-relations.ts";

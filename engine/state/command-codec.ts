@@ -1,6 +1,6 @@
 import * as wire from "../../proto/gen/nl/v1/command.ts";
+import { toBytes } from "../lib/bytes/to-bytes.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { toBytes } from "../lib/to-bytes.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { Command, CommandBody } from "./command.ts";

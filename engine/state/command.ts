@@ -1,5 +1,5 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
-import type { RunFacts } from "../model/run-facts.ts";
+import type { RunFacts } from "../model/jobs/run-facts.ts";
 import type { AttemptCause, NodeRole, RaftRole } from "./cluster-state.ts";
 import type { COMMANDS } from "./command-table.ts";
 import type { GraphStep } from "./flows/flow-graph.ts";

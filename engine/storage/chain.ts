@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import { crc32c } from "../lib/crc32c.ts";
+import { crc32c } from "../lib/bytes/crc32c.ts";
 import type { Index, Term } from "../model/ids.ts";
 import type { Entry, EntryKind, SnapshotMeta } from "../raft/types.ts";
 

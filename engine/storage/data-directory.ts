@@ -11,7 +11,7 @@ import {
 } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { assert } from "../lib/assert.ts";
-import { unlessMissing } from "../lib/missing-file.ts";
+import { unlessMissing } from "../lib/files/missing-file.ts";
 import type { Result } from "../lib/result.ts";
 import { type Index, NOBODY, type Term } from "../model/ids.ts";
 import type { StorageError } from "../platform/log-store.ts";

@@ -1,6 +1,6 @@
 import { constants, Database, type Statement } from "bun:sqlite";
 import { assert } from "../lib/assert.ts";
-import { crc32c } from "../lib/crc32c.ts";
+import { crc32c } from "../lib/bytes/crc32c.ts";
 import type { Index, Term } from "../model/ids.ts";
 import type { Entry, HardState, SnapshotMeta } from "../raft/types.ts";
 import { ENTRY_KINDS, kindCode, type Position } from "./chain.ts";

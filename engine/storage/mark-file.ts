@@ -1,6 +1,6 @@
 import { closeSync, fdatasyncSync, openSync, readFileSync, readSync, writeSync } from "node:fs";
 import { assert } from "../lib/assert.ts";
-import { crc32c } from "../lib/crc32c.ts";
+import { crc32c } from "../lib/bytes/crc32c.ts";
 import type { NodeId, PeerId, Term } from "../model/ids.ts";
 import type { Position } from "./chain.ts";
 import { closing } from "./small-files/closing.ts";

@@ -1,5 +1,5 @@
 import { fstatSync, openSync, readSync } from "node:fs";
-import { unlessMissing } from "../lib/missing-file.ts";
+import { unlessMissing } from "../lib/files/missing-file.ts";
 import { closing } from "./small-files/closing.ts";
 
 /**

@@ -7,9 +7,9 @@ import {
   TaskStatus as WireStatus,
 } from "../../proto/gen/nl/v1/task_host.ts";
 import type { TaskUsage as WireUsage } from "../../proto/gen/nl/v1/usage.ts";
-import { asBuffer } from "../lib/as-buffer.ts";
+import { asBuffer } from "../lib/bytes/as-buffer.ts";
 import { isBlobId } from "../model/blobs/blob-id.ts";
-import { fileReportToWire } from "../model/file-report.ts";
+import { fileReportToWire } from "../model/files/file-report.ts";
 import { type AttemptId, type NodeId, parseAttemptId, type UnixMillis } from "../model/ids.ts";
 import type { TaskUsage } from "../model/usage/local-usage.ts";
 import { specFromMessage, specToMessage } from "../model/wire/spec-message.ts";

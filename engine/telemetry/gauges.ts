@@ -1,5 +1,5 @@
 import { Gauge, type Registry } from "prom-client";
-import type { LatencySummary } from "../lib/latency-window.ts";
+import type { LatencySummary } from "../lib/time/latency-window.ts";
 import type { NodeId, UnixMillis } from "../model/ids.ts";
 import { takesJobs } from "../model/node/node-status.ts";
 import { isObjectStoreWritable, objectStoreOf } from "../state/blobs/object-store.ts";

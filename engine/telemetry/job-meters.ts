@@ -1,7 +1,7 @@
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
-import { firstLack } from "../model/constraints.ts";
 import type { UnixMillis } from "../model/ids.ts";
-import { TYPE_LABEL } from "../model/template-labels.ts";
+import { firstLack } from "../model/jobs/constraints.ts";
+import { TYPE_LABEL } from "../model/jobs/template-labels.ts";
 import { currentPause } from "../state/cluster/pause.ts";
 import type { Attempt, AttemptState, ClusterView, Job } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";

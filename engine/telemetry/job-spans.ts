@@ -1,5 +1,5 @@
 import type { JobSpec } from "../model/job-spec.ts";
-import { parseTraceParent, spanIdOf, TRACE_VARIABLE, traceIdOf } from "../model/trace-ids.ts";
+import { parseTraceParent, spanIdOf, TRACE_VARIABLE, traceIdOf } from "../model/jobs/trace-ids.ts";
 import type { Attempt, Job } from "../state/cluster-state.ts";
 
 /** A span, and the node on which it ran. */

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from "bun:test";
-import { traceIdOf, traceParentOf } from "../model/trace-ids.ts";
+import { traceIdOf, traceParentOf } from "../model/jobs/trace-ids.ts";
 import { bunTimers } from "../node/bun-platform.ts";
 import { job, TestCluster } from "../state/testing/test-cluster.ts";
 import { spansOf } from "./job-spans.ts";

@@ -1,6 +1,6 @@
 import type { TLSSocket } from "node:tls";
-import { pollDelayMillis } from "../lib/poll-delay.ts";
 import type { Result } from "../lib/result.ts";
+import { pollDelayMillis } from "../lib/time/poll-delay.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Timers } from "../platform/timers.ts";

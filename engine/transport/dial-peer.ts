@@ -1,5 +1,5 @@
 import { connect, type SecureContext, type TLSSocket } from "node:tls";
-import { splitAddress } from "../lib/host-of.ts";
+import { splitAddress } from "../lib/network/host-of.ts";
 import type { PeerAddress } from "../platform/transport.ts";
 import { nodeServerName } from "../security/certificates/server-name.ts";
 import type { NodeProtocol } from "./frame-socket.ts";

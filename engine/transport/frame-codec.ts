@@ -1,6 +1,6 @@
 import { RaftFrame } from "../../proto/gen/nl/v1/raft.ts";
+import { toBytes } from "../lib/bytes/to-bytes.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { toBytes } from "../lib/to-bytes.ts";
 import type { PeerId, UnixMillis } from "../model/ids.ts";
 import type { Message } from "../raft/types.ts";
 import { decodeMessage, encodeMessage } from "./message-codec.ts";

@@ -1,4 +1,4 @@
-import { backoffMillis } from "../lib/backoff.ts";
+import { backoffMillis } from "../lib/time/backoff.ts";
 import type { Random } from "../platform/random.ts";
 
 /** About one second of fast redials, so that a quickly restarted process is found without delay. */

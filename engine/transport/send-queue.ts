@@ -1,4 +1,4 @@
-import { BoundedQueue } from "../lib/bounded-queue.ts";
+import { BoundedQueue } from "../lib/collections/bounded-queue.ts";
 import type { Message } from "../raft/types.ts";
 import { FRAME_BYTES_WANTED, FRAME_MESSAGES_MAX } from "./frame-codec.ts";
 import { messageBytes } from "./message-codec.ts";

@@ -6,7 +6,7 @@ import type { Sliced } from "../../engine/api/history/slices.ts";
 import { periodTimeline } from "../../engine/api/history/timeline.ts";
 import { jobSummaryMessage } from "../../engine/api/jobs/job-message.ts";
 import { attemptId, type Index, type JobId, type UnixMillis } from "../../engine/model/ids.ts";
-import { NOTHING_RAN } from "../../engine/model/run-facts.ts";
+import { NOTHING_RAN } from "../../engine/model/jobs/run-facts.ts";
 import type { ClusterView } from "../../engine/state/cluster-state.ts";
 import { NEVER_RUN } from "../../engine/state/jobs/attempts/never-run.ts";
 import { encodeSpec } from "../../engine/state/jobs/spec-codec.ts";

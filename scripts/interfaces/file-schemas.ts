@@ -14,7 +14,7 @@ import {
 import { resourceDocument } from "../../engine/documents/resource-document.ts";
 import type { SchemaKind } from "../../engine/documents/schema-files.ts";
 import { assert } from "../../engine/lib/assert.ts";
-import { isMapping } from "../../engine/lib/is-mapping.ts";
+import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
 
 const SECTION_SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   resources: resourceDocument,

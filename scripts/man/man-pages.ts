@@ -5,7 +5,7 @@ import { describeFlag, usageLine } from "../../cmd/cli/render-help.ts";
 import { GUIDE, REFERENCE } from "../../cmd/help/topics.ts";
 import { tree } from "../../cmd/tree.ts";
 import { assert } from "../../engine/lib/assert.ts";
-import { blocksOf } from "../../engine/lib/markdown.ts";
+import { blocksOf } from "../../engine/lib/text/markdown.ts";
 import { version } from "../../package.json";
 import { listCommands, type TreeEntry } from "../../tests/surface/command-tree.ts";
 import { blockToRoff, definition, example, heading, literal } from "./roff.ts";

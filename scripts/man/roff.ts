@@ -1,5 +1,5 @@
 import { unreachable } from "../../engine/lib/assert.ts";
-import type { Block } from "../../engine/lib/markdown.ts";
+import type { Block } from "../../engine/lib/text/markdown.ts";
 
 /** roff would interpret these, or print a typographic form that a shell does not understand. */
 const ESCAPES: Readonly<Record<string, string>> = {

@@ -1,4 +1,4 @@
-import { crc32c } from "../../engine/lib/crc32c.ts";
+import { crc32c } from "../../engine/lib/bytes/crc32c.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import type { Recorded } from "../../engine/raft/recording.ts";

@@ -89,7 +89,7 @@ export const INTEGRATION_AREAS = areasIn("tests/integrations", {
   schemathesis: OPENAPI,
   "slurm-comparison": `${SLURM} cmd/help/slurm.md tests/integrations/slurm/`,
   "slurm-programs": SLURM,
-  "time-zones": "engine/calendar/ engine/lib/{local-time,zone-*}.ts engine/node/zones/",
+  "time-zones": "engine/calendar/ engine/lib/time/{local-time,zone-*}.ts engine/node/zones/",
   "two-machines": `cmd/cluster/cluster-promote.ts engine/api/cluster/promote.ts ${RUNBOOK}`,
 });
 

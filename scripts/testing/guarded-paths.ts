@@ -8,7 +8,7 @@ export const PROGRAM: readonly string[] = [
 /** Raft, storage and snapshots, as far as they run in the simulator. */
 export const SIMULATED_CORE: readonly string[] = [
   ...["engine/raft/", "engine/replica/", "engine/storage/", "engine/state/snapshot/"],
-  "engine/lib/crc32c.ts",
+  "engine/lib/bytes/crc32c.ts",
   "engine/model/wire/snapshot-head.ts",
   "engine/platform/{log-store,snapshot-link,snapshot-store}.ts",
   // They encode the records of a snapshot.

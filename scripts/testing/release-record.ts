@@ -2,7 +2,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { z } from "zod";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
-import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
+import { tryParseJson } from "../../engine/lib/text/try-parse-json.ts";
 import { mayFix, repetitionOf } from "./guards.ts";
 import type { Part } from "./parts.ts";
 import type { PartResult } from "./run-part.ts";

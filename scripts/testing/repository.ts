@@ -1,9 +1,9 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isMapping } from "../../engine/lib/is-mapping.ts";
+import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
 import { orNull } from "../../engine/lib/result.ts";
-import { tryParseJson } from "../../engine/lib/try-parse-json.ts";
+import { tryParseJson } from "../../engine/lib/text/try-parse-json.ts";
 
 export const ROOT = join(import.meta.dir, "../..");
 

@@ -2,7 +2,7 @@ import { afterEach, expect, test } from "bun:test";
 import { dirname } from "node:path";
 import type { DriverChoice, JobSpec } from "../../engine/model/job-spec.ts";
 import { hostDirectory } from "../../engine/model/node/host-directories.ts";
-import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
+import { NO_PERMISSIONS } from "../../engine/model/node/permissions.ts";
 import type { TaskRequest } from "../../engine/platform/task-host.ts";
 import { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
 import {

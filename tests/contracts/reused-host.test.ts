@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { $ } from "bun";
 import { DEFAULT_IMAGE } from "../../engine/model/job-spec.ts";
 import { hostDirectory } from "../../engine/model/node/host-directories.ts";
-import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
+import { NO_PERMISSIONS } from "../../engine/model/node/permissions.ts";
 import type { TaskRequest } from "../../engine/platform/task-host.ts";
 import { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
 import {

@@ -1,6 +1,6 @@
 import type { AttemptId } from "../../engine/model/ids.ts";
 import { SPEC_DEFAULTS } from "../../engine/model/job-fields/spec-defaults.ts";
-import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
+import { NO_PERMISSIONS } from "../../engine/model/node/permissions.ts";
 import { TaskHostClient } from "../../engine/task-host/client/task-host-client.ts";
 import { bootMillis } from "../../engine/task-host/lease/boot-clock.ts";
 import { processDriver } from "../support/requirements.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ok } from "../../engine/lib/result.ts";
 import type { DriverChoice } from "../../engine/model/job-spec.ts";
-import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
+import { NO_PERMISSIONS } from "../../engine/model/node/permissions.ts";
 import { TaskHostClient } from "../../engine/task-host/client/task-host-client.ts";
 import type { HostChecks } from "../../engine/task-host/client/watch-host.ts";
 import { bootMillis } from "../../engine/task-host/lease/boot-clock.ts";

@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import { hostDirectory, nextHostDirectory } from "../../engine/model/node/host-directories.ts";
-import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
+import { NO_PERMISSIONS } from "../../engine/model/node/permissions.ts";
 import { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
 import type { HostChecks } from "../../engine/task-host/client/watch-host.ts";
 import { processDriver } from "../support/requirements.ts";

@@ -1,6 +1,6 @@
 import { noChanges } from "../../engine/model/blobs/blob-sync.ts";
 import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
-import { EMPTY_REPORT, NO_FILES } from "../../engine/model/file-report.ts";
+import { EMPTY_REPORT, NO_FILES } from "../../engine/model/files/file-report.ts";
 import type { AttemptId } from "../../engine/model/ids.ts";
 import { hereNote } from "../../engine/model/legacy/names-in-note.ts";
 import { blobId } from "../../engine/state/testing/stored-data.ts";

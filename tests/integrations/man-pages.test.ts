@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { $ } from "bun";
 import { TOPICS } from "../../cmd/help/topics.ts";
 import { tree } from "../../cmd/tree.ts";
-import { blocksOf } from "../../engine/lib/markdown.ts";
+import { blocksOf } from "../../engine/lib/text/markdown.ts";
 import { manPages } from "../../scripts/man/man-pages.ts";
 import { blockToRoff } from "../../scripts/man/roff.ts";
 import { isMissing, toolPath } from "../support/requirements.ts";

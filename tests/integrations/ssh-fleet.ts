@@ -1,5 +1,5 @@
 import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
-import { wasDeclined } from "../../engine/model/run-facts.ts";
+import { wasDeclined } from "../../engine/model/jobs/run-facts.ts";
 import type { Lab } from "../cluster/harness/lab.ts";
 import { Network } from "../cluster/harness/network.ts";
 import { type Outcome, runNl } from "../cluster/harness/run-nl.ts";

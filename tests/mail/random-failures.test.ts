@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { reviewSchedule } from "../../engine/leader/schedules/due-alerts.ts";
-import { localDate } from "../../engine/lib/local-time.ts";
+import { localDate } from "../../engine/lib/time/local-time.ts";
 import type { JobId, NodeId, UnixMillis } from "../../engine/model/ids.ts";
 import { NO_ALERT_RULES } from "../../engine/model/schedule.ts";
 import { temporaryError } from "../../engine/platform/notifier.ts";

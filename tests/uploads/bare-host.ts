@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { tarEntry, tarParts } from "../../cmd/uploads/tar-parts.ts";
+import { UNDATED_MILLIS } from "../../engine/model/files/undated-files.ts";
 import type { AttemptId } from "../../engine/model/ids.ts";
 import { SPEC_DEFAULTS } from "../../engine/model/job-fields/spec-defaults.ts";
-import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
-import { UNDATED_MILLIS } from "../../engine/model/undated-files.ts";
+import { NO_PERMISSIONS } from "../../engine/model/node/permissions.ts";
 import { DiskGuard } from "../../engine/task-host/disk/disk-guard.ts";
 import { archivePath } from "../../engine/task-host/files/archive-path.ts";
 import { JobDirectory } from "../../engine/task-host/files/job-directory.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { LiveCluster, value } from "../../../engine/api/testing/live-cluster.ts";
 import type { Client } from "../../../engine/client/client.ts";
 import { assert } from "../../../engine/lib/assert.ts";
-import { splitAddress } from "../../../engine/lib/host-of.ts";
+import { splitAddress } from "../../../engine/lib/network/host-of.ts";
 import type { NodeId, UnixMillis } from "../../../engine/model/ids.ts";
 import { rememberServers } from "../../../engine/node/known-servers.ts";
 import { nodeAddressesText } from "../../../engine/node/node-addresses.ts";

@@ -1,8 +1,8 @@
 import type { Client } from "../../../engine/client/client.ts";
 import { connect } from "../../../engine/client/grpc-client.ts";
 import { assert } from "../../../engine/lib/assert.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
-import { splitAddress } from "../../../engine/lib/host-of.ts";
+import { splitAddress } from "../../../engine/lib/network/host-of.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import type { UnixMillis } from "../../../engine/model/ids.ts";
 import { readNodeAddresses } from "../../../engine/node/node-addresses.ts";
 import {

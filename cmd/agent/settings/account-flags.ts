@@ -1,5 +1,5 @@
 import { homedir, hostname } from "node:os";
-import type { Account, Permissions } from "../../../engine/model/permissions.ts";
+import type { Account, Permissions } from "../../../engine/model/node/permissions.ts";
 import { isUserId } from "../../../engine/model/users/user-ids.ts";
 import { isUserName } from "../../../engine/security/user-name.ts";
 import type { Invocation } from "../../cli/invocation.ts";

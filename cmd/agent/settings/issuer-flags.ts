@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
-import { isMapping } from "../../../engine/lib/is-mapping.ts";
-import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
+import { isMapping } from "../../../engine/lib/collections/is-mapping.ts";
+import { tryParseJson } from "../../../engine/lib/text/try-parse-json.ts";
 import {
   ISSUER_DEFAULTS,
   type IssuerSettings,

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { assert } from "../../../engine/lib/assert.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
-import { nearest } from "../../../engine/lib/nearest.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
+import { nearest } from "../../../engine/lib/text/nearest.ts";
 import { type FlagValue, Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";

@@ -6,7 +6,7 @@ import {
   type Owner,
   type Permissions,
   USER_CACHE,
-} from "../../../engine/model/permissions.ts";
+} from "../../../engine/model/node/permissions.ts";
 import { isUserId, USER_ID_MAX } from "../../../engine/model/users/user-ids.ts";
 import { isUserName } from "../../../engine/security/user-name.ts";
 import type { Invocation } from "../../cli/invocation.ts";

@@ -1,5 +1,5 @@
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { ok } from "../../../engine/lib/result.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { failWith } from "../../../engine/model/error-code.ts";
 import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
 import { SHARED_SETTINGS } from "../../../engine/model/node/shared-settings.ts";

@@ -1,4 +1,4 @@
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { nlFailure } from "../nl-failure.ts";
 import { UsageError } from "../usage-error.ts";
 import type { World } from "../world.ts";

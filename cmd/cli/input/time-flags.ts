@@ -1,5 +1,5 @@
 import { isTimeOfDay, parseInstant } from "../../../engine/documents/parse-time.ts";
-import { localZone } from "../../../engine/lib/local-time.ts";
+import { localZone } from "../../../engine/lib/time/local-time.ts";
 import { valueFlag } from "../command.ts";
 import type { Invocation } from "../invocation.ts";
 import { UsageError } from "../usage-error.ts";

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { orNull } from "../../../engine/lib/result.ts";
-import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
+import { tryParseJson } from "../../../engine/lib/text/try-parse-json.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
 import { MESSAGE_PREFIX, type Replies } from "./messages.ts";

@@ -1,5 +1,5 @@
 import type { Client } from "../../../engine/client/client.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { command, valueFlag } from "../../cli/command.ts";
 import { TIMEOUT_ARG, waitLimit } from "../../cli/input/wait-timeout.ts";
 import { Interrupted } from "../../cli/interrupted.ts";

@@ -1,6 +1,6 @@
 import type { Client } from "../../../engine/client/client.ts";
-import type { NodeLabels } from "../../../engine/model/constraints.ts";
-import { machineName, offersAccount } from "../../../engine/model/here.ts";
+import type { NodeLabels } from "../../../engine/model/jobs/constraints.ts";
+import { machineName, offersAccount } from "../../../engine/model/jobs/here.ts";
 import { canStopEachOther, machineIdentity } from "../../../engine/model/node/machine-id.ts";
 import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
 import { ACCOUNT_SYNTAX } from "../../agent/settings/account-flags.ts";

@@ -1,4 +1,4 @@
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { asTyped } from "../../cli/program-name.ts";
 import type { World } from "../../cli/world.ts";
 import { ProgressLine } from "../../print/progress-line.ts";

@@ -1,7 +1,7 @@
 import { existsSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
+import { tryParseJson } from "../../../engine/lib/text/try-parse-json.ts";
 import {
   contentFiles,
   isCopied,

@@ -1,7 +1,7 @@
 import { writeSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { succeeds } from "../../../engine/lib/result.ts";
-import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
+import { tryParseJson } from "../../../engine/lib/text/try-parse-json.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { command } from "../../cli/command.ts";
 import { createWaitLimit } from "../../cli/input/wait-timeout.ts";

@@ -1,7 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
-import { tryParseJson } from "../../../engine/lib/try-parse-json.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
+import { tryParseJson } from "../../../engine/lib/text/try-parse-json.ts";
 import { isSshDestination } from "../../../engine/model/node/ssh-destination.ts";
 import { createWaitLimit } from "../../cli/input/wait-timeout.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";

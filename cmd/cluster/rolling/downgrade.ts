@@ -1,6 +1,6 @@
 import type { Node } from "../../../engine/client/client.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { orNull } from "../../../engine/lib/result.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { orFail } from "../../cli/nl-failure.ts";
 import { VERSION } from "../../cli/version.ts";
 import type { LocalCluster } from "../../data-root/cluster-file.ts";

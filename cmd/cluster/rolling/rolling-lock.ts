@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 import type { Client, Credential } from "../../../engine/client/client.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { EXTENSIBLE_RECORDS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { LEVEL_HOLD_USER, LOCK_USER } from "../../../engine/model/users/rolling-users.ts";
 import { createWaitLimit } from "../../cli/input/wait-timeout.ts";

@@ -1,5 +1,5 @@
 import type { Client, Job } from "../../../engine/client/client.ts";
-import { cleanLine, clip } from "../../../engine/lib/clean-text.ts";
+import { cleanLine, clip } from "../../../engine/lib/text/clean-text.ts";
 import { quoteWord } from "../../../engine/model/job-fields/item-values.ts";
 import { command, switchFlag } from "../../cli/command.ts";
 import { orFail } from "../../cli/nl-failure.ts";

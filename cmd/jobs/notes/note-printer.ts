@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import type { Client, Job } from "../../../engine/client/client.ts";
-import { clip } from "../../../engine/lib/clean-text.ts";
+import { clip } from "../../../engine/lib/text/clean-text.ts";
 import { jobNotes } from "../../../engine/model/notes/job-notes.ts";
 import { NoteGroups } from "../../../engine/model/notes/note-groups.ts";
 import { asTyped } from "../../cli/program-name.ts";

@@ -1,6 +1,6 @@
 import { bulkChange, type ChangeTarget } from "../../../engine/client/bulk-change.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import type { Result } from "../../../engine/lib/result.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { ERROR_CODES, type ErrorCode, type NlError } from "../../../engine/model/error-code.ts";
 import { versioned } from "../../../engine/records/versioned.ts";
 import { counted, formatCount } from "../../../engine/ui/view/format.ts";

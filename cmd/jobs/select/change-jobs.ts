@@ -1,8 +1,8 @@
 import type { ArgsDef } from "citty";
 import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
 import { inWaves, withJobs } from "../../../engine/client/in-waves.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import type { Result } from "../../../engine/lib/result.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import type { ErrorCode, NlError } from "../../../engine/model/error-code.ts";
 import type { OperationName } from "../../../engine/model/operations.ts";
 import { counted } from "../../../engine/ui/view/format.ts";

@@ -1,6 +1,6 @@
 import type { ArgsDef } from "citty";
 import type { FlowStep, Job } from "../../../engine/client/client.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { valueFlag } from "../../cli/command.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";

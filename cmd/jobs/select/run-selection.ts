@@ -1,6 +1,6 @@
 import type { Client, FlowInfo } from "../../../engine/client/client.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
-import { patternTest } from "../../../engine/lib/text-pattern.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
+import { patternTest } from "../../../engine/lib/text/text-pattern.ts";
 import { isJobId } from "../../../engine/model/ids.ts";
 import { runDate } from "../../../engine/ui/view/runs/run-text.ts";
 import type { Invocation } from "../../cli/invocation.ts";

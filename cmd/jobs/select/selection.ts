@@ -1,6 +1,6 @@
 import type { ArgsDef } from "citty";
 import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
-import { JOB_STATES } from "../../../engine/model/run-facts.ts";
+import { JOB_STATES } from "../../../engine/model/jobs/run-facts.ts";
 import { switchFlag, valueFlag } from "../../cli/command.ts";
 import { idArguments } from "../../cli/input/id-arguments.ts";
 import { periodFlags, timeArg } from "../../cli/input/time-flags.ts";

@@ -1,5 +1,5 @@
-import { isMapping } from "../../../engine/lib/is-mapping.ts";
-import { hasProxyCredential, isProxyVariable } from "../../../engine/model/proxy-variables.ts";
+import { isMapping } from "../../../engine/lib/collections/is-mapping.ts";
+import { hasProxyCredential, isProxyVariable } from "../../../engine/model/node/proxy-variables.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";

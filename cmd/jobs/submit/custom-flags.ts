@@ -4,7 +4,7 @@ import { parseEnvFile } from "../../../engine/documents/jobs/env-file.ts";
 import { parseNotify } from "../../../engine/documents/jobs/relation-syntax.ts";
 import { parseSecret, parseVolume } from "../../../engine/documents/jobs/sandbox-syntax.ts";
 import { specError } from "../../../engine/documents/jobs/spec-error.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import {
   ARRAY_COUNT_MAX,
   CONDITIONS,

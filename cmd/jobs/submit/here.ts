@@ -4,19 +4,19 @@ import type { Client } from "../../../engine/client/client.ts";
 import { eachJob, STEP_PARTS } from "../../../engine/documents/flows/each-job.ts";
 import { HERE_HAS_NETWORK } from "../../../engine/documents/jobs/here-rules.ts";
 import { LABEL_LENGTH_MAX } from "../../../engine/documents/jobs/spec-rules.ts";
-import { isMapping } from "../../../engine/lib/is-mapping.ts";
+import { isMapping } from "../../../engine/lib/collections/is-mapping.ts";
 import {
   DEFAULT_UMASK,
   FROM_CALLER_LABEL,
   INHERITED_VARIABLE,
   type Limit,
   withGivenLimits,
-} from "../../../engine/model/here.ts";
+} from "../../../engine/model/jobs/here.ts";
 import {
   PRIVATE_DIRECTORY,
   readInterpreter,
   runScriptFile,
-} from "../../../engine/model/script-file.ts";
+} from "../../../engine/model/jobs/script-file.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";

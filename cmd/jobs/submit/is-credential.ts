@@ -1,4 +1,4 @@
-import { hasProxyCredential, isProxyVariable } from "../../../engine/model/proxy-variables.ts";
+import { hasProxyCredential, isProxyVariable } from "../../../engine/model/node/proxy-variables.ts";
 
 const CREDENTIAL_NAME =
   /TOKEN(?!IZ)|SECRET|PASS(?:W|PHRASE|_|$)|KEY(?:S?$|_)|CREDENTIAL|AUTH(?!OR_)|COOKIE|WEBHOOK|PRIVATE|_(?:PWD|PAT|DSN)$/i;

@@ -3,7 +3,7 @@ import type { Submission } from "../../../engine/client/client.ts";
 import type { SpecDocument } from "../../../engine/documents/document-error.ts";
 import { specLineError, withoutComma } from "../../../engine/documents/jobs/spec-line.ts";
 import { splitJobId } from "../../../engine/documents/returned-records.ts";
-import { isMapping } from "../../../engine/lib/is-mapping.ts";
+import { isMapping } from "../../../engine/lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../../engine/lib/result.ts";
 import { ERROR_CODES } from "../../../engine/model/error-code.ts";
 import { isJobId, type JobId } from "../../../engine/model/ids.ts";

@@ -1,4 +1,4 @@
-import { INHERITED_VARIABLE } from "../../../engine/model/here.ts";
+import { INHERITED_VARIABLE } from "../../../engine/model/jobs/here.ts";
 import { type CallerContext, flagVariables, warnWithheld } from "./caller-proxies.ts";
 
 /** Only the shell, the package manager and nl itself read these. */

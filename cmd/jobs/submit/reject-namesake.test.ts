@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { MACHINE_LABEL } from "../../../engine/model/here.ts";
+import { MACHINE_LABEL } from "../../../engine/model/jobs/here.ts";
 import { BOOT_LABEL, SYSTEM_LABEL } from "../../../engine/model/node/machine-id.ts";
 import { Node } from "../../../proto/gen/nl/v1/nodes.ts";
 import { locateNodes, usableBy } from "./reject-namesake.ts";

@@ -1,8 +1,8 @@
 import { hostname } from "node:os";
 import type { Client, Node } from "../../../engine/client/client.ts";
 import { orNull } from "../../../engine/lib/result.ts";
-import type { NodeLabels } from "../../../engine/model/constraints.ts";
-import { isShared, machineName } from "../../../engine/model/here.ts";
+import type { NodeLabels } from "../../../engine/model/jobs/constraints.ts";
+import { isShared, machineName } from "../../../engine/model/jobs/here.ts";
 import { BOOT_LABEL, SYSTEM_LABEL } from "../../../engine/model/node/machine-id.ts";
 import { isUp, statusOf } from "../../../engine/model/node/node-status.ts";
 import { systemLabels } from "../../../engine/task-host/lease/machine-labels.ts";

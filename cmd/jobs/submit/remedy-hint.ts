@@ -1,10 +1,10 @@
+import { shellWord } from "../../../engine/model/jobs/script-file.ts";
 import {
   type NodeChange,
   remedyText,
   type SettingValue,
   settingFlags,
 } from "../../../engine/model/node/node-change.ts";
-import { shellWord } from "../../../engine/model/script-file.ts";
 import { envVariableName } from "../../agent/settings/settings.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";

@@ -1,6 +1,6 @@
 import type { Client } from "../../../engine/client/client.ts";
 import { pause } from "../../../engine/client/pause.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import type { NodeChange } from "../../../engine/model/node/node-change.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { asTyped } from "../../cli/program-name.ts";

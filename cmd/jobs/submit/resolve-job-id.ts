@@ -1,5 +1,5 @@
 import type { Client } from "../../../engine/client/client.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { isJobId } from "../../../engine/model/ids.ts";
 import { renameItemsSource } from "../../../engine/model/job-fields/items-from.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";

@@ -1,5 +1,5 @@
 import type { Client, OutputChunk } from "../../../engine/client/client.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
 import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";

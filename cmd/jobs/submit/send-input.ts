@@ -1,6 +1,6 @@
 import type { Client } from "../../../engine/client/client.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
-import { crc32c } from "../../../engine/lib/crc32c.ts";
+import { crc32c } from "../../../engine/lib/bytes/crc32c.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { describeSystemError } from "../../cli/fs-failure.ts";
 import type { World } from "../../cli/world.ts";

@@ -5,11 +5,11 @@ import {
   type Written,
 } from "../../../engine/documents/document-error.ts";
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
-import { isMapping } from "../../../engine/lib/is-mapping.ts";
-import { nameOfProgram } from "../../../engine/model/default-name.ts";
+import { isMapping } from "../../../engine/lib/collections/is-mapping.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { JOB_FIELDS } from "../../../engine/model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
+import { nameOfProgram } from "../../../engine/model/jobs/default-name.ts";
 import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
 import { decodeLossless } from "../../cli/input/decode-text.ts";
 import { readUpTo } from "../../cli/input/read-up-to.ts";

@@ -1,5 +1,5 @@
 import { warningTexts } from "../../../engine/documents/warnings.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import type { World } from "../../cli/world.ts";
 
 /** Prints the cluster's warning that a written `memory` is no limit, unless it is accepted. */

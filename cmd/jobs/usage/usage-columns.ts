@@ -1,5 +1,5 @@
 import type { Job, JobUsage } from "../../../engine/client/client.ts";
-import { formatDuration } from "../../../engine/lib/format-duration.ts";
+import { formatDuration } from "../../../engine/lib/time/format-duration.ts";
 import type { Printing } from "../../print/print.ts";
 import { bytesText, coresText, UNKNOWN } from "../../print/usage-text.ts";
 

@@ -1,6 +1,6 @@
 import type { Schedule, ScheduleChange } from "../../../engine/client/client.ts";
 import type { Values } from "../../../engine/model/job-fields/field.ts";
-import { hasHiddenValue } from "../../../engine/model/redacted.ts";
+import { hasHiddenValue } from "../../../engine/model/jobs/redacted.ts";
 import { type FieldChange, fieldChanges } from "../../apply/field-changes.ts";
 import { fieldsOf } from "../../apply/schedules.ts";
 import { command } from "../../cli/command.ts";

@@ -1,9 +1,9 @@
 import type { Client } from "../../../engine/client/client.ts";
-import { cleanLine } from "../../../engine/lib/clean-text.ts";
-import { toYaml } from "../../../engine/lib/to-yaml.ts";
+import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
+import { toYaml } from "../../../engine/lib/text/to-yaml.ts";
 import type { ErrorCode } from "../../../engine/model/error-code.ts";
 import type { Values } from "../../../engine/model/job-fields/field.ts";
-import { shellWord } from "../../../engine/model/script-file.ts";
+import { shellWord } from "../../../engine/model/jobs/script-file.ts";
 import { withMachineChecks } from "../../apply/check-machines.ts";
 import { type DesiredFiles, readDesiredText } from "../../apply/desired-set.ts";
 import { readStream } from "../../apply/input-files.ts";

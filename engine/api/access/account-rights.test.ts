@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { restricted } from "../../model/restricted.ts";
+import { restricted } from "../../model/jobs/restricted.ts";
 import type { Role } from "../../security/identity.ts";
 import type { Attempt } from "../../state/cluster-state.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";

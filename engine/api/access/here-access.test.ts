@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import { PutScheduleRequest, RunScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { PutTemplateRequest } from "../../../proto/gen/nl/v1/templates.ts";
-import { firstLack } from "../../model/constraints.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { restricted } from "../../model/restricted.ts";
+import { firstLack } from "../../model/jobs/constraints.ts";
+import { restricted } from "../../model/jobs/restricted.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import type { Role } from "../../security/identity.ts";
 import type { Attempt } from "../../state/cluster-state.ts";

@@ -1,4 +1,4 @@
-import { hostOf } from "../../lib/host-of.ts";
+import { hostOf } from "../../lib/network/host-of.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { SHARING_LEVEL } from "../../model/feature-level.ts";

@@ -4,7 +4,7 @@ import { PutScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { isRestricted } from "../../model/restricted.ts";
+import { isRestricted } from "../../model/jobs/restricted.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import type { Role } from "../../security/identity.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";

@@ -1,12 +1,12 @@
 import { JOB_PARTS } from "../../documents/flows/each-job.ts";
-import { isMapping } from "../../lib/is-mapping.ts";
-import { firstLack, isOwnedBy, needsOf } from "../../model/constraints.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { LESSER_LEVEL } from "../../model/feature-level.ts";
-import { accountNeedsAdmin, hereNeeds } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { firstLack, isOwnedBy, needsOf } from "../../model/jobs/constraints.ts";
+import { accountNeedsAdmin, hereNeeds } from "../../model/jobs/here.ts";
+import { isLesser, isRestricted, withoutRestriction } from "../../model/jobs/restricted.ts";
 import { isPlainReserved } from "../../model/node/plain-access.ts";
-import { isLesser, isRestricted, withoutRestriction } from "../../model/restricted.ts";
 import { hasLabel } from "../../scheduler/feasibility.ts";
 import { isSameWork } from "../../state/access/is-same-work.ts";
 import { hasWorkers } from "../../state/access/remove-workers.ts";

@@ -7,9 +7,9 @@ import { HostsService } from "../../../proto/gen/nl/v1/hosts.ts";
 import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { fingerprintOf, joinCluster } from "../../client/join-cluster.ts";
-import type { NodeLabels } from "../../model/constraints.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
+import type { NodeLabels } from "../../model/jobs/constraints.ts";
 import { machineId } from "../../model/node/machine-id.ts";
 import {
   createKeyRequest,

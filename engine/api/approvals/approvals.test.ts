@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Client, Job } from "../../client/client.ts";
-import { awaitsApproval } from "../../model/approval.ts";
 import type { Dependency } from "../../model/job-spec.ts";
+import { awaitsApproval } from "../../model/jobs/approval.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 let cluster: LiveCluster;

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
-import { JOB_STATES } from "../../model/run-facts.ts";
+import { JOB_STATES } from "../../model/jobs/run-facts.ts";
 import { DECIDE_APPROVAL } from "../../state/approvals/decide-approval.ts";
 import { changeWaitingJob } from "../jobs/hold-job.ts";
 import { idempotentWrite, type Operation } from "../operations/declare.ts";

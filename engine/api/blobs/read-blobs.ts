@@ -4,8 +4,8 @@ import {
   ReadBlobsResponse,
 } from "../../../proto/gen/nl/v1/blobs.ts";
 import type { LocalData } from "../../blobs/local-data.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
-import { bulkEncoder } from "../../lib/bulk-encoder.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
+import { bulkEncoder } from "../../lib/bytes/bulk-encoder.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type BlobId, isBlobId } from "../../model/blobs/blob-id.ts";
 import { blobsOf } from "../../model/blobs/manifest.ts";

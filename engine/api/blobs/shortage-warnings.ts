@@ -1,4 +1,4 @@
-import { formatDuration } from "../../lib/format-duration.ts";
+import { formatDuration } from "../../lib/time/format-duration.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { STORE_SHORTAGE, type StoreShortage } from "../../state/blobs/store-shortage.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { paddingAfter, type TarEntry, tarHeader } from "../../lib/tar-header.ts";
+import { paddingAfter, type TarEntry, tarHeader } from "../../lib/files/tar-header.ts";
 import { changeText } from "../../model/notes/change-text.ts";
 import { compareArchives } from "./compare-uploads.ts";
 

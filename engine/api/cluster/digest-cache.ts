@@ -5,9 +5,9 @@ import {
   type Latency,
   type PeerStatus,
 } from "../../../proto/gen/nl/v1/cluster.ts";
-import { pollDelayMillis } from "../../lib/poll-delay.ts";
 import { orNull } from "../../lib/result.ts";
-import { zoneRules } from "../../lib/zone-rules.ts";
+import { pollDelayMillis } from "../../lib/time/poll-delay.ts";
+import { zoneRules } from "../../lib/time/zone-rules.ts";
 import type { Index, NodeId } from "../../model/ids.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
 import { formatPrincipal } from "../../security/identity.ts";

@@ -1,5 +1,5 @@
 import type { Latency } from "../../../proto/gen/nl/v1/cluster.ts";
-import type { LatencySummary } from "../../lib/latency-window.ts";
+import type { LatencySummary } from "../../lib/time/latency-window.ts";
 
 export const latencyMessage = (summary: LatencySummary): Latency => ({
   count: summary.count,

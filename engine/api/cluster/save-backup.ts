@@ -1,8 +1,8 @@
 import { type BackupChunk, ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
+import { paddingAfter, TAR_END_BYTES, tarHeader } from "../../lib/files/tar-header.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { paddingAfter, TAR_END_BYTES, tarHeader } from "../../lib/tar-header.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { settingContents } from "../../model/node/shared-settings.ts";
 import {

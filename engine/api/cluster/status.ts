@@ -1,7 +1,7 @@
 import type { ClusterStatus, PeerStatus } from "../../../proto/gen/nl/v1/cluster.ts";
-import { formatDuration } from "../../lib/format-duration.ts";
 import { err, ok } from "../../lib/result.ts";
-import { zoneRules } from "../../lib/zone-rules.ts";
+import { formatDuration } from "../../lib/time/format-duration.ts";
+import { zoneRules } from "../../lib/time/zone-rules.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { NOBODY, type PeerId } from "../../model/ids.ts";
 import { clockOffsetText } from "../../model/node/clock-offset-text.ts";

@@ -1,6 +1,6 @@
 import { ok } from "../../lib/result.ts";
-import { zoneRules } from "../../lib/zone-rules.ts";
-import { type ZoneTable, zoneTable } from "../../lib/zone-table.ts";
+import { zoneRules } from "../../lib/time/zone-rules.ts";
+import { type ZoneTable, zoneTable } from "../../lib/time/zone-table.ts";
 import type { Handler } from "../operations/handler.ts";
 
 /** The table covers the present year and this many before and after it. */

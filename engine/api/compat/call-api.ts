@@ -1,7 +1,7 @@
 import type { MasterServiceService } from "../../../proto/gen/compat/conductor.ts";
 import type { SchedulerServiceService } from "../../../proto/gen/compat/nomad_lite.ts";
 import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";

@@ -2,7 +2,7 @@ import type { handleUnaryCall, Metadata } from "@grpc/grpc-js";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";
-import { TRACE_HEADER } from "../../model/trace-ids.ts";
+import { TRACE_HEADER } from "../../model/jobs/trace-ids.ts";
 import type { ServedRpc } from "../../model/wire/rpc.ts";
 import type { Random } from "../../platform/random.ts";
 import type { Timers } from "../../platform/timers.ts";

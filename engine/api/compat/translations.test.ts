@@ -3,10 +3,10 @@ import { JobStatus, ListJobsRequest } from "../../../proto/gen/compat/nomad_lite
 import { LogEntry } from "../../../proto/gen/nl/v1/cluster.ts";
 import { type DeepPartial, Job, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ListNodesResponse, NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { err, ok } from "../../lib/result.ts";
 import { type ErrorCode, nlError } from "../../model/error-code.ts";
-import { TYPE_LABEL } from "../../model/template-labels.ts";
+import { TYPE_LABEL } from "../../model/jobs/template-labels.ts";
 import { job as jobId } from "../../state/testing/test-cluster.ts";
 import { value } from "../testing/live-cluster.ts";
 import type { CompatCall } from "./call-api.ts";

@@ -1,4 +1,4 @@
-import { DEBUG_LABEL } from "../../model/debug-label.ts";
+import { DEBUG_LABEL } from "../../model/jobs/debug-label.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { jobName } from "../history/spec-texts.ts";

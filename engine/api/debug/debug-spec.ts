@@ -1,9 +1,9 @@
-import { DEBUG_LABEL } from "../../model/debug-label.ts";
 import { commandLine } from "../../model/job-fields/item-rules.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
+import { DEBUG_LABEL } from "../../model/jobs/debug-label.ts";
+import { LESSER_LABEL, RESTRICTED_LABEL } from "../../model/jobs/restricted.ts";
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
-import { LESSER_LABEL, RESTRICTED_LABEL } from "../../model/restricted.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { PROJECT_LABEL } from "../../state/quotas/quota.ts";
 import { DEBUG_NAME_PREFIX } from "./debug-mark.ts";

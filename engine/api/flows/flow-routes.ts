@@ -20,11 +20,11 @@ import {
 } from "../../documents/flows/read-run.ts";
 import { flowDocument } from "../../documents/published-schemas.ts";
 import { givenTexts } from "../../documents/templates/typed-jobs.ts";
-import { isMapping } from "../../lib/is-mapping.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
-import { flowParameters, parametersUnknown } from "../../model/run-parameters.ts";
+import { flowParameters, parametersUnknown } from "../../model/schedules/run-parameters.ts";
 import { rerunLevel } from "../../model/wire/rerun-level.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import { flag, invalid, ownId, queryOf, readSpecDocument } from "../http/input.ts";

@@ -1,5 +1,5 @@
 import type { ListFlowsRequest, ListFlowsResponse } from "../../../proto/gen/nl/v1/flows.ts";
-import { patternTest } from "../../lib/text-pattern.ts";
+import { patternTest } from "../../lib/text/text-pattern.ts";
 import { failWith } from "../../model/error-code.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { allFlows, type Flow, flowById, RUNNING_FLOW } from "../../state/flows/flow.ts";

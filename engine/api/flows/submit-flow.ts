@@ -1,11 +1,11 @@
 import type { ScheduledTime, SubmitFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { timezoneError } from "../../calendar/time-zones.ts";
-import { localDate } from "../../lib/local-time.ts";
 import { err, ok } from "../../lib/result.ts";
+import { localDate } from "../../lib/time/local-time.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import { isJobId, type JobId, type UnixMillis } from "../../model/ids.ts";
-import { flowParameters } from "../../model/run-parameters.ts";
+import { flowParameters } from "../../model/schedules/run-parameters.ts";
 import { unenforcedMemory } from "../../scheduler/unenforced-memory.ts";
 import { isSameWork } from "../../state/access/is-same-work.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

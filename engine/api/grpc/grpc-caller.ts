@@ -1,9 +1,9 @@
 import { isIP } from "node:net";
 import type { ServerUnaryCall } from "@grpc/grpc-js";
-import { hostOf } from "../../lib/host-of.ts";
+import { hostOf } from "../../lib/network/host-of.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import { parseTraceParent, TRACE_HEADER } from "../../model/trace-ids.ts";
+import { parseTraceParent, TRACE_HEADER } from "../../model/jobs/trace-ids.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { type IdentityError, identifyCaller, type Principal } from "../../security/identity.ts";
 import { presentedCertificate } from "../../security/presented-credential.ts";

@@ -4,7 +4,7 @@ import {
   type JobHistory,
   type PastRun,
 } from "../../../proto/gen/nl/v1/history.ts";
-import { patternTest } from "../../lib/text-pattern.ts";
+import { patternTest } from "../../lib/text/text-pattern.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { allFlows, type Flow } from "../../state/flows/flow.ts";
 import { isPartialRerun, lastFlow } from "../../state/lineage/flow-chain.ts";

@@ -6,7 +6,7 @@ import type {
 } from "../../../proto/gen/nl/v1/history.ts";
 import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { ScheduleAlert } from "../../../proto/gen/nl/v1/schedules.ts";
-import { utcTime } from "../../lib/local-time.ts";
+import { utcTime } from "../../lib/time/local-time.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";

@@ -2,8 +2,12 @@ import type { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
 import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
-import { ANY_STATE, isScheduleState, SCHEDULE_STATES } from "../../model/schedule-state.ts";
-import { SCHEDULE_STATUSES } from "../../model/schedule-status.ts";
+import {
+  ANY_STATE,
+  isScheduleState,
+  SCHEDULE_STATES,
+} from "../../model/schedules/schedule-state.ts";
+import { SCHEDULE_STATUSES } from "../../model/schedules/schedule-status.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";

@@ -1,5 +1,5 @@
 import type { JobHistory } from "../../../proto/gen/nl/v1/history.ts";
-import { enforcedLimit } from "../../model/here.ts";
+import { enforcedLimit } from "../../model/jobs/here.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { numberIn } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";

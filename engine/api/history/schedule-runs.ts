@@ -4,8 +4,8 @@ import type {
   ScheduleRun,
 } from "../../../proto/gen/nl/v1/history.ts";
 import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
+import { keepsFiles } from "../../model/files/outputs.ts";
 import type { JobId } from "../../model/ids.ts";
-import { keepsFiles } from "../../model/outputs.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";

@@ -4,7 +4,7 @@ import {
   type TimelineRow,
   type TimeSpan,
 } from "../../../proto/gen/nl/v1/history.ts";
-import { patternTest } from "../../lib/text-pattern.ts";
+import { patternTest } from "../../lib/text/text-pattern.ts";
 import type { JobId } from "../../model/ids.ts";
 import { compareNaturally } from "../../model/node/compare-naturally.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";

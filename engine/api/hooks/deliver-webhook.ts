@@ -3,7 +3,7 @@ import {
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { idFromKey } from "../../documents/jobs/id-from-key.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { err, ok } from "../../lib/result.ts";
 import { type ErrorCode, failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { mintJobId } from "../../model/ids.ts";

@@ -1,6 +1,6 @@
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
-import { isMapping } from "../../lib/is-mapping.ts";
-import { tryParseJson } from "../../lib/try-parse-json.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
+import { tryParseJson } from "../../lib/text/try-parse-json.ts";
 import type { WEBHOOK_SCHEMES } from "../../model/triggers/triggers.ts";
 
 export const DELIVERY_HEADERS = [

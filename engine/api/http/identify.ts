@@ -1,6 +1,6 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import { parseTraceParent, TRACE_HEADER } from "../../model/trace-ids.ts";
+import { parseTraceParent, TRACE_HEADER } from "../../model/jobs/trace-ids.ts";
 import type { VerifiedToken } from "../../security/tokens/tokens.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { WebDeps } from "./web-deps.ts";

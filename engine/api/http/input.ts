@@ -10,9 +10,9 @@ import { firstIssue } from "../../documents/jobs/parse-job-spec.ts";
 import { parseSpecDocument } from "../../documents/jobs/spec-document.ts";
 import type { SpecError } from "../../documents/jobs/spec-error.ts";
 import { parseInstant } from "../../documents/parse-time.ts";
-import { localZone } from "../../lib/local-time.ts";
-import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { nearest } from "../../lib/text/nearest.ts";
+import { localZone } from "../../lib/time/local-time.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId, JOB_ID_LENGTH } from "../../model/ids.ts";
 

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { ClusterService, JoinRequest, JoinResponse } from "../../../proto/gen/nl/v1/cluster.ts";
-import { hostOf } from "../../lib/host-of.ts";
+import { hostOf } from "../../lib/network/host-of.ts";
 import { err, ok } from "../../lib/result.ts";
 import { ERROR_CODES, failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";

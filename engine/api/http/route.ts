@@ -2,7 +2,7 @@ import { z } from "zod";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import type { SpecDocument } from "../../documents/document-error.ts";
 import { idFromKey, KEY_LENGTH_MAX } from "../../documents/jobs/id-from-key.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";

@@ -3,7 +3,7 @@ import {
   type ExchangeResponse,
   ProgramsService,
 } from "../../../proto/gen/nl/v1/programs.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { attemptId, type JobId } from "../../model/ids.ts";

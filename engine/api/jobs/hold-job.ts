@@ -1,8 +1,8 @@
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok } from "../../lib/result.ts";
-import { awaitsApproval } from "../../model/approval.ts";
 import { FLOWS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
+import { awaitsApproval } from "../../model/jobs/approval.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
 import { needsLevel } from "../access/errors.ts";

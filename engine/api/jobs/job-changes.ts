@@ -1,5 +1,5 @@
+import { addToSet, removeFromSet } from "../../lib/collections/set-map.ts";
 import { firstOf, whenAborted } from "../../lib/first-of.ts";
-import { addToSet, removeFromSet } from "../../lib/set-map.ts";
 import { type JobId, parseAttemptId } from "../../model/ids.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";

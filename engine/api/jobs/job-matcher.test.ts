@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { assert } from "../../lib/assert.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
-import { parseFilter } from "../../model/job-filter.ts";
+import { parseFilter } from "../../model/jobs/job-filter.ts";
 import { TestCluster } from "../../state/testing/test-cluster.ts";
 import { searchTest } from "./job-matcher.ts";
 

@@ -1,7 +1,7 @@
 import type { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec_LabelsEntry as LabelMessage } from "../../../proto/gen/nl/v1/spec.ts";
-import { patternTest } from "../../lib/text-pattern.ts";
-import { type Filterable, type JobFilter, matches } from "../../model/job-filter.ts";
+import { patternTest } from "../../lib/text/text-pattern.ts";
+import { type Filterable, type JobFilter, matches } from "../../model/jobs/job-filter.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isElement } from "../../state/flows/job-relations.ts";

@@ -4,12 +4,12 @@ import type {
   Job as JobMessage,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { keptPatterns } from "../../model/files/outputs.ts";
+import { REDACTED, redactDetail } from "../../model/jobs/redacted.ts";
+import { withoutRestriction } from "../../model/jobs/restricted.ts";
 import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
 import { parseEnforcement } from "../../model/node/limit-enforcement.ts";
 import { parseReceiver, TO_NONE } from "../../model/notifications/receiver.ts";
-import { keptPatterns } from "../../model/outputs.ts";
-import { REDACTED, redactDetail } from "../../model/redacted.ts";
-import { withoutRestriction } from "../../model/restricted.ts";
 import { elementSpec } from "../../records/element-spec.ts";
 import { startProgress } from "../../scheduler/why-waiting.ts";
 import { arraySize } from "../../state/arrays/arrays.ts";

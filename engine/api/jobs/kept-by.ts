@@ -1,4 +1,4 @@
-import { keepsFiles } from "../../model/outputs.ts";
+import { keepsFiles } from "../../model/files/outputs.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { hasKeep, newestMemberTest } from "../../state/retention/last-runs.ts";

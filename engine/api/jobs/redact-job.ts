@@ -1,5 +1,5 @@
 import { type Job as JobMessage, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
-import { fileReportToWire } from "../../model/file-report.ts";
+import { fileReportToWire } from "../../model/files/file-report.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import { attemptNotes } from "../../model/notes/job-notes.ts";
 import { HIDDEN_NAME, withNames } from "../../model/notes/private-names.ts";

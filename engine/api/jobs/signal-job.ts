@@ -6,7 +6,7 @@ import {
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { AttemptId } from "../../model/ids.ts";
-import { parseSignal, TASK_SIGNALS } from "../../model/task-signals.ts";
+import { parseSignal, TASK_SIGNALS } from "../../model/jobs/task-signals.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { needsLevel } from "../access/errors.ts";
 import { withView } from "../operations/handler.ts";

@@ -1,5 +1,5 @@
 import type { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
-import { FROM_CALLER_LABEL } from "../../model/here.ts";
+import { FROM_CALLER_LABEL } from "../../model/jobs/here.ts";
 
 /** Version 1.0.0 did not store the caller's label, so its absence from a source is not a change. */
 export function onlyLacksLabel(

@@ -4,7 +4,7 @@ import { unpackFiles } from "../../blobs/formats/files-pack.ts";
 import type { Staged } from "../../blobs/input-stager.ts";
 import type { LocalData } from "../../blobs/local-data.ts";
 import { openPack } from "../../blobs/open-pack.ts";
-import { isGzip, paddingAfter, TAR_END_BYTES, tarHeader } from "../../lib/tar-header.ts";
+import { isGzip, paddingAfter, TAR_END_BYTES, tarHeader } from "../../lib/files/tar-header.ts";
 import { type BlobId, blobHash } from "../../model/blobs/blob-id.ts";
 import type { StagedInputs } from "../../model/blobs/manifest.ts";
 import { READ_BYTES_MAX } from "../../model/blobs/store-limits.ts";

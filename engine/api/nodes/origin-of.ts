@@ -1,5 +1,5 @@
 import { lookup } from "node:dns/promises";
-import { hostOf } from "../../lib/host-of.ts";
+import { hostOf } from "../../lib/network/host-of.ts";
 import { instanceOf } from "../../model/node/instance.ts";
 import type { Origin } from "../../platform/leader-calls.ts";
 import { within } from "../../platform/within.ts";

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import type { ReadSettingsResponse } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { ok, type Result } from "../../lib/result.ts";
-import { tryParseJson } from "../../lib/try-parse-json.ts";
+import { tryParseJson } from "../../lib/text/try-parse-json.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { settingContents } from "../../model/node/shared-settings.ts";
 import { type GivenSettings, isGivenSettings } from "../../model/wire/backup-manifest.ts";

@@ -4,7 +4,7 @@ import {
   type RenewNodeResponse,
   UpkeepService,
 } from "../../../proto/gen/nl/v1/upkeep.ts";
-import { hostOf } from "../../lib/host-of.ts";
+import { hostOf } from "../../lib/network/host-of.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";

@@ -1,4 +1,4 @@
-import { formatDuration } from "../../lib/format-duration.ts";
+import { formatDuration } from "../../lib/time/format-duration.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { failingReceivers } from "../../state/notifications/failing-receiver.ts";

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from "node:util";
 import type { OutputChunk } from "../../../proto/gen/nl/v1/jobs.ts";
-import { clip } from "../../lib/clean-text.ts";
+import { clip } from "../../lib/text/clean-text.ts";
 import type { JobId } from "../../model/ids.ts";
 import { CUT } from "../../model/notifications/mask-values.ts";
 import type { ExcerptRequest } from "../../platform/notifier.ts";

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { ArtifactPiece } from "../../../proto/gen/nl/v1/jobs.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { chunksFrom } from "../../platform/artifact-reader.ts";

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { type Job, JobsService, OutputChunk } from "../../../proto/gen/nl/v1/jobs.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { begin } from "../http/begin.ts";

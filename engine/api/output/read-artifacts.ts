@@ -4,11 +4,11 @@ import {
   type ReadArtifactsRequest,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { unpackFiles } from "../../blobs/formats/files-pack.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
 import { InvariantError } from "../../lib/assert.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { STDOUT_RESULT_NAME } from "../../model/artifact-paths.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
+import { STDOUT_RESULT_NAME } from "../../model/files/artifact-paths.ts";
 import { attemptId, isJobId } from "../../model/ids.ts";
 import type { ArtifactChunk, ArtifactRequest } from "../../platform/artifact-reader.ts";
 import { chunksFrom, positionAfter } from "../../platform/artifact-reader.ts";

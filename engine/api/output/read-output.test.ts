@@ -4,7 +4,7 @@ import { chunkFrom } from "../../blobs/formats/output-pack.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { AttemptId, Index, JobId, NodeId, UnixMillis } from "../../model/ids.ts";
-import { NOTHING_RAN } from "../../model/run-facts.ts";
+import { NOTHING_RAN } from "../../model/jobs/run-facts.ts";
 import type { OutputLink } from "../../platform/output-link.ts";
 import type { AttemptReport } from "../../state/command.ts";
 import { FakeNode } from "../testing/fake-node.ts";

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { resultName } from "../../model/artifact-paths.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { resultName } from "../../model/files/artifact-paths.ts";
 import { NO_RESULT, resultText } from "../../records/result-text.ts";
 import { flag } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { credentials, Metadata } from "@grpc/grpc-js";
 import { MasterServiceClient, SubmitJobRequest } from "../../../proto/gen/compat/conductor.ts";
 import { attemptId, type JobId, type NodeId } from "../../model/ids.ts";
-import { traceIdOf } from "../../model/trace-ids.ts";
+import { traceIdOf } from "../../model/jobs/trace-ids.ts";
 import type { Logger, LogValue } from "../../platform/logger.ts";
 import { freePorts, LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 

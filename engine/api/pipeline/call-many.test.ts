@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { submitJob } from "../jobs/submit/submit-job.ts";
 import { METHODS } from "../operations/registry.ts";

@@ -1,5 +1,5 @@
 import type { ManyAnswer, ManyRequest, ManyResponse } from "../../../proto/gen/nl/v1/calls.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { waitForQueueSpace } from "../jobs/submit/submit-job.ts";

@@ -1,5 +1,5 @@
 import { ForwardRequest, ForwardResponse } from "../../../proto/gen/nl/v1/forward.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { ok, orNull, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { WatchEvent } from "../../client/client.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import type { AttemptId } from "../../model/ids.ts";
-import { UNKNOWN_AGE_MILLIS } from "../../model/unknown-age.ts";
+import { UNKNOWN_AGE_MILLIS } from "../../model/wire/unknown-age.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 let cluster: LiveCluster;

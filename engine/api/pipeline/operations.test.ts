@@ -9,7 +9,7 @@ import {
   type JobSpec,
   SPEC_BYTES_MAX,
 } from "../../model/job-spec.ts";
-import { UNKNOWN_AGE_MILLIS } from "../../model/unknown-age.ts";
+import { UNKNOWN_AGE_MILLIS } from "../../model/wire/unknown-age.ts";
 import { decodeSpec, encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { nodeInfo } from "../../state/testing/test-cluster.ts";
 import { getDigest } from "../cluster/status.ts";

@@ -1,6 +1,6 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { UNKNOWN_AGE_MILLIS } from "../../model/unknown-age.ts";
+import { UNKNOWN_AGE_MILLIS } from "../../model/wire/unknown-age.ts";
 import { within } from "../../platform/within.ts";
 import { outranks } from "../../security/identity.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

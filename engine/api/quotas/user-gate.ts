@@ -1,4 +1,4 @@
-import { addCount } from "../../lib/add-count.ts";
+import { addCount } from "../../lib/collections/add-count.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { isPersonalCaller } from "../../security/personal-binding.ts";

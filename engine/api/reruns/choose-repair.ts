@@ -1,4 +1,4 @@
-import { keepsFiles } from "../../model/outputs.ts";
+import { keepsFiles } from "../../model/files/outputs.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { skipsEarlierFiles } from "../../state/deprecated/skips-earlier-files.ts";
 import { canStoreResult } from "../../state/runs/carry.ts";

@@ -1,5 +1,5 @@
+import { OLDER_FILES_REASON } from "../../model/files/outputs.ts";
 import type { Dependency, JobSpec } from "../../model/job-spec.ts";
-import { OLDER_FILES_REASON } from "../../model/outputs.ts";
 import { isUnsuccessful } from "../../state/flows/flow-progress.ts";
 import type { EarlierStep } from "./earlier-steps.ts";
 

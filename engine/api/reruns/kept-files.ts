@@ -1,5 +1,5 @@
-import { leavesFiles } from "../../model/artifact-paths.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { leavesFiles } from "../../model/files/artifact-paths.ts";
 import { filesAvailability, type Situation } from "../../scheduler/inputs/availability.ts";
 import { mayRecompute } from "../../scheduler/inputs/lost-work.ts";
 import type { Owned } from "../../security/ownership.ts";

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { TYPE_LABEL } from "../../model/template-labels.ts";
+import { TYPE_LABEL } from "../../model/jobs/template-labels.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import { changesOfJob } from "../../state/lineage/run-changes.ts";
 import { RecordedSchedule } from "../../state/testing/recorded-schedule.ts";

@@ -1,5 +1,5 @@
-import { localTime } from "../../lib/local-time.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { localTime } from "../../lib/time/local-time.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

@@ -1,6 +1,6 @@
 import type { SubmitFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
-import { localDate, localTime } from "../../lib/local-time.ts";
-import { nearest } from "../../lib/nearest.ts";
+import { nearest } from "../../lib/text/nearest.ts";
+import { localDate, localTime } from "../../lib/time/local-time.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import {

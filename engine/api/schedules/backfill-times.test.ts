@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { localTime } from "../../lib/local-time.ts";
+import { localTime } from "../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { When } from "../../model/schedule.ts";
 import { bunTimers } from "../../node/bun-platform.ts";

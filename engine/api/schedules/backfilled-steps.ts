@@ -2,8 +2,8 @@ import {
   type BackfillScheduleRequest,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
-import { localTime } from "../../lib/local-time.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { localTime } from "../../lib/time/local-time.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";

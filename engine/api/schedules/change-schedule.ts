@@ -5,12 +5,12 @@ import {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { carriedProblem } from "../../model/carried-result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { SUCCESS_LEVEL } from "../../model/feature-level.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
-import { runParameters } from "../../model/run-parameters.ts";
+import { carriedProblem } from "../../model/schedules/carried-result.ts";
+import { runParameters } from "../../model/schedules/run-parameters.ts";
 import { rejectFlowIds } from "../../state/access/id-owners.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";

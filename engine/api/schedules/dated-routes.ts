@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { type GetRunResponse, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
-import { cleanLine, clip } from "../../lib/clean-text.ts";
+import { cleanLine, clip } from "../../lib/text/clean-text.ts";
 import { nlError } from "../../model/error-code.ts";
 import { flowRecord, stepRecord } from "../../records/flow-record.ts";
 import { cancelSteps } from "../flows/flow-routes.ts";

@@ -1,8 +1,8 @@
 import { type Period, periodOfText } from "../../calendar/periods.ts";
 import { parseTime } from "../../documents/parse-time.ts";
-import { cleanLine, clip } from "../../lib/clean-text.ts";
-import { localDate, localTime } from "../../lib/local-time.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { cleanLine, clip } from "../../lib/text/clean-text.ts";
+import { localDate, localTime } from "../../lib/time/local-time.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";

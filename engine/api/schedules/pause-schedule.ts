@@ -3,8 +3,8 @@ import {
   type RunEffect,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
-import { utcTime } from "../../lib/local-time.ts";
 import { err, ok } from "../../lib/result.ts";
+import { utcTime } from "../../lib/time/local-time.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { PAUSE_END_LEVEL } from "../../model/feature-level.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

@@ -10,7 +10,6 @@ import { rejectOptions } from "../../documents/schedules/option-syntax.ts";
 import { rejectSchedule } from "../../documents/schedules/schedule-rules.ts";
 import { parseTriggers } from "../../documents/schedules/trigger-fields.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { cronExpressions } from "../../model/cron-list.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import {
   CRON_LIST_LEVEL,
@@ -21,12 +20,13 @@ import {
 } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ScheduleOptions } from "../../model/schedule.ts";
+import { cronExpressions } from "../../model/schedules/cron-list.ts";
 import {
   changedOptions,
   groupOptions,
   pickOptions,
   preservedOptions,
-} from "../../model/schedule-options.ts";
+} from "../../model/schedules/schedule-options.ts";
 import { changedTriggers, hasTriggers, pickTriggers } from "../../model/triggers/triggers.ts";
 import { whenFromWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";

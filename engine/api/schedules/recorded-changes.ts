@@ -7,7 +7,7 @@ import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { UNDO_LEVEL } from "../../model/feature-level.ts";
-import { withoutRestriction } from "../../model/restricted.ts";
+import { withoutRestriction } from "../../model/jobs/restricted.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
 import type { Owned } from "../../security/ownership.ts";
 import { isRestrictedSpec, markOf } from "../../state/access/restricted-spec.ts";

@@ -5,9 +5,9 @@ import {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { undecidedInstant } from "../../calendar/planned-time.ts";
-import { withoutRestriction } from "../../model/restricted.ts";
+import { withoutRestriction } from "../../model/jobs/restricted.ts";
 import { type AlertRules, SCHEDULE_DEFAULTS } from "../../model/schedule.ts";
-import { optionsToWire } from "../../model/schedule-options.ts";
+import { optionsToWire } from "../../model/schedules/schedule-options.ts";
 import { hasTriggers, triggersToWire } from "../../model/triggers/triggers.ts";
 import { whenToWire } from "../../model/wire/schedule-message.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";

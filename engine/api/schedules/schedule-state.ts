@@ -1,6 +1,6 @@
-import { awaitsApproval } from "../../model/approval.ts";
+import { awaitsApproval } from "../../model/jobs/approval.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
-import { qualifier, type ScheduleState } from "../../model/schedule-state.ts";
+import { qualifier, type ScheduleState } from "../../model/schedules/schedule-state.ts";
 import { healthOf } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { runAt, runsBefore } from "../../state/runs/read-runs.ts";

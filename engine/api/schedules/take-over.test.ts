@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { PutScheduleRequest, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
-import { labelsOfNode } from "../../model/constraints.ts";
 import { FEATURE_LEVEL, SHARING_LEVEL } from "../../model/feature-level.ts";
-import { NO_PERMISSIONS } from "../../model/permissions.ts";
+import { labelsOfNode } from "../../model/jobs/constraints.ts";
+import { NO_PERMISSIONS } from "../../model/node/permissions.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { nodeInfo, specWith, TestCluster } from "../../state/testing/test-cluster.ts";

@@ -1,6 +1,6 @@
 import type { WaitingRun } from "../../../proto/gen/nl/v1/schedules.ts";
 import { latestTime, PRESENT_TIMES } from "../../calendar/moved-times.ts";
-import { localTime } from "../../lib/local-time.ts";
+import { localTime } from "../../lib/time/local-time.ts";
 import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { withVersions } from "../../model/notes/run-changes.ts";

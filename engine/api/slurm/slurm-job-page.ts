@@ -5,8 +5,8 @@ import {
   SlurmJob,
 } from "../../../proto/gen/nl/v1/slurm.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
-import { enforcedLimit } from "../../model/here.ts";
 import { parseSlurmId, SLURM_PREFIX, slurmJobId } from "../../model/ids.ts";
+import { enforcedLimit } from "../../model/jobs/here.ts";
 import { demandOf } from "../../scheduler/capacity.ts";
 import { idleNodes, type UnmetDemand } from "../../scheduler/unmet-demands.ts";
 import { expiredElement } from "../../state/arrays/displaced-elements.ts";

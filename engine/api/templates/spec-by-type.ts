@@ -5,7 +5,7 @@ import { checkLargePayload } from "../../documents/templates/check-large-payload
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { type JobSpec, SPEC_FILES_BYTES_MAX } from "../../model/job-spec.ts";
-import { carryLargePayload, payloadTar } from "../../model/large-payload.ts";
+import { carryLargePayload, payloadTar } from "../../model/jobs/large-payload.ts";
 import type { Rpc } from "../../model/wire/rpc.ts";
 import { specFromMessage } from "../../model/wire/spec-message.ts";
 

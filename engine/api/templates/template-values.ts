@@ -3,8 +3,8 @@ import type {
   TemplateParameter,
 } from "../../../proto/gen/nl/v1/templates.ts";
 import type { Parameter } from "../../documents/templates/template.ts";
-import { isMapping } from "../../lib/is-mapping.ts";
-import { REDACTED } from "../../model/redacted.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
+import { REDACTED } from "../../model/jobs/redacted.ts";
 import { hideAddress } from "../jobs/job-message.ts";
 
 /**

@@ -10,7 +10,7 @@ import { placedError, templatesBy } from "../../documents/templates/typed-jobs.t
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { TYPE_LABEL, VERSION_LABEL } from "../../model/template-labels.ts";
+import { TYPE_LABEL, VERSION_LABEL } from "../../model/jobs/template-labels.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import { mayCall } from "../../security/roles.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

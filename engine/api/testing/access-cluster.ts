@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";

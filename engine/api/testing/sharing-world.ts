@@ -4,7 +4,7 @@ import { type Draw, seeded } from "../../../tests/support/seeded.ts";
 import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
-import type { RunFacts } from "../../model/run-facts.ts";
+import type { RunFacts } from "../../model/jobs/run-facts.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { Role } from "../../security/identity.ts";
 import type { Job } from "../../state/cluster-state.ts";

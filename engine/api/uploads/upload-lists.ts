@@ -1,6 +1,6 @@
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { GZIP_MAGIC_BYTES, isGzip } from "../../lib/files/tar-header.ts";
 import { err, ok } from "../../lib/result.ts";
-import { GZIP_MAGIC_BYTES, isGzip } from "../../lib/tar-header.ts";
 import { type BlobId, isBlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
 import { ARCHIVES_MAX, unpacksTooLarge, uploadTooLarge } from "../../model/blobs/divided-upload.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";

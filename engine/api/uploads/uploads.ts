@@ -1,6 +1,6 @@
 import { JobsService, PutUploadRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { assert } from "../../lib/assert.ts";
-import { bulkEncoder } from "../../lib/bulk-encoder.ts";
+import { bulkEncoder } from "../../lib/bytes/bulk-encoder.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { type BlobId, isBlobId, uploadBlob } from "../../model/blobs/blob-id.ts";
 import { lowDiskRemedy } from "../../model/disk/low-disk-messages.ts";

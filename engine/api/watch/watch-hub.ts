@@ -1,5 +1,5 @@
+import { addToSet, removeFromSet } from "../../lib/collections/set-map.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { addToSet, removeFromSet } from "../../lib/set-map.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId, NodeId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

@@ -1,5 +1,5 @@
-import { asBuffer } from "../../lib/as-buffer.ts";
-import { crc32c } from "../../lib/crc32c.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
+import { crc32c } from "../../lib/bytes/crc32c.ts";
 import { pipelined } from "../../platform/pipelined.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { numberAt } from "../../lib/tar-header.ts";
+import { numberAt } from "../../lib/files/tar-header.ts";
 
 export type TarMember = {
   readonly kind: "file" | "directory" | "symlink" | "hard-link" | "special";

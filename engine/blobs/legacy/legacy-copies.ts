@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { type FileHandle, open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { crc32c } from "../../lib/crc32c.ts";
+import { crc32c } from "../../lib/bytes/crc32c.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import {
   type ArtifactChunk,

@@ -1,4 +1,4 @@
-import type { ZoneRules } from "../../lib/zone-rules.ts";
+import type { ZoneRules } from "../../lib/time/zone-rules.ts";
 
 /** No other test uses this zone, so rules that outlast a test harm nothing. */
 export const TEST_ZONE = "Indian/Cocos";

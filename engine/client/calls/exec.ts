@@ -3,7 +3,7 @@ import {
   type ExchangeResponse,
   ProgramsService,
 } from "../../../proto/gen/nl/v1/programs.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { ok } from "../../lib/result.ts";
 import { EMPTY_EXEC_REQUEST } from "../../model/wire/empty-exec-request.ts";
 import { cancelWith } from "../cancel-with.ts";

@@ -8,7 +8,7 @@ import {
   type SubmitJobResponse,
   WriteInputRequest,
 } from "../../../proto/gen/nl/v1/jobs.ts";
-import { bulkEncoder } from "../../lib/bulk-encoder.ts";
+import { bulkEncoder } from "../../lib/bytes/bulk-encoder.ts";
 import { err, ok } from "../../lib/result.ts";
 import { outcomeError } from "../call-error.ts";
 import type { CallResult, ExecProgram, JobSelection, Submission } from "../client.ts";

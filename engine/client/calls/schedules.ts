@@ -4,7 +4,6 @@ import {
   type PauseScheduleRequest,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
-import { cronExpressions } from "../../model/cron-list.ts";
 import { failWith } from "../../model/error-code.ts";
 import {
   CARRY_LEVEL,
@@ -22,7 +21,8 @@ import {
 import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
-import { changedOptions } from "../../model/schedule-options.ts";
+import { cronExpressions } from "../../model/schedules/cron-list.ts";
+import { changedOptions } from "../../model/schedules/schedule-options.ts";
 import { hasTriggers } from "../../model/triggers/triggers.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { UnaryCalls } from "../unary-calls.ts";

@@ -1,5 +1,5 @@
 import { SecretsService } from "../../../proto/gen/nl/v1/secrets.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
 export type SecretCalls = ReturnType<typeof secretCalls>;

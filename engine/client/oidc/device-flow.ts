@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { cleanLine } from "../../lib/clean-text.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { Fields, Provider } from "../../security/tokens/provider.ts";
 

@@ -1,5 +1,5 @@
-import { artifactPattern } from "../../model/artifact-paths.ts";
 import { hasHerePatterns } from "../../model/deprecated/has-here-patterns.ts";
+import { artifactPattern } from "../../model/files/artifact-paths.ts";
 import type { Fields } from "../document-error.ts";
 import { mapping } from "../flows/each-job.ts";
 import type { NamedStep, StepGraph } from "../flows/step-graph.ts";

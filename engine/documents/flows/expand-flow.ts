@@ -1,4 +1,4 @@
-import { isMapping } from "../../lib/is-mapping.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { FLOW_JOBS_MAX } from "../../model/job-spec.ts";
 import { SCHEDULE_JOBS_MAX } from "../../model/schedule.ts";

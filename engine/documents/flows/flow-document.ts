@@ -1,9 +1,9 @@
-import { isMapping } from "../../lib/is-mapping.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { formatNumber } from "../../model/job-fields/format-value.ts";
 import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { resultVariable } from "../../model/variable-name.ts";
+import { resultVariable } from "../../model/jobs/variable-name.ts";
 import { parseDescription } from "../description.ts";
 import type { Written } from "../document-error.ts";
 import { parseDuration } from "../durations.ts";

@@ -1,4 +1,4 @@
-import { isMapping } from "../../lib/is-mapping.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { Fields, Written } from "../document-error.ts";
 import { specError } from "../jobs/spec-error.ts";

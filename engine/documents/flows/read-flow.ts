@@ -1,4 +1,4 @@
-import { isMapping } from "../../lib/is-mapping.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { Fields } from "../document-error.ts";
 import { FIELD_DESCRIPTIONS } from "../jobs/field-descriptions.ts";

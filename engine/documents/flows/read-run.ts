@@ -1,7 +1,7 @@
 import { nextInstant } from "../../calendar/instants.ts";
-import { isMapping } from "../../lib/is-mapping.ts";
-import { localDate } from "../../lib/local-time.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { localDate } from "../../lib/time/local-time.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";

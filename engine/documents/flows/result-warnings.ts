@@ -1,4 +1,4 @@
-import { resultVariable } from "../../model/variable-name.ts";
+import { resultVariable } from "../../model/jobs/variable-name.ts";
 import type { Fields } from "../document-error.ts";
 import { warningTexts } from "../warnings.ts";
 import { mapping, STEP_PARTS } from "./each-job.ts";

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import { isVariableName } from "../../model/variable-name.ts";
+import { isVariableName } from "../../model/jobs/variable-name.ts";
 
 type Inherit = (name: string) => string | undefined;
 

@@ -1,5 +1,5 @@
 import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
-import { listedMachines } from "../../model/machine-list.ts";
+import { listedMachines } from "../../model/jobs/machine-list.ts";
 import { pathError } from "./sandbox-rules.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { enforcedLimit } from "../../model/here.ts";
+import { enforcedLimit } from "../../model/jobs/here.ts";
 import { parseJobSpec } from "./parse-job-spec.ts";
 import { plainSpec } from "./plain-spec.ts";
 import { validateSpec } from "./spec-rules.ts";

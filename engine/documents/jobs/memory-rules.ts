@@ -1,6 +1,6 @@
-import { withGivenLimits } from "../../model/here.ts";
 import { formatNumber } from "../../model/job-fields/format-value.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { withGivenLimits } from "../../model/jobs/here.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
 const FIELD = "resources.memory_max";

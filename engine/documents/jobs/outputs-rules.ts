@@ -1,6 +1,6 @@
-import { outputsPath } from "../../model/artifact-paths.ts";
+import { outputsPath } from "../../model/files/artifact-paths.ts";
+import { plainPath } from "../../model/files/plain-path.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
-import { plainPath } from "../../model/plain-path.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
 export function checkOutputs(spec: JobSpec): SpecError | null {

@@ -1,9 +1,7 @@
 import type { z } from "zod";
-import { isMapping } from "../../lib/is-mapping.ts";
-import { nearest } from "../../lib/nearest.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { nameOfProgram } from "../../model/default-name.ts";
-import { type Limit, withGivenLimits } from "../../model/here.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 import { type Defaultable, withExplicit } from "../../model/job-fields/explicit-fields.ts";
 import {
   defaultAmong,
@@ -15,6 +13,8 @@ import {
 import type { CustomKey } from "../../model/job-fields/field-list.ts";
 import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { nameOfProgram } from "../../model/jobs/default-name.ts";
+import { type Limit, withGivenLimits } from "../../model/jobs/here.ts";
 import type { Written } from "../document-error.ts";
 import { DEPTH_MAX, TOO_DEEP } from "../document-error.ts";
 import { CUSTOM_SYNTAX } from "./custom-syntax.ts";

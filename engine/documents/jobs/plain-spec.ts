@@ -1,6 +1,6 @@
-import { nameOfProgram } from "../../model/default-name.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { nameOfProgram } from "../../model/jobs/default-name.ts";
 
 /** The spec of a job that sets only its command. */
 export const plainSpec = (command: readonly string[]): JobSpec => ({

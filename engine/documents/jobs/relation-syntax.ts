@@ -1,5 +1,5 @@
-import { nearest } from "../../lib/nearest.ts";
 import { err, mapResults, ok, type Result } from "../../lib/result.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 import {
   type ArraySpec,
   CONDITIONS,

@@ -1,11 +1,11 @@
-import { artifactPath, artifactPattern } from "../../model/artifact-paths.ts";
-import { conflictingLabels } from "../../model/constraints.ts";
+import { artifactPath, artifactPattern } from "../../model/files/artifact-paths.ts";
 import {
   type JobSpec,
   SPEC_FILES_BYTES_MAX,
   STDOUT_RESULT,
   type Volume,
 } from "../../model/job-spec.ts";
+import { conflictingLabels } from "../../model/jobs/constraints.ts";
 import { hasIdOutOfRange, USER_ID_MAX } from "../../model/users/user-ids.ts";
 import { tooMany } from "./field-rules.ts";
 import { checkOutputs } from "./outputs-rules.ts";

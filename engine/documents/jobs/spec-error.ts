@@ -1,4 +1,4 @@
-import { nearest } from "../../lib/nearest.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 
 /** A validation error: the field, one sentence, and an optional suggestion. */
 export type SpecError = {

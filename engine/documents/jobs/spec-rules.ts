@@ -1,11 +1,11 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import { withContentsPatterns } from "../../model/artifact-paths.ts";
-import { withRelativeFiles } from "../../model/here.ts";
+import { withContentsPatterns } from "../../model/files/artifact-paths.ts";
 import { withItemsDependency } from "../../model/job-fields/items-from.ts";
 import { COMMAND_BYTES_MAX, type JobSpec, SPEC_BYTES_MAX } from "../../model/job-spec.ts";
-import { REDACTED } from "../../model/redacted.ts";
-import { withoutRestriction } from "../../model/restricted.ts";
-import { isVariableName } from "../../model/variable-name.ts";
+import { withRelativeFiles } from "../../model/jobs/here.ts";
+import { REDACTED } from "../../model/jobs/redacted.ts";
+import { withoutRestriction } from "../../model/jobs/restricted.ts";
+import { isVariableName } from "../../model/jobs/variable-name.ts";
 import { checkCarry } from "../schedules/carry-rules.ts";
 import { checkFields, tooMany } from "./field-rules.ts";
 import { checkHere } from "./here-rules.ts";

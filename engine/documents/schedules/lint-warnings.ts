@@ -1,7 +1,7 @@
 import { nextInstant } from "../../calendar/instants.ts";
 import { type Unit, unitOf } from "../../calendar/moved-times.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { hasSeveralMachines } from "../../model/machine-list.ts";
+import { hasSeveralMachines } from "../../model/jobs/machine-list.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
 import { type NamedStep, StepGraph } from "../flows/step-graph.ts";
 import { type Warning, warningTexts } from "../warnings.ts";

@@ -1,9 +1,13 @@
 import { z } from "zod";
-import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 import { OVERLAPS, type ScheduleOptions } from "../../model/schedule.ts";
-import { CATCH_UPS, type SCHEDULE_FIELDS } from "../../model/schedule-fields.ts";
-import { changedOptions, optionFields, pickOptions } from "../../model/schedule-options.ts";
+import { CATCH_UPS, type SCHEDULE_FIELDS } from "../../model/schedules/schedule-fields.ts";
+import {
+  changedOptions,
+  optionFields,
+  pickOptions,
+} from "../../model/schedules/schedule-options.ts";
 import { isTeamName } from "../../model/users/team-name.ts";
 import { parseDescription } from "../description.ts";
 import { PERIOD_TEXT, parseDuration, parsePeriod } from "../durations.ts";

@@ -1,6 +1,6 @@
+import { keepsFiles } from "../../model/files/outputs.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
-import { keepsFiles } from "../../model/outputs.ts";
 import { hereArtifacts } from "../deprecated/pattern-warnings.ts";
 import { type NamedStep, StepGraph } from "../flows/step-graph.ts";
 import { stepWarnings } from "../flows/step-warnings.ts";

@@ -1,7 +1,7 @@
 import type { z } from "zod";
-import { isMapping } from "../../lib/is-mapping.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { tryParseJson } from "../../lib/try-parse-json.ts";
+import { tryParseJson } from "../../lib/text/try-parse-json.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
 import { scheduleSource } from "../../records/schedule-schema.ts";
 import type { Fields, Written } from "../document-error.ts";

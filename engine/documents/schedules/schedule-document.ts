@@ -1,13 +1,13 @@
 import { dailyAt } from "../../calendar/correct-cron.ts";
 import { instantOf } from "../../calendar/periods.ts";
 import { timezoneError } from "../../calendar/time-zones.ts";
-import { isMapping } from "../../lib/is-mapping.ts";
-import { nearest } from "../../lib/nearest.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { joinCron } from "../../model/cron-list.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 import type { ScheduleDefinition, When } from "../../model/schedule.ts";
-import { SCHEDULE_FIELDS } from "../../model/schedule-fields.ts";
-import { groupOptions } from "../../model/schedule-options.ts";
+import { joinCron } from "../../model/schedules/cron-list.ts";
+import { SCHEDULE_FIELDS } from "../../model/schedules/schedule-fields.ts";
+import { groupOptions } from "../../model/schedules/schedule-options.ts";
 import type { Fields, Written } from "../document-error.ts";
 import { parseDuration } from "../durations.ts";
 import { parseSteps } from "../flows/flow-document.ts";

@@ -2,7 +2,6 @@ import { cronError } from "../../calendar/cron-error.ts";
 import { nextCronTime } from "../../calendar/cron-times.ts";
 import { nextInstants } from "../../calendar/instants.ts";
 import { timezoneError } from "../../calendar/time-zones.ts";
-import { cronExpressions } from "../../model/cron-list.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import {
   CATCH_UP_ALL,
@@ -10,6 +9,7 @@ import {
   SCHEDULE_JOBS_MAX,
   type ScheduleDefinition,
 } from "../../model/schedule.ts";
+import { cronExpressions } from "../../model/schedules/cron-list.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { checkScheduleCarry } from "./carry-rules.ts";
 

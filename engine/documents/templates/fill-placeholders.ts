@@ -1,10 +1,10 @@
-import { parseExactJson } from "../../lib/exact-json.ts";
-import { nearest } from "../../lib/nearest.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 import { codeArguments } from "../../model/job-fields/code-readers.ts";
 import { formatPlaceholder, placeholdersIn } from "../../model/job-fields/item-placeholders.ts";
 import { COLUMNS_MAX } from "../../model/job-fields/item-values.ts";
 import { SPEC_BYTES_MAX } from "../../model/job-spec.ts";
-import { readInterpreter } from "../../model/script-file.ts";
+import { readInterpreter } from "../../model/jobs/script-file.ts";
 import { mapping } from "../flows/each-job.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import type { Values } from "./parameter-values.ts";

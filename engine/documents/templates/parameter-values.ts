@@ -1,6 +1,6 @@
-import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { isJson } from "../../lib/try-parse-json.ts";
+import { nearest } from "../../lib/text/nearest.ts";
+import { isJson } from "../../lib/text/try-parse-json.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import type { Parameter } from "./template.ts";
 

@@ -1,5 +1,5 @@
-import { nearest } from "../../lib/nearest.ts";
-import { readInterpreter } from "../../model/script-file.ts";
+import { nearest } from "../../lib/text/nearest.ts";
+import { readInterpreter } from "../../model/jobs/script-file.ts";
 import { STEP_PARTS } from "../flows/each-job.ts";
 import { acceptAt, warningTexts } from "../warnings.ts";
 import { codeAt } from "./fill-placeholders.ts";

@@ -1,4 +1,4 @@
-import { isMapping } from "../../lib/is-mapping.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import type { Fields } from "../document-error.ts";
 import { mapping, STEP_PARTS } from "../flows/each-job.ts";
 

@@ -1,5 +1,5 @@
-import { parseExactJson } from "../../lib/exact-json.ts";
 import { err, ok, orNull, type Result } from "../../lib/result.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { parseJobSpec, pathsOfNumbers } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { isMapping } from "../../lib/is-mapping.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type Written, writtenUnder } from "../document-error.ts";
 import { mapping } from "../flows/each-job.ts";

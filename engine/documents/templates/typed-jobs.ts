@@ -1,7 +1,7 @@
-import { isMapping } from "../../lib/is-mapping.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import { TYPE_LABEL, VERSION_LABEL } from "../../model/template-labels.ts";
+import { TYPE_LABEL, VERSION_LABEL } from "../../model/jobs/template-labels.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import { definitionOf } from "../../records/definition.ts";
 import { type Fields, type SpecDocument, type Written, writtenUnder } from "../document-error.ts";

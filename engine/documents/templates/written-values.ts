@@ -1,5 +1,5 @@
-import { rawNumber } from "../../lib/exact-json.ts";
-import { isMapping } from "../../lib/is-mapping.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
+import { rawNumber } from "../../lib/text/exact-json.ts";
 import { type Written, writtenUnder } from "../document-error.ts";
 import { STEP_PARTS } from "../flows/each-job.ts";
 

@@ -1,4 +1,4 @@
-import { wasDeclined } from "../../model/run-facts.ts";
+import { wasDeclined } from "../../model/jobs/run-facts.ts";
 import type { AttemptPeriod } from "../../platform/task-host.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";

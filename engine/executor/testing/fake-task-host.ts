@@ -1,7 +1,7 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type AttemptId, parseAttemptId, type UnixMillis } from "../../model/ids.ts";
-import { NOTHING_RAN } from "../../model/run-facts.ts";
-import type { TaskSignal } from "../../model/task-signals.ts";
+import { NOTHING_RAN } from "../../model/jobs/run-facts.ts";
+import type { TaskSignal } from "../../model/jobs/task-signals.ts";
 import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Done } from "../../platform/completion.ts";

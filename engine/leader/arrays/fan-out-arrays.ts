@@ -1,4 +1,4 @@
-import { addCount } from "../../lib/add-count.ts";
+import { addCount } from "../../lib/collections/add-count.ts";
 import { err, type Result } from "../../lib/result.ts";
 import type { JobId } from "../../model/ids.ts";
 import { ITEMS_FROM_BYTES_MAX } from "../../model/job-fields/items-from.ts";

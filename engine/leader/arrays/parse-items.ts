@@ -1,5 +1,5 @@
-import { parseExactJson } from "../../lib/exact-json.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import {
   ITEM_BYTES_MAX,
   ITEMS_FROM_BYTES_MAX,

@@ -1,4 +1,4 @@
-import { formatBytes } from "../../lib/format-bytes.ts";
+import { formatBytes } from "../../lib/text/format-bytes.ts";
 import { packBlob } from "../../model/blobs/blob-id.ts";
 import type { StoreSpace } from "../../model/blobs/blob-sync.ts";
 import { OVER_LIMIT_DETAIL } from "../../model/blobs/omitted-artifacts.ts";

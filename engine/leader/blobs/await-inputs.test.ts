@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, Index, NodeId, Term } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { NOTHING_RAN } from "../../model/run-facts.ts";
+import { NOTHING_RAN } from "../../model/jobs/run-facts.ts";
 import { FakeCluster } from "../../replica/testing/fake-cluster.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
 import { type Holder, OBJECT_STORE, packBlob, uploadBlob } from "../../model/blobs/blob-id.ts";
 import { type BlobOrders, type BlobReport, noChanges } from "../../model/blobs/blob-sync.ts";
-import { HOST_LABEL } from "../../model/constraints.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { Index, NodeId, Term } from "../../model/ids.ts";
 import { attemptId } from "../../model/ids.ts";
+import { HOST_LABEL } from "../../model/jobs/constraints.ts";
 import { FakeCluster } from "../../replica/testing/fake-cluster.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { EVACUATION } from "../../state/blobs/evacuation.ts";

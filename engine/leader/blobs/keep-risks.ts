@@ -1,4 +1,4 @@
-import { formatBytes } from "../../lib/format-bytes.ts";
+import { formatBytes } from "../../lib/text/format-bytes.ts";
 import { keptBytes, protectedBytes } from "../../model/disk/kept-order.ts";
 import { schedulesAtRisk } from "../../model/disk/plan-store.ts";
 import type { StoreLimit } from "../../model/disk/store-items.ts";

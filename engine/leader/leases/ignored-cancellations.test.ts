@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { HOST_LABEL } from "../../model/constraints.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { HOST_LABEL } from "../../model/jobs/constraints.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { AT_DESK, personalJoinCommands } from "../../state/testing/personal-worker.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
-import { NOTHING_RAN } from "../../model/run-facts.ts";
+import { NOTHING_RAN } from "../../model/jobs/run-facts.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { workerInfo } from "../../state/testing/temporary-worker.ts";
 import { job, specWith } from "../../state/testing/test-cluster.ts";

@@ -1,4 +1,4 @@
-import { pollDelayMillis } from "../../lib/poll-delay.ts";
+import { pollDelayMillis } from "../../lib/time/poll-delay.ts";
 import type { Sleep } from "../../platform/clock.ts";
 import { activeMillis, pausedMillis } from "../../state/cluster/pause.ts";
 import { exemptionFor } from "../../state/nodes/lease-exemption.ts";

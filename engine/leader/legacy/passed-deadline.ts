@@ -1,6 +1,6 @@
 import { lastInstants, nextInstant, nextInstants } from "../../calendar/instants.ts";
 import { instantOf } from "../../calendar/periods.ts";
-import { localDate } from "../../lib/local-time.ts";
+import { localDate } from "../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
 import type { ScheduleHealth } from "../../state/alerts/schedule-health.ts";

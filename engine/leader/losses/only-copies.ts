@@ -1,4 +1,4 @@
-import { addToSet } from "../../lib/set-map.ts";
+import { addToSet } from "../../lib/collections/set-map.ts";
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";

@@ -1,5 +1,5 @@
-import { addToSet } from "../../lib/set-map.ts";
-import { offersAccount } from "../../model/here.ts";
+import { addToSet } from "../../lib/collections/set-map.ts";
+import { offersAccount } from "../../model/jobs/here.ts";
 import type { StoppedSchedule } from "../../model/node/losses.ts";
 import { awayNodes } from "../../scheduler/away.ts";
 import { missingWorker } from "../../scheduler/missing-worker.ts";

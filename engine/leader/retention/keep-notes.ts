@@ -1,4 +1,4 @@
-import { localDate } from "../../lib/local-time.ts";
+import { localDate } from "../../lib/time/local-time.ts";
 import { KEEP_ALERT_LEVEL, NEWEST_FILES_LEVEL } from "../../model/feature-level.ts";
 import type { KeepNote } from "../../state/alerts/keep-alert.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";

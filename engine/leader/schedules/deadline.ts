@@ -1,9 +1,9 @@
 import { lastInstants, nextInstant } from "../../calendar/instants.ts";
-import { utcTime } from "../../lib/local-time.ts";
+import { utcTime } from "../../lib/time/local-time.ts";
 import { OVERDUE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { isSuccessful, type RunOutcome } from "../../model/run-outcome.ts";
 import type { Timing } from "../../model/schedule.ts";
+import { isSuccessful, type RunOutcome } from "../../model/schedules/run-outcome.ts";
 import type { ExaminedDeadline, Watched } from "../../state/alerts/schedule-health.ts";
 import { isPolling, runsWithWork } from "../../state/runs/polling.ts";
 import { runAt, runsBefore } from "../../state/runs/read-runs.ts";

@@ -1,6 +1,6 @@
 import { PRESENT_TIMES } from "../../calendar/moved-times.ts";
-import { formatDuration } from "../../lib/format-duration.ts";
-import { utcTime } from "../../lib/local-time.ts";
+import { formatDuration } from "../../lib/time/format-duration.ts";
+import { utcTime } from "../../lib/time/local-time.ts";
 import { OVERDUE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertKind } from "../../model/schedule.ts";

@@ -1,5 +1,5 @@
 import { PRESENT_TIMES } from "../../calendar/moved-times.ts";
-import { addToSet, removeFromSet } from "../../lib/set-map.ts";
+import { addToSet, removeFromSet } from "../../lib/collections/set-map.ts";
 import { isFull } from "../../model/limits.ts";
 import { TEAM } from "../../state/access/team.ts";
 import { USER } from "../../state/access/user.ts";

@@ -1,4 +1,4 @@
-import { formatBytes } from "../../lib/format-bytes.ts";
+import { formatBytes } from "../../lib/text/format-bytes.ts";
 import { type NlError, nlError } from "../error-code.ts";
 
 /** Of one divided upload. */

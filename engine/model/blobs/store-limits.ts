@@ -1,4 +1,4 @@
-import { formatBytes } from "../../lib/format-bytes.ts";
+import { formatBytes } from "../../lib/text/format-bytes.ts";
 
 const MIB = 1024 * 1024;
 

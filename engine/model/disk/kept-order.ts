@@ -1,4 +1,4 @@
-import { Heap } from "../../lib/heap.ts";
+import { Heap } from "../../lib/collections/heap.ts";
 import type { KeptRun, Store, StoreItem } from "./store-items.ts";
 
 /** Kept data within this share of the limit is never deleted. */

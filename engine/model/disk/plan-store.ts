@@ -1,4 +1,4 @@
-import { Heap } from "../../lib/heap.ts";
+import { Heap } from "../../lib/collections/heap.ts";
 import { KEPT_SHARE, keptBytes, sum, unprotectedKept } from "./kept-order.ts";
 import { recentArtifacts } from "./new-artifacts.ts";
 import type { Store, StoreItem, StoreLimit, StoreUser } from "./store-items.ts";

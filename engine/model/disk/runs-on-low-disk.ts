@@ -1,4 +1,4 @@
-import { leavesFiles } from "../artifact-paths.ts";
+import { leavesFiles } from "../files/artifact-paths.ts";
 import type { JobSpec } from "../job-spec.ts";
 import { mayPruneCache } from "./user-cache.ts";
 

@@ -1,6 +1,6 @@
-import { leavesFiles } from "../artifact-paths.ts";
+import { leavesFiles } from "../files/artifact-paths.ts";
 import type { JobSpec } from "../job-spec.ts";
-import { USER_CACHE } from "../permissions.ts";
+import { USER_CACHE } from "../node/permissions.ts";
 
 export const writesUserCache = ({ volumes }: JobSpec): boolean =>
   volumes.some(({ source, readOnly }) => source === USER_CACHE && !readOnly);

@@ -1,4 +1,4 @@
-import { clip } from "../../lib/clean-text.ts";
+import { clip } from "../../lib/text/clean-text.ts";
 import type { ArraySpec, JobSpec } from "../job-spec.ts";
 import { type CodeArgument, codeArguments, programOf } from "./code-readers.ts";
 import {

@@ -1,6 +1,6 @@
-import { isDeepEqual } from "../../lib/is-deep-equal.ts";
-import { differsByCaller } from "../here.ts";
+import { isDeepEqual } from "../../lib/collections/is-deep-equal.ts";
 import type { JobSpec } from "../job-spec.ts";
+import { differsByCaller } from "../jobs/here.ts";
 import { withoutItems } from "./items-from.ts";
 import { JOB_FIELDS } from "./job-fields.ts";
 

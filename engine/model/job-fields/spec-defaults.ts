@@ -10,9 +10,9 @@ import {
   V1_LEVEL,
 } from "../feature-level.ts";
 import { INPUTS_VARIABLE, type JobSpec, type Notify, STDOUT_RESULT } from "../job-spec.ts";
-import { hasSeveralMachines } from "../machine-list.ts";
+import { hasSeveralMachines } from "../jobs/machine-list.ts";
+import { isLesser } from "../jobs/restricted.ts";
 import { MAILTO, TO_NONE, urlSecretOf } from "../notifications/receiver.ts";
-import { isLesser } from "../restricted.ts";
 import { defaultAmong, type Field, type Fields, type Values } from "./field.ts";
 import { type KeysWith, NEWER_FIELDS, valueIn, withValue } from "./field-list.ts";
 import { hasLayout } from "./item-values.ts";

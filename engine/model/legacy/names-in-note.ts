@@ -1,4 +1,4 @@
-import { listedNames } from "../file-report.ts";
+import { listedNames } from "../files/file-report.ts";
 
 /** The notes on the matches of an attempt. Without a report, they are parsed: never reword one. */
 export const NOTE_STARTS = {

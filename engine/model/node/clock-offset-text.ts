@@ -1,4 +1,4 @@
-import { formatDuration } from "../../lib/format-duration.ts";
+import { formatDuration } from "../../lib/time/format-duration.ts";
 
 /** As in "n3 is 5m00s ahead of the others". */
 export const clockOffsetText = (aheadMillis: number): string =>

@@ -1,4 +1,4 @@
-import { formatDuration } from "../../lib/format-duration.ts";
+import { formatDuration } from "../../lib/time/format-duration.ts";
 
 /** The fields of the API's `Node` that describe its drain. */
 type Node = {

@@ -1,6 +1,6 @@
+import { keepsFiles } from "../files/outputs.ts";
 import type { JobSpec } from "../job-spec.ts";
-import { needsSandbox, sandboxOption } from "../needs-sandbox.ts";
-import { keepsFiles } from "../outputs.ts";
+import { needsSandbox, sandboxOption } from "../jobs/needs-sandbox.ts";
 import { gpusOfNode } from "./gpus.ts";
 import { RUNTIME_PATH } from "./runtime-path.ts";
 

@@ -1,5 +1,5 @@
-import { hostOf } from "../../lib/host-of.ts";
-import type { NodeLabels } from "../constraints.ts";
+import { hostOf } from "../../lib/network/host-of.ts";
+import type { NodeLabels } from "../jobs/constraints.ts";
 import { machineId } from "./machine-id.ts";
 
 /** The fields of a node that show which machine it is on. */

@@ -1,5 +1,5 @@
-import type { NodeLabels } from "../constraints.ts";
 import type { ErrorCode } from "../error-code.ts";
+import type { NodeLabels } from "../jobs/constraints.ts";
 import { BOOT_LABEL } from "./machine-id.ts";
 
 /** Names a worker's data directory during one boot of its machine (ADR-0143). */

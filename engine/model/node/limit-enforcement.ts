@@ -1,6 +1,6 @@
-import { enforcedLimit } from "../here.ts";
 import { SPEC_DEFAULTS } from "../job-fields/spec-defaults.ts";
 import type { JobSpec } from "../job-spec.ts";
+import { enforcedLimit } from "../jobs/here.ts";
 
 /** The limits that need the kernel, as drivers name them, with their fields in a spec. */
 const FIELDS = { memory: "memoryBytes", cpu: "cpuMillis", pids: "pids" } as const;

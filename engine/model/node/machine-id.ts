@@ -1,4 +1,4 @@
-import type { NodeLabels } from "../constraints.ts";
+import type { NodeLabels } from "../jobs/constraints.ts";
 
 export const MACHINE_ID = "nl.machine-id";
 const ACCOUNT = "nl.machine-id/account";

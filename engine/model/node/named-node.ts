@@ -1,7 +1,7 @@
-import { cleanLine } from "../../lib/clean-text.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { HOST_LABEL } from "../constraints.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
 import { type NlError, nlError } from "../error-code.ts";
+import { HOST_LABEL } from "../jobs/constraints.ts";
 import { withoutPersonal } from "./personal-node.ts";
 
 type Named = {

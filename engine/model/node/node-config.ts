@@ -1,10 +1,10 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { Placement } from "../job-spec.ts";
 import type { NotificationSettings } from "../notifications/notification-settings.ts";
-import type { Permissions } from "../permissions.ts";
 import type { GivenSettings } from "../wire/backup-manifest.ts";
 import type { IssuerSettings } from "./issuer-settings.ts";
 import type { ObjectStoreSettings } from "./object-store-settings.ts";
+import type { Permissions } from "./permissions.ts";
 import type { PlainAccess } from "./plain-access.ts";
 import type { Role } from "./user-role.ts";
 

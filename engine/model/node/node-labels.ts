@@ -1,5 +1,5 @@
-import { HOST_LABEL, labelsOfNode, type NodeLabels } from "../constraints.ts";
-import { hereLabels } from "../here.ts";
+import { HOST_LABEL, labelsOfNode, type NodeLabels } from "../jobs/constraints.ts";
+import { hereLabels } from "../jobs/here.ts";
 import type { NodeConfig } from "./node-config.ts";
 
 /** The operator's labels, and those that describe what the node offers to jobs. */

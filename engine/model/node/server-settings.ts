@@ -1,6 +1,6 @@
-import { crc32c } from "../../lib/crc32c.ts";
-import { isMapping } from "../../lib/is-mapping.ts";
-import type { NodeLabels } from "../constraints.ts";
+import { crc32c } from "../../lib/bytes/crc32c.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
+import type { NodeLabels } from "../jobs/constraints.ts";
 import { isLoopback } from "./is-loopback.ts";
 import type { SettingDifference } from "./losses.ts";
 import type { NodeConfig } from "./node-config.ts";

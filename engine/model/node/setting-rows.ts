@@ -1,8 +1,8 @@
 import { defaultSizeLimit } from "../blobs/store-limits.ts";
 import { DEFAULT_IMAGE, DRIVERS, PLACEMENTS } from "../job-spec.ts";
 import { NO_NOTIFICATIONS } from "../notifications/notification-settings.ts";
-import { NO_PERMISSIONS } from "../permissions.ts";
 import { LOG_LEVELS, type NodeConfig, PROFILES, type Profile, ROLE_SETS } from "./node-config.ts";
+import { NO_PERMISSIONS } from "./permissions.ts";
 import { ROLES } from "./user-role.ts";
 
 /** What defaults may depend on. */

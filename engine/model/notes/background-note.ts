@@ -1,5 +1,5 @@
-import { cleanLine } from "../../lib/clean-text.ts";
-import { redactDetail } from "../redacted.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
+import { redactDetail } from "../jobs/redacted.ts";
 
 /** The note of an attempt on the processes that outlived it. Level 11 and clients read it: reword only its remedy. */
 const NOTE = /(?:^|; )killed (\d+ background \w+ \(.*?\)) after the command exited/;

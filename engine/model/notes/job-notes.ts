@@ -1,4 +1,4 @@
-import { type AttemptEnding, wasDeclined } from "../run-facts.ts";
+import { type AttemptEnding, wasDeclined } from "../jobs/run-facts.ts";
 import { type HintSpec, notFoundHints } from "./not-found-hints.ts";
 
 /** Something that the owner of a finished job should know, and that its exit code does not show. */

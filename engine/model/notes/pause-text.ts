@@ -1,5 +1,5 @@
-import { cleanLine } from "../../lib/clean-text.ts";
-import { formatDuration } from "../../lib/format-duration.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
+import { formatDuration } from "../../lib/time/format-duration.ts";
 
 type Pause = { readonly startedAt: number; readonly principal: string; readonly message: string };
 

@@ -1,4 +1,4 @@
-import { crc32c } from "../../lib/crc32c.ts";
+import { crc32c } from "../../lib/bytes/crc32c.ts";
 import { type NlError, nlError } from "../error-code.ts";
 
 /** Identifies the first bytes of a streamed input. */

@@ -1,6 +1,6 @@
 import type { UnixMillis } from "../ids.ts";
 import type { ScheduleDefinition, When } from "../schedule.ts";
-import { optionsToWire } from "../schedule-options.ts";
+import { optionsToWire } from "../schedules/schedule-options.ts";
 import { hasTriggers, triggersToWire } from "../triggers/triggers.ts";
 import { specToMessage } from "./spec-message.ts";
 

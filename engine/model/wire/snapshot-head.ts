@@ -1,4 +1,4 @@
-import { crc32c } from "../../lib/crc32c.ts";
+import { crc32c } from "../../lib/bytes/crc32c.ts";
 
 /**
  * The first line of a snapshot that an operator keeps; the bytes follow as a node stores them.

@@ -1,5 +1,5 @@
-import type { NodeLabels } from "../../model/constraints.ts";
 import { STORE_LEVEL } from "../../model/feature-level.ts";
+import type { NodeLabels } from "../../model/jobs/constraints.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { objectStoreOf } from "../../state/blobs/object-store.ts";
 import { type StoreAbility, storeLabels } from "../../state/blobs/store-settings.ts";

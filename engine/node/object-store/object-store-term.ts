@@ -1,4 +1,4 @@
-import { pollDelayMillis } from "../../lib/poll-delay.ts";
+import { pollDelayMillis } from "../../lib/time/poll-delay.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { storedBackups } from "../../offline/stored-backups.ts";
 import type { ObjectStorage } from "../../platform/blob-store.ts";

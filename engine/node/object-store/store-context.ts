@@ -1,5 +1,5 @@
-import { cleanLine, clip } from "../../lib/clean-text.ts";
 import { firstOf, whenAborted } from "../../lib/first-of.ts";
+import { cleanLine, clip } from "../../lib/text/clean-text.ts";
 import type { ObjectStoreSettings } from "../../model/node/object-store-settings.ts";
 import type { ObjectStorage } from "../../platform/blob-store.ts";
 import type { Ports } from "../../platform/ports.ts";

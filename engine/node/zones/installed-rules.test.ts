@@ -2,7 +2,7 @@ import { afterAll, expect, spyOn, test } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { spanAt } from "../../lib/zone-rules.ts";
+import { spanAt } from "../../lib/time/zone-rules.ts";
 import { installedRules, newerRules } from "./installed-rules.ts";
 import { parseTzif } from "./parse-tzif.ts";
 import { shippedRules } from "./shipped-rules.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { orNull } from "../../lib/result.ts";
-import type { Zone, ZoneRules } from "../../lib/zone-rules.ts";
+import type { Zone, ZoneRules } from "../../lib/time/zone-rules.ts";
 import { parseTzif } from "./parse-tzif.ts";
 import { shippedRules } from "./shipped-rules.ts";
 

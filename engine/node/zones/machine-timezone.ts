@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { orNull } from "../../lib/result.ts";
-import { spanAt, type Zone } from "../../lib/zone-rules.ts";
+import { spanAt, type Zone } from "../../lib/time/zone-rules.ts";
 import { parseTzif } from "./parse-tzif.ts";
 import { shippedRules } from "./shipped-rules.ts";
 

@@ -1,4 +1,4 @@
-import type { Zone } from "../../lib/zone-rules.ts";
+import type { Zone } from "../../lib/time/zone-rules.ts";
 
 /** From this instant on, a zone has this offset. Both are milliseconds. */
 type Change = readonly [at: number, offset: number];

@@ -1,4 +1,4 @@
-import type { Zone, ZoneRules } from "../../lib/zone-rules.ts";
+import type { Zone, ZoneRules } from "../../lib/time/zone-rules.ts";
 
 /** The packed format of Moment Timezone's data (ADR-0105). */
 type Packed = {

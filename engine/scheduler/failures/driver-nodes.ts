@@ -1,5 +1,6 @@
-import { usesWork } from "../../model/artifact-paths.ts";
 import { PLAIN_FILES_LEVEL } from "../../model/feature-level.ts";
+import { usesWork } from "../../model/files/artifact-paths.ts";
+import { keepsFiles } from "../../model/files/outputs.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import {
@@ -11,7 +12,6 @@ import {
   type NodeDrivers,
   neededCapabilities,
 } from "../../model/node/driver-capabilities.ts";
-import { keepsFiles } from "../../model/outputs.ts";
 import type { ClusterView, Job, NodeRecord } from "../../state/cluster-state.ts";
 import { SpecCache } from "../../state/jobs/spec-cache.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";

@@ -3,7 +3,7 @@ import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { OUTSIDE_SANDBOX } from "../../model/redacted.ts";
+import { OUTSIDE_SANDBOX } from "../../model/jobs/redacted.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import type { AttemptReport, CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";

@@ -1,8 +1,8 @@
 import type { NodeId } from "../../model/ids.ts";
+import { redactDetail } from "../../model/jobs/redacted.ts";
+import { ABANDONED_ENDS, type AttemptEnd } from "../../model/jobs/run-facts.ts";
 import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
 import type { FailureReport } from "../../model/node/node-status.ts";
-import { redactDetail } from "../../model/redacted.ts";
-import { ABANDONED_ENDS, type AttemptEnd } from "../../model/run-facts.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";

@@ -1,4 +1,4 @@
-import { leavesFiles } from "../../model/artifact-paths.ts";
+import { leavesFiles } from "../../model/files/artifact-paths.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import { STORE_SHORTAGE } from "../../state/blobs/store-shortage.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";

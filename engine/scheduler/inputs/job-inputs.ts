@@ -1,9 +1,9 @@
-import { leavesFiles, resultName } from "../../model/artifact-paths.ts";
 import type { Input, StdoutInput } from "../../model/blobs/manifest.ts";
+import { leavesFiles, resultName } from "../../model/files/artifact-paths.ts";
+import { keepsFiles } from "../../model/files/outputs.ts";
 import type { JobId } from "../../model/ids.ts";
 import { lacksItems } from "../../model/job-fields/items-from.ts";
 import { type Dependency, STDOUT_RESULT } from "../../model/job-spec.ts";
-import { keepsFiles } from "../../model/outputs.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { isArray } from "../../state/flows/job-relations.ts";

@@ -1,4 +1,4 @@
-import { leavesFiles } from "../../model/artifact-paths.ts";
+import { leavesFiles } from "../../model/files/artifact-paths.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { Concurrency, JobSpec } from "../../model/job-spec.ts";
 import { rejectJobIds } from "../../state/access/id-owners.ts";

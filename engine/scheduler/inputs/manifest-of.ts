@@ -7,7 +7,7 @@ import {
   type ManifestAnswer,
   uploadLocations,
 } from "../../model/blobs/manifest.ts";
-import { neverStarted } from "../../model/run-facts.ts";
+import { neverStarted } from "../../model/jobs/run-facts.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { activeMillis } from "../../state/cluster/pause.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";

@@ -1,8 +1,8 @@
-import { labelsOfNode } from "../../model/constraints.ts";
 import type { AttemptId, NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { labelsOfNode } from "../../model/jobs/constraints.ts";
 import { MACHINE_ID } from "../../model/node/machine-id.ts";
-import { NO_PERMISSIONS } from "../../model/permissions.ts";
+import { NO_PERMISSIONS } from "../../model/node/permissions.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { isQueued, slotKeyOf } from "../../state/jobs/attempts/assigned-ahead.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";

@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, mkdirSync, openSync, readSync } from "node:fs";
 import { appendFile, rename, truncate } from "node:fs/promises";
 import { dirname } from "node:path";
-import { ignoreMissing } from "../../lib/missing-file.ts";
+import { ignoreMissing } from "../../lib/files/missing-file.ts";
 import type { Timers } from "../../platform/timers.ts";
 import { type AuditRecord, chainedLine, readLine } from "./audit-chain.ts";
 

@@ -1,5 +1,5 @@
-import { cleanLine } from "../../lib/clean-text.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { IssuerSettings } from "../../model/node/issuer-settings.ts";
 import { atMost, ROLES } from "../identity.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { JWTVerifyGetKey } from "jose";
-import { cleanLine } from "../../lib/clean-text.ts";
 import { err, ok, orNull, type Result } from "../../lib/result.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { IssuerSettings } from "../../model/node/issuer-settings.ts";

@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
-import { cleanLine } from "../../lib/clean-text.ts";
-import { isMapping } from "../../lib/is-mapping.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import type { Result } from "../../lib/result.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 
 /** The identity provider that authenticates a cluster's users. */

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { isMapping } from "../../lib/is-mapping.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { IssuerSettings } from "../../model/node/issuer-settings.ts";

@@ -1,5 +1,5 @@
-import { hasOwner, isOwnedBy } from "../../model/constraints.ts";
 import { FORMER_ADMIN_LEVEL } from "../../model/feature-level.ts";
+import { hasOwner, isOwnedBy } from "../../model/jobs/constraints.ts";
 import {
   endOfAdminRights,
   isAdminCredential,

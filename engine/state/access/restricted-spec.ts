@@ -4,7 +4,7 @@ import {
   RESTRICTED_LABEL,
   RESTRICTED_VALUE,
   restricted,
-} from "../../model/restricted.ts";
+} from "../../model/jobs/restricted.ts";
 import { decodeSpec, encodeSpec } from "../jobs/spec-codec.ts";
 import { labelOf } from "../quotas/project-of.ts";
 

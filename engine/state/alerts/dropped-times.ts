@@ -1,4 +1,4 @@
-import { utcTime } from "../../lib/local-time.ts";
+import { utcTime } from "../../lib/time/local-time.ts";
 import { runAt, runsBefore } from "../runs/read-runs.ts";
 import { dropOf, hasResult } from "../runs/run-state.ts";
 import { SCHEDULED_RUN, type ScheduledRun } from "../runs/scheduled-run.ts";

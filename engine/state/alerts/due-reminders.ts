@@ -1,4 +1,4 @@
-import { utcTime } from "../../lib/local-time.ts";
+import { utcTime } from "../../lib/time/local-time.ts";
 import type { AlertEvent } from "../../model/schedule.ts";
 import { activeMillis } from "../cluster/pause.ts";
 import type { Watched } from "./schedule-health.ts";

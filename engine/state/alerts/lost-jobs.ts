@@ -1,6 +1,6 @@
-import { utcTime } from "../../lib/local-time.ts";
-import { enforcedLimit } from "../../model/here.ts";
+import { utcTime } from "../../lib/time/local-time.ts";
 import type { JobId } from "../../model/ids.ts";
+import { enforcedLimit } from "../../model/jobs/here.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { runningStep } from "../flows/advance-flow.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";

@@ -1,4 +1,4 @@
-import { utcTime } from "../../lib/local-time.ts";
+import { utcTime } from "../../lib/time/local-time.ts";
 import { heldCursor } from "../runs/held-cursor.ts";
 import { isPolling } from "../runs/polling.ts";
 import { firstWithoutNeed } from "../runs/read-runs.ts";

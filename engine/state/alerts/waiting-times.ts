@@ -1,4 +1,4 @@
-import { utcTime } from "../../lib/local-time.ts";
+import { utcTime } from "../../lib/time/local-time.ts";
 import type { Job } from "../cluster-state.ts";
 import { isAway } from "../schedules/absence.ts";
 import { AWAITED, type JobWait, lostNodeOf } from "./job-waits.ts";

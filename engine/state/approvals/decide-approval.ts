@@ -1,6 +1,6 @@
-import { awaitsApproval } from "../../model/approval.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
+import { awaitsApproval } from "../../model/jobs/approval.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome, Rejection } from "../command.ts";
 import { reconsider } from "../flows/follow-jobs.ts";

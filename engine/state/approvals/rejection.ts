@@ -1,6 +1,6 @@
-import type { Approval } from "../../model/approval.ts";
 import { nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
+import type { Approval } from "../../model/jobs/approval.ts";
 
 type OnJob = { readonly jobId: JobId };
 

@@ -1,6 +1,6 @@
-import { leavesFiles } from "../../model/artifact-paths.ts";
 import { SEALED_CONTENTS } from "../../model/blobs/blob-id.ts";
 import { STORE_LEVEL } from "../../model/feature-level.ts";
+import { leavesFiles } from "../../model/files/artifact-paths.ts";
 import { attemptId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Attempt, ClusterView, Job } from "../cluster-state.ts";

@@ -1,4 +1,4 @@
-import { addCount } from "../../lib/add-count.ts";
+import { addCount } from "../../lib/collections/add-count.ts";
 import {
   type BlobId,
   type Holder,

@@ -1,4 +1,4 @@
-import type { NodeLabels } from "../../model/constraints.ts";
+import type { NodeLabels } from "../../model/jobs/constraints.ts";
 import type { NodeConfig } from "../../model/node/node-config.ts";
 import type { ClusterView, NodeRecord } from "../cluster-state.ts";
 

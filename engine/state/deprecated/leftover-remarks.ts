@@ -1,5 +1,5 @@
 import { hasHerePatterns } from "../../model/deprecated/has-here-patterns.ts";
-import { type GroupKind, listedNames } from "../../model/file-report.ts";
+import { type GroupKind, listedNames } from "../../model/files/file-report.ts";
 import type { JobId } from "../../model/ids.ts";
 import { namesInNote } from "../../model/legacy/names-in-note.ts";
 import { type Remark, type RemarkKind, remark } from "../../model/notes/run-remarks.ts";

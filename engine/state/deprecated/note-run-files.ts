@@ -1,4 +1,4 @@
-import { utcTime } from "../../lib/local-time.ts";
+import { utcTime } from "../../lib/time/local-time.ts";
 import type { JobId } from "../../model/ids.ts";
 import { remarkText } from "../../model/notes/run-remarks.ts";
 import { healthOf, unreportedIncidents } from "../alerts/schedule-health.ts";

@@ -1,4 +1,4 @@
-import { cleanLine } from "../../lib/clean-text.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
 import { EVENTS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";

@@ -1,4 +1,4 @@
-import { Heap } from "../../lib/heap.ts";
+import { Heap } from "../../lib/collections/heap.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";

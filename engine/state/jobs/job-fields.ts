@@ -1,4 +1,3 @@
-import type { Approval } from "../../model/approval.ts";
 import {
   ANCHOR_LEVEL,
   BOUND_LEVEL,
@@ -13,8 +12,9 @@ import {
   STORE_LEVEL,
   V1_LEVEL,
 } from "../../model/feature-level.ts";
-import type { FileGroup, FileReport, PatternFiles } from "../../model/file-report.ts";
+import type { FileGroup, FileReport, PatternFiles } from "../../model/files/file-report.ts";
 import type { Index, JobId } from "../../model/ids.ts";
+import type { Approval } from "../../model/jobs/approval.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import type { Attempt } from "../cluster-state.ts";
 import type { RerunCause } from "../lineage/run-record.ts";

@@ -1,7 +1,7 @@
-import { addToSet, removeFromSet } from "../../lib/set-map.ts";
-import { awaitsApproval } from "../../model/approval.ts";
+import { addToSet, removeFromSet } from "../../lib/collections/set-map.ts";
 import type { JobId, NodeId, UnixMillis } from "../../model/ids.ts";
 import { lacksItems } from "../../model/job-fields/items-from.ts";
+import { awaitsApproval } from "../../model/jobs/approval.ts";
 import { itemOf } from "../arrays/element-id.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import type { StoredJob } from "../store/state-store.ts";

@@ -1,5 +1,5 @@
 import { SUCCESS_LEVEL } from "../../model/feature-level.ts";
-import { wasDeclined } from "../../model/run-facts.ts";
+import { wasDeclined } from "../../model/jobs/run-facts.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "./attempts/attempt-lifecycle.ts";
 

@@ -3,7 +3,7 @@ import { itemVariables, withItem } from "../../model/job-fields/item-placeholder
 import { itemSizeError, itemValuesError } from "../../model/job-fields/item-rules.ts";
 import { hasLayout } from "../../model/job-fields/item-values.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
-import { isRestricted, restricted } from "../../model/restricted.ts";
+import { isRestricted, restricted } from "../../model/jobs/restricted.ts";
 import { ownerRights } from "../access/owner-rights.ts";
 import { itemOf } from "../arrays/element-id.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";

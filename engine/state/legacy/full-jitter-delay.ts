@@ -1,4 +1,4 @@
-import { backoffMillis } from "../../lib/backoff.ts";
+import { backoffMillis } from "../../lib/time/backoff.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import type { RetryPolicy } from "../../model/job-spec.ts";
 import { fractionOf } from "../snapshot/record-hash.ts";

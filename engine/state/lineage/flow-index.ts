@@ -1,5 +1,5 @@
-import { addCount } from "../../lib/add-count.ts";
-import { addToSet, removeFromSet } from "../../lib/set-map.ts";
+import { addCount } from "../../lib/collections/add-count.ts";
+import { addToSet, removeFromSet } from "../../lib/collections/set-map.ts";
 import type { Flow } from "../flows/flow.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 

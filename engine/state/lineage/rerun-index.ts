@@ -1,4 +1,4 @@
-import { addToSet, removeFromSet } from "../../lib/set-map.ts";
+import { addToSet, removeFromSet } from "../../lib/collections/set-map.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import type { ExpiredJobs } from "../store/expired-jobs.ts";

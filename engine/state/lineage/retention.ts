@@ -1,5 +1,5 @@
-import { leavesFiles } from "../../model/artifact-paths.ts";
 import { LINEAGE_LEVEL } from "../../model/feature-level.ts";
+import { leavesFiles } from "../../model/files/artifact-paths.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";

@@ -1,9 +1,9 @@
-import { localTime } from "../../lib/local-time.ts";
+import { localTime } from "../../lib/time/local-time.ts";
 import { renameItemsSource, withoutItems } from "../../model/job-fields/items-from.ts";
 import type { Dependency, JobSpec } from "../../model/job-spec.ts";
+import { withoutRestriction } from "../../model/jobs/restricted.ts";
 import type { RunChanges } from "../../model/notes/run-changes.ts";
-import { withoutRestriction } from "../../model/restricted.ts";
-import { PARAMETER_PREFIX } from "../../model/run-parameters.ts";
+import { PARAMETER_PREFIX } from "../../model/schedules/run-parameters.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import type { Flow } from "../flows/flow.ts";

@@ -1,6 +1,6 @@
-import type { NodeLabels } from "../../model/constraints.ts";
 import { MACHINES_LEVEL } from "../../model/feature-level.ts";
 import { NOBODY } from "../../model/ids.ts";
+import type { NodeLabels } from "../../model/jobs/constraints.ts";
 import { publishedKeepMillis } from "../../model/node/server-settings.ts";
 import type { Applying } from "../applying.ts";
 import { publishedBackupKeep } from "../blobs/store-settings.ts";

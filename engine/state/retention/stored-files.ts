@@ -1,5 +1,5 @@
+import { keptPatterns } from "../../model/files/outputs.ts";
 import { attemptId } from "../../model/ids.ts";
-import { keptPatterns } from "../../model/outputs.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { CONTENT_BYTES_MIN, missingPatterns, UNKNOWN_SHARE } from "../legacy/complete-steps.ts";

@@ -1,6 +1,6 @@
 import { SUCCESS_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { flowParameters } from "../../model/run-parameters.ts";
+import { flowParameters } from "../../model/schedules/run-parameters.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { TRIAL_RUN_INDEX } from "../schedules/schedule-link.ts";

@@ -2,7 +2,7 @@ import type { JobId } from "../../model/ids.ts";
 import { isListedAtStart } from "../../model/job-fields/items-from.ts";
 import { fieldChanges } from "../../model/job-fields/same-work.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { withoutRestriction } from "../../model/restricted.ts";
+import { withoutRestriction } from "../../model/jobs/restricted.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { type Flow, flowById } from "../flows/flow.ts";
 import { stepsOf } from "../flows/flow-state.ts";

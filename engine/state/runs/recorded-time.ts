@@ -1,5 +1,5 @@
-import { localTime, timeWithOffset } from "../../lib/local-time.ts";
-import { runtimeOffset, zoneOffset } from "../../lib/zone-rules.ts";
+import { localTime, timeWithOffset } from "../../lib/time/local-time.ts";
+import { runtimeOffset, zoneOffset } from "../../lib/time/zone-rules.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import type { Schedule } from "../schedules/schedule.ts";

@@ -1,4 +1,4 @@
-import { addCount } from "../../lib/add-count.ts";
+import { addCount } from "../../lib/collections/add-count.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import { historyId, historyKey } from "./run-history.ts";

@@ -10,8 +10,8 @@ import {
 } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { Remark } from "../../model/notes/run-remarks.ts";
-import type { RunOutcome } from "../../model/run-outcome.ts";
 import type { Timing } from "../../model/schedule.ts";
+import type { RunOutcome } from "../../model/schedules/run-outcome.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import type { FlowState } from "../flows/flow-state.ts";
 import {

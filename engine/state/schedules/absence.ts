@@ -1,4 +1,4 @@
-import { utcTime } from "../../lib/local-time.ts";
+import { utcTime } from "../../lib/time/local-time.ts";
 import { DEFERRAL_LEVEL, OVERDUE_LEVEL } from "../../model/feature-level.ts";
 import { healthOf } from "../alerts/schedule-health.ts";
 import { noteMiss } from "../alerts/watch-schedule.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { isRestricted } from "../../model/restricted.ts";
+import { isRestricted } from "../../model/jobs/restricted.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { taskSpec } from "../jobs/task-spec.ts";
 import { job } from "../testing/test-cluster.ts";

@@ -1,4 +1,4 @@
-import { utcTime } from "../../lib/local-time.ts";
+import { utcTime } from "../../lib/time/local-time.ts";
 import { REWIND_LEVEL, RUN_RECORDS_LEVEL, SUCCESS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { type Remark, remark } from "../../model/notes/run-remarks.ts";

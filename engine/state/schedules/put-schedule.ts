@@ -8,7 +8,11 @@ import {
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import { isFull, LIMITS } from "../../model/limits.ts";
 import { type AlertRules, OVERLAPS, type ScheduleOptions } from "../../model/schedule.ts";
-import { groupOptions, optionsToWire, pickOptions } from "../../model/schedule-options.ts";
+import {
+  groupOptions,
+  optionsToWire,
+  pickOptions,
+} from "../../model/schedules/schedule-options.ts";
 import { hasTriggers, pickTriggers, triggersToWire } from "../../model/triggers/triggers.ts";
 import { whenFromWire, whenToWire } from "../../model/wire/schedule-message.ts";
 import { mayAccess } from "../../security/ownership.ts";

@@ -1,4 +1,4 @@
-import { leavesFiles } from "../../model/artifact-paths.ts";
+import { leavesFiles } from "../../model/files/artifact-paths.ts";
 import type { JobId } from "../../model/ids.ts";
 import { secretsOf } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";

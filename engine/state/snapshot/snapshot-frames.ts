@@ -1,4 +1,4 @@
-import { crc32c } from "../../lib/crc32c.ts";
+import { crc32c } from "../../lib/bytes/crc32c.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { ByteWriter, Chunk } from "./snapshot-bytes.ts";
 

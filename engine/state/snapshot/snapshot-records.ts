@@ -13,7 +13,7 @@ import {
   type PeerId,
   type UnixMillis,
 } from "../../model/ids.ts";
-import type { AttemptEnd } from "../../model/run-facts.ts";
+import type { AttemptEnd } from "../../model/jobs/run-facts.ts";
 import type {
   Attempt,
   AttemptCause,

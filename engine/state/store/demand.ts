@@ -1,11 +1,11 @@
-import { type Need, needsOf } from "../../model/constraints.ts";
 import { runsOnLowDisk } from "../../model/disk/runs-on-low-disk.ts";
-import { hereNeeds } from "../../model/here.ts";
 import { levelOfSpec } from "../../model/job-fields/spec-defaults.ts";
 import type { DriverChoice, JobSpec, Placement } from "../../model/job-spec.ts";
-import { hasSeveralMachines, listedMachines } from "../../model/machine-list.ts";
+import { type Need, needsOf } from "../../model/jobs/constraints.ts";
+import { hereNeeds } from "../../model/jobs/here.ts";
+import { hasSeveralMachines, listedMachines } from "../../model/jobs/machine-list.ts";
+import { isLesser } from "../../model/jobs/restricted.ts";
 import { PLAIN_FOR_EVERYONE } from "../../model/node/plain-access.ts";
-import { isLesser } from "../../model/restricted.ts";
 import { isRestrictedSpec } from "../access/restricted-spec.ts";
 import { readTenure, type Tenure } from "../jobs/node-tenure.ts";
 import { placementOf } from "../jobs/placement.ts";

@@ -1,4 +1,4 @@
-import { addCount } from "../../lib/add-count.ts";
+import { addCount } from "../../lib/collections/add-count.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Attempt, Job, QueuedJob } from "../cluster-state.ts";
 import { isElement } from "../flows/job-relations.ts";

@@ -1,4 +1,4 @@
-import { addCount } from "../../lib/add-count.ts";
+import { addCount } from "../../lib/collections/add-count.ts";
 import type { AttemptId, Index, NodeId, UnixMillis } from "../../model/ids.ts";
 import type { Attempt, QueuedJob } from "../cluster-state.ts";
 import { isQueued, slotKeyOf } from "../jobs/attempts/assigned-ahead.ts";

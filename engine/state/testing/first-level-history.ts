@@ -1,4 +1,4 @@
-import type { AttemptEnd } from "../../model/run-facts.ts";
+import type { AttemptEnd } from "../../model/jobs/run-facts.ts";
 import { node, nodeInfo, type TestCluster } from "./test-cluster.ts";
 
 const ENDS: readonly AttemptEnd[] = ["exited", "signalled", "oom-killed", "lease-lost", "no-image"];

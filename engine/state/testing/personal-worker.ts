@@ -1,7 +1,7 @@
 import { assert } from "../../lib/assert.ts";
-import { HOST_LABEL } from "../../model/constraints.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
+import { HOST_LABEL } from "../../model/jobs/constraints.ts";
 import type { CommandBody, RegisterNode } from "../command.ts";
 import { workerInfo } from "./temporary-worker.ts";
 import type { TestCluster } from "./test-cluster.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import type { Index } from "../../model/ids.ts";
 import type { RetryPolicy } from "../../model/job-spec.ts";
-import type { AttemptEnd } from "../../model/run-facts.ts";
+import type { AttemptEnd } from "../../model/jobs/run-facts.ts";
 import { job, node, nodeInfo, TestCluster } from "./test-cluster.ts";
 
 /** The last one is submitted late, or never. */

@@ -12,7 +12,7 @@ import {
 } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { NOTHING_RAN } from "../../model/run-facts.ts";
+import { NOTHING_RAN } from "../../model/jobs/run-facts.ts";
 import { apply, type Change } from "../apply.ts";
 import type { Attempt, NodeRecord } from "../cluster-state.ts";
 import type { AttemptReport, CommandBody, Outcome, RegisterNode } from "../command.ts";

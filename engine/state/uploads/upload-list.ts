@@ -1,5 +1,5 @@
-import { addCount } from "../../lib/add-count.ts";
-import { addToSet, removeFromSet } from "../../lib/set-map.ts";
+import { addCount } from "../../lib/collections/add-count.ts";
+import { addToSet, removeFromSet } from "../../lib/collections/set-map.ts";
 import { type BlobId, blobHash, uploadBlob } from "../../model/blobs/blob-id.ts";
 import { DIVIDED_UPLOADS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";

@@ -1,7 +1,7 @@
 import { readdirSync, statSync } from "node:fs";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { isMissing } from "../../lib/missing-file.ts";
+import { isMissing } from "../../lib/files/missing-file.ts";
 import { orNull } from "../../lib/result.ts";
 import type { BlobId } from "../../model/blobs/blob-id.ts";
 import type { StoredBlob } from "../../model/blobs/blob-sync.ts";

@@ -1,8 +1,8 @@
 import { createReadStream, mkdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { type FileHandle, link, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { joinBytes } from "../../lib/as-buffer.ts";
-import { ignoreMissing } from "../../lib/missing-file.ts";
+import { joinBytes } from "../../lib/bytes/as-buffer.ts";
+import { ignoreMissing } from "../../lib/files/missing-file.ts";
 import { orNull } from "../../lib/result.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { type BlobId, isBlobId, isUpload, packBlob } from "../../model/blobs/blob-id.ts";

@@ -1,6 +1,6 @@
 import { constants, fstatSync, openSync, read, readSync, write } from "node:fs";
 import { promisify } from "node:util";
-import { crc32c } from "../../lib/crc32c.ts";
+import { crc32c } from "../../lib/bytes/crc32c.ts";
 import { type BlobId, blobHash, packBlob } from "../../model/blobs/blob-id.ts";
 import { closing } from "../small-files/closing.ts";
 

@@ -1,5 +1,5 @@
 import { createGunzip, type Gunzip } from "node:zlib";
-import { GZIP_MAGIC_BYTES, isGzip } from "../../lib/tar-header.ts";
+import { GZIP_MAGIC_BYTES, isGzip } from "../../lib/files/tar-header.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
 

@@ -1,7 +1,7 @@
 import { stringify } from "node:querystring";
 import { AwsV4Signer } from "aws4fetch";
-import { backoffMillis } from "../../lib/backoff.ts";
-import { cleanLine, clip } from "../../lib/clean-text.ts";
+import { cleanLine, clip } from "../../lib/text/clean-text.ts";
+import { backoffMillis } from "../../lib/time/backoff.ts";
 import { describeFetchError } from "../../model/node/describe-fetch-error.ts";
 import { isRegionName, type ObjectStoreAccess } from "../../model/node/object-store-settings.ts";
 import { bucketAddress, type Environment, type SigningKeys, s3Options } from "./s3-options.ts";

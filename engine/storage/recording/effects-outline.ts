@@ -1,4 +1,4 @@
-import { crc32c } from "../../lib/crc32c.ts";
+import { crc32c } from "../../lib/bytes/crc32c.ts";
 import type { Effects, Entry, Message } from "../../raft/types.ts";
 
 /** A summary that identifies a run of entries without storing a second copy. */

@@ -1,4 +1,4 @@
-import { crc32c } from "../../lib/crc32c.ts";
+import { crc32c } from "../../lib/bytes/crc32c.ts";
 import type { Recorded } from "../../raft/recording.ts";
 import { outlineOf } from "./effects-outline.ts";
 import { PlainWriter } from "./plain-codec.ts";

@@ -1,5 +1,5 @@
 import { closeSync, openSync, renameSync, writeSync } from "node:fs";
-import { unlessMissing } from "../../lib/missing-file.ts";
+import { unlessMissing } from "../../lib/files/missing-file.ts";
 import type { Recorded, RecordKeeper } from "../../raft/recording.ts";
 import { FILE_MODE } from "../node-files.ts";
 import { RecordingWriter } from "./recording-codec.ts";

@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { ignoreMissing } from "../../lib/missing-file.ts";
+import { ignoreMissing } from "../../lib/files/missing-file.ts";
 import type { StorageError } from "../../platform/log-store.ts";
 import type { SnapshotMeta } from "../../raft/types.ts";
 import { DIRECTORY_MODE, FILE_MODE, syncPath } from "../node-files.ts";

@@ -1,7 +1,7 @@
 import { constants, type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import { PackReader } from "../../blobs/formats/pack.ts";
-import { ignoreMissing } from "../../lib/missing-file.ts";
+import { ignoreMissing } from "../../lib/files/missing-file.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { ARTIFACTS_PACK, type IndexedFile } from "./artifact-index.ts";
 

@@ -1,14 +1,14 @@
 import { chmodSync, existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { hasHerePatterns } from "../../model/deprecated/has-here-patterns.ts";
 import {
   artifactPath,
   artifactPattern,
   sandboxPatterns,
   WORK_DIRECTORY,
-} from "../../model/artifact-paths.ts";
-import { hasHerePatterns } from "../../model/deprecated/has-here-patterns.ts";
+} from "../../model/files/artifact-paths.ts";
+import { plainPath } from "../../model/files/plain-path.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { plainPath } from "../../model/plain-path.ts";
 import type { Mount } from "../drivers/task-driver.ts";
 import { diskTmpPath, wantsDiskTmp } from "../files/disk-tmp.ts";
 import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { tryParseJson } from "../../lib/try-parse-json.ts";
+import { tryParseJson } from "../../lib/text/try-parse-json.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import type { ArtifactChunk } from "../../platform/artifact-reader.ts";
 import { isTrimmed } from "../output/trim-output.ts";

@@ -4,17 +4,17 @@ import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { filesTrailer } from "../../blobs/formats/files-pack.ts";
 import { storedOffset } from "../../blobs/formats/pack.ts";
-import { cleanLine } from "../../lib/clean-text.ts";
-import { formatBytes } from "../../lib/format-bytes.ts";
-import { leavesFiles, resultName, STDOUT_RESULT_NAME } from "../../model/artifact-paths.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
+import { formatBytes } from "../../lib/text/format-bytes.ts";
 import { skippedNote, unsavedNote } from "../../model/blobs/omitted-artifacts.ts";
 import { defaultSizeLimit, lackOfSpace } from "../../model/blobs/store-limits.ts";
-import { DEBUG_LABEL } from "../../model/debug-label.ts";
 import { describeWriteError } from "../../model/disk/low-disk-messages.ts";
-import { EMPTY_REPORT, type FileReport, NO_FILES } from "../../model/file-report.ts";
+import { leavesFiles, resultName, STDOUT_RESULT_NAME } from "../../model/files/artifact-paths.ts";
+import { EMPTY_REPORT, type FileReport, NO_FILES } from "../../model/files/file-report.ts";
+import { keepsFiles, keptPatterns } from "../../model/files/outputs.ts";
 import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../../model/job-spec.ts";
+import { DEBUG_LABEL } from "../../model/jobs/debug-label.ts";
 import { privateName } from "../../model/notes/private-names.ts";
-import { keepsFiles, keptPatterns } from "../../model/outputs.ts";
 import {
   markedFailure,
   noteFailedWrite,

@@ -1,4 +1,4 @@
-import { NO_FILES, type PatternFiles, type Tally } from "../../model/file-report.ts";
+import { NO_FILES, type PatternFiles, type Tally } from "../../model/files/file-report.ts";
 import type { FoundEntry } from "../files/job-directory.ts";
 
 /** The counts of a report while it is built, by pattern. */

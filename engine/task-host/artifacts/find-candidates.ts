@@ -1,8 +1,8 @@
 import { chmodSync } from "node:fs";
 import { succeeds } from "../../lib/result.ts";
-import { artifactName, artifactPattern } from "../../model/artifact-paths.ts";
+import { artifactName, artifactPattern } from "../../model/files/artifact-paths.ts";
+import { keptPatterns } from "../../model/files/outputs.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { keptPatterns } from "../../model/outputs.ts";
 import { type FoundEntry, JobDirectory } from "../files/job-directory.ts";
 import { artifactDirectories } from "./artifact-directories.ts";
 import { outputsEntries } from "./outputs-directory.ts";

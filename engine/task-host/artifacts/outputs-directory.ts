@@ -2,7 +2,7 @@ import { chmodSync, chownSync, lstatSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, orNull, type Result, succeeds } from "../../lib/result.ts";
-import { OUTPUTS_NAME, outputsPath, resultName } from "../../model/artifact-paths.ts";
+import { OUTPUTS_NAME, outputsPath, resultName } from "../../model/files/artifact-paths.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { measureFileSystem } from "../../storage/disk/free-space.ts";
 import { type FoundEntry, type Ids, JobDirectory } from "../files/job-directory.ts";

@@ -8,7 +8,7 @@ import {
   storedOffset,
   withChecksums,
 } from "../../blobs/formats/pack.ts";
-import { joinBytes } from "../../lib/as-buffer.ts";
+import { joinBytes } from "../../lib/bytes/as-buffer.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { packBlob } from "../../model/blobs/blob-id.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";

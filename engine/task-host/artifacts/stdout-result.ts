@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { setImmediate } from "node:timers/promises";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { isJson } from "../../lib/try-parse-json.ts";
+import { isJson } from "../../lib/text/try-parse-json.ts";
 import { RESULT_PARSED_BYTES_MAX, type ResultFormat } from "../../model/job-spec.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 

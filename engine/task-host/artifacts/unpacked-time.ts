@@ -1,7 +1,7 @@
 import { appendFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { BATCH_SCRIPT_PATH } from "../../model/script-file.ts";
+import { BATCH_SCRIPT_PATH } from "../../model/jobs/script-file.ts";
 
 /**
  * A batch script keeps its whole directory by default, but its upload is not its work. The change

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { NO_PERMISSIONS } from "../../model/permissions.ts";
+import { NO_PERMISSIONS } from "../../model/node/permissions.ts";
 import type { Logger } from "../../platform/logger.ts";
 import { HostLog, hostLogPath } from "./host-log.ts";
 import { TaskHostClient } from "./task-host-client.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { TaskHostService } from "../../../proto/gen/nl/v1/task_host.ts";
 import type { AttemptId } from "../../model/ids.ts";
-import { NO_PERMISSIONS } from "../../model/permissions.ts";
+import { NO_PERMISSIONS } from "../../model/node/permissions.ts";
 import type { DriverStatus, TaskHostEvent } from "../../platform/task-host.ts";
 import { DriverLadder } from "../drivers/driver-ladder.ts";
 import { LeaseFile } from "../lease/lease-file.ts";

@@ -20,15 +20,15 @@ import {
   type TaskStatus as WireStatus,
   WriteTaskInputRequest,
 } from "../../../proto/gen/nl/v1/task_host.ts";
-import { asBuffer } from "../../lib/as-buffer.ts";
-import { backoffMillis } from "../../lib/backoff.ts";
-import { bulkEncoder } from "../../lib/bulk-encoder.ts";
-import { WIDE_WINDOW } from "../../lib/direct-channel.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
+import { bulkEncoder } from "../../lib/bytes/bulk-encoder.ts";
 import { type Trigger, whenAborted } from "../../lib/first-of.ts";
+import { WIDE_WINDOW } from "../../lib/network/direct-channel.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { backoffMillis } from "../../lib/time/backoff.ts";
 import { type AttemptId, parseAttemptId } from "../../model/ids.ts";
-import type { Permissions } from "../../model/permissions.ts";
-import type { TaskSignal } from "../../model/task-signals.ts";
+import type { TaskSignal } from "../../model/jobs/task-signals.ts";
+import type { Permissions } from "../../model/node/permissions.ts";
 import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { Logger } from "../../platform/logger.ts";

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { AttemptId } from "../../model/ids.ts";
+import type { TaskSignal } from "../../model/jobs/task-signals.ts";
 import {
   ATTEMPTS_DIRECTORY,
   currentHostDirectory,
@@ -12,8 +13,7 @@ import {
   nextHostDirectory,
   outputDirectory,
 } from "../../model/node/host-directories.ts";
-import type { Permissions } from "../../model/permissions.ts";
-import type { TaskSignal } from "../../model/task-signals.ts";
+import type { Permissions } from "../../model/node/permissions.ts";
 import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { ArtifactChunk, ArtifactRequest, BlobFile } from "../../platform/artifact-reader.ts";
 import type { Done } from "../../platform/completion.ts";

@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
-import { cleanLine } from "../../lib/clean-text.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
 import { afterAwakeMillis } from "../after-millis.ts";
 import { EXECUTABLE_PATH, ownExecutable } from "../executable.ts";
 import type { CopierRequest } from "./run-copier.ts";

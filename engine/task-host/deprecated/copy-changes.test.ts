@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { closeSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { MOVED_IN_MAX } from "../../model/file-report.ts";
+import { MOVED_IN_MAX } from "../../model/files/file-report.ts";
 import { withoutMarks } from "../../model/notes/private-names.ts";
 import type { AttemptPeriod } from "../../platform/task-host.ts";
 import { createInotify } from "../libc.ts";

@@ -1,7 +1,7 @@
 import { accessSync, constants, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { orNull, succeeds } from "../../lib/result.ts";
-import { artifactPattern, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
+import { artifactPattern, WORK_DIRECTORY } from "../../model/files/artifact-paths.ts";
 import type { Match } from "../artifacts/file-tally.ts";
 import { matcherOf, SCANNED_MAX } from "../artifacts/find-candidates.ts";
 import { errorCode, type FoundEntry, JobDirectory } from "../files/job-directory.ts";

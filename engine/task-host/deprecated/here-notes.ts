@@ -1,4 +1,4 @@
-import { type FileGroup, GROUP_NAMES_MAX, listedNames } from "../../model/file-report.ts";
+import { type FileGroup, GROUP_NAMES_MAX, listedNames } from "../../model/files/file-report.ts";
 import { hereNote, NOTE_STARTS } from "../../model/legacy/names-in-note.ts";
 import { privateName } from "../../model/notes/private-names.ts";
 import { shortName } from "./sort-matches.ts";

@@ -2,7 +2,7 @@ import { chownSync, mkdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { deserialize } from "node:v8";
 import { ok, orNull, type Result } from "../../lib/result.ts";
-import type { Account } from "../../model/permissions.ts";
+import type { Account } from "../../model/node/permissions.ts";
 import { artifactDirectories } from "../artifacts/artifact-directories.ts";
 import type { CopyArtifacts } from "../artifacts/collect-artifacts.ts";
 import { accountGroups } from "../drivers/process/account-groups.ts";

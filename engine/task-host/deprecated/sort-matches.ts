@@ -1,10 +1,10 @@
-import { cleanLine } from "../../lib/clean-text.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
 import {
   type FileReport,
   GROUP_NAMES_MAX,
   type GroupKind,
   MOVED_IN_MAX,
-} from "../../model/file-report.ts";
+} from "../../model/files/file-report.ts";
 import type { EarlierWork } from "../../platform/task-host.ts";
 import {
   isDatedIn,

@@ -2,8 +2,8 @@ import { expect, test } from "bun:test";
 import { err, ok } from "../../lib/result.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { type Account, NO_PERMISSIONS, type Permissions } from "../../model/permissions.ts";
-import { restricted } from "../../model/restricted.ts";
+import { restricted } from "../../model/jobs/restricted.ts";
+import { type Account, NO_PERMISSIONS, type Permissions } from "../../model/node/permissions.ts";
 import { allowedIds, type IdLookup, lookUpId, rejectIds, sharedMountRules } from "./allowed-ids.ts";
 
 const DATABASES = {

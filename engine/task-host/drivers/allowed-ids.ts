@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import type { Account, Permissions } from "../../model/permissions.ts";
-import { isRestricted, privilegedPrincipal } from "../../model/restricted.ts";
+import { isRestricted, privilegedPrincipal } from "../../model/jobs/restricted.ts";
+import type { Account, Permissions } from "../../model/node/permissions.ts";
 import { isUserId } from "../../model/users/user-ids.ts";
 import { type ArgumentRule, SET_UID_RULES } from "./seccomp/seccomp-rules.ts";
 import { type AllowedIds, NOBODY_ID, type StartFailure, type TaskLaunch } from "./task-driver.ts";

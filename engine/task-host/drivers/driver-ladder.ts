@@ -1,10 +1,10 @@
 import { unreachable } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { DEFAULT_IMAGE, type DriverChoice, type JobSpec } from "../../model/job-spec.ts";
-import { sandboxRemedy } from "../../model/needs-sandbox.ts";
+import { sandboxRemedy } from "../../model/jobs/needs-sandbox.ts";
+import { privilegedPrincipal } from "../../model/jobs/restricted.ts";
 import { autoOrder, type Capability, needsOwnFiles } from "../../model/node/driver-capabilities.ts";
 import { mayRunPlain, type PlainAccess } from "../../model/node/plain-access.ts";
-import { privilegedPrincipal } from "../../model/restricted.ts";
 import type { DriverStatus, TaskRequest } from "../../platform/task-host.ts";
 import type { DriverProbe, StartFailure, TaskDriver } from "./task-driver.ts";
 

@@ -10,7 +10,7 @@ import {
 import { join } from "node:path";
 import type { Result } from "../../lib/result.ts";
 import { succeeds } from "../../lib/result.ts";
-import { WORK_DIRECTORY } from "../../model/artifact-paths.ts";
+import { WORK_DIRECTORY } from "../../model/files/artifact-paths.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { ownUser } from "../files/prepare-sandbox.ts";

@@ -1,9 +1,9 @@
 import type { Result } from "../../lib/result.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import type { TaskSignal } from "../../model/jobs/task-signals.ts";
 import type { Capability } from "../../model/node/driver-capabilities.ts";
-import type { Account } from "../../model/permissions.ts";
-import type { TaskSignal } from "../../model/task-signals.ts";
+import type { Account } from "../../model/node/permissions.ts";
 import type { MeasuredUse } from "../../model/usage/measured-use.ts";
 import type { DriverStatus } from "../../platform/task-host.ts";
 import type { CgroupPaths } from "../usage/cgroup-usage.ts";

@@ -1,6 +1,6 @@
 import { chmodSync, mkdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import { plainPath } from "../../model/plain-path.ts";
+import { plainPath } from "../../model/files/plain-path.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { MS } from "../drivers/launcher/linux.ts";
 import { readMountTable } from "../drivers/launcher/mount-table.ts";

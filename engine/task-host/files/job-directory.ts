@@ -22,7 +22,7 @@ import {
 } from "node:fs";
 import { copyFile, readdir, rename, rmdir, unlink } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
-import { ignoreMissing } from "../../lib/missing-file.ts";
+import { ignoreMissing } from "../../lib/files/missing-file.ts";
 import { orNull, succeeds } from "../../lib/result.ts";
 import { privateName } from "../../model/notes/private-names.ts";
 import { closing } from "../../storage/small-files/closing.ts";

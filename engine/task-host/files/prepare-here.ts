@@ -1,8 +1,8 @@
 import { chmodSync } from "node:fs";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { OUTPUTS_VARIABLE } from "../../model/files/outputs.ts";
 import { INPUTS_VARIABLE } from "../../model/job-spec.ts";
-import { OUTPUTS_VARIABLE } from "../../model/outputs.ts";
 import { createOutputs } from "../artifacts/outputs-directory.ts";
 import { prepareCopy } from "../deprecated/prepare-copy.ts";
 import type { StartFailure } from "../drivers/task-driver.ts";

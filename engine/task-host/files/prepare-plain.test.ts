@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { AttemptId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { NO_PERMISSIONS } from "../../model/permissions.ts";
+import { NO_PERMISSIONS } from "../../model/node/permissions.ts";
 import { specWith } from "../../state/testing/test-cluster.ts";
 import { collectArtifacts } from "../artifacts/collect-artifacts.ts";
 import { readArtifacts } from "../artifacts/read-artifacts.ts";

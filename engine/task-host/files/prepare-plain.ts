@@ -10,9 +10,9 @@ import {
 import { join } from "node:path";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, orNull, type Result, succeeds } from "../../lib/result.ts";
-import { usesWork, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
-import { needsSandbox } from "../../model/needs-sandbox.ts";
-import { plainPath } from "../../model/plain-path.ts";
+import { usesWork, WORK_DIRECTORY } from "../../model/files/artifact-paths.ts";
+import { plainPath } from "../../model/files/plain-path.ts";
+import { needsSandbox } from "../../model/jobs/needs-sandbox.ts";
 import type { StartFailure } from "../drivers/task-driver.ts";
 import { hostKeyOf } from "../server/host-key.ts";
 import { JobDirectory } from "./job-directory.ts";

@@ -14,7 +14,7 @@ import { join } from "node:path";
 import type { AttemptId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { NO_PERMISSIONS, type Permissions } from "../../model/permissions.ts";
+import { NO_PERMISSIONS, type Permissions } from "../../model/node/permissions.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { prepareSandbox } from "./prepare-sandbox.ts";
 import { sealedPaths } from "./sealed.ts";

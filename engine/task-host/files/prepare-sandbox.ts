@@ -2,21 +2,21 @@ import { realpathSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, orNull, type Result } from "../../lib/result.ts";
-import { outputsPath, startDirectory, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
+import { outputsPath, startDirectory, WORK_DIRECTORY } from "../../model/files/artifact-paths.ts";
+import { keepsFiles, OUTPUTS_VARIABLE } from "../../model/files/outputs.ts";
+import { plainPath } from "../../model/files/plain-path.ts";
+import { INPUTS_VARIABLE, type JobSpec, type Volume } from "../../model/job-spec.ts";
 import {
   firstLack,
   isDirectory,
   labelsOfNode,
   needsOf,
   remedyFor,
-} from "../../model/constraints.ts";
-import { hereLabels, hereNeeds } from "../../model/here.ts";
-import { INPUTS_VARIABLE, type JobSpec, type Volume } from "../../model/job-spec.ts";
+} from "../../model/jobs/constraints.ts";
+import { hereLabels, hereNeeds } from "../../model/jobs/here.ts";
+import { privilegedPrincipal } from "../../model/jobs/restricted.ts";
+import { type Owner, type Permissions, USER_CACHE } from "../../model/node/permissions.ts";
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
-import { keepsFiles, OUTPUTS_VARIABLE } from "../../model/outputs.ts";
-import { type Owner, type Permissions, USER_CACHE } from "../../model/permissions.ts";
-import { plainPath } from "../../model/plain-path.ts";
-import { privilegedPrincipal } from "../../model/restricted.ts";
 import { hasIdOutOfRange, USER_ID_MAX } from "../../model/users/user-ids.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { makeArtifactDirectories } from "../artifacts/artifact-directories.ts";

@@ -2,7 +2,7 @@ import { constants, fchmodSync, mkdirSync, openSync, realpathSync } from "node:f
 import { dirname, join } from "node:path";
 import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import { writesUserCache } from "../../model/disk/user-cache.ts";
-import { type Permissions, USER_CACHE } from "../../model/permissions.ts";
+import { type Permissions, USER_CACHE } from "../../model/node/permissions.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { closing } from "../../storage/small-files/closing.ts";
 

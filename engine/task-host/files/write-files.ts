@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { plainPath } from "../../model/files/plain-path.ts";
 import type { SpecFile } from "../../model/job-spec.ts";
-import { plainPath } from "../../model/plain-path.ts";
 import { closing } from "../../storage/small-files/closing.ts";
 import { enclosingMount, type Mount } from "../drivers/task-driver.ts";
 import { type Creation, type Ids, JobDirectory, pathError } from "./job-directory.ts";

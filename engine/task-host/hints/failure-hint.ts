@@ -1,7 +1,7 @@
 import { WRITE_FAILURES } from "../../model/disk/low-disk-messages.ts";
-import { enforcedLimit } from "../../model/here.ts";
 import { formatNumber } from "../../model/job-fields/format-value.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { enforcedLimit } from "../../model/jobs/here.ts";
 import { markedFailure, probeNodeDisk } from "../../storage/disk/failed-writes.ts";
 import { shmBytesOf, tmpBytesOf } from "../drivers/process/sandbox.ts";
 import type { Mount, TaskExit } from "../drivers/task-driver.ts";

@@ -1,5 +1,5 @@
-import { isRestricted } from "../../model/restricted.ts";
-import type { AttemptEnd } from "../../model/run-facts.ts";
+import { isRestricted } from "../../model/jobs/restricted.ts";
+import type { AttemptEnd } from "../../model/jobs/run-facts.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import type { KeptWork, OwnedWork, Wanted } from "./kept-work.ts";
 import { stampTree } from "./stamp-tree.ts";

@@ -1,7 +1,7 @@
 import type { TarMember } from "../../blobs/formats/read-tar.ts";
 import { type TreeSize, totalSize } from "../../model/disk/plan-kept-work.ts";
+import { UNDATED_MILLIS } from "../../model/files/undated-files.ts";
 import { LIMITS } from "../../model/limits.ts";
-import { UNDATED_MILLIS } from "../../model/undated-files.ts";
 import { namesOf } from "../files/job-directory.ts";
 
 /** No program can set a change time, so an entry with the same stamp is the same entry, unchanged. */

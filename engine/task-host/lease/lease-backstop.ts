@@ -1,7 +1,7 @@
 import { realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { pollDelayMillis } from "../../lib/poll-delay.ts";
 import { err } from "../../lib/result.ts";
+import { pollDelayMillis } from "../../lib/time/poll-delay.ts";
 import { type AttemptId, parseAttemptId } from "../../model/ids.ts";
 import type { Logger } from "../../platform/logger.ts";
 import type { Lease, TaskStatus } from "../../platform/task-host.ts";

@@ -1,5 +1,5 @@
 import { succeeds } from "../../lib/result.ts";
-import { tryParseJson } from "../../lib/try-parse-json.ts";
+import { tryParseJson } from "../../lib/text/try-parse-json.ts";
 import type { Lease } from "../../platform/task-host.ts";
 import { replaceFile } from "../../storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../storage/small-files/try-read-file.ts";

@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from "bun:test";
 import { err } from "../../lib/result.ts";
 import { nlError } from "../../model/error-code.ts";
 import type { AttemptId, NodeId } from "../../model/ids.ts";
-import { NOTHING_RAN } from "../../model/run-facts.ts";
+import { NOTHING_RAN } from "../../model/jobs/run-facts.ts";
 import type { HostBeat, HostLink, HostOrders } from "../../platform/host-link.ts";
 import type { Lease, TaskStatus } from "../../platform/task-host.ts";
 import { LeaseProxy } from "./lease-proxy.ts";

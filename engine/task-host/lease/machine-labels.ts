@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { readlinkSync, realpathSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { orNull } from "../../lib/result.ts";
-import type { NodeLabels } from "../../model/constraints.ts";
+import type { NodeLabels } from "../../model/jobs/constraints.ts";
 import {
   BOOT_LABEL,
   machineIdLabels,

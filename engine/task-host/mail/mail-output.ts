@@ -1,5 +1,5 @@
 import { hostname } from "node:os";
-import { cleanLine } from "../../lib/clean-text.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { afterAwakeMillis } from "../after-millis.ts";
 import type { TaskAccount } from "../drivers/task-driver.ts";

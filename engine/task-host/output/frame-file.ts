@@ -10,9 +10,9 @@ import {
   writevSync,
 } from "node:fs";
 import { dirname } from "node:path";
-import { asBuffer } from "../../lib/as-buffer.ts";
 import { assert } from "../../lib/assert.ts";
-import { crc32c } from "../../lib/crc32c.ts";
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
+import { crc32c } from "../../lib/bytes/crc32c.ts";
 import { orNull, succeeds } from "../../lib/result.ts";
 import { withReserve } from "../../storage/disk/failed-writes.ts";
 import type { OutputStream } from "../drivers/task-driver.ts";

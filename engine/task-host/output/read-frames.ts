@@ -1,4 +1,4 @@
-import { joinBytes } from "../../lib/as-buffer.ts";
+import { joinBytes } from "../../lib/bytes/as-buffer.ts";
 import type { OutputChunk, SkipCause, WrittenAt } from "../../platform/output-reader.ts";
 import type { Frame } from "./frame-file.ts";
 import { frameEnd, type StreamFiles } from "./stream-files.ts";

@@ -1,5 +1,5 @@
 import type { Result } from "../../lib/result.ts";
-import { NO_PERMISSIONS, type Permissions } from "../../model/permissions.ts";
+import { NO_PERMISSIONS, type Permissions } from "../../model/node/permissions.ts";
 import { readHandoff, writeHandoff } from "./agent-handoff.ts";
 
 const FILE = "permissions.json";

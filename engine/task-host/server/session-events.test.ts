@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import type { SessionEvents as WireEvents } from "../../../proto/gen/nl/v1/task_host.ts";
 import { ok } from "../../lib/result.ts";
 import type { AttemptId, Index } from "../../model/ids.ts";
-import { NOTHING_RAN } from "../../model/run-facts.ts";
+import { NOTHING_RAN } from "../../model/jobs/run-facts.ts";
 import type { TaskStatus } from "../../platform/task-host.ts";
 import { SessionEvents } from "./session-events.ts";
 

@@ -3,7 +3,7 @@ import type {
   SessionEvents as WireEvents,
 } from "../../../proto/gen/nl/v1/task_host.ts";
 import type { Result } from "../../lib/result.ts";
-import { fileReportBytes } from "../../model/file-report.ts";
+import { fileReportBytes } from "../../model/files/file-report.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import type { TaskHostError, TaskStatus } from "../../platform/task-host.ts";
 import { BatchWriter } from "../batch-writer.ts";

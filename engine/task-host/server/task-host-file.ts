@@ -1,6 +1,6 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { tryParseJson } from "../../lib/try-parse-json.ts";
+import { tryParseJson } from "../../lib/text/try-parse-json.ts";
 import { tryReadFile } from "../../storage/small-files/try-read-file.ts";
 import { bootId } from "../lease/boot-clock.ts";
 

@@ -19,11 +19,11 @@ import {
   TaskHostService,
   type SessionEvents as WireEvents,
 } from "../../../proto/gen/nl/v1/task_host.ts";
-import { bulkEncoder } from "../../lib/bulk-encoder.ts";
+import { bulkEncoder } from "../../lib/bytes/bulk-encoder.ts";
 import { firstOf, whenAborted, whenEmitted } from "../../lib/first-of.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type AttemptId, attemptId, type JobId } from "../../model/ids.ts";
-import { parseSignal } from "../../model/task-signals.ts";
+import { parseSignal } from "../../model/jobs/task-signals.ts";
 import type { DriverStatus, Lease, TaskHostError } from "../../platform/task-host.ts";
 import type { SocketAddress } from "../socket-path.ts";
 import type { Tasks } from "../tasks/tasks.ts";

@@ -3,7 +3,7 @@ import { type FileHandle, open, readFile, rename } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { assert, unreachable } from "../../lib/assert.ts";
-import { ignoreMissing } from "../../lib/missing-file.ts";
+import { ignoreMissing } from "../../lib/files/missing-file.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";

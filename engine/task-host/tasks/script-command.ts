@@ -3,7 +3,7 @@ import {
   readInterpreter,
   runScriptFile,
   shellQuote,
-} from "../../model/script-file.ts";
+} from "../../model/jobs/script-file.ts";
 import type { TaskLaunch } from "../drivers/task-driver.ts";
 
 /** Every sandbox and container has its own, and unlike /tmp it is never kept or shared. */

@@ -1,4 +1,4 @@
-import { formatBytes } from "../../lib/format-bytes.ts";
+import { formatBytes } from "../../lib/text/format-bytes.ts";
 import { afterAwakeMillis } from "../after-millis.ts";
 
 const RESTART_MILLIS = 100;

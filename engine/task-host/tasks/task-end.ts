@@ -1,10 +1,10 @@
 import { unreachable } from "../../lib/assert.ts";
 import { OVER_LIMIT_DETAIL } from "../../model/blobs/omitted-artifacts.ts";
 import { describeWriteError } from "../../model/disk/low-disk-messages.ts";
-import { EXIT_KILLED } from "../../model/failure-exit-code.ts";
-import { EMPTY_REPORT } from "../../model/file-report.ts";
-import { enforcedLimit } from "../../model/here.ts";
+import { EMPTY_REPORT } from "../../model/files/file-report.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { EXIT_KILLED } from "../../model/jobs/failure-exit-code.ts";
+import { enforcedLimit } from "../../model/jobs/here.ts";
 import { SHUTDOWN_DETAIL } from "../../model/node/shutdown.ts";
 import { backgroundNote, processesText } from "../../model/notes/background-note.ts";
 import { splitNames, withoutMarks } from "../../model/notes/private-names.ts";

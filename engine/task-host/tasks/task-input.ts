@@ -1,4 +1,4 @@
-import { crc32c } from "../../lib/crc32c.ts";
+import { crc32c } from "../../lib/bytes/crc32c.ts";
 import { extendChecksum, formatReceived, NO_INPUT } from "../../model/wire/input-checksum.ts";
 import type { InputChunk, InputTaken } from "../../platform/task-access.ts";
 import { afterAwakeMillis, afterMillis } from "../after-millis.ts";

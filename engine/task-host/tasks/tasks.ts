@@ -3,13 +3,13 @@ import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { LOW_DISK_OUTPUT_BYTES, runsOnLowDisk } from "../../model/disk/runs-on-low-disk.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
+import { NOTHING_RAN } from "../../model/jobs/run-facts.ts";
+import type { TaskSignal } from "../../model/jobs/task-signals.ts";
 import {
   ATTEMPTS_DIRECTORY,
   attemptDirectory,
   outputDirectory,
 } from "../../model/node/host-directories.ts";
-import { NOTHING_RAN } from "../../model/run-facts.ts";
-import type { TaskSignal } from "../../model/task-signals.ts";
 import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { ExecCall, ExecUpdate } from "../../platform/task-access.ts";
 import type {

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { orNull } from "../../lib/result.ts";
-import { enforcedLimit } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { enforcedLimit } from "../../model/jobs/here.ts";
 import { descendantsOf } from "../drivers/process/process-table.ts";
 import { fieldOf, readKernelFile } from "./kernel-files.ts";
 import { NO_SAMPLE, type UsageSample } from "./usage-sample.ts";

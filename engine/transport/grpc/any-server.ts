@@ -1,7 +1,7 @@
 import type { ChannelCredentials, Client, ServiceError } from "@grpc/grpc-js";
-import { asIs } from "../../lib/as-buffer.ts";
-import { backoffMillis } from "../../lib/backoff.ts";
+import { asIs } from "../../lib/bytes/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { backoffMillis } from "../../lib/time/backoff.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { INSTANCE_IS_COPY } from "../../model/node/instance.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";

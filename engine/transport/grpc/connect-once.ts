@@ -1,5 +1,5 @@
 import { type ChannelCredentials, type Client, connectivityState } from "@grpc/grpc-js";
-import { DIRECT_CHANNEL } from "../../lib/direct-channel.ts";
+import { DIRECT_CHANNEL } from "../../lib/network/direct-channel.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import { nodeServerName } from "../../security/certificates/server-name.ts";
 import type { PingTimes } from "./silence-watch.ts";

@@ -1,7 +1,7 @@
 import type { Client } from "@grpc/grpc-js";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { ForwardRequest, ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
-import { bulkEncoder } from "../../lib/bulk-encoder.ts";
+import { bulkEncoder } from "../../lib/bytes/bulk-encoder.ts";
 import { err, ok } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { NodeId } from "../../model/ids.ts";

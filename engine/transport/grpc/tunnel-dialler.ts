@@ -1,5 +1,5 @@
 import { createSecureContext, type SecureContext, type TLSSocket } from "node:tls";
-import { backoffMillis } from "../../lib/backoff.ts";
+import { backoffMillis } from "../../lib/time/backoff.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import type { Random } from "../../platform/random.ts";
 import type { Timers } from "../../platform/timers.ts";

@@ -1,6 +1,6 @@
 import { subscribe } from "node:diagnostics_channel";
 import type { Http2Session, Http2Stream } from "node:http2";
-import { WINDOW_BYTES } from "../../lib/direct-channel.ts";
+import { WINDOW_BYTES } from "../../lib/network/direct-channel.ts";
 
 /** A window limits a connection that has delivered two of them in this time. */
 const PERIOD_MILLIS = 1_000;

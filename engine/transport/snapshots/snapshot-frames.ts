@@ -1,6 +1,6 @@
 import * as wire from "../../../proto/gen/nl/v1/raft.ts";
+import { toBytes } from "../../lib/bytes/to-bytes.ts";
 import { err, ok, orNull, type Result } from "../../lib/result.ts";
-import { toBytes } from "../../lib/to-bytes.ts";
 import type { SnapshotMessage } from "../../platform/snapshot-link.ts";
 import { decodeHello, type Hello } from "../frame-codec.ts";
 import { decodeMessage, encodeMessage } from "../message-codec.ts";

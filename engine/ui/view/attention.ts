@@ -1,6 +1,6 @@
 import type { ClusterStatus, Job } from "../../client/client.ts";
-import { formatDuration } from "../../lib/format-duration.ts";
-import { awaitsApproval } from "../../model/approval.ts";
+import { formatDuration } from "../../lib/time/format-duration.ts";
+import { awaitsApproval } from "../../model/jobs/approval.ts";
 import { counted } from "./format.ts";
 import type { Model } from "./model.ts";
 import { type Problem, problemsOf } from "./problems.ts";

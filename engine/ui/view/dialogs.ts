@@ -1,5 +1,5 @@
 import type { FlowInfo, Job, Schedule } from "../../client/client.ts";
-import { awaitsApproval } from "../../model/approval.ts";
+import { awaitsApproval } from "../../model/jobs/approval.ts";
 import { hasVote } from "../../model/node/peer-role.ts";
 import { pauseText } from "../../model/notes/pause-text.ts";
 import { formatCount } from "./format.ts";

@@ -1,4 +1,4 @@
-import { formatBytes } from "../../lib/format-bytes.ts";
+import { formatBytes } from "../../lib/text/format-bytes.ts";
 
 /** Formatting shared by the terminal and the dashboard, so that they agree. */
 

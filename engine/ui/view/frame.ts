@@ -1,7 +1,7 @@
 import type { ClusterStatus, Job } from "../../client/client.ts";
-import { cleanLine } from "../../lib/clean-text.ts";
-import { formatDuration } from "../../lib/format-duration.ts";
-import { awaitsApproval } from "../../model/approval.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
+import { formatDuration } from "../../lib/time/format-duration.ts";
+import { awaitsApproval } from "../../model/jobs/approval.ts";
 import { withoutHints } from "../../model/node/node-warnings.ts";
 import { pauseText } from "../../model/notes/pause-text.ts";
 import { jobToRepair } from "./failed-job.ts";

@@ -1,5 +1,5 @@
 import type { Job } from "../../client/client.ts";
-import { cleanLine } from "../../lib/clean-text.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
 import { cellWidth, fit, fitEnd, fitRight, formatAge, formatBytes, type Tone } from "./format.ts";
 import type { JobSort } from "./job-order.ts";
 import { jobTimeText, jobTitle, shortStateText, stateTone } from "./job-rows.ts";

@@ -1,7 +1,7 @@
 import type { Job } from "../../client/client.ts";
-import { EVERYTHING, isPartOfId, type JobFilter, matches } from "../../model/job-filter.ts";
+import { EVERYTHING, isPartOfId, type JobFilter, matches } from "../../model/jobs/job-filter.ts";
+import { TEST_JOB_NAME } from "../../model/jobs/test-job.ts";
 import { compareNaturally } from "../../model/node/compare-naturally.ts";
-import { TEST_JOB_NAME } from "../../model/test-job.ts";
 import { cachedAttention } from "./attention.ts";
 import { jobDisplayName, jobTitle } from "./job-rows.ts";
 import type { Model } from "./model.ts";

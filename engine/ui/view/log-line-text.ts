@@ -1,6 +1,6 @@
-import { cleanLine } from "../../lib/clean-text.ts";
-import { isMapping } from "../../lib/is-mapping.ts";
-import { tryParseJson } from "../../lib/try-parse-json.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
+import { tryParseJson } from "../../lib/text/try-parse-json.ts";
 
 /** The fields of a line of a node's log. Other text, such as that of a crash, is its `message`. */
 export function logLineFields(line: string): Readonly<Record<string, unknown>> {

@@ -1,4 +1,4 @@
-import { formatDuration } from "../../lib/format-duration.ts";
+import { formatDuration } from "../../lib/time/format-duration.ts";
 import type { Losses, MachineLoss, SettingDifference } from "../../model/node/losses.ts";
 import { isCopied } from "../../model/node/shared-settings.ts";
 import { counted } from "./format.ts";

@@ -1,6 +1,6 @@
 import type { Node } from "../../client/client.ts";
-import { cleanLine } from "../../lib/clean-text.ts";
-import { formatDuration } from "../../lib/format-duration.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
+import { formatDuration } from "../../lib/time/format-duration.ts";
 import { type NodeStatus, statusOf } from "../../model/node/node-status.ts";
 import { formatAge } from "./format.ts";
 import { nodeNames, problemsFirst } from "./node-order.ts";

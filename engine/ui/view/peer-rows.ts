@@ -1,5 +1,5 @@
 import type { ClusterStatus, Node, PeerStatus } from "../../client/client.ts";
-import { formatLatency } from "../../lib/format-duration.ts";
+import { formatLatency } from "../../lib/time/format-duration.ts";
 import { type NodeStatus, statusOf } from "../../model/node/node-status.ts";
 import { displayedRole, hasVote } from "../../model/node/peer-role.ts";
 import type { Mark, Tone } from "./format.ts";

@@ -1,5 +1,5 @@
 import type { GetAttentionResponse, Job } from "../../client/client.ts";
-import { cleanLine } from "../../lib/clean-text.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
 import { counted, formatCount, type Mark } from "./format.ts";
 import { failureExitCode, jobTitle, stateText } from "./job-rows.ts";

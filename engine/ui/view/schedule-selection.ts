@@ -1,5 +1,5 @@
 import type { Schedule, ScheduleRun } from "../../client/client.ts";
-import { cleanLine } from "../../lib/clean-text.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
 import { runMatches, scheduleMatches } from "./lists/row-filters.ts";
 import { lastRun, runState } from "./schedule-text.ts";
 import type { Effect, UiState } from "./ui-state.ts";

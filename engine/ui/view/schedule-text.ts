@@ -1,7 +1,7 @@
 import type { Backfill, Schedule, ScheduleFiring } from "../../client/client.ts";
-import { cleanLine, clip } from "../../lib/clean-text.ts";
+import { cleanLine, clip } from "../../lib/text/clean-text.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
-import { qualifier } from "../../model/schedule-state.ts";
+import { qualifier } from "../../model/schedules/schedule-state.ts";
 import type { Triggers } from "../../model/triggers/triggers.ts";
 import type { Mark } from "./format.ts";
 import { stateTone } from "./job-rows.ts";

@@ -1,5 +1,5 @@
-import { HOST_LABEL } from "../../model/constraints.ts";
-import { EVERYTHING, parseFilter } from "../../model/job-filter.ts";
+import { HOST_LABEL } from "../../model/jobs/constraints.ts";
+import { EVERYTHING, parseFilter } from "../../model/jobs/job-filter.ts";
 import { search } from "./logs/log-search.ts";
 import type { Model } from "./model.ts";
 import type { UiState } from "./ui-state.ts";

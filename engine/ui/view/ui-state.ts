@@ -7,7 +7,7 @@ import type {
   Schedule,
   ScheduleRun,
 } from "../../client/client.ts";
-import { EVERYTHING, type JobFilter } from "../../model/job-filter.ts";
+import { EVERYTHING, type JobFilter } from "../../model/jobs/job-filter.ts";
 import type { DrainRequest } from "../../model/node/drain-request.ts";
 import { ATTENTION_FIRST, type JobSort } from "./job-order.ts";
 import type { Size } from "./line.ts";

@@ -1,6 +1,6 @@
 import type { Job, Node } from "../../client/client.ts";
-import { cleanLine } from "../../lib/clean-text.ts";
-import { awaitsApproval } from "../../model/approval.ts";
+import { cleanLine } from "../../lib/text/clean-text.ts";
+import { awaitsApproval } from "../../model/jobs/approval.ts";
 import { statusOf } from "../../model/node/node-status.ts";
 import { cancellerText } from "../../model/notes/job-notes.ts";
 import { overdueText } from "./attention.ts";

@@ -1,6 +1,6 @@
 import { useCallback, useEffect, useState, useSyncExternalStore } from "react";
 import type { Job } from "../../client/client.ts";
-import { EVERYTHING, parseFilter } from "../../model/job-filter.ts";
+import { EVERYTHING, parseFilter } from "../../model/jobs/job-filter.ts";
 import type { Viewer } from "../../model/users/may-offer.ts";
 import {
   isGroupedByRun,

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { parse } from "yaml";
-import { toYaml } from "../../lib/to-yaml.ts";
+import { toYaml } from "../../lib/text/to-yaml.ts";
 import { forDisplay } from "./for-display.ts";
 
 test("a page gets no direction override, and its definition keeps its meaning", () => {

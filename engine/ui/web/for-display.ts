@@ -1,4 +1,4 @@
-import { isMapping } from "../../lib/is-mapping.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
 
 /** Pages copy these fields or send them back, so they are cleaned only where they are displayed. */
 const EXACT_FIELDS = ["definition", "path", "default", "choices"];

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { toYaml } from "../../lib/to-yaml.ts";
+import { toYaml } from "../../lib/text/to-yaml.ts";
 import { draftCommandLine, draftDocument, draftError, EMPTY_DRAFT } from "./job-draft.ts";
 
 const draft = {

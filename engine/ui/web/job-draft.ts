@@ -1,4 +1,4 @@
-import { shellWord } from "../../model/script-file.ts";
+import { shellWord } from "../../model/jobs/script-file.ts";
 
 export const EMPTY_DRAFT = {
   run: "",

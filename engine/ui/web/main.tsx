@@ -1,6 +1,6 @@
 import { createRoot } from "react-dom/client";
-import { zoneRules } from "../../lib/zone-rules.ts";
-import { adoptZoneTable, type ZoneTable } from "../../lib/zone-table.ts";
+import { zoneRules } from "../../lib/time/zone-rules.ts";
+import { adoptZoneTable, type ZoneTable } from "../../lib/time/zone-table.ts";
 import { hasInvitation } from "../../model/users/invitation.ts";
 import { App } from "./app.tsx";
 import { currentPath } from "./base-path.ts";

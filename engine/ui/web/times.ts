@@ -1,4 +1,4 @@
-import { localTime, offsetName } from "../../lib/local-time.ts";
+import { localTime, offsetName } from "../../lib/time/local-time.ts";
 
 const WORDS = new Intl.RelativeTimeFormat("en", { style: "narrow", numeric: "always" });
 

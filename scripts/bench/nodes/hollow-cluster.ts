@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { nodeDirectory } from "../../../cmd/data-root/cluster-file.ts";
 import { waitForExit } from "../../../cmd/data-root/process-file.ts";
 import { connect, type GrpcClient } from "../../../engine/client/grpc-client.ts";
-import { splitAddress } from "../../../engine/lib/host-of.ts";
+import { splitAddress } from "../../../engine/lib/network/host-of.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { readNodeAddresses } from "../../../engine/node/node-addresses.ts";
 import { LAST_RELEASE } from "../../../tests/cluster/harness/old-build.ts";

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { runInProcess } from "../../../cmd/cli/testing/run-in-process.ts";
 import { value } from "../../../engine/api/testing/live-cluster.ts";
-import { isDeepEqual } from "../../../engine/lib/is-deep-equal.ts";
+import { isDeepEqual } from "../../../engine/lib/collections/is-deep-equal.ts";
 import type { History } from "./history.ts";
 import { type Listing, type Logged, listingOf, loggedAttempts } from "./logged-attempts.ts";
 import type { OutputsCluster } from "./outputs-cluster.ts";

@@ -6,8 +6,8 @@ import {
 } from "../../../engine/model/feature-level.ts";
 import { type JobId, mintJobId, type UnixMillis } from "../../../engine/model/ids.ts";
 import { CONDITIONS, secretsOf, WHENS } from "../../../engine/model/job-spec.ts";
+import type { AttemptEnd } from "../../../engine/model/jobs/run-facts.ts";
 import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
-import type { AttemptEnd } from "../../../engine/model/run-facts.ts";
 import { OVERLAPS } from "../../../engine/model/schedule.ts";
 import type { AttemptReport, CommandBody, SubmittedJob } from "../../../engine/state/command.ts";
 import { bindFlow, type NamedSpec } from "../../../engine/state/flows/bind-flow.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { HOST_LABEL } from "../../../engine/model/constraints.ts";
 import { AWAY_LEVEL, FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
+import { HOST_LABEL } from "../../../engine/model/jobs/constraints.ts";
 import { AT_DESK } from "../../../engine/state/testing/personal-worker.ts";
 import { joinCommands, workerInfo } from "../../../engine/state/testing/temporary-worker.ts";
 import { successOf } from "../loads/load-cluster.ts";

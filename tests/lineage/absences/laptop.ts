@@ -1,6 +1,6 @@
 import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
-import { HOST_LABEL } from "../../../engine/model/constraints.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { HOST_LABEL } from "../../../engine/model/jobs/constraints.ts";
 import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
 import { node, nodeInfo } from "../../../engine/state/testing/test-cluster.ts";
 import { ALICE } from "../api-cluster.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { localDate } from "../../../engine/lib/local-time.ts";
+import { localDate } from "../../../engine/lib/time/local-time.ts";
 import { SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { EditedCluster } from "./edited-cluster.ts";
 

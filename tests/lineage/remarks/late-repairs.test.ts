@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { FORWARD_RANGE_LEVEL } from "../../../engine/model/feature-level.ts";
-import { EMPTY_REPORT, NO_FILES } from "../../../engine/model/file-report.ts";
+import { EMPTY_REPORT, NO_FILES } from "../../../engine/model/files/file-report.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { ALICE } from "../api-cluster.ts";
 import { successOf } from "../loads/load-cluster.ts";

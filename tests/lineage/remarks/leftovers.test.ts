@@ -4,7 +4,11 @@ import { healthMessage } from "../../../engine/api/schedules/alerts.ts";
 import { earlierRuns } from "../../../engine/executor/deprecated/earlier-runs.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
-import { EMPTY_REPORT, type FileReport, NO_FILES } from "../../../engine/model/file-report.ts";
+import {
+  EMPTY_REPORT,
+  type FileReport,
+  NO_FILES,
+} from "../../../engine/model/files/file-report.ts";
 import { hereNote } from "../../../engine/model/legacy/names-in-note.ts";
 import type { AttemptPeriod } from "../../../engine/platform/task-host.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";

@@ -1,6 +1,6 @@
 import { err, ok } from "../../../engine/lib/result.ts";
-import type { NodeLabels } from "../../../engine/model/constraints.ts";
 import { NOBODY, type NodeId } from "../../../engine/model/ids.ts";
+import type { NodeLabels } from "../../../engine/model/jobs/constraints.ts";
 import { machineIdLabels } from "../../../engine/model/node/machine-id.ts";
 import type { LocalTasks } from "../../../engine/platform/local-tasks.ts";
 import type { Timers } from "../../../engine/platform/timers.ts";

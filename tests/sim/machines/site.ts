@@ -1,5 +1,5 @@
-import type { NodeLabels } from "../../../engine/model/constraints.ts";
 import type { NodeId, PeerId } from "../../../engine/model/ids.ts";
+import type { NodeLabels } from "../../../engine/model/jobs/constraints.ts";
 import { INSTANCE_LABEL } from "../../../engine/model/node/instance.ts";
 import { machineIdLabels } from "../../../engine/model/node/machine-id.ts";
 import type { Machine } from "../node/machine.ts";

@@ -1,6 +1,6 @@
-import { labelsOfNode, type NodeLabels } from "../../../engine/model/constraints.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
-import { NO_PERMISSIONS } from "../../../engine/model/permissions.ts";
+import { labelsOfNode, type NodeLabels } from "../../../engine/model/jobs/constraints.ts";
+import { NO_PERMISSIONS } from "../../../engine/model/node/permissions.ts";
 import type { CommandBody } from "../../../engine/state/command.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { DB_AMOUNT, LICENCE_AMOUNT, machineOf } from "../checkers/jobs/units-are-held-once.ts";

@@ -1,6 +1,6 @@
 import { err, ok } from "../../../engine/lib/result.ts";
 import type { AttemptId, NodeId } from "../../../engine/model/ids.ts";
-import { NOTHING_RAN } from "../../../engine/model/run-facts.ts";
+import { NOTHING_RAN } from "../../../engine/model/jobs/run-facts.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { HostLink } from "../../../engine/platform/host-link.ts";
 import type {

@@ -1,7 +1,7 @@
 import { assert } from "../../../engine/lib/assert.ts";
 import type { UnixMillis } from "../../../engine/model/ids.ts";
 import { parseAttemptId } from "../../../engine/model/ids.ts";
-import { type AttemptEnd, NOTHING_RAN } from "../../../engine/model/run-facts.ts";
+import { type AttemptEnd, NOTHING_RAN } from "../../../engine/model/jobs/run-facts.ts";
 import type { StopReason, TaskRequest, TaskStatus } from "../../../engine/platform/task-host.ts";
 import type { TaskEvent } from "../checker.ts";
 import { SimRandom } from "../world/sim-random.ts";

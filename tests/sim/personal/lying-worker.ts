@@ -6,15 +6,15 @@ import {
   type BlobReport,
   noChanges,
 } from "../../../engine/model/blobs/blob-sync.ts";
-import { HOST_LABEL } from "../../../engine/model/constraints.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
-import { MACHINE_LABEL } from "../../../engine/model/here.ts";
 import {
   type Index,
   type NodeId,
   parseAttemptId,
   type UnixMillis,
 } from "../../../engine/model/ids.ts";
+import { HOST_LABEL } from "../../../engine/model/jobs/constraints.ts";
+import { MACHINE_LABEL } from "../../../engine/model/jobs/here.ts";
 import { instanceOf } from "../../../engine/model/node/instance.ts";
 import type { HostBeat, HostOrders } from "../../../engine/platform/host-link.ts";
 import type { TaskStatus } from "../../../engine/platform/task-host.ts";

@@ -3,7 +3,7 @@ import type { BlobId, Holder } from "../../../engine/model/blobs/blob-id.ts";
 import type { SealedBlob } from "../../../engine/model/blobs/blob-sync.ts";
 import type { Input } from "../../../engine/model/blobs/manifest.ts";
 import type { AttemptId } from "../../../engine/model/ids.ts";
-import { resultVariable } from "../../../engine/model/variable-name.ts";
+import { resultVariable } from "../../../engine/model/jobs/variable-name.ts";
 import type { BlobStore } from "../../../engine/platform/blob-store.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { SimTask } from "../node/sim-task.ts";

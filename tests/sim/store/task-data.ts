@@ -1,5 +1,5 @@
-import { leavesFiles } from "../../../engine/model/artifact-paths.ts";
 import type { SealedContent } from "../../../engine/model/blobs/blob-id.ts";
+import { leavesFiles } from "../../../engine/model/files/artifact-paths.ts";
 import { parseAttemptId } from "../../../engine/model/ids.ts";
 import type { SimTask } from "../node/sim-task.ts";
 import { packOf, type SimBlob } from "./blob-disk.ts";

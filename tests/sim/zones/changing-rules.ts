@@ -1,5 +1,5 @@
 import { fixedRules, TEST_ZONE } from "../../../engine/calendar/testing/fixed-rules.ts";
-import { setZoneRules } from "../../../engine/lib/zone-rules.ts";
+import { setZoneRules } from "../../../engine/lib/time/zone-rules.ts";
 import type { JobId, PeerId, UnixMillis } from "../../../engine/model/ids.ts";
 import { CATCH_UP_ALL } from "../../../engine/model/schedule.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";

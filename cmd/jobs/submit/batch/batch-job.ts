@@ -1,4 +1,4 @@
-import { enforcedLimit } from "../../../../engine/model/here.ts";
+import { keepsFiles } from "../../../../engine/model/files/outputs.ts";
 import {
   type Defaultable,
   hasBuiltInValue,
@@ -6,8 +6,8 @@ import {
 import { formatNumber } from "../../../../engine/model/job-fields/format-value.ts";
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
-import { keepsFiles } from "../../../../engine/model/outputs.ts";
-import { BATCH_SCRIPT_PATH } from "../../../../engine/model/script-file.ts";
+import { enforcedLimit } from "../../../../engine/model/jobs/here.ts";
+import { BATCH_SCRIPT_PATH } from "../../../../engine/model/jobs/script-file.ts";
 import type { World } from "../../../cli/world.ts";
 import { describeOutputFiles, outputCommand, STREAM_VARIABLES } from "./batch-output.ts";
 import { SLURM_ID_FUNCTION } from "./slurm-id.ts";

@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
-import { cleanLine } from "../../../../engine/lib/clean-text.ts";
+import { cleanLine } from "../../../../engine/lib/text/clean-text.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
-import { shellQuote } from "../../../../engine/model/script-file.ts";
-import { TASK_SIGNALS } from "../../../../engine/model/task-signals.ts";
+import { shellQuote } from "../../../../engine/model/jobs/script-file.ts";
+import { TASK_SIGNALS } from "../../../../engine/model/jobs/task-signals.ts";
 import { slurmId } from "./slurm-id.ts";
 
 /** The output files of a batch script that runs with `here`, as sbatch(1) names and opens them. */

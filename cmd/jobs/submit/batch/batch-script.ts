@@ -1,7 +1,7 @@
 import { type SpecError, specError } from "../../../../engine/documents/jobs/spec-error.ts";
-import { nearest } from "../../../../engine/lib/nearest.ts";
 import { err, ok, type Result } from "../../../../engine/lib/result.ts";
-import { BATCH_SCRIPT_PATH } from "../../../../engine/model/script-file.ts";
+import { nearest } from "../../../../engine/lib/text/nearest.ts";
+import { BATCH_SCRIPT_PATH } from "../../../../engine/model/jobs/script-file.ts";
 import { encodeLossless } from "../../../cli/input/decode-text.ts";
 import { parseArrayIndexes } from "../array-indexes.ts";
 import { batchCommand } from "./batch-job.ts";

@@ -1,8 +1,8 @@
 import type { Job as TheirJob } from "../../../../proto/gen/compat/conductor.ts";
 import type { Job } from "../../../../proto/gen/nl/v1/jobs.ts";
-import { asBuffer } from "../../../lib/as-buffer.ts";
-import { REDACTED } from "../../../model/redacted.ts";
-import { TYPE_LABEL } from "../../../model/template-labels.ts";
+import { asBuffer } from "../../../lib/bytes/as-buffer.ts";
+import { REDACTED } from "../../../model/jobs/redacted.ts";
+import { TYPE_LABEL } from "../../../model/jobs/template-labels.ts";
 import type { CompatCall } from "../call-api.ts";
 import { readOutputBytes } from "../output.ts";
 

@@ -9,7 +9,7 @@ import { failWith, fromFailure, type NlError } from "../../../model/error-code.t
 import { type JobId, mintJobId } from "../../../model/ids.ts";
 import { levelOfSpec } from "../../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
-import { TYPE_LABEL, VERSION_LABEL } from "../../../model/template-labels.ts";
+import { TYPE_LABEL, VERSION_LABEL } from "../../../model/jobs/template-labels.ts";
 import { specFromMessage, specToMessage } from "../../../model/wire/spec-message.ts";
 import { specByType } from "../../templates/spec-by-type.ts";
 import { type CompatCall, type ConductorHandler, callNativeApi } from "../call-api.ts";

@@ -1,7 +1,7 @@
 import { JobSpec as SpecMessage } from "../../../../proto/gen/nl/v1/spec.ts";
 import type { SpecError } from "../../../documents/jobs/spec-error.ts";
 import { validateSpec } from "../../../documents/jobs/spec-rules.ts";
-import { asBuffer } from "../../../lib/as-buffer.ts";
+import { asBuffer } from "../../../lib/bytes/as-buffer.ts";
 import { err, ok, orNull, type Result } from "../../../lib/result.ts";
 import { type NlError, nlError } from "../../../model/error-code.ts";
 import { V1_LEVEL } from "../../../model/feature-level.ts";

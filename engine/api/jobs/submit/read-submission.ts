@@ -10,7 +10,7 @@ import { parseSpecDocument } from "../../../documents/jobs/spec-document.ts";
 import { splitJobId } from "../../../documents/returned-records.ts";
 import type { FindTemplate } from "../../../documents/templates/typed-jobs.ts";
 import { withTypes } from "../../../documents/templates/typed-jobs.ts";
-import { isMapping } from "../../../lib/is-mapping.ts";
+import { isMapping } from "../../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
 import type { JobId } from "../../../model/ids.ts";

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { isBetweenSpecs, specLineError, withoutComma } from "../../../documents/jobs/spec-line.ts";
 import { err, type Result } from "../../../lib/result.ts";
 import { failWith, fromFailure, type NlError, nlError } from "../../../model/error-code.ts";
-import { TYPE_LABEL } from "../../../model/template-labels.ts";
+import { TYPE_LABEL } from "../../../model/jobs/template-labels.ts";
 import { versioned } from "../../../records/versioned.ts";
 import { toProblem } from "../../http/problem.ts";
 import type { Call } from "../../http/route.ts";

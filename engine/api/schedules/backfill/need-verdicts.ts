@@ -1,5 +1,5 @@
 import { latestTime } from "../../../calendar/moved-times.ts";
-import { localDate } from "../../../lib/local-time.ts";
+import { localDate } from "../../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { followedTime, runAt } from "../../../state/runs/read-runs.ts";

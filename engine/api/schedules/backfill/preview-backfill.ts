@@ -1,6 +1,6 @@
 import type { BackfillScheduleRequest, RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
-import { localDate, localTime } from "../../../lib/local-time.ts";
 import { ok, type Result } from "../../../lib/result.ts";
+import { localDate, localTime } from "../../../lib/time/local-time.ts";
 import { hasHerePatterns } from "../../../model/deprecated/has-here-patterns.ts";
 import { failWith, type NlError } from "../../../model/error-code.ts";
 import type { UnixMillis } from "../../../model/ids.ts";

@@ -1,5 +1,5 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
-import { utcTime } from "../../../lib/local-time.ts";
+import { utcTime } from "../../../lib/time/local-time.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { valueText } from "../../../state/runs/carried-value.ts";
 import { carries } from "../../../state/runs/carry.ts";

@@ -1,9 +1,9 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
-import { cleanLine } from "../../../lib/clean-text.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
+import { keptPatterns } from "../../../model/files/outputs.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { LIMITS } from "../../../model/limits.ts";
 import { longestKeepMillis } from "../../../model/node/server-settings.ts";
-import { keptPatterns } from "../../../model/outputs.ts";
 import type { ClusterView, Job } from "../../../state/cluster-state.ts";
 import { summarize } from "../../../state/log-command.ts";
 import { hasKeep, unfinishedTimes } from "../../../state/retention/last-runs.ts";

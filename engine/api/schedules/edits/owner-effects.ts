@@ -1,6 +1,6 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
-import { isDirectory, isPerUser } from "../../../model/constraints.ts";
 import { SHARING_LEVEL } from "../../../model/feature-level.ts";
+import { isDirectory, isPerUser } from "../../../model/jobs/constraints.ts";
 import { TEAM } from "../../../state/access/team.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { DEFAULT_RECEIVERS } from "../../../state/notifications/default-receivers.ts";

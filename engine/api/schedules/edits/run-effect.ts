@@ -1,5 +1,5 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
-import { localTime } from "../../../lib/local-time.ts";
+import { localTime } from "../../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import type { Schedule } from "../../../state/schedules/schedule.ts";

@@ -7,7 +7,7 @@ import {
   nextInstant,
 } from "../../../calendar/instants.ts";
 import { undecidedInstant } from "../../../calendar/planned-time.ts";
-import { localDate, localTime } from "../../../lib/local-time.ts";
+import { localDate, localTime } from "../../../lib/time/local-time.ts";
 import { EDITS_LEVEL } from "../../../model/feature-level.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { CATCH_UP_ALL } from "../../../model/schedule.ts";

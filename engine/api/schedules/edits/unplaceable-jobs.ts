@@ -1,6 +1,6 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { warningTexts } from "../../../documents/warnings.ts";
-import { machineName } from "../../../model/here.ts";
+import { machineName } from "../../../model/jobs/here.ts";
 import { missingWorker } from "../../../scheduler/missing-worker.ts";
 import { strandedJobs, strandedText, withdrawnTimes } from "../../../scheduler/stranded-jobs.ts";
 import type { IdleNodes } from "../../../scheduler/unmet-demands.ts";

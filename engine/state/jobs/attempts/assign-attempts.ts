@@ -1,6 +1,6 @@
 import { BOUND_LEVEL, STORE_LEVEL } from "../../../model/feature-level.ts";
 import { attemptId, type JobId, type NodeId } from "../../../model/ids.ts";
-import { NOTHING_RAN } from "../../../model/run-facts.ts";
+import { NOTHING_RAN } from "../../../model/jobs/run-facts.ts";
 import type { Applying } from "../../applying.ts";
 import { freeParallel } from "../../arrays/max-parallel.ts";
 import { currentPause } from "../../cluster/pause.ts";

@@ -1,5 +1,5 @@
 import type { JobSpec } from "../../../model/job-spec.ts";
-import type { RunFacts } from "../../../model/run-facts.ts";
+import type { RunFacts } from "../../../model/jobs/run-facts.ts";
 import type { Attempt, Job } from "../../cluster-state.ts";
 import { specOf } from "../spec-of.ts";
 import { isFinished } from "./attempt-lifecycle.ts";

@@ -1,8 +1,8 @@
 import { unreachable } from "../../../lib/assert.ts";
-import { EXIT_KILLED, failureExitCode } from "../../../model/failure-exit-code.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
-import type { AttemptEnd } from "../../../model/run-facts.ts";
+import { EXIT_KILLED, failureExitCode } from "../../../model/jobs/failure-exit-code.ts";
+import type { AttemptEnd } from "../../../model/jobs/run-facts.ts";
 import type { AttemptCause, JobReason } from "../../cluster-state.ts";
 import { fullJitterDelayMillis } from "../../legacy/full-jitter-delay.ts";
 import { declineDelayMillis, LOSSES_MAX, mayRetry, retryDelayMillis } from "./retry-policy.ts";

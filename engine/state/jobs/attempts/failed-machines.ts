@@ -1,5 +1,5 @@
 import { NEXT_MACHINE_LEVEL } from "../../../model/feature-level.ts";
-import { machineName } from "../../../model/here.ts";
+import { machineName } from "../../../model/jobs/here.ts";
 import type { Attempt, ClusterView, Job } from "../../cluster-state.ts";
 import { mayReceive } from "../../nodes/personal-workers.ts";
 import { specOf } from "../spec-of.ts";

@@ -1,4 +1,4 @@
-import { ABANDONED_ENDS } from "../../../model/run-facts.ts";
+import { ABANDONED_ENDS } from "../../../model/jobs/run-facts.ts";
 import type { Attempt, ClusterView } from "../../cluster-state.ts";
 import type { AttemptReport } from "../../command.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { Index, UnixMillis } from "../../../model/ids.ts";
 import type { RetryPolicy } from "../../../model/job-spec.ts";
-import type { AttemptEnd } from "../../../model/run-facts.ts";
+import type { AttemptEnd } from "../../../model/jobs/run-facts.ts";
 import type { JobReason } from "../../cluster-state.ts";
 import { job, node, TestCluster } from "../../testing/test-cluster.ts";
 

@@ -8,10 +8,10 @@ import {
   UNSTARTED_LEVEL,
   V1_LEVEL,
 } from "../../../model/feature-level.ts";
-import { fileReportToWire } from "../../../model/file-report.ts";
+import { fileReportToWire } from "../../../model/files/file-report.ts";
 import type { AttemptId, Index, NodeId, UnixMillis } from "../../../model/ids.ts";
+import { ATTEMPT_ENDS, neverStarted } from "../../../model/jobs/run-facts.ts";
 import { isFull } from "../../../model/limits.ts";
-import { ATTEMPT_ENDS, neverStarted } from "../../../model/run-facts.ts";
 import { NOT_MEASURED } from "../../../model/usage/measured-use.ts";
 import type { Applying } from "../../applying.ts";
 import { expectData } from "../../blobs/attempt-data.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { ACCESS_LEVEL } from "../../../model/feature-level.ts";
 import { SPEC_DEFAULTS } from "../../../model/job-fields/spec-defaults.ts";
 import type { RetryPolicy } from "../../../model/job-spec.ts";
-import type { AttemptEnd } from "../../../model/run-facts.ts";
+import type { AttemptEnd } from "../../../model/jobs/run-facts.ts";
 import { TestCluster } from "../../testing/test-cluster.ts";
 
 type End = { readonly end: AttemptEnd; readonly exitCode?: number; readonly signal?: string };

@@ -1,5 +1,5 @@
-import { formatDuration } from "../../../lib/format-duration.ts";
-import { utcTime } from "../../../lib/local-time.ts";
+import { formatDuration } from "../../../lib/time/format-duration.ts";
+import { utcTime } from "../../../lib/time/local-time.ts";
 import { NEEDS_LEVEL } from "../../../model/feature-level.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import type { Alert, AlertEvent, AlertKind } from "../../../model/schedule.ts";

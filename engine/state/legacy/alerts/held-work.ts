@@ -1,4 +1,4 @@
-import { utcTime } from "../../../lib/local-time.ts";
+import { utcTime } from "../../../lib/time/local-time.ts";
 import { OUTCOMES_LEVEL } from "../../../model/feature-level.ts";
 import { type Remark, type RemarkKind, remarkText } from "../../../model/notes/run-remarks.ts";
 import { healthOf, SCHEDULE_HEALTH } from "../../alerts/schedule-health.ts";

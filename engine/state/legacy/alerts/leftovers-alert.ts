@@ -1,4 +1,4 @@
-import { utcTime } from "../../../lib/local-time.ts";
+import { utcTime } from "../../../lib/time/local-time.ts";
 import { type RemarkKind, remarkText } from "../../../model/notes/run-remarks.ts";
 import { healthOf } from "../../alerts/schedule-health.ts";
 import type { Applying } from "../../applying.ts";

@@ -1,5 +1,5 @@
-import { utcTime } from "../../../lib/local-time.ts";
-import { enforcedLimit } from "../../../model/here.ts";
+import { utcTime } from "../../../lib/time/local-time.ts";
+import { enforcedLimit } from "../../../model/jobs/here.ts";
 import { AWAITED, type JobWait, jobWaits, lostNodeOf } from "../../alerts/job-waits.ts";
 import {
   heldCursorTime,

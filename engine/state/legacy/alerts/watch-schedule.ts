@@ -1,4 +1,4 @@
-import { utcTime } from "../../../lib/local-time.ts";
+import { utcTime } from "../../../lib/time/local-time.ts";
 import {
   PERSONAL_LEVEL,
   PIPELINES_LEVEL,

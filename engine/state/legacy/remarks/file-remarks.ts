@@ -1,4 +1,4 @@
-import { utcTime } from "../../../lib/local-time.ts";
+import { utcTime } from "../../../lib/time/local-time.ts";
 import { type HereNoteKind, namesInNote } from "../../../model/legacy/names-in-note.ts";
 import { type Remark, remark } from "../../../model/notes/run-remarks.ts";
 import type { ClusterView, Job } from "../../cluster-state.ts";

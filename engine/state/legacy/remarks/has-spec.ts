@@ -1,6 +1,6 @@
 import { renameItemsSource, withoutItems } from "../../../model/job-fields/items-from.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
-import { withoutRestriction } from "../../../model/restricted.ts";
+import { withoutRestriction } from "../../../model/jobs/restricted.ts";
 import { encodeSpec } from "../../jobs/spec-codec.ts";
 import { specOf } from "../../jobs/spec-of.ts";
 import { beforeGrowth } from "../../jobs/submitted-spec.ts";

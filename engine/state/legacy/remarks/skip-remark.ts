@@ -1,4 +1,4 @@
-import { utcTime } from "../../../lib/local-time.ts";
+import { utcTime } from "../../../lib/time/local-time.ts";
 import { type Remark, remark } from "../../../model/notes/run-remarks.ts";
 import type { ClusterView } from "../../cluster-state.ts";
 import { hasFailed, isPolling } from "../../runs/polling.ts";

@@ -1,7 +1,7 @@
 import { assert } from "../../../lib/assert.ts";
 import { UNDO_LEVEL, UNDO_PAUSE_LEVEL } from "../../../model/feature-level.ts";
 import { isFull } from "../../../model/limits.ts";
-import { changedOptions } from "../../../model/schedule-options.ts";
+import { changedOptions } from "../../../model/schedules/schedule-options.ts";
 import { changedTriggers } from "../../../model/triggers/triggers.ts";
 import { isSameWork } from "../../access/is-same-work.ts";
 import type { Applying } from "../../applying.ts";

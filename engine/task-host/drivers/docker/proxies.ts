@@ -1,4 +1,4 @@
-import { hasProxyCredential, isProxyVariable } from "../../../model/proxy-variables.ts";
+import { hasProxyCredential, isProxyVariable } from "../../../model/node/proxy-variables.ts";
 import type { TaskLaunch } from "../task-driver.ts";
 import { type Environment, readDockerConfig } from "./config.ts";
 

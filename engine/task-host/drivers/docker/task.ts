@@ -1,7 +1,7 @@
 import type Dockerode from "dockerode";
-import { EXIT_KILLED } from "../../../model/failure-exit-code.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
-import type { TaskSignal } from "../../../model/task-signals.ts";
+import { EXIT_KILLED } from "../../../model/jobs/failure-exit-code.ts";
+import type { TaskSignal } from "../../../model/jobs/task-signals.ts";
 import { NOT_MEASURED } from "../../../model/usage/measured-use.ts";
 import { watchScratch } from "../../hints/watch-scratch.ts";
 import { containerProcesses, meterContainer } from "../../usage/container-meter.ts";

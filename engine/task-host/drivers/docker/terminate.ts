@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
-import { SHELL } from "../../../model/script-file.ts";
+import { SHELL } from "../../../model/jobs/script-file.ts";
 import { openInContainer } from "./exec.ts";
 import { isAlreadySo } from "./failure.ts";
 

@@ -1,4 +1,4 @@
-import type { Account } from "../../../model/permissions.ts";
+import type { Account } from "../../../model/node/permissions.ts";
 import { becomeUser } from "../launcher/privileges.ts";
 import { closeLauncherFiles, dieWithParent } from "../launcher/processes.ts";
 import type { TaskLaunch } from "../task-driver.ts";

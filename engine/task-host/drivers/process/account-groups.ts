@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../../lib/result.ts";
-import type { Account } from "../../../model/permissions.ts";
+import type { Account } from "../../../model/node/permissions.ts";
 import type { TaskLaunch } from "../task-driver.ts";
 import { SYSTEM_PATH } from "./system-path.ts";
 

@@ -1,6 +1,6 @@
 import { constants } from "node:fs";
-import { DEFAULT_UMASK } from "../../../model/here.ts";
-import { plainPath } from "../../../model/plain-path.ts";
+import { plainPath } from "../../../model/files/plain-path.ts";
+import { DEFAULT_UMASK } from "../../../model/jobs/here.ts";
 import { AT_FDCWD } from "../launcher/linux.ts";
 import { type Plan, STATUS_FD } from "../launcher/plan.ts";
 import { variablesOf } from "../launcher/processes.ts";

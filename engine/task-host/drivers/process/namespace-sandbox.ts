@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { err, ok } from "../../../lib/result.ts";
-import { WORK_DIRECTORY } from "../../../model/artifact-paths.ts";
+import { WORK_DIRECTORY } from "../../../model/files/artifact-paths.ts";
 import { sharedMountRules } from "../allowed-ids.ts";
 import type { Plan } from "../launcher/plan.ts";
 import { type Capability, kernelHasFilters } from "../launcher/privileges.ts";

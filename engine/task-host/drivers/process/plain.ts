@@ -1,13 +1,13 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok } from "../../../lib/result.ts";
-import { sandboxOption, sandboxRemedy } from "../../../model/needs-sandbox.ts";
-import { isImageUser } from "../../../model/node/driver-capabilities.ts";
+import { sandboxOption, sandboxRemedy } from "../../../model/jobs/needs-sandbox.ts";
 import {
   needsPrivateDirectory,
   REJECTED_STEP_FILE,
   withPrivateDirectory,
-} from "../../../model/script-file.ts";
+} from "../../../model/jobs/script-file.ts";
+import { isImageUser } from "../../../model/node/driver-capabilities.ts";
 import { becomeUser } from "../launcher/privileges.ts";
 import { closeLauncherFiles, dieWithParent } from "../launcher/processes.ts";
 import type { TaskLaunch } from "../task-driver.ts";

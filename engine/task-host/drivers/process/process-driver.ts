@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { err, ok, type Result } from "../../../lib/result.ts";
-import { enforcedLimit } from "../../../model/here.ts";
 import type { AttemptId } from "../../../model/ids.ts";
+import { enforcedLimit } from "../../../model/jobs/here.ts";
 import type { Capability } from "../../../model/node/driver-capabilities.ts";
 import { withGpuAccess } from "../../gpus/gpu-devices.ts";
 import { rejectIds } from "../allowed-ids.ts";

@@ -1,4 +1,4 @@
-import type { TaskSignal } from "../../../model/task-signals.ts";
+import type { TaskSignal } from "../../../model/jobs/task-signals.ts";
 import type { TaskCgroup } from "./cgroups.ts";
 import {
   descendantsOf,

@@ -1,6 +1,6 @@
 import { mkdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import { WORK_DIRECTORY } from "../../../model/artifact-paths.ts";
+import { WORK_DIRECTORY } from "../../../model/files/artifact-paths.ts";
 import { JobDirectory } from "../../files/job-directory.ts";
 import type { Mount } from "../task-driver.ts";
 

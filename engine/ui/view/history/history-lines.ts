@@ -1,6 +1,6 @@
 import type { GetHistoryResponse, JobHistory, PastRun } from "../../../client/client.ts";
-import { cleanLine } from "../../../lib/clean-text.ts";
-import { formatDuration } from "../../../lib/format-duration.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
+import { formatDuration } from "../../../lib/time/format-duration.ts";
 import { formatNumber } from "../../../model/job-fields/format-value.ts";
 import {
   cellWidth,

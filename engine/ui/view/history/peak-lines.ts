@@ -1,6 +1,6 @@
 import type { GetTimelineResponse } from "../../../client/client.ts";
-import { formatDuration } from "../../../lib/format-duration.ts";
-import { localTime } from "../../../lib/local-time.ts";
+import { formatDuration } from "../../../lib/time/format-duration.ts";
+import { localTime } from "../../../lib/time/local-time.ts";
 import { fit, fitRight, formatBytes } from "../format.ts";
 import { bold, EMPTY_LINE, type Line, span } from "../line.ts";
 import { formatCores } from "../usage/usage-lines.ts";

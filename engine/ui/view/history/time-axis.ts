@@ -1,5 +1,5 @@
-import { localTime } from "../../../lib/local-time.ts";
-import { zoneOffset } from "../../../lib/zone-rules.ts";
+import { localTime } from "../../../lib/time/local-time.ts";
+import { zoneOffset } from "../../../lib/time/zone-rules.ts";
 
 /** A period, drawn across `width` cells in a time zone. */
 export type Scale = {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { TEST_JOB_NAME } from "../../../model/test-job.ts";
+import { TEST_JOB_NAME } from "../../../model/jobs/test-job.ts";
 import { frame } from "../frame.ts";
 import { lineText } from "../line.ts";
 import type { Model } from "../model.ts";

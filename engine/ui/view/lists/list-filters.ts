@@ -1,4 +1,4 @@
-import { EVERYTHING } from "../../../model/job-filter.ts";
+import { EVERYTHING } from "../../../model/jobs/job-filter.ts";
 import type { ListFilter, UiState, View } from "../ui-state.ts";
 
 export const NO_FILTER: ListFilter = { filter: EVERYTHING, filterText: "" };

@@ -1,5 +1,10 @@
 import type { FlowInfo, QueuedJob, Schedule, ScheduleRun } from "../../../client/client.ts";
-import { EVERYTHING, type Filterable, type JobFilter, matches } from "../../../model/job-filter.ts";
+import {
+  EVERYTHING,
+  type Filterable,
+  type JobFilter,
+  matches,
+} from "../../../model/jobs/job-filter.ts";
 import { jobMatches } from "../job-order.ts";
 import { type Line, plainLine } from "../line.ts";
 import type { Model } from "../model.ts";

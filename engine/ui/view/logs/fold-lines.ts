@@ -1,4 +1,4 @@
-import { cleanLine } from "../../../lib/clean-text.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
 import { cellWidth } from "../format.ts";
 
 const INDENT = "    ";

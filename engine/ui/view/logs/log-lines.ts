@@ -1,5 +1,5 @@
 import type { Job } from "../../../client/client.ts";
-import { cleanLine } from "../../../lib/clean-text.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
 import { counted, fit, formatCount, formatTimeOfDay } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { type Line, plainLine, type Size, span } from "../line.ts";

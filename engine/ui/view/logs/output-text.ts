@@ -1,4 +1,4 @@
-import { cleanLine } from "../../../lib/clean-text.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
 
 /** A segment of a line in one style. */
 export type Chunk = {

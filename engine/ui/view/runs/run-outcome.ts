@@ -1,5 +1,5 @@
-import { cleanLine } from "../../../lib/clean-text.ts";
-import type { CompletedRun } from "../../../model/schedule-state.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
+import type { CompletedRun } from "../../../model/schedules/schedule-state.ts";
 
 type RemarkText = { readonly kind: string; readonly message: string; readonly remedy: string };
 

@@ -1,8 +1,8 @@
 import type { Job, ScheduleFiring } from "../../../client/client.ts";
-import { cleanLine } from "../../../lib/clean-text.ts";
-import { formatDuration } from "../../../lib/format-duration.ts";
-import { localTime } from "../../../lib/local-time.ts";
-import { qualifier } from "../../../model/schedule-state.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
+import { formatDuration } from "../../../lib/time/format-duration.ts";
+import { localTime } from "../../../lib/time/local-time.ts";
+import { qualifier } from "../../../model/schedules/schedule-state.ts";
 import type { Mark } from "../format.ts";
 import { jobDisplayName, stateTone } from "../job-rows.ts";
 import type { Qualified } from "./run-outcome.ts";

@@ -1,5 +1,5 @@
 import type { Job } from "../../../client/client.ts";
-import { cleanLine } from "../../../lib/clean-text.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
 import { formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { jobWindow, searchRule } from "../job-list.ts";

@@ -1,5 +1,5 @@
-import { cleanLine } from "../../../lib/clean-text.ts";
-import { formatLatency } from "../../../lib/format-duration.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
+import { formatLatency } from "../../../lib/time/format-duration.ts";
 import { statusOf } from "../../../model/node/node-status.ts";
 import { withoutPersonal } from "../../../model/node/personal-node.ts";
 import { approvalsText, cachedAttention } from "../attention.ts";

@@ -1,5 +1,5 @@
 import type { FlowInfo } from "../../../client/client.ts";
-import { cleanLine } from "../../../lib/clean-text.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
 import { flowCounts, flowState } from "../flow-steps.ts";
 import { fit, fitRight, formatAge } from "../format.ts";
 import type { Scene } from "../frame.ts";

@@ -1,6 +1,6 @@
 import type { Attempt, Job } from "../../../client/client.ts";
-import { cleanLine } from "../../../lib/clean-text.ts";
-import { formatDuration } from "../../../lib/format-duration.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
+import { formatDuration } from "../../../lib/time/format-duration.ts";
 import { fit, fitRight, formatBytes, formatClock, formatTimeOfDay } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { formatLabels } from "../job-columns.ts";

@@ -1,5 +1,5 @@
 import type { Node } from "../../../client/client.ts";
-import { cleanLine } from "../../../lib/clean-text.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
 import { ownerName } from "../../../model/node/personal-node.ts";
 import { fit, formatBytes, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";

@@ -1,5 +1,5 @@
-import { cleanLine } from "../../../lib/clean-text.ts";
-import { HOST_LABEL } from "../../../model/constraints.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
+import { HOST_LABEL } from "../../../model/jobs/constraints.ts";
 import { fit, fitEnd, fitRight, formatBytes, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { windowAround } from "../job-list.ts";

@@ -1,5 +1,5 @@
 import type { QueuedJob } from "../../../client/client.ts";
-import { cleanLine } from "../../../lib/clean-text.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
 import { fit, fitRight, formatAge, formatCount } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { nameCell } from "../job-columns.ts";

@@ -1,5 +1,5 @@
 import type { ScheduleRun } from "../../../client/client.ts";
-import { formatDuration } from "../../../lib/format-duration.ts";
+import { formatDuration } from "../../../lib/time/format-duration.ts";
 import { rejectionText } from "../../../model/notes/rejection-text.ts";
 import { fit, fitRight, formatAge } from "../format.ts";
 import type { Scene } from "../frame.ts";

@@ -1,5 +1,5 @@
 import type { Schedule, ScheduleFiring } from "../../../client/client.ts";
-import { cleanLine } from "../../../lib/clean-text.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
 import { fit, formatClock, type Tone } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { selectableLines } from "../job-list.ts";

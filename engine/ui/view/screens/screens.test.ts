@@ -6,7 +6,7 @@ import {
 } from "../../../../proto/gen/nl/v1/history.ts";
 import { JobSpec } from "../../../../proto/gen/nl/v1/spec.ts";
 import type { Job } from "../../../client/client.ts";
-import { EVERYTHING } from "../../../model/job-filter.ts";
+import { EVERYTHING } from "../../../model/jobs/job-filter.ts";
 import { cellWidth } from "../format.ts";
 import { frame } from "../frame.ts";
 import { jobRows, NEWEST_FIRST } from "../job-order.ts";

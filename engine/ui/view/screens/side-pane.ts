@@ -1,5 +1,5 @@
 import type { Job } from "../../../client/client.ts";
-import { cleanLine } from "../../../lib/clean-text.ts";
+import { cleanLine } from "../../../lib/text/clean-text.ts";
 import type { Scene } from "../frame.ts";
 import { formatLabels } from "../job-columns.ts";
 import { commandText, jobTitle, runtimeText } from "../job-rows.ts";

@@ -1,4 +1,4 @@
-import { EVERYTHING, type JobFilter } from "../../../model/job-filter.ts";
+import { EVERYTHING, type JobFilter } from "../../../model/jobs/job-filter.ts";
 import { fit, fitRight, formatAge, formatCount, formatTimeOfDay } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import type { Action } from "../keymap.ts";

@@ -1,5 +1,5 @@
 import type { Job, JobUsage, Node } from "../../../client/client.ts";
-import { formatDuration } from "../../../lib/format-duration.ts";
+import { formatDuration } from "../../../lib/time/format-duration.ts";
 import { fit, formatBytes } from "../format.ts";
 import { type Line, plainLine, span } from "../line.ts";
 import type { LiveUsage } from "../model.ts";

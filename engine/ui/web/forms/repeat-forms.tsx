@@ -1,4 +1,4 @@
-import { shellWord } from "../../../model/script-file.ts";
+import { shellWord } from "../../../model/jobs/script-file.ts";
 import { backfillNotes } from "../../../records/backfill-notes.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { BackfillTimeRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";

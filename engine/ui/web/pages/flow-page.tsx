@@ -1,7 +1,7 @@
 import { useState } from "react";
 import type { FlowStep, Job } from "../../../client/client.ts";
-import { awaitsApproval } from "../../../model/approval.ts";
-import { qualifier } from "../../../model/schedule-state.ts";
+import { awaitsApproval } from "../../../model/jobs/approval.ts";
+import { qualifier } from "../../../model/schedules/schedule-state.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { TimelineRecord } from "../../../records/history-schema.ts";
 import { flowCounts, flowMark, stepRows } from "../../view/flow-steps.ts";

@@ -1,5 +1,5 @@
 import { Fragment, useEffect, useState } from "react";
-import { type Block, blocksOf } from "../../../lib/markdown.ts";
+import { type Block, blocksOf } from "../../../lib/text/markdown.ts";
 import { withBasePath } from "../base-path.ts";
 import { Link } from "../parts/link.tsx";
 import { TableHead } from "../parts/table-head.tsx";

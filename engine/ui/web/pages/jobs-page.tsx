@@ -1,6 +1,6 @@
 import { useId, useState } from "react";
-import { EVERYTHING, parseFilter } from "../../../model/job-filter.ts";
-import { JOB_STATES } from "../../../model/run-facts.ts";
+import { EVERYTHING, parseFilter } from "../../../model/jobs/job-filter.ts";
+import { JOB_STATES } from "../../../model/jobs/run-facts.ts";
 import { formatCount } from "../../view/format.ts";
 import { isGroupedByRun, jobRows } from "../../view/job-order.ts";
 import type { Model } from "../../view/model.ts";

@@ -1,5 +1,5 @@
 import type { Node } from "../../../client/client.ts";
-import { HOST_LABEL } from "../../../model/constraints.ts";
+import { HOST_LABEL } from "../../../model/jobs/constraints.ts";
 import { ownerName } from "../../../model/node/personal-node.ts";
 import { nodeNotes } from "../../view/node-notes.ts";
 import { peerRole, peerRows, statusText, statusTone } from "../../view/peer-rows.ts";

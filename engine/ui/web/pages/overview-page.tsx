@@ -1,5 +1,5 @@
-import { awaitsApproval } from "../../../model/approval.ts";
-import { ANY_STATE } from "../../../model/schedule-state.ts";
+import { awaitsApproval } from "../../../model/jobs/approval.ts";
+import { ANY_STATE } from "../../../model/schedules/schedule-state.ts";
 import type {
   AttentionRecord,
   OverviewRecord,

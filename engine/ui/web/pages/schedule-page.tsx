@@ -1,5 +1,5 @@
 import { useContext, useState } from "react";
-import { toYaml } from "../../../lib/to-yaml.ts";
+import { toYaml } from "../../../lib/text/to-yaml.ts";
 import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
 import type { Model } from "../../view/model.ts";

@@ -1,6 +1,6 @@
 import { memo, useCallback, useContext, useState } from "react";
 import { rejectionText } from "../../../model/notes/rejection-text.ts";
-import { ANY_STATE, isScheduleState } from "../../../model/schedule-state.ts";
+import { ANY_STATE, isScheduleState } from "../../../model/schedules/schedule-state.ts";
 import { mayOffer, type Viewer } from "../../../model/users/may-offer.ts";
 import type {
   ScheduleSummariesRecord,

@@ -1,5 +1,5 @@
 import { type ChangeEvent, type SubmitEvent, useId, useMemo, useState } from "react";
-import { toYaml } from "../../../lib/to-yaml.ts";
+import { toYaml } from "../../../lib/text/to-yaml.ts";
 import {
   draftCommandLine,
   draftDocument,

@@ -1,5 +1,5 @@
 import type { Job } from "../../../client/client.ts";
-import { awaitsApproval } from "../../../model/approval.ts";
+import { awaitsApproval } from "../../../model/jobs/approval.ts";
 import { approvalText, jobTitle } from "../../view/job-rows.ts";
 import { originPrefix } from "../../view/runs/run-text.ts";
 import { decide } from "../actions.ts";

@@ -1,6 +1,6 @@
 import { useEffect, useState, useSyncExternalStore } from "react";
 import type { Job } from "../../../client/client.ts";
-import { EVERYTHING } from "../../../model/job-filter.ts";
+import { EVERYTHING } from "../../../model/jobs/job-filter.ts";
 import { jobRows } from "../../view/job-order.ts";
 import type { Model } from "../../view/model.ts";
 import { elementSummary } from "../../view/screens/array-screen.ts";

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { formatDuration } from "../../../lib/format-duration.ts";
+import { formatDuration } from "../../../lib/time/format-duration.ts";
 import type { TimelineRecord } from "../../../records/history-schema.ts";
 import { axisPosition, axisTicks, periodText, type Scale } from "../../view/history/time-axis.ts";
 import { slowestText } from "../../view/history/timeline-lines.ts";

@@ -1,5 +1,5 @@
 import type { Job } from "../../../client/client.ts";
-import { keepsFiles } from "../../../model/outputs.ts";
+import { keepsFiles } from "../../../model/files/outputs.ts";
 import { formatBytes, formatCount } from "../../view/format.ts";
 import { withBasePath } from "../base-path.ts";
 import { withoutOverrides } from "../for-display.ts";

@@ -1,6 +1,6 @@
 import { type ReactNode, useContext } from "react";
 import type { Job } from "../../../client/client.ts";
-import { formatDuration } from "../../../lib/format-duration.ts";
+import { formatDuration } from "../../../lib/time/format-duration.ts";
 import type { OverviewRecord, ScheduleSummariesRecord } from "../../../records/history-schema.ts";
 import { formatAge, formatCount } from "../../view/format.ts";
 import { wholeJobs } from "../../view/job-counts.ts";

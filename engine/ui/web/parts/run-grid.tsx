@@ -1,6 +1,6 @@
 import { useEffect, useRef } from "react";
-import { formatDuration } from "../../../lib/format-duration.ts";
-import { localTime } from "../../../lib/local-time.ts";
+import { formatDuration } from "../../../lib/time/format-duration.ts";
+import { localTime } from "../../../lib/time/local-time.ts";
 import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import { stateTone } from "../../view/job-rows.ts";
 import { runDate, runTone, runWord } from "../../view/runs/run-text.ts";

@@ -1,4 +1,4 @@
-import { qualifier } from "../../../model/schedule-state.ts";
+import { qualifier } from "../../../model/schedules/schedule-state.ts";
 import type {
   ScheduleSummariesRecord,
   ScheduleSummaryRecord,

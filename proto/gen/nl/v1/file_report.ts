@@ -11,7 +11,7 @@ export const protobufPackage = "nl.v1";
 
 export const protobufFileName = "nl/v1/file_report.proto";
 
-/** What an attempt did with the matches of its artifact patterns: see engine/model/file-report.ts. */
+/** What an attempt did with the matches of its artifact patterns: see engine/model/files/file-report.ts. */
 export interface FileReport {
   patterns: PatternFiles[];
   groups: FileGroup[];

@@ -1,10 +1,10 @@
 import { assert } from "../../../../engine/lib/assert.ts";
 import { packBlob, uploadBlob } from "../../../../engine/model/blobs/blob-id.ts";
-import { HOST_LABEL } from "../../../../engine/model/constraints.ts";
 import type { NodeId } from "../../../../engine/model/ids.ts";
+import { HOST_LABEL } from "../../../../engine/model/jobs/constraints.ts";
+import { lesser } from "../../../../engine/model/jobs/restricted.ts";
 import { LIMITS } from "../../../../engine/model/limits.ts";
 import { machineIdLabels } from "../../../../engine/model/node/machine-id.ts";
-import { lesser } from "../../../../engine/model/restricted.ts";
 import { BLOB } from "../../../../engine/state/blobs/blob.ts";
 import type { RegisterNode } from "../../../../engine/state/command.ts";
 import { exemptionFor } from "../../../../engine/state/nodes/lease-exemption.ts";

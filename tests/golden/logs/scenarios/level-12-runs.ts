@@ -1,5 +1,9 @@
 import { assert } from "../../../../engine/lib/assert.ts";
-import { EMPTY_REPORT, type GroupKind, NO_FILES } from "../../../../engine/model/file-report.ts";
+import {
+  EMPTY_REPORT,
+  type GroupKind,
+  NO_FILES,
+} from "../../../../engine/model/files/file-report.ts";
 import type { UnixMillis } from "../../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import { LIMITS } from "../../../../engine/model/limits.ts";

@@ -1,4 +1,4 @@
-import { plainPath } from "../../../../model/plain-path.ts";
+import { plainPath } from "../../../../model/files/plain-path.ts";
 import type { Ids } from "../../../files/job-directory.ts";
 import type { TaskLaunch } from "../../task-driver.ts";
 import type { DaemonCapabilities } from "../capabilities.ts";

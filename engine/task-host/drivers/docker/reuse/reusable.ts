@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { WORK_DIRECTORY } from "../../../../model/artifact-paths.ts";
+import { WORK_DIRECTORY } from "../../../../model/files/artifact-paths.ts";
 import type { JobSpec } from "../../../../model/job-spec.ts";
 import { unpackedTime } from "../../../artifacts/unpacked-time.ts";
 import type { Ids } from "../../../files/job-directory.ts";

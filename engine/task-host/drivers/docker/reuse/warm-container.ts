@@ -1,6 +1,6 @@
 import type Dockerode from "dockerode";
 import { err, succeeds } from "../../../../lib/result.ts";
-import { SHELL } from "../../../../model/script-file.ts";
+import { SHELL } from "../../../../model/jobs/script-file.ts";
 import { NOT_MEASURED } from "../../../../model/usage/measured-use.ts";
 import type { Ids } from "../../../files/job-directory.ts";
 import { watchScratch } from "../../../hints/watch-scratch.ts";

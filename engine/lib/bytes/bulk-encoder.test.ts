@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { OutputChunk, WriteInputRequest } from "../../proto/gen/nl/v1/jobs.ts";
-import { WriteTaskInputRequest } from "../../proto/gen/nl/v1/task_host.ts";
+import { OutputChunk, WriteInputRequest } from "../../../proto/gen/nl/v1/jobs.ts";
+import { WriteTaskInputRequest } from "../../../proto/gen/nl/v1/task_host.ts";
 import { bulkEncoder } from "./bulk-encoder.ts";
 
 test("what is written decodes to the same message, with data and without", () => {

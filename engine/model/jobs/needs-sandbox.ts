@@ -4,8 +4,8 @@ import {
   mentionsWork,
   startDirectory,
   usesWork,
-} from "./artifact-paths.ts";
-import type { JobSpec } from "./job-spec.ts";
+} from "../files/artifact-paths.ts";
+import type { JobSpec } from "../job-spec.ts";
 
 /** Why the files of a job cannot be provided without mounts, with the remedy; otherwise null. */
 export function needsSandbox(spec: JobSpec): string | null {

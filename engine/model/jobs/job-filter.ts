@@ -1,5 +1,5 @@
-import { nearest } from "../lib/nearest.ts";
-import { err, ok, type Result } from "../lib/result.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 import { JOB_STATES } from "./run-facts.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { UnixMillis } from "./ids.ts";
+import type { UnixMillis } from "../ids.ts";
 
 /**
  * Wall-clock time that advances with a monotonic clock, whatever the wall clock does. It jumps

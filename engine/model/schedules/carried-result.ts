@@ -1,5 +1,5 @@
-import { isJson } from "../lib/try-parse-json.ts";
-import type { ResultFormat } from "./job-spec.ts";
+import { isJson } from "../../lib/text/try-parse-json.ts";
+import type { ResultFormat } from "../job-spec.ts";
 
 /** Each value is in the log and in the memory of every server. */
 export const CARRIED_BYTES_MAX = 4 * 1024;

@@ -1,10 +1,10 @@
+import { plainPath } from "../files/plain-path.ts";
+import { SPEC_DEFAULTS } from "../job-fields/spec-defaults.ts";
+import { type JobSpec, STDOUT_RESULT } from "../job-spec.ts";
+import type { Permissions } from "../node/permissions.ts";
+import { isProxyVariable } from "../node/proxy-variables.ts";
 import { GPUS_NEED, HOST_LABEL, type Need, type NodeLabels } from "./constraints.ts";
-import { SPEC_DEFAULTS } from "./job-fields/spec-defaults.ts";
-import { type JobSpec, STDOUT_RESULT } from "./job-spec.ts";
 import { listedMachines } from "./machine-list.ts";
-import type { Permissions } from "./permissions.ts";
-import { plainPath } from "./plain-path.ts";
-import { isProxyVariable } from "./proxy-variables.ts";
 import { isRestricted } from "./restricted.ts";
 
 /** The rules for jobs with `here`, which run without a sandbox as their owner's Unix account. */

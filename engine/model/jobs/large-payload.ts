@@ -1,6 +1,6 @@
-import { paddingAfter, TAR_END_BYTES, tarHeader } from "../lib/tar-header.ts";
-import { WORK_DIRECTORY } from "./artifact-paths.ts";
-import type { JobSpec } from "./job-spec.ts";
+import { paddingAfter, TAR_END_BYTES, tarHeader } from "../../lib/files/tar-header.ts";
+import { WORK_DIRECTORY } from "../files/artifact-paths.ts";
+import type { JobSpec } from "../job-spec.ts";
 
 /** A payload that is too large for the log is sent as the only file of an uploaded directory. */
 

@@ -1,4 +1,4 @@
-import { type JobSpec, STDOUT_RESULT } from "./job-spec.ts";
+import { type JobSpec, STDOUT_RESULT } from "../job-spec.ts";
 import { keepsFiles } from "./outputs.ts";
 import { plainPath } from "./plain-path.ts";
 

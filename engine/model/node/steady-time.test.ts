@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { UnixMillis } from "./ids.ts";
+import type { UnixMillis } from "../ids.ts";
 import { SteadyTime } from "./steady-time.ts";
 
 const START = 1_000_000 as UnixMillis;

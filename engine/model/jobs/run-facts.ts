@@ -1,6 +1,6 @@
-import type { FileReport } from "./file-report.ts";
-import type { UnixMillis } from "./ids.ts";
-import { type MeasuredUse, NOT_MEASURED } from "./usage/measured-use.ts";
+import type { FileReport } from "../files/file-report.ts";
+import type { UnixMillis } from "../ids.ts";
+import { type MeasuredUse, NOT_MEASURED } from "../usage/measured-use.ts";
 
 /**
  * How an attempt ended. `exited` has a code, `signalled` a signal; `not-started`, `no-docker` and

@@ -9,8 +9,8 @@ import {
   REMINDERS_LEVEL,
   SHARING_LEVEL,
   V1_LEVEL,
-} from "./feature-level.ts";
-import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleOptions } from "./schedule.ts";
+} from "../feature-level.ts";
+import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleOptions } from "../schedule.ts";
 
 export const CATCH_UPS: ReadonlyMap<string, number> = new Map([
   ["latest", 1],

@@ -1,4 +1,4 @@
-import { assert } from "./assert.ts";
+import { assert } from "../assert.ts";
 
 /** A FIFO queue that rejects items when it is full, instead of growing. */
 export class BoundedQueue<T> {

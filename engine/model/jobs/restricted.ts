@@ -1,4 +1,4 @@
-import type { JobSpec } from "./job-spec.ts";
+import type { JobSpec } from "../job-spec.ts";
 
 /**
  * Marks a job that was submitted without the admin role. It never runs under nl's own account, which

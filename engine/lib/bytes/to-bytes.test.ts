@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { Command } from "../../proto/gen/nl/v1/command.ts";
+import { Command } from "../../../proto/gen/nl/v1/command.ts";
 import { toBytes } from "./to-bytes.ts";
 
 const raiseTo = (featureLevel: number) =>

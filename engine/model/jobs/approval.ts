@@ -1,4 +1,4 @@
-import type { UnixMillis } from "./ids.ts";
+import type { UnixMillis } from "../ids.ts";
 
 /** The request to approve one job, and its decision. A rerun is another job, with its own. */
 export type Approval = {

@@ -1,5 +1,5 @@
+import { isMapping } from "../collections/is-mapping.ts";
 import { escapeControls } from "./clean-text.ts";
-import { isMapping } from "./is-mapping.ts";
 
 /** Such a name would be read as a number, a boolean or null. */
 const SCALAR_NAME = /^(?:\d|(?:true|false|null)$)/i;

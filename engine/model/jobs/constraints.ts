@@ -1,9 +1,9 @@
-import type { JobSpec, Volume } from "./job-spec.ts";
-import { gpuLabels } from "./node/gpus.ts";
-import { remedyText } from "./node/node-change.ts";
-import { type PlainAccess, plainLabels } from "./node/plain-access.ts";
-import type { Permissions } from "./permissions.ts";
-import { plainPath } from "./plain-path.ts";
+import { plainPath } from "../files/plain-path.ts";
+import type { JobSpec, Volume } from "../job-spec.ts";
+import { gpuLabels } from "../node/gpus.ts";
+import { remedyText } from "../node/node-change.ts";
+import type { Permissions } from "../node/permissions.ts";
+import { type PlainAccess, plainLabels } from "../node/plain-access.ts";
 
 /**
  * What a job needs from its node besides capacity. Each need is a node label, which the leader

@@ -18,7 +18,7 @@ test("headings, paragraphs, lists, tables and code become blocks", () => {
 });
 
 test("the manual uses only supported Markdown", () => {
-  const manual = join(import.meta.dir, "../../cmd/help");
+  const manual = join(import.meta.dir, "../../../cmd/help");
   const left = readdirSync(manual)
     .filter((name) => name.endsWith(".md"))
     .flatMap((name) => blocksOf(readFileSync(join(manual, name), "utf8")))

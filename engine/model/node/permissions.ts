@@ -1,4 +1,4 @@
-import { NO_GPUS } from "./node/gpus.ts";
+import { NO_GPUS } from "./gpus.ts";
 
 /** What a node allows jobs beyond their own sandbox. Anything not listed here is denied. */
 export type Permissions = Readonly<typeof NO_PERMISSIONS>;

@@ -1,4 +1,4 @@
-import type { JobSpec } from "./job-spec.ts";
+import type { JobSpec } from "../job-spec.ts";
 
 /** A job with `outputs` gets an empty directory, and keeps exactly what it puts there. */
 
