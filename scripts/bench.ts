@@ -1,6 +1,5 @@
 import { reexec } from "../cmd/cli/process/self-command.ts";
 import { isNodeEnvironment, nodeEnvironment } from "../engine/model/node/runtime-environment.ts";
-import { benchBurst } from "./bench/burst.ts";
 import { benchData } from "./bench/data.ts";
 import { benchDiskGuard } from "./bench/disk-guard.ts";
 import { benchDocker } from "./bench/docker.ts";
@@ -8,7 +7,6 @@ import { benchEdits } from "./bench/edits.ts";
 import { benchFailover } from "./bench/failover.ts";
 import { benchHistory } from "./bench/history.ts";
 import { benchIdleSchedules } from "./bench/idle-schedules.ts";
-import { reportJobRates } from "./bench/job-rate.ts";
 import { Lab } from "./bench/lab/lab.ts";
 import { runLoadProgram } from "./bench/lab/load-program.ts";
 import { benchLargeFile } from "./bench/large-file.ts";
@@ -36,7 +34,7 @@ import { benchWatch } from "./bench/watch.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench release|submit|raft|up|jobs|map|docker|data|edits|transfers|large-file|disk-guard|watch|outputs|nodes|workers|personal|measuring|memory|burst|snapshot|failover|soak|slow-disk|top|history|overview|schedules|idle-schedules|records [options]
+const USAGE = `usage: bun run bench release|submit|raft|up|map|docker|data|edits|transfers|large-file|disk-guard|watch|outputs|nodes|workers|personal|measuring|memory|snapshot|failover|soak|slow-disk|top|history|overview|schedules|idle-schedules|records [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --baseline PATH --profile DIR --data DIR --kills N --minutes N --jobs N --workers N`;
 
@@ -44,7 +42,6 @@ const BENCHES = new Map([
   ["release", benchRelease],
   ["submit", benchSubmit],
   ["raft", benchRaft],
-  ["jobs", reportJobRates],
   ["map", benchMap],
   ["docker", benchDocker],
   ["data", benchData],
@@ -59,7 +56,6 @@ const BENCHES = new Map([
   ["personal", benchPersonal],
   ["measuring", benchMeasuring],
   ["memory", benchMemory],
-  ["burst", benchBurst],
   ["up", benchUp],
   ["snapshot", benchSnapshot],
   ["failover", benchFailover],

@@ -1,6 +1,5 @@
 import { loadavg } from "node:os";
 import { JobsService } from "../../proto/gen/nl/v1/jobs.ts";
-import { reportJobRates } from "./job-rate.ts";
 import { etcdBinary, PUT_PATH, startEtcd } from "./lab/etcd-cluster.ts";
 import type { Lab } from "./lab/lab.ts";
 import { type Load, LoadGenerator, type LoadResult } from "./lab/load.ts";
@@ -78,7 +77,6 @@ export async function benchSubmit(lab: Lab, options: BenchOptions): Promise<void
   );
   console.log(table([HEADINGS, ...cases.map((one) => resultRow(one, cases, rounds))]));
   reportFailures(rounds);
-  if (options.only.length === 0) await reportJobRates(lab, options);
 }
 
 /** Times of `bench release` are for this many submissions. */
