@@ -105,7 +105,7 @@ async function prepare(
   const { steps, world } = moving;
   // A node that cannot run the lines is reported before the wait for cron.
   await steps.step(
-    "running a trial job",
+    "running a test job",
     () => runTrial(moving),
     () => null,
   );
@@ -117,9 +117,9 @@ async function prepare(
     () => "measured cron's variables, umask, limits and niceness",
   );
   const nodeId = await steps.step(
-    "running a trial job",
+    "running a test job",
     () => runTrial(moving, measurement),
-    (id) => `a trial job on ${id} has the same`,
+    (id) => `a test job on ${id} has the same`,
   );
   const { clusterId, invocation } = context;
   const selected = { invocation: inContext(invocation, world.env), world };

@@ -74,7 +74,7 @@ export async function runTrial(measuring: Measuring, cron?: Measurement): Promis
   });
   const job = existsSync(result) ? takeResult(result) : null;
   if (job?.uid !== `${process.getuid?.()}`) {
-    throw nlFailure("wrong_state", `a trial job on ${nodeId} did not run as you`, NEEDS_NODE);
+    throw nlFailure("wrong_state", `a test job on ${nodeId} did not run as you`, NEEDS_NODE);
   }
   const left = [
     ...(job.crontabError === "" ? [] : [`no access to your crontab (${job.crontabError})`]),
@@ -117,12 +117,12 @@ async function runJob({ client, world }: Measuring, fields: unknown): Promise<st
     await client.removeJob(jobId);
     const { state, nodeId, detail, reason } = ended.value;
     if (state === "completed") return nodeId;
-    const message = `a trial job has failed on ${nodeId || "this machine"}: ${detail || reason}`;
+    const message = `a test job has failed on ${nodeId || "this machine"}: ${detail || reason}`;
     throw nlFailure("wrong_state", message, NEEDS_NODE);
   }
   const { job } = orFail(await client.getJob(jobId));
   await client.cancelJob(jobId);
   if (world.interrupted.aborted) throw new Interrupted("no line was moved");
-  const message = `a trial job has not run: ${job?.waitingFor || job?.state}`;
+  const message = `a test job has not run: ${job?.waitingFor || job?.state}`;
   throw nlFailure("wrong_state", message, NEEDS_NODE);
 }

@@ -17,7 +17,7 @@ export const hold = changeCommand({
 
 export const release = changeCommand({
   name: "release",
-  summary: "Release held jobs; each keeps its position in the queue",
+  summary: "Release jobs that are on hold; each keeps its position in the queue",
   operation: "Jobs.ReleaseJob",
   examples: ["nl release 01j9xk5a", "nl release --name 'train-*'"],
   states: WAITING,

@@ -214,7 +214,7 @@ export const WORKER_LIMIT_LEVEL = 14;
 export const OVERDUE_LEVEL = 14;
 
 /** From this level on, a run with other parameter values counts for no alert. */
-export const TRIAL_ALERTS_LEVEL = 14;
+export const OWN_VALUES_ALERTS_LEVEL = 14;
 
 /** From this level on, an empty run does not reset the count of `failing`. */
 export const EMPTY_FAILING_LEVEL = 14;

@@ -121,7 +121,7 @@ const scheduleFields = z.strictObject({
   alerts: z.array(z.strictObject({ kind: text, since: time, detail: text })),
   state: text.describe(`One of ${SCHEDULE_STATES.join(", ")}`).exactOptional(),
   stateReason: text.describe("Such as the failed step, or the names of the alerts").exactOptional(),
-  waiting: z.array(time.nullable()).describe("Runs that are queued behind an unfinished run"),
+  waiting: z.array(time.nullable()).describe("Runs that wait behind an unfinished run"),
   parameters: z.array(parameter).describe("The parameters that a run can set"),
   jobs: z.array(z.strictObject({ name: text, spec: spec.nullable() })),
   source: source.describe("What `jobs` is rendered from, if there are parameters").exactOptional(),

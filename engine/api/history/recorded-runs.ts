@@ -71,7 +71,7 @@ export function isCountedElsewhere(view: ClusterView, found: RecordedRuns, job: 
 
 const hasResult = (run: ScheduledRun): boolean => hasStarted(run) && run.state !== "unknown";
 
-/** Whether a record stands for this flow. A trial names a schedule too, but has none. */
+/** Whether a record stands for this flow. A test of one step names a schedule too, but has none. */
 export function isRecorded(view: ClusterView, { schedule, jobs }: Flow): boolean {
   if (schedule === "" || view.featureLevel < RUN_RECORDS_LEVEL) return false;
   const job = jobs

@@ -119,7 +119,7 @@ function delayOf({ view, schedule, now }: ScheduleFacts, run: ScheduledRun): str
   return `${wait === "" ? "still running" : `waiting ${wait}`}; usually takes ${formatDuration(usual)}`;
 }
 
-/** Of the last successes. An empty run or a trial says nothing about the time that the work takes. */
+/** Of the last successes. An empty run or one with parameters says nothing about the time that the work takes. */
 function usualMillis(view: ClusterView, schedule: Schedule): number | undefined {
   const durations: number[] = [];
   let run = lastSuccess(view, schedule);

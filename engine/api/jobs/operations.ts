@@ -167,7 +167,7 @@ export const JOB_OPERATIONS: readonly Operation[] = [
   idempotentWrite(JobsService.releaseJob, releaseJob, {
     roles: OWNERS,
     route: "POST /v1/jobs/{id}/release",
-    summary: "Release a held job",
+    summary: "Release a job that is on hold",
     request: ({ id }) => ({ jobId: id }),
     response: held,
     toJson: showHeld,

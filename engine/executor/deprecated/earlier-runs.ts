@@ -24,7 +24,7 @@ const [RECENT_MAX, RUNS_MAX] = [1_000, 10_000];
 type Work = {
   readonly period: AttemptPeriod;
   readonly isSameTime: boolean;
-  /** Otherwise it was part of a successful trial, or had no use for its files. */
+  /** Otherwise it was part of a successful run with parameters, or had no use for its files. */
   readonly hasFailed: boolean;
   readonly foundNothing: boolean;
 };

@@ -25,7 +25,7 @@ import {
 } from "../../state/alerts/schedule-health.ts";
 import { firstStartOf, scheduleJobs, submittedWith } from "../../state/alerts/schedule-jobs.ts";
 import type { AlertChange, AlertReview } from "../../state/alerts/set-alerts.ts";
-import { isTrial } from "../../state/alerts/watch-schedule.ts";
+import { countsForNoAlert } from "../../state/alerts/watch-schedule.ts";
 import { activeMillis } from "../../state/cluster/pause.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -220,7 +220,7 @@ function runningLong({ view, schedule, now }: Review): string | undefined {
   const limit = schedule.runningForMillis;
   if (limit === 0) return undefined;
   const live = scheduleJobs(view, schedule).filter(
-    (job) => !isJobFinished(job) && !isTrial(view, job),
+    (job) => !isJobFinished(job) && !countsForNoAlert(view, job),
   );
   const isLate = (job: Job): boolean =>
     activeMillis(view, firstStartOf(view, job) ?? now, now) >= limit;

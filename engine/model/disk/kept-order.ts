@@ -55,7 +55,7 @@ function shelvesOf<Item extends StoreItem>(
 }
 
 /**
- * A schedule gives up its trials first, then its runs without success, and then its earliest times.
+ * A schedule gives up its runs with parameters first, then its runs without success, and then its earliest times.
  * Example: November is backfilled in December. Its runs have ended last, but are deleted first.
  */
 const staysLonger = <Item>(a: Run<Item>, b: Run<Item>): number =>

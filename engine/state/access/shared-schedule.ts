@@ -30,7 +30,7 @@ function scheduleOf(view: ClusterView, object: Owned | Schedule | Flow | Job) {
   if ("createdIndex" in object) return presentSchedule(view, object);
   if ("scheduled" in object) return scheduleOfJob(view, object);
   if (!("isStepTrial" in object)) return undefined;
-  // A flow's record has only the name of its schedule, which a trial run can have too.
+  // A flow's record has only the name of its schedule, which a test run can have too.
   const jobs = object.jobs.flatMap(({ jobId }) => view.jobs.get(jobId) ?? []);
   const [first, ...others] = jobs.map((job) => scheduleOfJob(view, job));
   return others.every((other) => other === first) ? first : undefined;

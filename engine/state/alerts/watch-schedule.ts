@@ -3,7 +3,7 @@ import {
   EMPTY_FAILING_LEVEL,
   OUTCOMES_LEVEL,
   OVERDUE_LEVEL,
-  TRIAL_ALERTS_LEVEL,
+  OWN_VALUES_ALERTS_LEVEL,
 } from "../../model/feature-level.ts";
 import type { MissKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
@@ -79,7 +79,7 @@ export function noteJobEnd(applying: Applying, job: Job): boolean {
   if (run === undefined || schedule === undefined) return false;
   endStarvation(applying, schedule, job);
   const isReplaced = schedule.overlap === "replace" && wasReplaced(state, job);
-  if (!decidesRun(state, job, run) || isTrial(state, run)) return isReplaced;
+  if (!decidesRun(state, job, run) || countsForNoAlert(state, run)) return isReplaced;
   noteDrop(applying, schedule, { at: run.at, drop: dropOf(run) });
   // The failure of an earlier date says nothing about the current runs.
   const isCurrent = run.at >= schedule.lastAt || schedule.running.includes(job.id);
@@ -95,8 +95,10 @@ function endStarvation(applying: Applying, schedule: Schedule, job: Job): void {
 }
 
 /** A run with other parameter values neither begins nor ends an alert. */
-export const isTrial = (view: ClusterView, { hasOwnValues }: Job | ScheduledRun): boolean =>
-  hasOwnValues === true && view.featureLevel >= TRIAL_ALERTS_LEVEL;
+export const countsForNoAlert = (
+  view: ClusterView,
+  { hasOwnValues }: Job | ScheduledRun,
+): boolean => hasOwnValues === true && view.featureLevel >= OWN_VALUES_ALERTS_LEVEL;
 
 /** The success of an earlier date counts from its own time, so an old backfill ends no alert. */
 function noteCompletion(

@@ -10,7 +10,7 @@ export const APPROVAL_REJECTIONS = {
   "approval-not-requested": ({ jobId }: OnJob) =>
     nlError(
       "wrong_state",
-      `job ${jobId} does not wait for approval yet: it is held, or its dependencies are unfinished`,
+      `job ${jobId} does not wait for approval yet: it is on hold, or its dependencies are unfinished`,
       `nl explain ${jobId}, or to drop it: nl cancel ${jobId}`,
     ),
   "already-decided": ({ jobId, decision, decidedBy }: OnJob & Approval) =>

@@ -3,7 +3,7 @@ import type { JobId } from "../../model/ids.ts";
 import { remarkText } from "../../model/notes/run-remarks.ts";
 import { healthOf, unreportedIncidents } from "../alerts/schedule-health.ts";
 import { applyAlertChange } from "../alerts/set-alerts.ts";
-import { isTrial, noteIncident } from "../alerts/watch-schedule.ts";
+import { countsForNoAlert, noteIncident } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import { lastSuccess } from "../runs/read-runs.ts";
 import { historyKey, presentSchedule } from "../runs/run-history.ts";
@@ -16,7 +16,7 @@ export function noteRunFiles(applying: Applying, run: ScheduledRun): void {
   const schedule = presentSchedule(state, historyKey(run));
   const remarks = run.remarks?.filter(raisesAlert) ?? [];
   const [first] = remarks;
-  if (schedule === undefined || first === undefined || isTrial(state, run)) return;
+  if (schedule === undefined || first === undefined || countsForNoAlert(state, run)) return;
   const jobId = first.cause as JobId;
   const health = healthOf(state, schedule.id, at);
   // The rerun of a later step concludes the run again.

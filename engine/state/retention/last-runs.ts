@@ -12,7 +12,7 @@ import { newestMembers, successFinder, timesKeptForFiles } from "./newest-member
 
 /**
  * Which runs of a schedule are its last ones. A run displaces only runs that are worth no more than
- * itself: a failure displaces no success, and an empty run or a trial displaces only its own kind.
+ * itself: a failure displaces no success, and an empty run or one with parameters displaces only its own kind.
  *
  * Example: with `keep: 2`, Monday and Tuesday succeed, and the next three days fail. Monday, Tuesday,
  * Thursday and Friday are kept. After successes on Saturday and Sunday, only these two are.

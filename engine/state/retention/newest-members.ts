@@ -69,7 +69,7 @@ export function successFinder(view: ClusterView, schedule: Schedule): TimeBefore
     (Math.max(succeeded.before(at) ?? 0, reopened.before(at) ?? 0) as UnixMillis) || undefined;
 }
 
-/** Finds the latest run before a time that is neither empty nor a trial. */
+/** Finds the latest run before a time that is not empty, and has no parameters of its own. */
 function regularRunFinder(view: ClusterView, schedule: Schedule): TimeBefore {
   const { notEmpty, withOwnValues } = view.index(SCHEDULED_RUN).of(schedule);
   return (before) => {

@@ -19,7 +19,7 @@ import type { HistoryKey, ScheduledRun } from "./scheduled-run.ts";
 type Times = SortedChunks<UnixMillis, number>;
 
 /**
- * `completed` has no empty runs, `polled` no trials, and `succeeded` neither. `needs` uses `followed`.
+ * `completed` has no empty runs, `polled` no runs with parameters, and `succeeded` neither. `needs` uses `followed`.
  */
 const SELECTIONS = {
   all: () => true,

@@ -17,7 +17,7 @@ export const hasStarted = (run: WithState): boolean => firingOutcome(run) === "s
 export const hasDoneWork = (run: ScheduledRun | undefined): boolean =>
   run?.state !== "running" && isSuccessful(outcomeOf(run));
 
-/** A run with other parameter values is a trial, which stands for no regular run. */
+/** A run with parameters stands for no regular run. */
 export const isSuccess = (run: ScheduledRun): boolean =>
   hasDoneWork(run) && run.hasOwnValues !== true;
 

@@ -73,7 +73,7 @@ export const SCHEDULE_REJECTIONS = {
   "runs-queued": ({ name }: Named) =>
     nlError(
       "wrong_state",
-      `schedule ${name} has queued runs, and this run cannot wait behind them`,
+      `schedule ${name} has waiting runs, and this run cannot wait behind them`,
       `let them finish first; if it is paused: nl schedule resume ${name}`,
     ),
   "schedule-still-runs": ({ name, jobId }: Named & { readonly jobId: JobId }) =>

@@ -17,7 +17,7 @@ export type StartingRun = RunLink & {
 export type FlowRun = Omit<RunLink, "jobCount">;
 
 /**
- * The `createdIndex` of a trial run: a flow that a user submitted with a scheduled time. Index 1 is
+ * The `createdIndex` of a test run: a flow that a user submitted with a scheduled time. Index 1 is
  * the initial snapshot, so no schedule has it, and none counts the flow as its run.
  */
 export const TRIAL_RUN_INDEX = 1 as Index;

@@ -219,7 +219,7 @@ test("a value cannot be set while runs are queued, and the error says so", async
   const request = { name: "poll", jobId: job(1), parameters: {}, previousResult: "0" };
 
   expect(await runSchedule(nl.context, ALICE, request)).toMatchObject({
-    error: { message: expect.stringContaining("has queued runs") },
+    error: { message: expect.stringContaining("has waiting runs") },
   });
 });
 

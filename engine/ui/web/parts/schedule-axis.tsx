@@ -135,7 +135,7 @@ function ticksAround(now: number): readonly number[] {
 /** One state for each shape, with the states that share it. */
 const LEGEND = {
   completed: "completed",
-  empty: "empty, skipped, missed, waiting or trial",
+  empty: "empty, skipped, missed, waiting or with parameters",
   repaired: "repaired",
   failed: "failed",
   held: "held or cancelled",
