@@ -1,4 +1,4 @@
-import { bulkChange, type ChangeTarget } from "../engine/client/bulk-change.ts";
+import { bulkChange, type ChangeTarget } from "../engine/client/bulk/bulk-change.ts";
 import type { CallResult, Client } from "../engine/client/client.ts";
 import { inWaves } from "../engine/client/in-waves.ts";
 import type { JobId } from "../engine/model/ids.ts";

@@ -1,4 +1,4 @@
-import { dependencyWaves } from "./bulk-change.ts";
+import { dependencyWaves } from "./bulk/bulk-change.ts";
 import type { Client, Job } from "./client.ts";
 
 /** A job to rerun. `job` is null if only its id is known. */

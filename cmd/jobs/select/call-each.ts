@@ -1,4 +1,4 @@
-import { bulkChange, type ChangeTarget } from "../../../engine/client/bulk-change.ts";
+import { bulkChange, type ChangeTarget } from "../../../engine/client/bulk/bulk-change.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { ERROR_CODES, type ErrorCode, type NlError } from "../../../engine/model/error-code.ts";

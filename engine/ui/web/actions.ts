@@ -1,4 +1,4 @@
-import type { ChangeTarget } from "../../client/bulk-change.ts";
+import type { ChangeTarget } from "../../client/bulk/bulk-change.ts";
 import {
   affectsRerun,
   changedText,

@@ -1,4 +1,4 @@
-import { bulkChange, type ChangeTarget, dependencyWaves } from "../../client/bulk-change.ts";
+import { bulkChange, type ChangeTarget, dependencyWaves } from "../../client/bulk/bulk-change.ts";
 import type { Job } from "../../client/client.ts";
 import { err } from "../../lib/result.ts";
 import { mintJobId } from "../../model/ids.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { err, ok, type Result } from "../lib/result.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
 import { bulkChange } from "./bulk-change.ts";
 
 /** Answers each call in a later turn, and records when it starts and ends. */

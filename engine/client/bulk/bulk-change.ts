@@ -1,4 +1,4 @@
-import type { Result } from "../lib/result.ts";
+import type { Result } from "../../lib/result.ts";
 
 /** A job to change. Its state may be out of date, or unknown. */
 export type ChangeTarget = { readonly id: string; readonly state?: string | undefined };
