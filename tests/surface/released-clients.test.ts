@@ -10,6 +10,7 @@ import * as sixth from "./client-1.2.0.ts";
 import * as seventh from "./client-1.3.0.ts";
 import * as eighth from "./client-1.4.0.ts";
 import * as ninth from "./client-1.5.0.ts";
+import * as tenth from "./client-1.6.0.ts";
 import * as second from "./client-a5f305d4.ts";
 import * as third from "./client-e7a266bd.ts";
 
@@ -170,5 +171,16 @@ test("a program written against the client of 1.5.0 keeps working", async () => 
     memoryWarning: undefined,
     resumes: true,
     attempts: [],
+  });
+});
+
+test("a program written against the client of 1.6.0 keeps working", async () => {
+  const end = Date.now() + 3_600_000;
+
+  expect(await tenth.pauseUntil(options, end)).toEqual({
+    pauses: [end, undefined],
+    state: "paused",
+    effects: [],
+    fields: ["required", true, "alice", "process"],
   });
 });
