@@ -4,6 +4,7 @@ import {
   FLOWS_LEVEL,
   LINEAGE_LEVEL,
   OUTCOMES_LEVEL,
+  OVERDUE_LEVEL,
   SUCCESS_LEVEL,
   TEAMS_LEVEL,
   V1_LEVEL,
@@ -27,6 +28,7 @@ import { LEVEL_9_GENERATORS } from "../tests/golden/logs/random-level-9-commands
 import { LEVEL_10_GENERATORS, userFor } from "../tests/golden/logs/random-level-10-commands.ts";
 import { LEVEL_11_GENERATORS } from "../tests/golden/logs/random-level-11-commands.ts";
 import { LEVEL_12_GENERATORS } from "../tests/golden/logs/random-level-12-commands.ts";
+import { LEVEL_14_GENERATORS } from "../tests/golden/logs/random-level-14-commands.ts";
 import { PIPELINE_GENERATORS } from "../tests/golden/logs/random-pipeline-commands.ts";
 import { STORE_GENERATORS } from "../tests/golden/logs/random-store-commands.ts";
 import { TEAM_GENERATORS } from "../tests/golden/logs/random-team-commands.ts";
@@ -40,6 +42,11 @@ import { LEVEL_12_ATTEMPTS } from "../tests/golden/logs/scenarios/level-12-attem
 import { LEVEL_12_DEFERRAL } from "../tests/golden/logs/scenarios/level-12-deferral.ts";
 import { riseToLevel12 } from "../tests/golden/logs/scenarios/level-12-rise.ts";
 import { LEVEL_12_RUNS } from "../tests/golden/logs/scenarios/level-12-runs.ts";
+import {
+  LEVEL_14_CLUSTER,
+  riseToLevel14,
+} from "../tests/golden/logs/scenarios/level-14-cluster.ts";
+import { LEVEL_14_SCHEDULES } from "../tests/golden/logs/scenarios/level-14-schedules.ts";
 import { leaveRecords, RARE_CASES } from "../tests/golden/logs/scenarios/rare-cases.ts";
 import {
   OWNER,
@@ -79,6 +86,7 @@ const generators = [
   { level: CARRY_LEVEL, rows: [LEVEL_10_GENERATORS] },
   { level: SUCCESS_LEVEL, rows: [LEVEL_11_GENERATORS] },
   { level: OUTCOMES_LEVEL, rows: [LEVEL_12_GENERATORS] },
+  { level: OVERDUE_LEVEL, rows: [LEVEL_14_GENERATORS] },
 ].map(({ level, rows }) => ({ level, weighted: rows.flat().flatMap(repeatByWeight) }));
 const scenarios = [
   resetNodes,
@@ -88,9 +96,14 @@ const scenarios = [
   ...LEVEL_12_ALERTS,
   ...LEVEL_12_DEFERRAL,
   ...LEVEL_12_ATTEMPTS,
+  ...LEVEL_14_SCHEDULES,
+  ...LEVEL_14_CLUSTER,
   ...LEVEL_11_NODES,
 ];
-const rises: Readonly<Record<number, Rise>> = { [OUTCOMES_LEVEL]: riseToLevel12 };
+const rises: Readonly<Record<number, Rise>> = {
+  [OUTCOMES_LEVEL]: riseToLevel12,
+  [OVERDUE_LEVEL]: riseToLevel14,
+};
 
 for (let seed = featureLevel; seed < featureLevel + SEEDS_MAX; seed++) {
   const log = recordLog(new SimRandom(seed, "golden log"));

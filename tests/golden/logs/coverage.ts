@@ -135,6 +135,20 @@ const CASES: Readonly<Record<number, readonly string[]>> = {
     ...fields("schedule-health", ["incidents", "reviewedIndex", "starved"]),
     ...fields("scheduled-run", ["heldBy", "standing", "hadAdvanced"]),
   ],
+  14: [
+    ...["outage", "absence", "replaced", "skipped", "cancelled", "edited", "waived"].map(
+      (drop) => `drop ${drop}`,
+    ),
+    "deleted former-admin",
+    ...fields("pause-schedule", ["until", "revision"]),
+    ...["revoke-credential", "remove-user"].flatMap((kind) => fields(kind, ["trustedSince"])),
+    ...fields("node", ["isCopy"]),
+    ...fields("flow", ["isIncremental"]),
+    ...fields("schedule", ["pausedAt", "pausedUntil", "missesUntil"]),
+    ...fields("schedule-health", ["drops"]),
+    ...fields("scheduled-run", ["followsUntil", "passedNeeds"]),
+    ...fields("failing-receiver", ["wasNamed"]),
+  ],
 };
 
 /** The level from which a case is no longer written. The logs of earlier levels have it. */
@@ -153,6 +167,7 @@ const RETIRED_FROM: Readonly<Record<number, readonly string[]>> = {
     ...fields("schedule-health", ["deadlineDayFrom", "heldWork"]),
   ],
   13: ["missed", "refused", "leftovers"].map((kind) => `adopted incident ${kind}`),
+  14: fields("schedule-health", ["starved"]),
 };
 
 /** What a golden log has exercised. A command counts only if it had an effect at the log's level. */

@@ -34,13 +34,17 @@ export const RECORD_CASES: Readonly<Record<string, Describe>> = Object.fromEntri
     "trimmed blob": isTrimmed,
     "blob in object storage": holders.includes(OBJECT_STORE),
   })),
-  casesOf(SCHEDULED_RUN, ({ state, isEmpty, isExcepted, cause, receivedId, remarks = [] }) => ({
-    ...Object.fromEntries(remarks.map(({ kind }) => [`remark ${kind}`, true])),
-    "run skipped after an empty run": state === "skipped" && isEmpty === true,
-    "work held by an excepted need":
-      isExcepted === true && remarks.some(({ kind }) => kind === "absent-need"),
-    "backfill with a carried result": cause === "backfill" && receivedId !== undefined,
-  })),
+  casesOf(
+    SCHEDULED_RUN,
+    ({ state, isEmpty, isExcepted, cause, receivedId, drop, remarks = [] }) => ({
+      [`drop ${drop}`]: true,
+      ...Object.fromEntries(remarks.map(({ kind }) => [`remark ${kind}`, true])),
+      "run skipped after an empty run": state === "skipped" && isEmpty === true,
+      "work held by an excepted need":
+        isExcepted === true && remarks.some(({ kind }) => kind === "absent-need"),
+      "backfill with a carried result": cause === "backfill" && receivedId !== undefined,
+    }),
+  ),
   casesOf(RUN_HISTORY, ({ carried }, view) => ({
     "unset cursor": carried !== undefined && !view.records(CARRIED_VALUE).has(carried.valueId),
   })),

@@ -102,7 +102,7 @@ const interruptRuns: Scenario = (log) => {
   const lose = { kind: "mark-node", nodeId, liveness: "lost" } as const;
   const drain = { kind: "drain-node", nodeId, deadlineMillis: HOUR, message: "" } as const;
   for (const [name, spec, report, stop, overlap] of [
-    ["asleep", { onLost: "wait" }, RUNNING, lose, "skip"],
+    ["asleep", { onLost: "wait", timeoutMillis: 30 * DAY }, RUNNING, lose, "skip"],
     ["interrupted", PAIR, RUNNING, lose, "queue"],
     ["stopped", PAIR, {}, lose, "skip"],
     ["drained", PAIR, {}, drain, "skip"],
@@ -113,6 +113,7 @@ const interruptRuns: Scenario = (log) => {
     schedule.fire();
     assert(!schedule.hasAlert("stuck"), "a run on a working node is not stuck");
     log.send(stop);
+    log.cluster.wait(DAY + HOUR);
     schedule.fire();
     assert(schedule.hasAlert("stuck"), `the run of ${name} is stuck`);
     resetNodes(log);
@@ -125,8 +126,8 @@ const hang: Scenario = (log) => {
   schedule.fire();
   runAttempt(log, schedule.readyJob, RUNNING);
   for (const isStuck of [false, true]) {
-    log.cluster.wait(DAY / 2);
     schedule.fire();
+    log.cluster.wait(DAY / 2 + HOUR);
     assert(schedule.hasAlert("stuck") === isStuck, "a here job is stuck after a day");
   }
 };

@@ -2,7 +2,7 @@ import { assert } from "../../../../engine/lib/assert.ts";
 import { LIMITS } from "../../../../engine/model/limits.ts";
 import { deferredTimes } from "../../../../engine/state/schedules/deferred-times.ts";
 import { NOTIFY, RecordedSchedule, step } from "./recorded-schedule.ts";
-import type { Recorder, Scenario } from "./scenario.ts";
+import { DAY, HOUR, type Recorder, type Scenario } from "./scenario.ts";
 
 const jobs = [step("build", NOTIFY)];
 
@@ -31,6 +31,7 @@ const awaitMachine: Scenario = (log) => {
     note(log, schedule, AWAY);
     for (let i = 0; i < 3; i++) schedule.fire();
     dropOldest(schedule);
+    log.cluster.wait(DAY + HOUR);
     assert(schedule.hasAlert("stuck"), "a long absence raises an alert");
     schedule.finish();
     // The second request is rejected.
@@ -52,7 +53,7 @@ const dropWithoutCatchUp: Scenario = (log) => {
       dropOldest(schedule);
     }
     note(log, schedule, BACK);
-    assert(schedule.hasAlert("missed") === (times === 1), "only a short absence counts as missed");
+    assert(!schedule.hasAlert("missed"), "only an outage counts as missed");
     schedule.run();
     schedule.reviewAlerts();
   }

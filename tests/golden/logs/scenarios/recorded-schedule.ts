@@ -5,6 +5,7 @@ import { OUTCOMES_LEVEL } from "../../../../engine/model/feature-level.ts";
 import type { UnixMillis } from "../../../../engine/model/ids.ts";
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../../../engine/model/job-spec.ts";
+import type { Observations } from "../../../../engine/state/alerts/review.ts";
 import { healthOf, type ScheduleHealth } from "../../../../engine/state/alerts/schedule-health.ts";
 import type { Job } from "../../../../engine/state/cluster-state.ts";
 import type { AttemptReport, CommandBody } from "../../../../engine/state/command.ts";
@@ -20,7 +21,7 @@ import type { TestCluster } from "../../../../engine/state/testing/test-cluster.
 import { putNightly, scheduledJob } from "../../../../engine/state/testing/test-schedule.ts";
 import { mint } from "../random-job-commands.ts";
 import { firingFields } from "../random-v1-job-commands.ts";
-import { MINUTE, OWNER, type Recorder, runAttempt } from "./scenario.ts";
+import { DAY, MINUTE, OWNER, type Recorder, runAttempt } from "./scenario.ts";
 
 type Definition = Partial<PutSchedule["order"]> &
   Partial<Pick<PutSchedule, "alert" | "paused">> & { readonly owner?: string };
@@ -52,6 +53,9 @@ export const after = (...jobs: readonly string[]): Pick<JobSpec, "after"> => ({
   after: jobs.map((job) => ({ job, when: "success" })),
 });
 
+/** As if the leader had seen each wait for a day. */
+const LONG_OBSERVED: Observations = { firstSeen: (_, now) => now - DAY, isSettling: false };
+
 /** What the leader would propose now; null if the stored alerts are current. */
 export function alertReview(
   { state: view, now }: TestCluster,
@@ -59,7 +63,7 @@ export function alertReview(
 ): CommandBody | null {
   if (view.featureLevel < OUTCOMES_LEVEL) return { kind: "review-alerts", names: [schedule.id] };
   const health = healthOf(view, schedule.id, now);
-  const review = reviewSchedule({ view, schedule, health, now }, now);
+  const review = reviewSchedule({ view, schedule, health, now }, now, LONG_OBSERVED);
   return review && { kind: "set-alerts", reviews: [review], seenIndex: view.appliedIndex };
 }
 
