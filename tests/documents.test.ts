@@ -151,6 +151,8 @@ const RETIRED_WORDS: Readonly<Record<string, string>> = {
 };
 
 describe("the manual", () => {
+  const guide = manual.slice(0, GUIDE.size);
+
   test("uses no retired word", () => {
     const errors = manual.flatMap(({ path, text }) => {
       // Flags and field values, such as --folder and `refuse`, are part of the public interface.
@@ -208,6 +210,46 @@ describe("the manual", () => {
     expect([...numbered]).toEqual(names);
   });
 
+  test("has a guide without deprecated features, and without the words of internals", () => {
+    const patterns = /\bartifacts:|--artifact\b|\bresult: [^{]|`resumes|resumes:|NL_PREVIOUS_AT/;
+    const changedRerun = /\brerun\b[^`\n]* (--set|--upload|--env|-e|--file|-f)\b/;
+    const words =
+      /\b(held|trial|queued|deferred|blocked|owed|absence|agent|lease|task|quorum)s?\b/i;
+
+    const found = guide.flatMap(({ path, text }) =>
+      [patterns, changedRerun, words].flatMap(
+        (one) => one.exec(text)?.map(() => `${path}: ${one}`) ?? [],
+      ),
+    );
+
+    expect(found).toEqual([]);
+  });
+
+  test("defines in nl help concepts every term that the guide explains", () => {
+    const defined = boldTerms(read("cmd/help/concepts.md"));
+
+    const explained = guide.flatMap(({ text }) => boldTerms(text));
+
+    expect(explained).toContain("cursor");
+    expect(explained.filter((term) => !defined.includes(term))).toEqual([]);
+  });
+
+  test("has a guide that explains each term of nl help concepts on the first page that uses it", () => {
+    // The guide also uses these as ordinary words, as in "standard input".
+    const ordinary = ["run", "input"];
+    const terms = boldTerms(read("cmd/help/concepts.md")).filter((one) => !ordinary.includes(one));
+
+    const unexplained = terms.flatMap((term) => {
+      const word = new RegExp(`(?<!(mail|personal|Microsoft)\\s)\\b${term}s?\\b`, "i");
+      const first = guide.find(({ text }) => word.test(text.replace(/```.*?```|`[^`]+`/gs, "")));
+      return first === undefined || boldTerms(first.text).includes(term)
+        ? []
+        : `${first.path}: ${term}`;
+    });
+
+    expect(unexplained).toEqual([]);
+  });
+
   test("has the same pages in cmd/help, in nl help and in the README", () => {
     const files = markdownFiles("cmd/help").filter((path) => !path.endsWith("/README.md"));
     const linked = read("README.md").match(/(?<=\]\()cmd\/help\/[\w-]+\.md/g) ?? [];
@@ -216,6 +258,11 @@ describe("the manual", () => {
     expect(new Set(linked)).toEqual(new Set(files));
   });
 });
+
+/** In the singular. */
+function boldTerms(markdown: string): readonly string[] {
+  return [...markdown.matchAll(/\*\*([a-z ]+?)s?\*\*/g)].map(([, term = ""]) => term);
+}
 
 function repositoryFiles(directory: string): readonly string[] {
   return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {

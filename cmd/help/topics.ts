@@ -16,20 +16,20 @@ const limits: Page = async () => (await import("./limits.ts")).limitTable();
 const roles: Page = async (tree) => (await import("./roles.ts")).roleTable(tree);
 const settings: Page = async () => (await import("./config.ts")).settingsTable();
 
-/** The pages that are read in order. They follow one example, and each ends with the next one. */
+/** The core, read in order. The pages follow one example, and each ends with the next one. */
 export const GUIDE: ReadonlyMap<string, Page> = new Map([
   ["getting-started", page(() => import("./getting-started.md", { with: { type: "text" } }))],
+  ["replace-cron", page(() => import("./replace-cron.md", { with: { type: "text" } }))],
+  ["alerts", page(() => import("./alerts.md", { with: { type: "text" } }))],
+  ["write-schedules", page(() => import("./write-schedules.md", { with: { type: "text" } }))],
   ["job-settings", page(() => import("./job-settings.md", { with: { type: "text" } }))],
   ["many-files", page(() => import("./many-files.md", { with: { type: "text" } }))],
-  ["replace-cron", page(() => import("./replace-cron.md", { with: { type: "text" } }))],
   ["pipelines", page(() => import("./pipelines.md", { with: { type: "text" } }))],
   ["repairs", page(() => import("./repairs.md", { with: { type: "text" } }))],
-  ["alerts", page(() => import("./alerts.md", { with: { type: "text" } }))],
+  ["connect-runs", page(() => import("./connect-runs.md", { with: { type: "text" } }))],
   ["colleagues", page(() => import("./colleagues.md", { with: { type: "text" } }))],
-  ["operations", page(() => import("./operations.md", { with: { type: "text" } }))],
   ["second-machine", page(() => import("./second-machine.md", { with: { type: "text" } }))],
-  ["incremental", page(() => import("./incremental.md", { with: { type: "text" } }))],
-  ["git", page(() => import("./git.md", { with: { type: "text" } }))],
+  ["operations", page(() => import("./operations.md", { with: { type: "text" } }))],
 ]);
 
 /** The pages for looking things up, grouped by subject. */
@@ -53,12 +53,15 @@ export const REFERENCE: ReadonlyMap<string, Page> = new Map([
   ["arrays", page(() => import("./arrays.md", { with: { type: "text" } }))],
   ["map", page(() => import("./map.md", { with: { type: "text" } }))],
   ["schedules", page(() => import("./schedules.md", { with: { type: "text" } }), scheduleFields)],
+  ["git", page(() => import("./git.md", { with: { type: "text" } }))],
   ["projects", page(() => import("./projects.md", { with: { type: "text" } }))],
   ["warnings", page(() => import("./warnings.md", { with: { type: "text" } }), warnings)],
   ["scheduled-runs", page(() => import("./scheduled-runs.md", { with: { type: "text" } }))],
+  ["adopted-lines", page(() => import("./adopted-lines.md", { with: { type: "text" } }))],
   ["cron-rules", page(() => import("./cron-rules.md", { with: { type: "text" } }))],
   ["needs", page(() => import("./needs.md", { with: { type: "text" } }))],
   ["carry", page(() => import("./carry.md", { with: { type: "text" } }))],
+  ["incremental", page(() => import("./incremental.md", { with: { type: "text" } }))],
   ["triggers", page(() => import("./triggers.md", { with: { type: "text" } }))],
   ["notifications", page(() => import("./notifications.md", { with: { type: "text" } }))],
   ["email", page(() => import("./email.md", { with: { type: "text" } }))],

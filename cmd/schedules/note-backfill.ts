@@ -52,7 +52,7 @@ export function clockNotes(steps: readonly Step[]): readonly string[] {
       ? "the command calls"
       : `${names.join(", ")} ${names.length === 1 ? "calls" : "call"}`;
   return [
-    `${subject} date, so each run will see today's date; for the date of the run, use $NL_SCHEDULED_DATE (nl help replace-cron)`,
+    `${subject} date, so each run will see today's date; for the date of the run, use $NL_SCHEDULED_DATE (nl help write-schedules)`,
   ];
 }
 

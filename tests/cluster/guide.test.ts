@@ -7,7 +7,7 @@ import { isMissing } from "../support/requirements.ts";
 import { writeBootTools } from "./harness/boot-tools.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { MANUAL, quoted, runSteps, type Step, stepsOf } from "./harness/manual-page.ts";
+import { MANUAL, quoted, runSteps, SEQUELS, type Step, stepsOf } from "./harness/manual-page.ts";
 import { installBinary } from "./harness/program.ts";
 import { until } from "./harness/until.ts";
 
@@ -38,9 +38,20 @@ afterAll(async () => {
   await Promise.all([mail.stop(), chat.stop(true)]);
 });
 
+const blockOf = (page: string, language: string): string =>
+  readFileSync(`${MANUAL}/${page}.md`, "utf8").split(`\`\`\`${language}\n`)[1]?.split("\n")[0] ??
+  "";
+
+/** The empty `MAILTO` keeps the line away from the machine's sendmail. */
+const WRITE_CRONTAB = `printf '#!/bin/sh\\necho saved\\n' >~/backup.sh; chmod +x ~/backup.sh
+  printf '%s\\n' 'MAILTO=""' ${quoted(blockOf("replace-cron", "text"))} | crontab -`;
+const ADD_ALERT = `sed -i '/^    cron:/a\\    ${blockOf("alerts", "yaml")}'`;
+
 /** What the guide leaves to the reader, and what this test has in its place. */
-const REPLACEMENTS: readonly (readonly [string, string])[] = [
-  ["nl up --nodes 1", `nl up --nodes 1 --port-base ${portBase}`],
+const REPLACEMENTS: readonly (readonly [string | RegExp, string])[] = [
+  [/^nl up$/g, `nl up --port-base ${portBase}`],
+  ["nl crontab adopt", `${WRITE_CRONTAB}; nl crontab adopt --yes`],
+  ["nl schedule edit", `VISUAL=${quoted(ADD_ALERT)} nl schedule edit`],
   ["--nodes 1 --dir", `--nodes 1 --port-base ${portBase} --dir`],
   ["10.0.0.1:7171", `127.0.0.1:${portBase}`],
   ["10.0.0.1", "127.0.0.1"],
@@ -76,7 +87,7 @@ describe.skipIf(isMissing("sandbox", "curl", "git", "sqlite"))("the guide", () =
 
   beforeAll(async () => {
     await installBinary(lab.path("bin", "nl"));
-    writeBootTools(lab.path("bin"));
+    writeBootTools(lab.path("bin"), lab.path("ann", "crontab"));
     writeFileSync(lab.path("bin", "ssh"), `#!/bin/sh\n${SSH}\n`, { mode: 0o755 });
     for (const user of ["ann", "bea", "ci", "box"]) {
       mkdirSync(homeOf(user));
@@ -88,7 +99,7 @@ describe.skipIf(isMissing("sandbox", "curl", "git", "sqlite"))("the guide", () =
     await runSteps(setup, { cwd: homeOf(""), env, sh });
   }, PAGE_MILLIS);
 
-  test.each([...GUIDE.keys()])(
+  test.each([...GUIDE.keys(), ...SEQUELS])(
     "%s: every command succeeds and prints what the page shows",
     async (page) => {
       const cwd = page === "getting-started" ? homeOf("") : lab.path("ann", "shop");
@@ -98,12 +109,10 @@ describe.skipIf(isMissing("sandbox", "curl", "git", "sqlite"))("the guide", () =
     PAGE_MILLIS,
   );
 
-  test("the failure has reached the chat and the mailbox, with the job's output", async () => {
-    const hasOutput = (text = ""): boolean => text.includes("no connection");
-
-    await until("the chat has the failure", async () => messages.some(hasOutput));
+  test("failures have reached the chat and the mailbox, with the job's output", async () => {
+    await until("the chat has the failure", async () => messages.join().includes("akw"));
     await until("the email has arrived", async () =>
-      mail.received.some(({ text }) => hasOutput(text)),
+      mail.received.some(({ text }) => text?.includes("no connection")),
     );
 
     expect(mail.received[0]?.recipients).toEqual(["data@example.com"]);
@@ -159,6 +168,12 @@ describe.skipIf(isMissing("sandbox", "curl", "git", "sqlite"))("the guide", () =
       "nl logs deploy | grep .venv/bin",
     );
   });
+
+  test("the adopted line has run, and has the alert that was added in the editor", () =>
+    inShop(
+      "nl schedule export backup | grep no_success_for",
+      "nl schedule history backup | grep completed",
+    ));
 
   test("the cluster starts at boot", () => {
     expect(readFileSync(lab.path("ann", "crontab"), "utf8")).toMatch(/^@reboot .*nl/m);

@@ -9,7 +9,7 @@ import { isMissing } from "../support/requirements.ts";
 import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { MANUAL, runPage, shellEnv, stepsOf } from "./harness/manual-page.ts";
+import { MANUAL, runPage, SEQUELS, shellEnv, stepsOf } from "./harness/manual-page.ts";
 
 /** Runs the examples of each reference page in a shell, against a real cluster. See cmd/help/README.md. */
 
@@ -18,7 +18,7 @@ const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
 /** These pages change their cluster, so each has a test of its own, as the guide does. */
-const OTHERS = ["runbook", "projects"];
+const OTHERS = ["runbook", "projects", ...SEQUELS];
 const pages = [...REFERENCE.keys()]
   .filter((name) => !OTHERS.includes(name))
   .map((name) => `${name}.md`)

@@ -108,10 +108,10 @@ test.skipIf(isMissing("postgres"))(
 test.skipIf(isMissing("jq"))("past runs know the day before, and can be searched", () =>
   shell(
     "days",
-    `nl schedule add sales --cron @daily --here -- sh -c ${quoted(`echo ERROR ${recipe("replace-cron", "-1 day")} >&2`)}
+    `nl schedule add sales --cron @daily --here -- sh -c ${quoted(`echo ERROR ${recipe("write-schedules", "-1 day")} >&2`)}
     nl schedule backfill sales --from 2026-03-01 --to 2026-03-01 --wait
     ${recipe("repairs", "grep ERROR")} | grep -o 'ERROR.*'
-    ${recipe("repairs", "jq")}`,
+    ${recipe("past-runs", "jq")}`,
     ...["ERROR 2026-02-28", '"2026-03-01T00:00:00.000Z","completed"'],
   ),
 );

@@ -54,7 +54,7 @@ test("nl help lists the guide with its titles, and then the reference", () => {
 
   expect(reference.trim().split(/\s+/)).toEqual([...REFERENCE.keys()]);
   expect(guide.match(/(?<=^ +\d+ )\S+/gm)?.join()).toBe([...GUIDE.keys()].join());
-  expect(guide).toMatch(/^ +5 pipelines +Build a pipeline$/m);
+  expect(guide).toMatch(/^ +7 pipelines +Build a pipeline$/m);
 });
 
 describe("nl help roles", () => {

@@ -6,6 +6,9 @@ import type { LocalCluster } from "./local-cluster.ts";
 
 export const MANUAL = join(import.meta.dir, "../../../cmd/help");
 
+/** The pages of the reference that continue the example of the guide, in this order. */
+export const SEQUELS = ["incremental", "git"] as const;
+
 type Env = Readonly<Record<string, string>>;
 
 export type Step = {

@@ -31,7 +31,7 @@ function fromGuide(page: string, name: string): object {
 
 const EXAMPLES: Readonly<Record<string, Example>> = {
   "the guide's prices": {
-    document: fromGuide("replace-cron", "prices"),
+    document: fromGuide("write-schedules", "prices"),
     runs: [
       [{ main: [1, 0] }, "completed, dependent"],
       [{ main: [1, 1, 1] }, "failed"],
