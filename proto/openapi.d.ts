@@ -94,7 +94,7 @@ export type JobDocument = {
   readonly artifacts?: ReadonlyArray<string>;
   /** Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`) */
   readonly resumes?: boolean;
-  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`) */
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated */
   readonly result?: string | {
     readonly from: "stdout";
     readonly format?: "json" | "text" | "lines";
@@ -175,7 +175,7 @@ export type JobDocument = {
   readonly approve?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean;
-  /** Pass the `result` of a successful run to the schedule's next run (`nl help incremental`) */
+  /** Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`) */
   readonly carry?: boolean;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number;
@@ -506,7 +506,7 @@ export type StepDocument = {
   readonly artifacts?: ReadonlyArray<string>;
   /** Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`) */
   readonly resumes?: boolean | Placeholder;
-  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`) */
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated */
   readonly result?: string | {
     readonly from: "stdout" | Placeholder;
     readonly format?: "json" | "text" | "lines" | Placeholder;
@@ -587,7 +587,7 @@ export type StepDocument = {
   readonly approve?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean | Placeholder;
-  /** Pass the `result` of a successful run to the schedule's next run (`nl help incremental`) */
+  /** Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`) */
   readonly carry?: boolean | Placeholder;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number | Placeholder;
@@ -811,7 +811,7 @@ export type JobDefinition = {
   readonly artifacts?: ReadonlyArray<string>;
   /** Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`) */
   readonly resumes?: boolean;
-  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`) */
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated */
   readonly result?: string | {
     readonly from: "stdout";
     readonly format?: "json" | "text" | "lines";
@@ -892,7 +892,7 @@ export type JobDefinition = {
   readonly approve?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean;
-  /** Pass the `result` of a successful run to the schedule's next run (`nl help incremental`) */
+  /** Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`) */
   readonly carry?: boolean;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number;

@@ -370,7 +370,7 @@ paths:
       operationId: releaseJob
       tags:
         - jobs
-      summary: Release a held job
+      summary: Release a job that is on hold
       parameters:
         - name: id
           in: path
@@ -3543,7 +3543,7 @@ components:
           description: "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)"
           type: boolean
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated"
           anyOf:
             - type: string
             - type: object
@@ -3844,7 +3844,7 @@ components:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
         carry:
-          description: "Pass the `result` of a successful run to the schedule's next run (`nl help incremental`)"
+          description: "Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`)"
           type: boolean
         empty_on_exit:
           description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
@@ -4817,7 +4817,7 @@ components:
           description: "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)"
           type: boolean
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated"
           anyOf:
             - type: string
             - type: object
@@ -5118,7 +5118,7 @@ components:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
         carry:
-          description: "Pass the `result` of a successful run to the schedule's next run (`nl help incremental`)"
+          description: "Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`)"
           type: boolean
         empty_on_exit:
           description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
@@ -5837,11 +5837,11 @@ components:
           description: "use the present definition of the job's schedule"
           type: boolean
         upload:
-          description: "the hash of an upload that replaces the job's"
+          description: "the hash of an upload that replaces the job's; deprecated for a scheduled run"
           type: string
           minLength: 1
         env:
-          description: variables to set
+          description: variables to set; deprecated for a scheduled run
           type: object
           propertyNames:
             type: string
@@ -6445,7 +6445,7 @@ components:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated"
           anyOf:
             - type: string
             - type: object
@@ -6795,7 +6795,7 @@ components:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
         carry:
-          description: "Pass the `result` of a successful run to the schedule's next run (`nl help incremental`)"
+          description: "Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`)"
           anyOf:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
@@ -7149,7 +7149,7 @@ components:
           type: string
           minLength: 1
         definition:
-          description: "a flow file, or a file with schedules; steps that it adds or changes run too"
+          description: "a flow file, or a file with schedules; steps that it adds or changes run too; deprecated for a scheduled run"
           type: object
           propertyNames:
             type: string
@@ -8102,7 +8102,7 @@ components:
                 format: date-time
                 pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
               - type: "null"
-          description: Runs that are queued behind an unfinished run
+          description: Runs that wait behind an unfinished run
         parameters:
           type: array
           items:
@@ -8604,7 +8604,7 @@ components:
                 format: date-time
                 pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
               - type: "null"
-          description: Runs that are queued behind an unfinished run
+          description: Runs that wait behind an unfinished run
         parameters:
           type: array
           items:
@@ -9174,7 +9174,7 @@ components:
           description: "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)"
           type: boolean
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated"
           anyOf:
             - type: string
             - type: object
@@ -9487,7 +9487,7 @@ components:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
         carry:
-          description: "Pass the `result` of a successful run to the schedule's next run (`nl help incremental`)"
+          description: "Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`)"
           type: boolean
         empty_on_exit:
           description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
@@ -11662,7 +11662,7 @@ components:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated"
           anyOf:
             - type: string
             - type: object
@@ -12012,7 +12012,7 @@ components:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
         carry:
-          description: "Pass the `result` of a successful run to the schedule's next run (`nl help incremental`)"
+          description: "Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`)"
           anyOf:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"

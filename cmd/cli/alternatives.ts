@@ -21,8 +21,8 @@ export const TO_HAND_OVER =
   "and then nl apply --take-over -f FILE (nl help teams)";
 
 export const TO_MARK_DONE =
-  `to pass over a failed step: nl rerun ID --set 'run="true"' --wait, ` +
-  "and then nl flow rerun FLOW --failed (nl help reruns)";
+  `to pass over a failed step, change it to run: "true", and rerun with --failed and --current; ` +
+  "without a schedule, with --failed and -f FILE (nl help reruns)";
 
 export const TO_PRINT_CSV =
   "convert the JSON, as in: nl schedule history NAME -o json | " +

@@ -34,7 +34,7 @@ export const flowRerun = command({
     "nl flow rerun nightly",
     "nl flow rerun --failed --wait nightly",
     "nl flow rerun nightly --date 2026-12-24 --failed",
-    "nl flow rerun etl --failed -f etl.yaml",
+    "nl flow rerun build --failed -f build.yaml",
     "nl flow rerun etl --from-step merge --current --dry-run",
   ],
   args: {
@@ -48,7 +48,7 @@ export const flowRerun = command({
     only: valueFlag("STEP", "Rerun only this step"),
     file: valueFlag(
       "FILE",
-      "Use this flow or schedule file; steps that it adds or changes run too",
+      "Use this flow or schedule file; steps that it adds or changes run too; deprecated for a scheduled run",
       "f",
     ),
     current: switchFlag("Like -f, with the present definition of the flow's schedule or template"),

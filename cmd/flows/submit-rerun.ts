@@ -25,7 +25,7 @@ import { awaitStarted } from "./started-flow.ts";
 /** What `nl flow rerun` and `nl rerun` have in common. */
 
 const UNCHANGED_NOTE =
-  "the rerun uses the earlier definition, with its upload if it has one; to change them, add -f FILE or --current";
+  "the rerun uses the earlier definition, with its upload if it has one; to change them, add --current, or -f FILE without a schedule";
 
 /** Reruns a flow, prints its id and notes, and obeys `--wait`. */
 export async function submitRerun(

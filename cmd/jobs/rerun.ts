@@ -45,14 +45,20 @@ const RERUN = {
   args: {
     ...DATE_ARGS,
     ...CURRENT_ARGS,
-    set: valueFlag("FIELD=VALUE", "Override a field of the job file; may be repeated"),
+    set: valueFlag(
+      "FIELD=VALUE",
+      "Override a field of the job file; deprecated for changing a scheduled run's work; may be repeated",
+    ),
     failed: switchFlag(
       "Rerun only failed jobs not yet rerun; in an array, elements that did not complete",
     ),
-    upload: valueFlag("DIR", "Upload this directory instead of using the earlier upload"),
+    upload: valueFlag(
+      "DIR",
+      "Upload this directory instead of using the earlier upload; deprecated for a scheduled run",
+    ),
     env: valueFlag(
       "KEY=VALUE",
-      "Set an environment variable; KEY alone copies your value; may be repeated",
+      "Set an environment variable; KEY alone copies your value; deprecated for a scheduled run; may be repeated",
       "e",
     ),
     "max-parallel": valueFlag(
@@ -65,8 +71,8 @@ const RERUN = {
   repeat: ["set", "env"],
   foreign: {
     "--priority": TO_CHANGE_PRIORITY,
-    "-f --file": "to rerun a flow with a file: nl flow rerun FLOW -f FILE",
-    "--": "to change the command: nl rerun ID --set run='CMD'; for several ids, omit --",
+    "-f --file": "to rerun a flow that has no schedule with a file: nl flow rerun FLOW -f FILE",
+    "--": "to change the command of a job that has no schedule: nl rerun ID --set run='CMD'; for several ids, omit --",
   },
   selecting: ["failed"],
   selects: (invocation: Invocation) => ({
@@ -85,7 +91,7 @@ const SLURM_NOTE =
   "nl: a rerun has a new Slurm id; if a tool such as submitit finds its files by that id, submit again from the tool\n";
 
 const UPLOAD_NOTE =
-  "nl: a rerun uses the earlier upload; to send your files as they are now, add --upload DIR\n";
+  "nl: a rerun uses the earlier upload; to send your files as they are now, add --upload DIR, or apply its schedule and add --current\n";
 
 type Rerun = { readonly jobId: string };
 
@@ -157,7 +163,7 @@ function rerunFlow(
   const { invocation } = context;
   const flag = ["set", "env", "upload", "max-parallel"].find((one) => invocation.isGiven(one));
   if (flag !== undefined) {
-    const hint = `select a step with --name, or use nl flow rerun ${run.flow.id} -f FILE`;
+    const hint = `change the schedule, and use nl flow rerun ${run.flow.id} --current`;
     throw new UsageError(`--${flag} applies to a job, but ${runName(run.flow)} is a flow`, hint);
   }
   const options = { onlyFailed: invocation.isSet("failed"), current: invocation.isSet("current") };

@@ -19,7 +19,9 @@ export const WARNINGS = {
   "ignored-file": { summary: "The upload lacks an ignored virtual environment" },
   "ignored-overlap": { summary: "A webhook ignores `overlap`" },
   "missing-path": { summary: "A directory or program is missing or unusable" },
-  "missing-resumes": { summary: "Before an upgrade from 1.4: a step lacks `resumes`" },
+  "missing-resumes": {
+    summary: "Before an upgrade from 1.4: a `here` step with `artifacts` can miss files",
+  },
   "no-failover": { summary: "A listed machine cannot take over" },
   "no-node": { summary: "No node can run a step" },
   "not-failed-alone": { summary: "`not_failed` is a step's only condition" },

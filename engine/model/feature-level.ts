@@ -225,6 +225,9 @@ export const LATER_NEED_LEVEL = 14;
 /** From this level on, a schedule continues at once after clocks that were ahead are corrected. */
 export const REWIND_LEVEL = 14;
 
+/** From this level on, the alert `leftovers` recommends `outputs` instead of `resumes`. */
+export const OUTPUTS_ADVICE_LEVEL = 14;
+
 /** Clients up to this level do not send theirs. */
 export const DEFAULT_CLIENT_LEVEL = 8;
 

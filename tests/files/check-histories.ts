@@ -159,11 +159,11 @@ class Case {
     const names = this.#reportable(sh);
     const next = () => this.#leftoverMessages()[sentCount] ?? null;
     const text = await until("an alert", next, MESSAGE_MILLIS_MAX).catch(() => "");
-    const hasAdvice = text.includes("resumes: true") && text.includes("resumes: false");
+    const hasAdvice = text.includes("outputs instead of artifacts");
     // A receiver may be a public channel, so the owner reads the names from nl.
     const { schedule } = value(await this.#node.owner.getSchedule(this.schedule.name));
     const alerts = JSON.stringify(schedule?.alerts);
-    if (!hasAdvice) this.#addToNight(sh, `no message has both values of resumes: ${text}`);
+    if (!hasAdvice) this.#addToNight(sh, `no message recommends outputs: ${text}`);
     else if (!names.some((name) => alerts.includes(name)))
       this.#addToNight(sh, `no alert names ${names.join(" or ")}: ${alerts}`);
   }

@@ -101,7 +101,9 @@ const rerunBody = z.strictObject({
   definition: z
     .record(z.string(), z.unknown())
     .optional()
-    .describe("a flow file, or a file with schedules; steps that it adds or changes run too"),
+    .describe(
+      "a flow file, or a file with schedules; steps that it adds or changes run too; deprecated for a scheduled run",
+    ),
   current: flag.default(false).describe("use the present definition of the schedule or template"),
   dryRun: flag.default(false).describe("only return the plan"),
 });

@@ -126,7 +126,7 @@ async function fromSchedule(
   if (schedule === undefined) return err(unknownSchedule(name));
   if (!mayAccess(owner, schedule)) {
     const message = `schedule ${name} now belongs to ${ownerName(schedule)}, and the run to ${ownerName(owner)}`;
-    return failWith("forbidden", message, "omit --current; a flow also takes -f FILE");
+    return failWith("forbidden", message, "omit --current");
   }
   const stored = submitterFor(view, caller, schedule);
   const allowed = authorizeCurrent(context, caller, { run: owner, byRole: stored });

@@ -24,8 +24,15 @@ const body = z.strictObject({
     .default(false)
     .describe("for an array, rerun only the elements that did not complete"),
   current: flag.optional().describe("use the present definition of the job's schedule"),
-  upload: z.string().min(1).optional().describe("the hash of an upload that replaces the job's"),
-  env: z.record(z.string(), z.string()).optional().describe("variables to set"),
+  upload: z
+    .string()
+    .min(1)
+    .optional()
+    .describe("the hash of an upload that replaces the job's; deprecated for a scheduled run"),
+  env: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe("variables to set; deprecated for a scheduled run"),
   maxParallel: z
     .int()
     .min(0)

@@ -37,7 +37,7 @@ export const stepDeleted = (flow: Flow, step: string): NlError =>
   nlError(
     "expired",
     `${step} of flow ${flow.name} has expired`,
-    "give its definition with -f FILE or --current, or submit the flow again",
+    "give its definition with --current, or -f FILE without a schedule, or submit the flow again",
   );
 
 export const timeUnknown = ({ name }: Flow): NlError =>

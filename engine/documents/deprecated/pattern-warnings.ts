@@ -30,7 +30,7 @@ export function missingResumes(steps: readonly NamedStep[]): readonly Warning[] 
   if (names.length === 0 || !steps.some(({ spec }) => spec.carry)) return [];
   const sentence =
     `if ${names.join(" or ")} skips the files that a failed run has left, the cursor passes their ` +
-    "rows; set resumes: true if the step continues with such files, or false if it starts afresh";
+    "rows; after the upgrade, replace artifacts with outputs (nl help deprecated)";
   return [{ name: "missing-resumes", sentence }];
 }
 

@@ -44,8 +44,8 @@ const afterHeldRerun = ({ cause, schedule }: Facts): string =>
     ? `the next run repeats its range; to start it now: nl schedule run ${schedule}`
     : `this rerun does not advance ${cause}`;
 
-const declareResumes = (step: string): string =>
-  `set resumes: true if ${step} continues with such files, or resumes: false if it starts afresh`;
+export const changeToOutputs = (step: string): string =>
+  `give ${step} outputs instead of artifacts (nl help deprecated)`;
 
 const TEXTS = {
   /** `others` is the step that lists the items of `cause`, and then as for `leftOut`. */
@@ -115,15 +115,15 @@ const TEXTS = {
   /** In this and the next three, `cause` is the job whose report names the files. */
   "resumed-leftovers": ({ step }: Facts) => ({
     message: `${step} passed on files of a failed attempt`,
-    remedy: `they may be incomplete; ${declareResumes(step)}`,
+    remedy: `they may be incomplete; ${changeToOutputs(step)}`,
   }),
   "omitted-leftovers": ({ step }: Facts) => ({
     message: `${step} did not pass on files that unsuccessful work has left`,
-    remedy: `if the next step needs them, repair their run; ${declareResumes(step)}`,
+    remedy: `if the next step needs them, repair their run; ${changeToOutputs(step)}`,
   }),
   "earlier-files": ({ step }: Facts) => ({
     message: `${step} left the files of an earlier run with that run`,
-    remedy: `repair that run, or ${declareResumes(step)}`,
+    remedy: `repair that run, or ${changeToOutputs(step)}`,
   }),
   "touched-files": ({ step }: Facts) => ({
     message: `${step} did not pass on files whose size and modification time are unchanged`,

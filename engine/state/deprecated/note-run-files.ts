@@ -1,6 +1,7 @@
 import { utcTime } from "../../lib/time/local-time.ts";
+import { OUTPUTS_ADVICE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
-import { remarkText } from "../../model/notes/run-remarks.ts";
+import { changeToOutputs, remarkText } from "../../model/notes/run-remarks.ts";
 import { healthOf, unreportedIncidents } from "../alerts/schedule-health.ts";
 import { applyAlertChange } from "../alerts/set-alerts.ts";
 import { countsForNoAlert, noteIncident } from "../alerts/watch-schedule.ts";
@@ -25,7 +26,9 @@ export function noteRunFiles(applying: Applying, run: ScheduledRun): void {
   const previous = unreportedIncidents(health).find(({ kind }) => kind === "leftovers");
   if (previous) applyAlertChange(applying, schedule, { ...previous, state: "firing", jobId: "" });
   const messages = remarks.map((one) => remarkText(schedule.id, one).message).join("; ");
-  const { remedy } = remarkText(schedule.id, first);
+  const present = remarkText(schedule.id, first).remedy;
+  const remedy =
+    state.featureLevel >= OUTPUTS_ADVICE_LEVEL ? present : withResumes(present, first.step);
   noteIncident(applying, schedule, {
     kind: "leftovers",
     // The success of a later time does not end the alert about a repair that follows it.
@@ -34,3 +37,11 @@ export function noteRunFiles(applying: Applying, run: ScheduledRun): void {
     jobId,
   });
 }
+
+/** The alert is stored, so the released levels keep their advice. */
+const withResumes = (remedy: string, step: string): string =>
+  remedy.replace(
+    changeToOutputs(step),
+    () =>
+      `set resumes: true if ${step} continues with such files, or resumes: false if it starts afresh`,
+  );

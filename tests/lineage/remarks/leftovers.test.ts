@@ -3,7 +3,7 @@ import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { healthMessage } from "../../../engine/api/schedules/alerts.ts";
 import { earlierRuns } from "../../../engine/executor/deprecated/earlier-runs.ts";
 import { assert } from "../../../engine/lib/assert.ts";
-import { OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
+import { OUTCOMES_LEVEL, OUTPUTS_ADVICE_LEVEL } from "../../../engine/model/feature-level.ts";
 import {
   EMPTY_REPORT,
   type FileReport,
@@ -191,7 +191,7 @@ test.each([
 
   expect(load.cursor).toBe("1");
   expect(load.alerts()).toContain(`fetch ${words}`);
-  expect(load.alerts()).toMatch(/resumes: true .* resumes: false .*\(salary.csv and 1 more\)$/);
+  expect(load.alerts()).toMatch(/outputs instead of artifacts .*\(salary.csv and 1 more\)$/);
   expect(sent(load)).toEqual(["leftovers firing", "leftovers firing"]);
   const forOthers = [load.subjects, healthMessage(load.cluster.nl.state, "load")];
   expect(JSON.stringify(forOthers)).not.toContain("salary");
@@ -267,6 +267,17 @@ test("an attempt on a worker of release 1.4.0 raises the alert by its note", asy
   load.passHours(1, { fetch: { exitCode: 0, detail: hereNote("resumed", ["1.csv"], 1) } });
 
   expect(load.alerts()).toMatch(/^leftovers: .*\(1.csv\)$/);
+});
+
+test("an alert of a released level keeps its advice", async () => {
+  const jobs = { fetch: FETCH, write: { ...STEP, after: "fetch" } };
+  const load = await ScriptedLoad.create({ notify: "command", jobs }, OUTPUTS_ADVICE_LEVEL - 1);
+
+  load.passHours(1, withGroup("resumed"));
+
+  expect(load.alerts()).toContain(
+    "they may be incomplete; set resumes: true if fetch continues with such files, or resumes: false if it starts afresh;",
+  );
 });
 
 test("an alert that several runs of level 11 have raised lasts until a later success", async () => {

@@ -113,7 +113,7 @@ export const FILE_FIELDS = {
     default: "",
     level: 3,
     description:
-      "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`)",
+      "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated",
   },
   resultFormat: {
     type: "choice",

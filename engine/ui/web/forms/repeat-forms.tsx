@@ -38,7 +38,11 @@ export function RerunFromStep({ flow: { id, schedule }, step, onClose }: RerunPr
   const facts = runChangeFacts(value?.flow?.runChanges).join(" ");
   const definition = formField("Definition", {
     choices: ["as in this run", ...(schedule === "" ? [] : ["as in the schedule now"])],
-    description: facts || "To use an edited file or upload, run nl flow rerun with -f FILE.",
+    description:
+      facts ||
+      (schedule === ""
+        ? "To use an edited file or upload, run nl flow rerun with -f FILE."
+        : "To use an edited file or upload, apply the schedule first."),
   });
   const command = (values: Values): string => {
     const { from, only } = selection(step, values);
