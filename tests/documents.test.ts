@@ -147,7 +147,9 @@ const RETIRED_WORDS: Readonly<Record<string, string>> = {
   hurry: "fast election",
   "mends?": "fix",
   "runs? of (an?|one|each|every|their) (job|array|element|item)": "job, rerun, element",
-  "trial (of|run|restore)": "test; a trial is a job for a failing node",
+  "trial (of|job|run|restore)": "test; a trial is a job for a failing node",
+  "held jobs?|jobs? (is|are|that is|that are) held": "on hold; only a run is held",
+  "(queued|deferred|blocked|owed) (times?|runs?)": "waiting time, waiting run",
 };
 
 describe("the manual", () => {

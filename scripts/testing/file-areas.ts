@@ -71,7 +71,7 @@ export const INTEGRATION_AREAS = areasIn("tests/integrations", {
   "first-machine": "cmd/nodes/ cmd/cluster/add/ engine/leader/blobs/",
   "gnu-parallel": "cmd/map/ engine/leader/arrays/ engine/task-host/drivers/warm/",
   "guide-recipes":
-    "cmd/help/{alerts,getting-started,incremental,job-settings,operations,python,repairs,replace-cron,schedules}.md cmd/cli/completion.ts cmd/crontab/ cmd/dev-cluster/ tests/integrations/cron/",
+    "cmd/help/{alerts,getting-started,incremental,job-settings,operations,past-runs,python,repairs,replace-cron,schedules,write-schedules}.md cmd/cli/completion.ts cmd/crontab/ cmd/dev-cluster/ tests/integrations/cron/",
   lintian: PACKAGE,
   "lost-machines":
     "engine/leader/losses/ engine/leader/{plan,reconcile}-members.ts " +
