@@ -6,6 +6,7 @@ import type { World } from "../cli/world.ts";
 import { jobPages } from "../jobs/select/job-pages.ts";
 import { ElementProblems } from "../map/array-report.ts";
 import { ProgressLine } from "../print/progress-line.ts";
+import { mayHaveNoFiles } from "./may-have-no-files.ts";
 import { noArtifacts, writeFiles } from "./write-artifacts.ts";
 
 const READS_MAX = 8;
@@ -106,7 +107,7 @@ async function eachElement(reading: Reading, list: boolean, take: Take): Promise
       `nl: artifacts are missing from these elements:\n${missing.text(world.errIsTerminal)}`,
     );
   if (deleted + missing.count > 0) return EXIT_PARTLY_FAILED;
-  if (counts.files === 0 && !list) throw noArtifacts();
+  if (counts.files === 0 && !list && !mayHaveNoFiles(array)) throw noArtifacts();
   return 0;
 }
 

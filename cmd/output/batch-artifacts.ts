@@ -6,6 +6,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { type Batch, collect } from "./batch-jobs.ts";
 import { jobDirectories } from "./job-directories.ts";
+import { mayHaveNoFiles } from "./may-have-no-files.ts";
 import { noArtifacts, writeFiles } from "./write-artifacts.ts";
 
 type Reading = CommandContext & {
@@ -30,12 +31,13 @@ export function copyBatchArtifacts(
     const message = cleanLine(`jobs ${other} and ${id} both have ${destination}`);
     throw nlFailure("refused", message, "leave out --flat to get one directory for each job");
   };
-  const read = async ({ id }: Job) => {
+  const read = async (job: Job) => {
+    const { id } = job;
     const where = invocation.isSet("flat")
       ? { target: `${target}/`, claim: (to: string) => claimFor(id, to) }
       : { target: `${target}/${directories.get(id)}/` };
     const count = await writeFiles(chunksOf(id, reading, false), { path, world, ...where });
-    return count > 0 ? ok(null) : err(noArtifacts().error);
+    return count > 0 || mayHaveNoFiles(job) ? ok(null) : err(noArtifacts().error);
   };
   return collect(batch, { invocation, world, read, line: () => "" });
 }

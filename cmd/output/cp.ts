@@ -19,9 +19,10 @@ import { ProgressLine } from "../print/progress-line.ts";
 import { copyArrayArtifacts, listArrayArtifacts } from "./array-artifacts.ts";
 import { copyBatchArtifacts, listBatchArtifacts } from "./batch-artifacts.ts";
 import { selectBatch } from "./batch-jobs.ts";
+import { mayHaveNoFiles } from "./may-have-no-files.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
 import { noteUnsuccessful } from "./note-unsuccessful.ts";
-import { noArtifacts, writeArtifacts } from "./write-artifacts.ts";
+import { noArtifacts, writeArtifacts, writeFiles } from "./write-artifacts.ts";
 
 export const cp = command({
   name: "cp",
@@ -78,7 +79,7 @@ export const cp = command({
     };
     if (job !== undefined) await printCopiedNotes(copying, job, attempt);
     const isArray = job?.spec?.array !== undefined && job.array === "";
-    return isArray ? copyArray(copying, job) : copyJob(copying, { jobId, attempt });
+    return isArray ? copyArray(copying, job) : copyJob(copying, { job, jobId, attempt });
   }),
 });
 
@@ -138,9 +139,15 @@ async function printCopiedNotes(copying: Copying, job: Job, attempt: number): Pr
   copying.world.err(`nl: attempt ${copied.number} of ${job.id}: ${cleanLine(copied.detail)}\n`);
 }
 
+type CopiedAttempt = {
+  readonly job: Job | undefined;
+  readonly jobId: string;
+  readonly attempt: number;
+};
+
 async function copyJob(
   { client, invocation, world, path, target }: Copying,
-  { jobId, attempt }: { readonly jobId: string; readonly attempt: number },
+  { job, jobId, attempt }: CopiedAttempt,
 ): Promise<number> {
   if (invocation.isSet("flat")) throw new UsageError("--flat applies only to arrays and filters");
   const request = {
@@ -151,8 +158,9 @@ async function copyJob(
     allKinds: target !== undefined,
   };
   const chunks = client.readArtifacts(request, new AbortController().signal);
+  const write = mayHaveNoFiles(job) && target !== "-" ? writeFiles : writeArtifacts;
   if (target !== undefined)
-    await writeArtifacts(withProgress(chunks, { target, world }), { path, target, world });
+    await write(withProgress(chunks, { target, world }), { path, target, world });
   else printRows(await Array.fromAsync(chunks, orFail), PRINTING, { invocation, world });
   return 0;
 }

@@ -106,6 +106,20 @@ test("a hard link does not change the stored file", async () => {
   expect((await cluster.local.nl(["cp", `${job.id}:linked`, "-"])).stdout).toBe("first\n");
 });
 
+test.each([
+  ["a job", {}],
+  ["an array", { array: { count: 2 } }],
+])("nl cp succeeds for %s whose optional outputs are empty", async (name, fields) => {
+  const labels = { batch: name.replace(" ", "-") };
+  const spec = { ...here(), ...fields, run: "true", outputs: "optional", labels };
+  const { id } = await finished(await submit(spec));
+
+  for (const source of [[`${id}:`], ["-l", `batch=${labels.batch}`]]) {
+    const copy = await cluster.local.nl(["cp", ...source, cluster.lab.path("nothing")]);
+    expect(copy).toMatchObject({ code: 0, stderr: "" });
+  }
+});
+
 test("nl debug discards its outputs", async () => {
   const { id } = await finished(await submit({ ...here(), run: "false" }));
   const script = 'echo 1 >"$NL_OUTPUTS/a"; echo "$NL_JOB_ID"';
