@@ -1,6 +1,13 @@
 import { expect, test } from "bun:test";
 import { OVERDUE_LEVEL } from "../../engine/model/feature-level.ts";
-import { EMPTY, FAILED, POLL, ScriptedLoad, STEP } from "../lineage/remarks/scripted-load.ts";
+import {
+  CARRY,
+  EMPTY,
+  FAILED,
+  POLL,
+  ScriptedLoad,
+  STEP,
+} from "../lineage/remarks/scripted-load.ts";
 import { HOUR } from "./scenario.ts";
 
 /** The rules that need what the histories lack: polls, trials, repairs, approvals and deadlines. */
@@ -81,6 +88,18 @@ test("a dependent passes over a failed later run, and is dropped when none can c
 
   expect(load.run(3, "report").outcome).toBe("skipped");
   expect(load.alerts("report")).toMatch(/^stuck: .* did not run; to run it: nl schedule backfill/);
+});
+
+test.each([
+  ["skipped", STEP],
+  ["started", CARRY],
+])("a daily report is %s if only the next day's load has run", async (outcome, fields) => {
+  const load = await ScriptedLoad.create({ ...fields, cron: "0 2 * * *", catch_up: "none" });
+  await load.cluster.apply("report", { ...STEP, cron: "0 6 * * *", needs: ["load"] });
+  for (const hour of [2, 6, 30, 50]) load.skipToHour(hour, { load: `${hour}` });
+
+  expect(load.run(30, "report").outcome).toBe(outcome);
+  expect(load.alerts("report").startsWith("stuck")).toBe(outcome === "skipped");
 });
 
 test("a waiting run that a user cancels skips its dependents without an alert", async () => {

@@ -4,6 +4,7 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { type Remark, remark } from "../../model/notes/run-remarks.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { neededRunBefore9, neededStateBefore9 } from "../legacy/needed-run.ts";
+import { carries } from "../runs/carry.ts";
 import {
   hasFailed,
   hasFailedWithWork,
@@ -85,7 +86,7 @@ function decidingRun(
 
 /**
  * The run that decides in place of a needed time that was skipped or missed: the first later one
- * that has succeeded or still can, if it is due before the dependent's next time.
+ * that has succeeded or still can, if it does the same work and is due before the dependent's next time.
  *
  * Example: an hourly load takes 90 minutes at 05:00, so that 06:00 is skipped. The daily report of
  * 06:00 follows the load of 07:00.
@@ -103,8 +104,13 @@ export function pastDroppedTime(
   if ((state !== "skipped" && state !== "missed") || isPolling(view, needed)) return time;
   if (isDeliberate(view, needed, time.at)) return time;
   const later = firstPromising(view, needed, time.at);
-  return later !== null && later < until ? { ...time, at: later } : time;
+  const isInTime = later !== null && later < Math.min(until, sameWorkUntil(needed, time.at));
+  return isInTime ? { ...time, at: later } : time;
 }
+
+/** A later run does the work of the time `at` only if it is due before this time. */
+export const sameWorkUntil = (needed: Pick<Schedule, "jobs">, at: number): number =>
+  carries(needed) ? Infinity : at + SAME_WORK_MILLIS;
 
 /** Whether a time did not run by its owner's decision, or for lack of work. */
 function isDeliberate(view: ClusterView, needed: Schedule, at: UnixMillis): boolean {

@@ -126,12 +126,24 @@ test("resuming names the runs that catch up", async () => {
 
   expect(effects).toEqual([
     "dropped load 01T18",
-    "held report 01T20",
+    "dropped report 01T20",
     "dropped index 01T18",
     "owed load 02T18",
   ]);
-  expect(nl.runs("report")).toEqual(["01T20 completed", "02T20 completed"]);
+  expect(nl.runs("report")).toEqual(["01T20 skipped", "02T20 completed"]);
   expect(nl.runs("load")).toEqual(["01T18 missed", "02T18 completed"]);
+});
+
+test("resuming names a dependent that will follow a run within 12 hours", async () => {
+  const load = { cron: "0 18,22 * * *", catch_up: "none" };
+  const nl = await pipeline({ ...load, paused: true });
+  nl.until("01T21");
+
+  const effects = await nl.put("load", { ...load, paused: false });
+  nl.until("01T23");
+
+  expect(effects).toContain("held report 01T20");
+  expect(nl.runs("report")).toEqual(["01T20 completed"]);
 });
 
 test("an edit names the runs that it leaves running", async () => {
@@ -157,7 +169,7 @@ test("a schedule that returns does not pass an old success off as today's", asyn
   await nl.put("report", REPORT);
   nl.until("03T21");
 
-  expect(nl.runs("report").at(-1)).toBe("03T20 waiting");
+  expect(nl.runs("report").at(-1)).toBe("03T20 skipped");
 });
 
 describe("a waiting run", () => {

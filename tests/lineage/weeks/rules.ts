@@ -18,11 +18,12 @@ export function hasData(needed: Ledger | undefined, at: number): boolean {
   );
 }
 
-/** If the needed time did not run, a later success before the dependent's next time stands in. */
+/** If the needed time did not run, a success within 12 hours and before the dependent's next time stands in. */
 export function hasLaterData(needed: Ledger | undefined, at: number, nextAt: number): boolean {
   if (needed === undefined || needed.runs.has(needed.neededTime(at))) return false;
   const time = needed.neededTime(at);
-  return needed.sortedRuns.some((run) => hasCompleted(run) && time < run.at && run.at < nextAt);
+  const until = Math.min(nextAt, time + DAY / 2);
+  return needed.sortedRuns.some((run) => hasCompleted(run) && time < run.at && run.at < until);
 }
 
 /**

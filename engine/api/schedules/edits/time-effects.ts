@@ -15,7 +15,9 @@ import { changedTriggers } from "../../../model/triggers/triggers.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { hasSucceeded, runAt } from "../../../state/runs/read-runs.ts";
 import { removedHistory } from "../../../state/runs/run-history.ts";
+import { blockedRun } from "../../../state/schedules/blocked-runs.ts";
 import { SCHEDULE_CHANGE } from "../../../state/schedules/changes/schedule-change.ts";
+import { sameWorkUntil } from "../../../state/schedules/needed-run.ts";
 import { dependents, isSameTiming } from "../../../state/schedules/needs-graph.ts";
 import type { DroppedTimes } from "../../../state/schedules/put-schedule.ts";
 import type { Schedule } from "../../../state/schedules/schedule.ts";
@@ -108,7 +110,11 @@ function skippedDependents(
   const predicate = `will stop waiting for ${before.id}, and be skipped`;
   return dependents(view, before).flatMap((of) => {
     const instants = (of.blocked ?? []).map(({ at }) => at).filter((at) => at >= from && at < end);
-    const follows = (at: UnixMillis) => laterAt < (runAt(view, of, at)?.followsUntil ?? 0);
+    const follows = (at: UnixMillis): boolean => {
+      const needed = blockedRun(of, at)?.needs.find(({ schedule }) => schedule === before.id);
+      const until = runAt(view, of, at)?.followsUntil ?? 0;
+      return laterAt < Math.min(until, sameWorkUntil(before, needed?.at ?? at));
+    };
     return [
       ...effectOn({ of, instants: instants.filter((at) => !follows(at)) }, "dropped", predicate),
       ...effectOn(
