@@ -37,6 +37,7 @@ import { withView } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
+import { rejectOlderInputs } from "../reruns/choose-repair.ts";
 import { asCaller, currentSpec } from "../reruns/current-definition.ts";
 import {
   failedIndexes,
@@ -67,7 +68,8 @@ export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, req
     rejectChanged(caller, job, request) ??
     rejectCurrent(view, request) ??
     rejectStreamed(job, request) ??
-    rejectLive(job, request);
+    rejectLive(job, request) ??
+    rejectLate(view, job, request);
   const allowed = rejection
     ? err(rejection)
     : await authorizeRerun(context, caller, { job, request });
@@ -197,6 +199,8 @@ function changedSpec(
     ...spec,
     // Released clients drop the field, and a rerun must not start without approval.
     approve: spec.approve || again.approve,
+    // They drop this one too. Its replacement would be `artifacts`.
+    outputs: spec.outputs || (spec.artifacts.length === 0 ? again.outputs : ""),
     after: isSame ? [...again.after] : spec.after,
     array: spec.array && {
       ...spec.array,
@@ -287,6 +291,10 @@ const rejectLive = (job: Job, { onlyFailed }: RerunJobRequest): NlError | null =
         `wait for it first: nl wait ${job.id}`,
       )
     : null;
+
+/** A changed command may not read its inputs, or may write elsewhere. */
+const rejectLate = (view: ClusterView, job: Job, { spec }: RerunJobRequest): NlError | null =>
+  spec === undefined ? rejectOlderInputs(view, job) : null;
 
 const nothingFailed = ({ id }: Job): NlError =>
   nlError(

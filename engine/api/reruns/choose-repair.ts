@@ -1,66 +1,114 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
 import { keepsFiles } from "../../model/files/outputs.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
-import { skipsEarlierFiles } from "../../state/deprecated/skips-earlier-files.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import type { Flow } from "../../state/flows/flow.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { currentFlow } from "../../state/lineage/latest-runs.ts";
 import { canStoreResult } from "../../state/runs/carry.ts";
 import { runForJob } from "../../state/runs/read-runs.ts";
 import { historyKey, historyOf } from "../../state/runs/run-history.ts";
 import { type Choice, chooseSteps, type StepSelection, type WantedStep } from "./choose-steps.ts";
+import { earlierSteps } from "./earlier-steps.ts";
+import { olderInputs, unrepeatableStep } from "./rerun-errors.ts";
+
+type Chosen = ReadonlyMap<string, Choice>;
 
 /**
- * Like `chooseSteps`. If a later run has moved the cursor, `--failed` also repeats the steps whose
+ * Like `chooseSteps`. If a later run has overtaken this one, `--failed` also repeats the steps whose
  * stored files it would use, as running the whole script again would.
  *
  * For example, Monday's `extract` stores an order as open, and `load` fails. Tuesday's run loads it as
  * paid. A repair of Monday's `load` alone would make it open again, and no later run would correct that.
+ *
+ * The files of `artifacts` may be the only copy, as after emptying a queue, and a step with `once` must
+ * not run twice. Either choice could then lose data, so the user has to make it.
  */
 export function chooseRepair(
   view: ClusterView,
-  steps: readonly WantedStep[],
-  selection: StepSelection,
-): ReadonlyMap<string, Choice> {
-  let chosen = chooseSteps(steps, selection);
-  if (!selection.onlyFailed || selection.onlyStep !== "" || !isOvertaken(view, steps))
-    return chosen;
+  flow: Flow,
+  {
+    steps,
+    selection,
+  }: { readonly steps: readonly WantedStep[]; readonly selection: StepSelection },
+): Result<Chosen, NlError> {
+  const usual = chooseSteps(steps, selection);
+  if (!selection.onlyFailed || selection.onlyStep !== "") return ok(usual);
+  const job = steps.find(({ earlier }) => earlier?.job)?.earlier?.job;
+  const names = new Set(receivers(steps, usual).map(({ name }) => name));
+  if (job === undefined || !isOvertaken(view, job, names)) return ok(usual);
   const stale = new Set<string>();
-  const findStale = (): readonly string[] =>
-    usedSteps(steps, chosen)
-      .filter((step) => mayRepeat(view, step))
-      .map(({ name }) => name);
+  let chosen = usual;
   // The other dependents of a repeated step run too, and may use further files.
-  for (let found = findStale(); found.length > 0; found = findStale()) {
-    for (const name of found) stale.add(name);
+  for (let found = usedSteps(steps, chosen); found.length > 0; found = usedSteps(steps, chosen)) {
+    for (const { name } of found) stale.add(name);
     chosen = chooseSteps(steps, selection, stale);
   }
-  return chosen;
+  const step = steps
+    .filter(({ name }) => chosen.has(name) && !usual.has(name))
+    .find(({ definition }) => definition?.once || definition?.artifacts.length);
+  if (step === undefined) return ok(chosen);
+  const starts = firstSteps(steps, usual);
+  return err(unrepeatableStep(flow, step, { stale: [...stale], starts }));
 }
 
-/** Whether the run has not stored its cursor, and a later one has. */
-function isOvertaken(view: ClusterView, steps: readonly WantedStep[]): boolean {
-  const job = steps.find(({ earlier }) => earlier?.job)?.earlier?.job;
-  const run = job && runForJob(view, job);
+/** A job that is rerun alone cannot repeat its dependencies, as `chooseRepair` would. */
+export function rejectOlderInputs(view: ClusterView, job: Job): NlError | null {
+  const { name, isFinally } = specOf(job.spec);
+  if (job.state === "completed" || isFinally || !isOvertaken(view, job, new Set([name])))
+    return null;
+  const flow = currentFlow(view, job);
+  const steps = flow === undefined ? [] : earlierSteps(view, flow);
+  const needed = new Set(steps.find((one) => one.name === name)?.after.map((one) => one.job));
+  const older = steps.find(
+    (one) => needed.has(one.name) && one.status === "completed" && one.definition?.outputs,
+  );
+  return flow && older ? olderInputs(flow, name, older.name) : null;
+}
+
+/**
+ * Whether the job's run has not stored its cursor, and a later run has done so or has completed one
+ * of these steps. The repair of that later run would store its cursor without repeating the step.
+ */
+function isOvertaken(view: ClusterView, job: Job, names: ReadonlySet<string>): boolean {
+  const run = runForJob(view, job);
   if (!run?.carry || run.storedId !== undefined) return false;
   // A backfill of a time that the cursor had passed stores none, but its files age too.
   const movedIndex = historyOf(view, historyKey(run))?.carried?.startedIndex ?? 0;
-  return movedIndex > run.carry.startedIndex || (run.carry.mayStore && !canStoreResult(view, run));
+  if (movedIndex > run.carry.startedIndex) return true;
+  if (!run.carry.mayStore) return false;
+  if (!canStoreResult(view, run)) return true;
+  return view
+    .scheduledJobs(historyKey(run))
+    .byTime.entries()
+    .flatMap(([at, ids]) => (at > run.at ? ids : []))
+    .map((id) => view.jobs.get(id))
+    .some((later) => later?.state === "completed" && names.has(specOf(later.spec).name));
 }
 
-/** The stored files may be the only copy. The step with `carry` can always read its rows again. */
-function mayRepeat(view: ClusterView, { definition, earlier }: WantedStep): boolean {
-  if (definition?.once && !definition.carry) return false;
-  return earlier?.job === undefined || !skipsEarlierFiles(view, earlier.job);
-}
+const receivers = (steps: readonly WantedStep[], chosen: Chosen): readonly WantedStep[] =>
+  steps.filter(({ name, spec }) => chosen.has(name) && !spec.isFinally);
 
-/** The steps that do not run, but whose files a chosen one receives. */
-function usedSteps(
-  steps: readonly WantedStep[],
-  chosen: ReadonlyMap<string, Choice>,
-): readonly WantedStep[] {
-  const receivers = steps.filter(({ name, spec }) => chosen.has(name) && !spec.isFinally);
-  const needed = new Set(receivers.flatMap(({ spec }) => spec.after.map(({ job }) => job)));
+/**
+ * The steps that do not run, but whose files a chosen one receives. The cursor counts too if it goes
+ * to a step with `outputs`, which would write the old rows again.
+ */
+function usedSteps(steps: readonly WantedStep[], chosen: Chosen): readonly WantedStep[] {
+  const dependenciesOf = (some: readonly WantedStep[]): ReadonlySet<string> =>
+    new Set(some.flatMap(({ spec }) => spec.after.map(({ job }) => job)));
+  const all = receivers(steps, chosen);
+  const needed = dependenciesOf(all);
+  const bounds = dependenciesOf(all.filter(({ definition }) => definition?.outputs));
   return steps
+    .filter(({ name, earlier }) => !chosen.has(name) && earlier?.status === "completed")
     .filter(
-      ({ name, earlier }) =>
-        needed.has(name) && !chosen.has(name) && earlier?.status === "completed",
-    )
-    .filter(({ definition }) => definition !== null && keepsFiles(definition));
+      ({ name, definition }) =>
+        definition !== null &&
+        ((needed.has(name) && keepsFiles(definition)) || (bounds.has(name) && definition.carry)),
+    );
 }
+
+const firstSteps = (steps: readonly WantedStep[], chosen: Chosen): readonly string[] =>
+  receivers(steps, chosen)
+    .filter(({ spec }) => !spec.after.some(({ job }) => chosen.has(job)))
+    .map(({ name }) => name);

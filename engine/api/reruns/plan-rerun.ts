@@ -116,7 +116,9 @@ export function* planInSlices(
   const steps = wantedSteps(view, flow, { ...request, earlier });
   if (!steps.ok) return steps;
   const wanted = trial ? trialSteps(steps.value, request.onlyStep) : steps.value;
-  const chosen = chooseRepair(view, wanted, request);
+  const repair = chooseRepair(view, flow, { steps: wanted, selection: request });
+  if (!repair.ok) return repair;
+  const chosen = repair.value;
   const choice = { wanted, chosen, request };
   const rejection =
     rejectChoice(flow, choice) ??

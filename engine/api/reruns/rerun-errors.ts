@@ -113,8 +113,30 @@ export const missingFilesError = (
   nlError(
     "expired",
     `the files of ${lost.length === 1 ? "step" : "steps"} ${lost.join(", ")} in flow ${id} have been deleted or lost`,
-    `to create them again, rerun the flow with ${starts.map((name) => `--from-step ${name}`).join(" ")}`,
+    `to create them again, rerun the flow with ${fromSteps(starts)}`,
   );
+
+/** `stale` are the steps whose files the repair would use; `starts` are its first steps. */
+export const unrepeatableStep = (
+  { id }: Flow,
+  { name, definition }: Pick<EarlierStep, "name" | "definition">,
+  { stale, starts }: { readonly stale: readonly string[]; readonly starts: readonly string[] },
+): NlError =>
+  nlError(
+    "wrong_state",
+    `a later run has newer files than those of ${stale.join(", ")}, but step ${name} has ${definition?.once ? "once" : "artifacts"}, so it may not be safe to repeat`,
+    `to create them again: nl flow rerun ${id} --failed ${fromSteps(stale)}; to use them: nl flow rerun ${id} ${fromSteps(starts)}`,
+  );
+
+export const olderInputs = ({ id }: Flow, step: string, dependency: string): NlError =>
+  nlError(
+    "wrong_state",
+    `a later run has newer files than those of ${dependency}, which step ${step} would receive`,
+    `to create them again: nl flow rerun ${id} --failed; to use them: nl flow rerun ${id} --from-step ${step}`,
+  );
+
+const fromSteps = (names: readonly string[]): string =>
+  names.map((name) => `--from-step ${name}`).join(" ");
 
 export function noEarlierRun(
   { name, onlyStep, scheduled }: SubmitFlowRequest,

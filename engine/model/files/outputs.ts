@@ -11,7 +11,7 @@ export const NO_OUTPUTS = "/dev/null/this-job-lacks-the-field-outputs";
 export const OUTPUTS_PATTERN = "$NL_OUTPUTS";
 
 /** Why a repair repeats a step that has completed. */
-export const OLDER_FILES_REASON = "its files are older than the cursor";
+export const OLDER_FILES_REASON = "a later run has newer files";
 
 /** Of a `JobSpec`, or of its message. */
 type FileFields = Pick<JobSpec, "artifacts"> & { readonly outputs: string };

@@ -1,8 +1,10 @@
 import { expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
+import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
 import { FORWARD_RANGE_LEVEL } from "../../../engine/model/feature-level.ts";
-import { EMPTY_REPORT, NO_FILES } from "../../../engine/model/files/file-report.ts";
+import { specOf } from "../../../engine/state/jobs/spec-of.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
+import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ALICE } from "../api-cluster.ts";
 import { successOf } from "../loads/load-cluster.ts";
 import { CARRY, FAILED, ScriptedLoad, STEP, timeOfHour } from "./scripted-load.ts";
@@ -17,13 +19,7 @@ const JOBS = {
 };
 const ALL_BUT_TIDY = ["extract", "load", "rates", "report"];
 
-/** Returns the steps that run. */
-async function rerun(
-  load: ScriptedLoad,
-  hour: number,
-  fields: object,
-  script = {},
-): Promise<string[]> {
+function submit(load: ScriptedLoad, hour: number, fields: object) {
   const { context, newId } = load.cluster;
   const request = RerunFlowRequest.fromPartial({
     flow: load.run(hour).flowId ?? "",
@@ -31,7 +27,17 @@ async function rerun(
     options: {},
     ...fields,
   });
-  successOf(await rerunFlow(context, ALICE, request));
+  return rerunFlow(context, ALICE, request);
+}
+
+/** Returns the steps that run. */
+async function rerun(
+  load: ScriptedLoad,
+  hour: number,
+  fields: object,
+  script = {},
+): Promise<string[]> {
+  successOf(await submit(load, hour, fields));
   load.settle({ extract: "3", ...script });
   return load.tasks.map(({ name }) => name).sort();
 }
@@ -63,24 +69,85 @@ test.each([
   },
 );
 
-const PATTERNS = { here: "/data", artifacts: ["*.csv"] };
+test("a repair repeats the step that read the bound of its files", async () => {
+  const load = await ScriptedLoad.create({
+    jobs: { bound: CARRY, fetch: { ...FILES, after: "bound" }, load: { ...STEP, after: "fetch" } },
+  });
+  load.passHours(1, { bound: "1", load: FAILED });
+  load.passHours(1, { bound: "2" });
+
+  const repeated = await rerun(load, 1, { onlyFailed: true }, { bound: "3" });
+
+  expect(repeated).toEqual(["bound", "fetch", "load"]);
+});
 
 test.each([
-  ["has left the earlier files out", PATTERNS, "earlier", ["load"]],
-  ["has found them unchanged", PATTERNS, "unchanged", ["load"]],
-  ["has written all its matches", PATTERNS, "", ["fetch", "load"]],
-  ["has resumed them", { ...PATTERNS, resumes: true }, "unchanged", ["fetch", "load"]],
-  ["has once", { ...FILES, once: true }, "", ["load"]],
-])("a late repair, if the later run of fetch %s", async (_, fields, kind, expected) => {
-  const load = await ScriptedLoad.create({
-    jobs: { bound: CARRY, fetch: { ...STEP, ...fields }, load: { ...STEP, after: "fetch" } },
-  });
-  const groups = kind === "" ? [] : [{ kind, count: 1, names: ["monday.csv"] }];
-  const fetch = { exitCode: 0, fileReport: { ...EMPTY_REPORT, patterns: [NO_FILES], groups } };
-  load.passHours(1, { bound: "1", load: FAILED });
-  load.passHours(1, { bound: "2", fetch });
+  ["tidy", ALL_BUT_TIDY],
+  ["load", ["load"]],
+])("the repair of load, if a later run has failed in %s", async (step, expected) => {
+  const load = await ScriptedLoad.create({ jobs: JOBS });
+  load.passHours(1, { extract: "1", load: FAILED });
+  load.passHours(1, { extract: "2", [step]: FAILED });
 
   expect(await rerun(load, 1, { onlyFailed: true })).toEqual(expected);
+});
+
+const PATTERNS = { ...STEP, here: "/data", artifacts: ["*.csv"] };
+
+test.each([
+  ["fetch", "artifacts", { fetch: PATTERNS }],
+  ["fetch", "artifacts", { bound: STEP, fetch: { ...PATTERNS, ...CARRY } }],
+  ["fetch", "once", { fetch: { ...FILES, once: true } }],
+  ["mail", "once", { mail: { ...STEP, after: "fetch", once: true } }],
+])("a late repair does not repeat %s, which has %s", async (step, field, changes) => {
+  const jobs = { bound: CARRY, fetch: FILES, load: { ...STEP, after: "fetch" }, ...changes };
+  const load = await ScriptedLoad.create({ jobs });
+  const results = (cursor: string) => ({ ["bound" in changes ? "fetch" : "bound"]: cursor });
+  load.passHours(1, { ...results("1"), load: FAILED });
+  load.passHours(1, results("2"));
+  const command = `nl flow rerun ${load.run(1).flowId}`;
+
+  expect(await submit(load, 1, { onlyFailed: true })).toMatchObject({
+    error: {
+      message: expect.stringContaining(`step ${step} has ${field}`),
+      hint: `to create them again: ${command} --failed --from-step fetch; to use them: ${command} --from-step load`,
+    },
+  });
+  expect(await rerun(load, 1, { options: { fromSteps: ["load"] } })).toEqual(["load"]);
+  const again = { onlyFailed: true, options: { fromSteps: ["fetch"] } };
+  expect(await rerun(load, 1, again, results("3"))).toContain("fetch");
+});
+
+test.each([
+  ["load", 1, "a later run has newer files than those of extract"],
+  ["load", 0, "started"],
+  ["tidy", 1, "started"],
+])("a rerun of the failed job %s after %d later runs: %s", async (step, laterRuns, expected) => {
+  const load = await ScriptedLoad.create({ jobs: JOBS });
+  const { context, newId } = load.cluster;
+  load.passHours(1, { extract: "1", [step]: FAILED });
+  load.passHours(laterRuns, { extract: "2" });
+  const failed = context.replica.view.jobs.values().find(({ state }) => state === "failed");
+
+  const request = RerunJobRequest.fromPartial({ jobId: failed?.id ?? "", newJobId: newId() });
+  const result = await rerunJob(context, ALICE, request);
+
+  expect(result.ok ? "started" : result.error.message).toContain(expected);
+});
+
+test("a changed rerun keeps outputs, although its client does not know the field", async () => {
+  const load = await ScriptedLoad.create(FILES);
+  const { context, newId } = load.cluster;
+  load.passHours(1, { load: FAILED });
+  const [failed] = context.replica.view.jobs.values();
+  const spec = { name: "load", command: ["work"], env: { MODE: "fixed" } };
+
+  const newJobId = newId();
+  const request = RerunJobRequest.fromPartial({ jobId: failed?.id ?? "", newJobId, spec });
+  successOf(await rerunJob(context, ALICE, request));
+
+  const specs = [...context.replica.view.jobs.values()].map((job) => specOf(job.spec));
+  expect(specs.map(({ outputs }) => outputs)).toEqual(["optional", "optional"]);
 });
 
 test.each([

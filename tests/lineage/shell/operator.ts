@@ -3,6 +3,7 @@ import { getJob } from "../../../engine/api/jobs/get-job.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
 import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
 import { assert } from "../../../engine/lib/assert.ts";
+import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { BackfillScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { ALICE } from "../api-cluster.ts";
 import { type LoadCluster, successOf } from "../loads/load-cluster.ts";
@@ -29,11 +30,23 @@ export async function repair(site: Site, at: number, how: RepairKind): Promise<v
   if (!flow) return rerunStep(site, failed, how);
   if (how === "all") log.restart(at);
   if (how === "timeout" || how === "scratch") await rerunStep(site, failed, how);
-  const request = { flow, newFlowId: cluster.newId(), onlyFailed: how !== "all" };
-  const resumed = await rerunFlow(cluster.context, ALICE, request);
+  const resumed = await resume(site, flow, how !== "all");
   // The rerun of the last step leaves nothing to resume.
   if (log.workOf(at) === "failed" || how === "all") successOf(resumed);
   site.settle();
+}
+
+/** The source keeps its rows, so a late repair follows the hint that reads them again. */
+async function resume({ cluster }: Site, flow: string, onlyFailed: boolean) {
+  const request = { flow, newFlowId: cluster.newId(), onlyFailed };
+  const first = await rerunFlow(cluster.context, ALICE, request);
+  const flags = first.ok
+    ? null
+    : first.error.hint?.match(/^to create them again: .* --failed (.*);/);
+  if (!flags?.[1]) return first;
+  const fromSteps = flags[1].split(" ").filter((word) => word !== "--from-step");
+  const again = RerunFlowRequest.fromPartial({ ...request, options: { fromSteps } });
+  return rerunFlow(cluster.context, ALICE, again);
 }
 
 async function rerunStep(site: Site, { task }: Attempt, how: RepairKind): Promise<void> {
