@@ -35,10 +35,11 @@ export function countsForNeeds(run: ScheduledRun): boolean {
 export const dropOf = ({ state, drop }: ScheduledRun): Drop | undefined =>
   state === "skipped" || state === "missed" || state === "cancelled" ? drop : undefined;
 
-/** Whether it completed, was empty, failed, was refused, or was cancelled by a user. */
+/** Whether it completed, was empty, failed, was refused, or was cancelled by a user. It stays so during a repair. */
 export function hasResult(run: ScheduledRun): boolean {
   const { state, hasOwnValues, isEmpty } = run;
-  if (hasOwnValues || state === "running" || state === "waiting") return false;
+  if (hasOwnValues || state === "waiting") return false;
+  if (state === "running") return run.rerunId !== undefined || run.replaced !== undefined;
   if (state === "skipped" || state === "missed")
     return isEmpty === true || run.drop === "cancelled";
   return dropOf(run) !== "replaced";

@@ -90,13 +90,24 @@ function heldUpTimes({ scenario, times }: Pick<Knowledge, "scenario" | "times">)
 
 /** No time is frequent, so one that is dropped alerts until a later one has a result. */
 function dropped(known: Knowledge): Verdict {
-  const { scenario, now, times } = known;
-  const resultAt = times.findLast(({ work }) => work !== null)?.at ?? 0;
+  const { scenario, now } = known;
   const period = scenario.incidents.filter(isPeriod).find((one) => isWithin(one, now));
-  const count = heldUpTimes(known).filter((at) => at > resultAt).length;
-  if (count > (period ? 1 : 0)) return scenario.alerts.noSuccessMillis === null ? "must" : "may";
+  // A step beside the read may have failed, but the read still waits for the key.
+  const times = known.times.map((time) =>
+    period?.kind === "dump" && isWithin(period, time.at) ? { ...time, work: null } : time,
+  );
+  const resultAt = times.findLast(({ work }) => work !== null)?.at ?? 0;
+  const heldUp = heldUpTimes({ scenario, times }).filter((at) => at > resultAt);
+  const count = heldUp.length;
+  const isSpared = period !== undefined && count === 2 && mayBeResumed(known, heldUp[0] ?? 0);
+  if (count > (period ? 1 : 0))
+    return scenario.alerts.noSuccessMillis === null && !isSpared ? "must" : "may";
   return count > 0 && period?.kind === "drain" && scenario.catchUp === "none" ? "may" : null;
 }
+
+/** A step that starts under a new leader counts as resumed after an outage, so one more time waits. */
+const mayBeResumed = ({ scenario, log }: Knowledge, at: number): boolean =>
+  scenario.incidents.some(({ kind }) => kind === "elections") && log.latestOf(at).length > 0;
 
 /** A late run may count from its scheduled time or from its end. */
 function noSuccess({ scenario, log, now, times }: Knowledge): Verdict {
@@ -128,7 +139,8 @@ function deadline({ scenario, log, now, times }: Knowledge): Verdict {
 
 /** The first load after a deadline that had none counts as that day's late work, and not for `at`. */
 function isLateWork(loads: readonly Load[], withFile: readonly Load[], at: number): boolean {
-  const first = loads.find(({ task }) => task.at >= at - DAY - EARLY_MILLIS)?.task.at ?? 0;
+  const inOrder = loads.toSorted((a, b) => a.now - b.now);
+  const first = inOrder.find(({ task }) => task.at >= at - DAY - EARLY_MILLIS)?.task.at ?? 0;
   const isLate = at - DAY <= first && first < at - DEADLINE_HOUR * HOUR;
   return isLate && withFile.every(({ task }) => task.at <= first);
 }

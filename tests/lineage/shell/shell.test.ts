@@ -21,6 +21,10 @@ test.each([
   ["a success between two failures ends the alert, and it begins again", 16_235],
   ["a change of leader adds no run behind one that waits for its key", 13_671],
   ["a time that a short drain loses is stuck", 4_312],
+  ["the repair of a failure does not report an earlier dropped time again", 12_053],
+  ["a time is skipped behind a run that has a failed step", 7_775],
+  ["the repair of an earlier time does not meet a deadline", 6_890],
+  ["a time waits behind a run that a new leader has continued", 16_433],
 ])("%s", (_, seed) => check(seed, 1));
 
 async function check(from: number, count: number): Promise<void> {
