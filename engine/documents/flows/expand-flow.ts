@@ -166,8 +166,12 @@ async function expandStep(step: Fields, context: StepContext): Promise<Expansion
     expandedSize(job),
     expandedSize([whole, found.value?.template.job]),
   );
-  return ok(job);
+  // A gate writes no files, so required outputs from the defaults would fail it.
+  return ok(isGate(job) ? omit(job, ["outputs"]) : job);
 }
+
+const isGate = ({ approve, run, command }: Fields): boolean =>
+  Boolean(approve) && (run ?? command) === undefined;
 
 /** A template's program that the step replaces is neither rendered nor counted. */
 const withoutProgram =

@@ -88,6 +88,14 @@ test("without parameters, ${…} is ordinary text", async () => {
   expect(a?.env).toEqual({});
 });
 
+test("an approval without a command has no outputs", async () => {
+  const { gate, ship } = await steps(`
+defaults: {outputs: required}
+jobs: {gate: {approve: "Go?"}, ship: {approve: "Go?", run: ship}}`);
+
+  expect([gate?.outputs, ship?.outputs]).toEqual(["", "required"]);
+});
+
 test("a step overrides its template, which overrides the defaults", async () => {
   const { own, typed } = await steps(`
 defaults:
