@@ -339,6 +339,7 @@ describe("paths and values", () => {
     "env: {A: pa$word, B: a~b, C: 5$}, run: x",
     "parameters: [{name: P, default: a}], jobs: {j: {env: {A: '${P}'}, run: x}}",
     "here: ., run: cd src && ./x.sh",
+    String.raw`here: ., run: "#!/usr/bin/python3\nimport sys"`,
     "here: /nope, machine: elsewhere, run: ./x.sh",
     "upload: src, run: sh x.sh",
     "image: tools, run: ./x.sh",

@@ -66,6 +66,8 @@ export function programWarnings(job: Fields, upload: string | null): readonly Fi
   const hasOtherFiles = ["type", "workdir", "files", "volumes", "entrypoint"].some(
     (one) => job[one],
   );
+  // The first word of a script with its own interpreter need not be a program.
+  if (line.startsWith("#!") && !(script ?? program).includes("/")) return [];
   if (hasOtherFiles || isElsewhere(job) || !(script ?? program)) return [];
   const sentence = programProblem(job, { upload, path: script ?? program, isRun: !script });
   return sentence === null ? [] : [{ name: "missing-path", field: [field], sentence }];
