@@ -1,10 +1,11 @@
+import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
 import { command } from "../cli/command.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { readCronLines } from "../dev-cluster/at-boot/cron-line.ts";
 import { adoptionDirectory, readAdoption } from "./adoption.ts";
 import { entryLines } from "./entry-lines.ts";
 import { matchLines } from "./line-names.ts";
-import { EXIT_SKIP, isRecentlySynced, startFields } from "./start-script.ts";
+import { isRecentlySynced, startFields } from "./start-script.ts";
 
 /** The start script runs this unless it finds the line unchanged. It needs no cluster. */
 export const check = command({

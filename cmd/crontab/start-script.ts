@@ -1,5 +1,6 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
+import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { shellWord } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
@@ -8,9 +9,6 @@ import { type Adoption, saveFile } from "./adoption.ts";
 import { isolatedCommand, toolPath } from "./cluster-flags.ts";
 import { withPrefix } from "./crontab-text.ts";
 import type { Measurement } from "./probe.ts";
-
-/** No shell, signal or convention uses this exit code, so a line is unlikely to end with it. */
-export const EXIT_SKIP = 197;
 
 /** For this long, the former version of an edited line runs in its stead, so that no time is lost. */
 const EDIT_DELAY_MINUTES_MAX = 2;

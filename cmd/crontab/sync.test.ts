@@ -1,11 +1,12 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
 import { Repository } from "../apply/testing/repository.ts";
 import { runInProcess } from "../cli/testing/run-in-process.ts";
 import { adoptionDirectory, saveAdoption } from "./adoption.ts";
 import { ESCAPES, parseMeasurement } from "./probe.ts";
-import { EXIT_SKIP, saveStartScript } from "./start-script.ts";
+import { saveStartScript } from "./start-script.ts";
 
 /** `tests/integrations/crontab-adoption.test.ts` has real crons. */
 const CRONTAB = `#!/bin/sh

@@ -150,3 +150,15 @@ test.each(LEVELS)("at level %d, a time after a pause is due for done_by: %p", as
 
   expect(load.alerts().startsWith("done_by")).toBe(is);
 });
+
+const CRONTAB_LINE = { ...STEP, entrypoint: ["/bin/sh", "start"], empty_on_exit: 197 };
+
+test("a missed line of a crontab is no poll, so its dependent takes no older success", async () => {
+  const load = await ScriptedLoad.create({ ...CRONTAB_LINE, cron: "0 2 * * *", catch_up: "none" });
+  await load.cluster.apply("report", { ...STEP, cron: "0 6 * * 2", needs: ["load"] });
+
+  for (const hour of [2, 27, 30]) load.skipToHour(hour, {});
+
+  expect(load.run(30, "report").outcome).toBe("skipped");
+  expect(load.alerts("report")).toMatch(/^stuck: .* did not run/);
+});

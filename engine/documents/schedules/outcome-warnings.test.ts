@@ -168,3 +168,13 @@ test.each([{ done_by: "07:00" }, { no_success_for: "26h" }])("%j reports empty r
 
   expect(found).toEqual([]);
 });
+
+test("the check of a crontab's line is no poll", () => {
+  const line = {
+    jobs: { a: { entrypoint: ["/bin/sh", "start"], empty_on_exit: 197, retries: 2 } },
+  };
+
+  const texts = warnings({ dump: line, rates: line, report: { needs: ["dump", "rates"] } });
+
+  expect(texts).toEqual([]);
+});

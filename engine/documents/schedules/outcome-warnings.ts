@@ -1,5 +1,6 @@
 import { keepsFiles } from "../../model/files/outputs.ts";
 import type { Dependency } from "../../model/job-spec.ts";
+import { hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
 import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
 import { hereArtifacts } from "../deprecated/pattern-warnings.ts";
 import { type NamedStep, StepGraph } from "../flows/step-graph.ts";
@@ -41,7 +42,8 @@ type Skip = {
   readonly leftOut: readonly NamedStep[];
 };
 
-export const isPoll = ({ spec }: NamedStep): boolean => spec.emptyOnExit > 0;
+export const isPoll = ({ spec }: NamedStep): boolean =>
+  spec.emptyOnExit > 0 && !hasCrontabCheck(spec);
 
 export const hasCursor = ({ jobs }: Pick<ReviewedSchedule, "jobs">): boolean =>
   jobs.some(({ spec }) => spec.carry);

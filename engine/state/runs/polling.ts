@@ -1,5 +1,8 @@
+import { CRON_FIELDS_LEVEL } from "../../model/feature-level.ts";
+import { EXIT_SKIP, hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { decodeSpec } from "../jobs/spec-codec.ts";
+import { decodeSpec, numberIn } from "../jobs/spec-codec.ts";
+import { SPEC_FIELD } from "../jobs/spec-wire-fields.ts";
 import type { Schedule } from "../schedules/schedule.ts";
 import { mayExitEmpty } from "./empty-flow.ts";
 import { hasEmptyRuns, notEmptyRunsBefore } from "./read-runs.ts";
@@ -9,7 +12,14 @@ import { SCHEDULED_RUN, type ScheduledRun } from "./scheduled-run.ts";
 
 /** Whether a schedule's runs can be empty, by their own steps or by those that they need. */
 export const isPolling = (view: ClusterView, schedule: Schedule): boolean =>
-  hasEmptyRuns(view, schedule) || schedule.jobs.some(({ spec }) => mayExitEmpty(spec));
+  (hasEmptyRuns(view, schedule) || schedule.jobs.some(({ spec }) => mayExitEmpty(spec))) &&
+  !(view.featureLevel >= CRON_FIELDS_LEVEL && isCrontabLine(schedule));
+
+const isCrontabLine = ({ jobs }: Schedule): boolean =>
+  jobs.some((job) => {
+    const spec = numberIn(job.spec, SPEC_FIELD.emptyOnExit) === EXIT_SKIP && decodeSpec(job.spec);
+    return spec && spec.ok && hasCrontabCheck(spec.value);
+  });
 
 /**
  * The times before `before` that stand for work, newest first. A poll that did not start stands for
