@@ -162,3 +162,27 @@ test("a missed line of a crontab is no poll, so its dependent takes no older suc
   expect(load.run(30, "report").outcome).toBe("skipped");
   expect(load.alerts("report")).toMatch(/^stuck: .* did not run/);
 });
+
+test("no_success_for counts the weekend of a poll as one interval", async () => {
+  const alert = { no_success_for: "26h" };
+  const load = await ScriptedLoad.create({ ...POLL, cron: "0 7,12 * * 1-5", alert });
+  const [friday, monday] = [4 * 24, 7 * 24];
+  load.skipToHour(friday + 7, {});
+
+  for (const hour of [friday + 12, friday + 34, monday + 7, monday + 12, monday + 22])
+    load.skipToHour(hour, { load: EMPTY });
+  expect(load.alerts()).toBe("");
+
+  load.skipToHour(monday + 24, {});
+  expect(load.alerts()).toStartWith("no_success_for");
+});
+
+test("no_success_for alerts when a poll stays empty on its working days", async () => {
+  const alert = { no_success_for: "26h" };
+  const load = await ScriptedLoad.create({ ...POLL, cron: "0 7,12 * * 1-5", alert });
+  load.skipToHour(7, {});
+
+  for (const hour of [12, 31, 34]) load.skipToHour(hour, { load: EMPTY });
+
+  expect(load.alerts()).toStartWith("no_success_for");
+});

@@ -76,6 +76,11 @@ export const HEALTHY: Readonly<Record<string, Story>> = {
       plan("load", daily(2), { except: [dateOf(on(1, 0)), dateOf(on(2, 0))] }),
       plan("report", daily(6), { need: "load" }),
     ]),
+  "a holiday of a need under no_success_for": () =>
+    story(4, [
+      plan("load", daily(2), { except: [dateOf(on(1, 0)), dateOf(on(2, 0))] }),
+      plan("report", daily(6), { need: "load", noSuccessHours: 26 }),
+    ]),
   "a weekend under no_success_for": () =>
     story(8, [plan("rota", weekdays(6), { noSuccessHours: 26 })]),
   "a skipped night that no_success_for allows": () =>
@@ -182,6 +187,19 @@ export const TROUBLES: Readonly<Record<string, Story>> = {
     story(0, [plan("sync", HOURLY, { work: takes(2), overlap: "replace", expects: on(0, 3) })]),
   "a frequent run hangs": () =>
     story(2, [plan("sync", daily(3, 4), { work: takes(FOR_EVER), expects: on(1, 4) })]),
+  "a run hangs, and its schedule is paused for minutes": (random) =>
+    story(
+      1,
+      [
+        plan("sync", daily(3, 4), {
+          work: takes(FOR_EVER),
+          overlap: random.pick(["skip", "queue"]),
+          ...(random.chance(0.5) && { noSuccessHours: 26 }),
+          expects: on(1, 7),
+        }),
+      ],
+      { ...during("pause", 0, [14, 0.2]), schedule: "sync" },
+    ),
   "an outage of hours": (random) =>
     story(0, [plan("tick", HOURLY, { expects: on(0, 6.5) })], during(down(random), 0, [3, 3.5])),
   "a long outage costs a few frequent times": (random) =>

@@ -4,7 +4,7 @@ import { utcTime } from "../../lib/time/local-time.ts";
 import { OVERDUE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertKind } from "../../model/schedule.ts";
-import { firstDropSinceEnd, leavesGap } from "../../state/alerts/dropped-times.ts";
+import { firstDropSinceEnd, leavesGap, sharesHoliday } from "../../state/alerts/dropped-times.ts";
 import { dueReminders } from "../../state/alerts/due-reminders.ts";
 import { isBackInStep, stuckTime } from "../../state/alerts/overdue-times.ts";
 import {
@@ -29,7 +29,7 @@ import { countsForNoAlert } from "../../state/alerts/watch-schedule.ts";
 import { activeMillis } from "../../state/cluster/pause.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
-import { firstWithoutNeed, runsBefore } from "../../state/runs/read-runs.ts";
+import { firstWithoutNeed, runAt, runsBefore } from "../../state/runs/read-runs.ts";
 import { SCHEDULED_RUN } from "../../state/runs/scheduled-run.ts";
 import { examineDeadline, isDeadlineMet, nextDeadline } from "./deadline.ts";
 
@@ -199,12 +199,32 @@ function successDueAt(watched: Review): number {
   const followsCalendar = view.featureLevel >= OVERDUE_LEVEL && when.kind === "cron" && !webhook;
   // The calendar is slow, and cannot bring the end forward.
   if (!followsCalendar || now < since + limit) return since + limit;
-  const due = times.next(schedule, onClocks(watched, since));
+  const quietAt = lastEmptyTime(watched, since, since + limit);
+  const due = firstDueAfter(watched, onClocks(watched, quietAt));
   if (due === Infinity || inLogTime(watched, due) < since + limit) return since + limit;
   const second = times.next(schedule, due);
   const third = second === Infinity ? Infinity : times.next(schedule, second);
   const interval = Math.min(second - due, third - second || Infinity);
-  return inLogTime(watched, due) + (limit > interval ? limit - interval : limit);
+  const rest = limit - (quietAt - since) - interval;
+  if (rest > 0) return inLogTime(watched, due) + rest;
+  return quietAt > since ? since + limit : inLogTime(watched, due) + limit;
+}
+
+/** The last time of a period if its run was empty, so that a gap after it counts too; else `since`. */
+function lastEmptyTime(watched: Review, since: number, until: number): number {
+  const { view, schedule } = watched;
+  const run = runsBefore(view, schedule, onClocks(watched, until)).find((one) => !one.isExcepted);
+  return run?.isEmpty ? Math.max(since, inLogTime(watched, run.at)) : since;
+}
+
+/** Only its record shows that a time was a holiday of a need. */
+function firstDueAfter(watched: Review, after: number): number {
+  const { view, schedule, times } = watched;
+  const { all } = view.index(SCHEDULED_RUN).of(schedule);
+  let last = after;
+  for (let at = all.after(last); at && runAt(view, schedule, at)?.isExcepted; at = all.after(at))
+    last = at;
+  return times.next(schedule, last > after && sharesHoliday(watched, last) ? last : after);
 }
 
 /** A one-time schedule owes one success, and none before its time. */

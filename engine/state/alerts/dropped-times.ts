@@ -83,16 +83,22 @@ export function leavesGap(review: Review, last: ScheduledRun): boolean {
 }
 
 function isOverdueAtOnce(review: Review, run: ScheduledRun): boolean {
-  const { schedule, times } = review;
   const drop = dropOf(run);
   if (drop === "absence") return leavesGap(review, run);
-  if ((drop !== "skipped" && drop !== "replaced") || schedule.noSuccessForMillis > 0) return false;
+  if ((drop !== "skipped" && drop !== "replaced") || review.schedule.noSuccessForMillis > 0)
+    return false;
   const { at } = run;
-  const distance = Math.min(times.next(schedule, at) - at, at - times.previous(schedule, at));
-  // The holiday of a need is also one of a daily schedule that depends on it.
-  if (run.isExcepted) return !schedule.inheritsTimes && distance > DAILY_MILLIS;
+  if (run.isExcepted) return !sharesHoliday(review, at);
+  const distance = distanceOf(review, at);
   return distance > HOUR_MILLIS || (drop === "replaced" && followsReplacedRun(review, at));
 }
+
+/** The holiday of a need is also one of a daily schedule that depends on it. */
+export const sharesHoliday = (review: Review, at: number): boolean =>
+  review.schedule.inheritsTimes === true || distanceOf(review, at) <= DAILY_MILLIS;
+
+const distanceOf = ({ schedule, times }: Review, at: number): number =>
+  Math.min(times.next(schedule, at) - at, at - times.previous(schedule, at));
 
 function followsReplacedRun({ view, schedule }: Review, at: number): boolean {
   const decisive = runsBefore(view, schedule, at).find(

@@ -9,6 +9,7 @@ import { heldCursorTime, type OwedTime } from "./owed-times.ts";
 import { HOUR_MILLIS, onClocks, type Review } from "./review.ts";
 import {
   firstUndecided,
+  heldUpAcrossPause,
   overdueForNeeds,
   overdueInQueue,
   overdueJobs,
@@ -54,6 +55,7 @@ function* overdueTimes(review: Review): Generator<OwedTime> {
     ...overdueInQueue(review, waits),
     ...overdueUndecided(review),
     ...droppedForDay(review),
+    ...heldUpAcrossPause(review, waits),
   ];
   yield* overdueForNeeds(review);
   if (!review.isSettling) yield* byGrace;

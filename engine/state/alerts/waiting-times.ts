@@ -1,5 +1,7 @@
 import { utcTime } from "../../lib/time/local-time.ts";
+import { activeMillis } from "../cluster/pause.ts";
 import type { Job } from "../cluster-state.ts";
+import { SCHEDULED_RUN } from "../runs/scheduled-run.ts";
 import { isAway } from "../schedules/absence.ts";
 import { AWAITED, type JobWait, lostNodeOf } from "./job-waits.ts";
 import { type OwedTime, owedToNeeds } from "./owed-times.ts";
@@ -9,6 +11,7 @@ import {
   HOUR_MILLIS,
   inLogTime,
   MINUTE_MILLIS,
+  onClocks,
   type Review,
   waitedMillis,
 } from "./review.ts";
@@ -90,6 +93,19 @@ export function* overdueInQueue(review: Review, waits: readonly JobWait[]): Gene
   const awaited = absence?.awaited ?? `an earlier run (job ${waits[0]?.job.id})`;
   const detail = `runs have been waiting since ${utcTime(at)} for ${awaited}; see: nl schedule history ${id}`;
   yield { at, kind: "queued", detail };
+}
+
+/** A resumption restarts every other grace, so regular pauses would hide a run that never ends. */
+export function* heldUpAcrossPause(review: Review, waits: readonly JobWait[]): Generator<OwedTime> {
+  const { view, schedule, health, now } = review;
+  const { job } = waits.find(({ kind, job }) => kind === "running" && isDue(job)) ?? {};
+  if (!job || job.submittedAt >= health.watchedSince || schedule.overlap === "allow") return;
+  const { dropped } = view.index(SCHEDULED_RUN).of(schedule);
+  const at = dropped.after(onClocks(review, job.submittedAt)) ?? schedule.waiting[0];
+  const since = Math.max(job.submittedAt, inLogTime(review, at ?? 0));
+  if (!at || activeMillis(view, since, now) < dayMillis(review)) return;
+  const detail = `no run has started since ${utcTime(at)}, because job ${job.id} is still running; see: nl schedule history ${schedule.id}`;
+  yield { at, kind: "record", detail };
 }
 
 /** The leader decides no time while the clocks disagree, or are far behind the last decided time. */
