@@ -84,11 +84,17 @@ const [BUILD, SCRIPT] = [
   { name: "build", command: ["make", "a"] },
   { name: "sh", command: ["sh", "-c", "a"] },
 ];
+const copying = (text: string) => ({
+  files: [{ path: "/work/in", content: btoa(text), executable: false }],
+});
+const mounting = (source: string) => ({ volumes: [{ source, target: "/in", readOnly: true }] });
 
 test.each([
   ["its success with a longer timeout", BUILD, { ...BUILD, timeoutMillis: 9_000_000 }, 0, []],
   ["the success of its name for another file", BUILD, { ...BUILD, command: ["make", "b"] }, 0, [1]],
   ["its success with other variables", SCRIPT, { ...SCRIPT, env: { CUSTOMER: "b" } }, 0, [1]],
+  ["its success with another copied file", copying("a"), copying("b"), 0, [1]],
+  ["its success with another volume", mounting("/a"), mounting("/b"), 0, [1]],
   ["a newer failure of its name", BUILD, BUILD, 1, [2]],
   ["the success of another name", BUILD, { ...BUILD, name: "lint" }, 0, [1]],
   ["the success of its command", SCRIPT, SCRIPT, 0, []],
@@ -98,6 +104,24 @@ test.each([
 
   runJob(cluster, 1, 1, first);
   runJob(cluster, 2, exitCode, second);
+
+  expect(failedIds(cluster)).toEqual(listed.map(job));
+});
+
+test.each([
+  ["4:1:whole", []],
+  ["4:2:whole", [1]],
+])("what is listed of a failed job after its success with the input %s", (later, listed) => {
+  const cluster = new RecordedSchedule();
+
+  for (const [number, receivedInput] of [
+    [1, "4:1:whole"],
+    [2, later],
+  ] as const) {
+    cluster.now = minute(number);
+    cluster.start(number, { interactive: true, once: true });
+    cluster.report(number, { end: "exited", exitCode: 2 - number, receivedInput });
+  }
 
   expect(failedIds(cluster)).toEqual(listed.map(job));
 });

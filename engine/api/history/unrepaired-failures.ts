@@ -99,7 +99,7 @@ const STEP_FIELDS = [
   SPEC_FIELD.here,
   SPEC_FIELD.array,
 ];
-const JOB_FIELDS = [...STEP_FIELDS, SPEC_FIELD.command];
+const JOB_FIELDS = [...STEP_FIELDS, SPEC_FIELD.command, SPEC_FIELD.files, SPEC_FIELD.volumes];
 
 /**
  * Equal for the runs of the same work. A name is not enough: the success of `convert b.png` does
@@ -112,5 +112,8 @@ function workOf(view: ClusterView, job: Job): string {
   const values = (origin === undefined ? JOB_FIELDS : STEP_FIELDS).map((field) =>
     wireFields(spec.bytes, field).map((value) => Buffer.from(value).toString("latin1")),
   );
-  return JSON.stringify([principal, origin?.name, run?.cause === "backfill" && run.at, values]);
+  const day = run?.cause === "backfill" && run.at;
+  // Streamed input is not in the spec. Such a job has only one attempt, which has its checksum.
+  const streamed = view.attemptsOf(job.id)[0]?.receivedInput;
+  return JSON.stringify([principal, origin?.name, day, values, streamed]);
 }

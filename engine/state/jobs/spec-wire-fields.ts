@@ -18,6 +18,7 @@ export const SPEC_FIELD = {
   network: 21,
   tmpBytes: 22,
   stdin: 24,
+  files: 27,
   upload: 28,
   volumes: 29,
   devices: 32,
