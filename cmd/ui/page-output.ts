@@ -40,11 +40,11 @@ export async function pageOutput(
   void readLogs(reader, [{ id: jobId, label: "" }], {
     options: { ...WHOLE_LOG, attempt: attempt || null, showsTimes },
     format: "table",
-    world: {
-      ...world,
-      err: (text) => void write(text),
+    // A copy would read `interrupted`, whose signal handlers would then outlive the pager.
+    world: Object.assign(Object.create(world), {
+      err: (text: string) => void write(text),
       target: () => ({ write, truncate: () => false }),
-    },
+    }),
   }).finally(() => pager.stdin.end());
   const [code] = await once(pager, "exit");
   stop.abort();

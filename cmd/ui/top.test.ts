@@ -1,6 +1,8 @@
 import { expect, test } from "bun:test";
+import type { Client } from "../../engine/client/client.ts";
 import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
+import { pageOutput } from "./page-output.ts";
 import { top } from "./top.ts";
 
 const NO_FLAGS = new Invocation({ flags: new Map(), positionals: [], command: [] });
@@ -10,4 +12,20 @@ test.each([
   [{ outIsTerminal: true, inIsTerminal: true, env: { TERM: "dumb" } }, "a dumb terminal"],
 ])("fails without a usable terminal: %p", async (world, message) => {
   expect(top.start(NO_FLAGS, world as unknown as World)).rejects.toThrow(message);
+});
+
+test("the pager installs no handler through which its Ctrl-C would interrupt nl top", async () => {
+  let handlers = 0;
+  const world = {
+    env: { PAGER: "true" },
+    get interrupted() {
+      handlers++;
+      return new AbortController().signal;
+    },
+  } as unknown as World;
+  const client = { async *readOutput() {} } as unknown as Client;
+
+  await pageOutput(client, world, { jobId: "a", attempt: 0, showsTimes: false, isReadOnly: false });
+
+  expect(handlers).toBe(0);
 });
