@@ -33,6 +33,29 @@ test("cancels pending jobs first, the newest first, and shows the progress", asy
   expect(cancelled).toEqual(["b", "a", "c"]);
 });
 
+test("reruns only the unsuccessful elements of an array, unless all have completed", async () => {
+  const store = new TopStore(() => {});
+  const rows = [
+    { id: "partly", state: "failed", elements: { completed: 3 } },
+    { id: "wholly", state: "completed", elements: { completed: 4 } },
+    { id: "single", state: "failed" },
+  ] as Job[];
+  for (const row of rows) store.model.jobs.set(row.id, row);
+  const sent: Record<string, boolean> = {};
+  const client = {
+    getJob: async (id: string) => ok({ job: store.model.jobs.get(id) }),
+    async rerunJob({ jobId, onlyFailed }: { jobId: string; onlyFailed: boolean }) {
+      sent[jobId] = onlyFailed;
+      return ok({});
+    },
+  } as unknown as Client;
+
+  const jobIds = rows.map(({ id }) => id);
+  await changeJobs({ client, store, newId: () => "" as JobId }, { kind: "rerun", jobIds });
+
+  expect(sent).toEqual({ partly: true, wholly: false, single: false });
+});
+
 test("a job that has finished meanwhile is an error only if it is the only one", async () => {
   const errors = { a: "already_over" } as const;
 

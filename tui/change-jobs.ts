@@ -3,6 +3,7 @@ import type { CallResult, Client } from "../engine/client/client.ts";
 import { inWaves } from "../engine/client/in-waves.ts";
 import type { JobId } from "../engine/model/ids.ts";
 import { bulkOutcome, bulkProgressText } from "../engine/ui/view/bulk-text.ts";
+import { keepsElements } from "../engine/ui/view/dialogs.ts";
 import { findJob } from "../engine/ui/view/selection.ts";
 import type { Effect, Message } from "../engine/ui/view/ui-state.ts";
 import type { TopStore } from "./store.ts";
@@ -62,7 +63,8 @@ async function wavesOf(
   return [targets.sort((a, b) => b.index - a.index || b.order - a.order)];
 }
 
-function call({ client, newId }: Host, effect: JobsEffect, jobId: string): CallResult<unknown> {
+function call(host: Host, effect: JobsEffect, jobId: string): CallResult<unknown> {
+  const { client, store, newId } = host;
   switch (effect.kind) {
     case "cancel":
       return client.cancelJob(jobId);
@@ -78,7 +80,9 @@ function call({ client, newId }: Host, effect: JobsEffect, jobId: string): CallR
       return client.dropDeadLetters([jobId]);
     case "rerun": {
       const { current } = effect;
-      return client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed: false, current });
+      const job = findJob(store.ui, store.model, jobId);
+      const onlyFailed = job !== undefined && keepsElements(job);
+      return client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed, current });
     }
     default:
       return effect satisfies never;

@@ -28,6 +28,10 @@ export function cancelDialog(jobs: readonly Job[]): Dialog | string | null {
   return jobsDialog("cancel", live, facts);
 }
 
+/** Whether the rerun of this row is that of `--failed`, which keeps the completed elements. */
+export const keepsElements = ({ state, elements }: Pick<Job, "state" | "elements">): boolean =>
+  state !== "completed" && (elements?.completed ?? 0) > 0;
+
 /** The confirmation dialog for rerunning jobs, or a message if none can be rerun. */
 export function rerunDialog(jobs: readonly Job[]): Dialog | string | null {
   const over = jobs.filter(isFinished);
@@ -38,10 +42,12 @@ export function rerunDialog(jobs: readonly Job[]): Dialog | string | null {
     return jobs.length === 1 ? `${first.id} has not finished` : "none of these jobs has finished";
   }
   const left = jobs.length - over.length;
-  return jobsDialog("rerun", over, [
+  const dialog = jobsDialog("rerun", over, [
     over.length === 1 ? jobTitle(one) : "each job reruns with a new ID",
+    ...(over.some(keepsElements) ? ["completed elements do not run again"] : []),
     ...(left === 0 ? [] : [`${formatCount(left)} unfinished: not affected`]),
   ]);
+  return over.every(keepsElements) ? { ...dialog, cli: `${dialog.cli} --failed` } : dialog;
 }
 
 /** For a step that did not complete or is out of date, because its rerun alone repairs no flow. */

@@ -1,4 +1,5 @@
 import type { ChangeTarget } from "../../client/bulk/bulk-change.ts";
+import type { Job } from "../../client/client.ts";
 import {
   affectsRerun,
   changedText,
@@ -7,6 +8,7 @@ import {
   replacedText,
   takeOverText,
 } from "../../model/notes/run-changes.ts";
+import { keepsElements } from "../view/dialogs.ts";
 import { cancelAll, newId } from "./bulk-actions.ts";
 import { openQuestion, type Question } from "./parts/confirm.tsx";
 import { type Problem, problemMessage, request } from "./request.ts";
@@ -77,21 +79,25 @@ type Step = Pick<RunChanges, "flowId" | "step">;
 type Choices = { readonly earlier: Rerun; readonly present: (step: Step) => Rerun };
 type Found = { readonly runChanges?: RunChanges; readonly flow?: string; readonly name: string };
 
-export const rerun = (id: string): Promise<void> =>
-  chooseRerun({
-    earlier: { view: "job", id, command: `nl rerun ${id}`, options: {} },
+export function rerun(job: Pick<Job, "id" | "state" | "elements">): Promise<void> {
+  const [{ id }, onlyFailed] = [job, keepsElements(job)];
+  const flag = onlyFailed ? " --failed" : "";
+  return chooseOnce({
+    earlier: { view: "job", id, command: `nl rerun ${id}${flag}`, options: { onlyFailed } },
     present: ({ flowId, step }) => {
       const command = currentCommand(id, { flowId, step });
-      if (flowId === "") return { view: "job", id, command, options: { current: true } };
+      const options = { onlyFailed, current: true };
+      if (flowId === "") return { view: "job", id, command: `${command}${flag}`, options };
       return { view: "flow", id: flowId, command, options: { onlyStep: step, current: true } };
     },
   });
+}
 
 export function rerunFlow(id: string, onlyFailed: boolean): Promise<void> {
   const flow = { view: "flow", id } as const;
   const command = `nl flow rerun ${id}${onlyFailed ? " --failed" : ""}`;
   const options = { onlyFailed, current: true };
-  return chooseRerun({
+  return chooseOnce({
     earlier: { ...flow, command, options: { onlyFailed } },
     present: () => ({ ...flow, command: `${command} --current`, options }),
   });
@@ -113,6 +119,16 @@ const submitting = ({ view, id: earlier, command, options }: Rerun, onProblem = 
     go({ view, id });
   },
 });
+
+const requested = new Set<string>();
+
+/** Most reruns start without a confirmation, so a double click would submit two. */
+async function chooseOnce(choices: Choices): Promise<void> {
+  const { id } = choices.earlier;
+  if (requested.has(id)) return;
+  requested.add(id);
+  await chooseRerun(choices).finally(() => requested.delete(id));
+}
 
 /** Reads the run again, because a fix is usually applied while its page is open. */
 async function chooseRerun({ earlier, present }: Choices): Promise<void> {

@@ -3,7 +3,7 @@ import type { Job } from "../../client/client.ts";
 import { err } from "../../lib/result.ts";
 import { mintJobId } from "../../model/ids.ts";
 import { bulkOutcome, bulkProgressText } from "../view/bulk-text.ts";
-import { cancelDialog, rerunDialog } from "../view/dialogs.ts";
+import { cancelDialog, keepsElements, rerunDialog } from "../view/dialogs.ts";
 import type { Dialog } from "../view/ui-state.ts";
 import type { Question } from "./parts/confirm.tsx";
 import { problemMessage, request } from "./request.ts";
@@ -26,8 +26,10 @@ export function rerunJobs(jobs: readonly Job[]): Question | null {
     array,
     after: spec?.after.map(({ job }) => job) ?? [],
   }));
+  const partial = new Set(jobs.filter(keepsElements).map(({ id }) => id));
+  const body = (earlier: string) => ({ id: newId(), onlyFailed: partial.has(earlier) });
   const question = questionOf(rerunDialog(jobs), "Rerun jobs", () =>
-    changeAll({ waves, action: "rerun", verb: "Resubmitted", body: () => ({ id: newId() }) }),
+    changeAll({ waves, action: "rerun", verb: "Resubmitted", body }),
   );
   if (question === null || !jobs.some(({ schedule }) => schedule)) return question;
   const note = "jobs of a schedule run with their earlier definition";
@@ -57,7 +59,7 @@ type Change = {
   readonly waves: readonly (readonly ChangeTarget[])[];
   readonly action: "cancel" | "rerun";
   readonly verb: string;
-  readonly body?: () => object;
+  readonly body?: (id: string) => object;
 };
 
 /** Closing the tab would abandon the change, so the browser confirms that first. */
@@ -68,7 +70,7 @@ async function changeAll({ waves, action, verb, body }: Change): Promise<void> {
     waves,
     inFlightMax: IN_FLIGHT_MAX,
     async call(id) {
-      const answer = await request("POST", `/v1/jobs/${id}/${action}`, { body: body?.() });
+      const answer = await request("POST", `/v1/jobs/${id}/${action}`, { body: body?.(id) });
       return answer.ok ? answer : err({ ...answer.error, message: problemMessage(answer.error) });
     },
     onProgress: (progress) => toasts.show(bulkProgressText(verb, progress)),

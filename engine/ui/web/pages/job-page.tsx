@@ -159,7 +159,7 @@ function Actions({ job }: { readonly job: Job }) {
   const { id, state, reason, finishedAt } = job;
   if (finishedAt > 0) {
     return (
-      <button type="button" onClick={() => void rerun(id)}>
+      <button type="button" onClick={() => void rerun(job)}>
         Rerun
       </button>
     );

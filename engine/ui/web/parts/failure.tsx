@@ -92,7 +92,7 @@ export function RunFailure({ runs, timezone, model }: RunFailureProps) {
           <button
             type="button"
             className="strong"
-            onClick={() => void (flow ? rerunFlow(flow, true) : rerun(job.id))}
+            onClick={() => void (flow ? rerunFlow(flow, true) : rerun(job))}
           >
             {flow ? "Rerun failed jobs" : "Rerun"}
           </button>
