@@ -82,6 +82,7 @@ const RERUN = {
     withElements: true,
   }),
   states: FINISHED_STATES,
+  omitsReplaced: true,
   inOrder: true,
   record: ({ jobId: id }: Rerun) => ({ id }),
   word: () => "submitted",
@@ -128,11 +129,9 @@ export const rerun = selectingCommand(RERUN, async (client, context) => {
     for (const { id } of amended) repairs.add(id);
     return eachElementOnce(selected);
   };
-  // The dead-letter queue has no replaced jobs.
-  const omitsReplaced = !invocation.isSet("failed");
   const code = await withinParallelLimits(context, invocation.isSet("failed"), (withinLimits) => {
     const narrow = (selected: readonly Selected[]) => withinLimits(once(selected));
-    return changeJobs(client, context, { ...RERUN, call, note, jobs, narrow, omitsReplaced });
+    return changeJobs(client, context, { ...RERUN, call, note, jobs, narrow });
   });
   if (hasSlurmJob) world.err(SLURM_NOTE);
   const { ids } = reruns;

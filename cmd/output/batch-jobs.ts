@@ -8,7 +8,7 @@ import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { callEach } from "../jobs/select/call-each.ts";
-import { inSubmissionOrder } from "../jobs/select/current-jobs.ts";
+import { inSubmissionOrder, isCurrent } from "../jobs/select/current-jobs.ts";
 import { elementIndexes, isArray } from "../jobs/select/replacements.ts";
 import { selectRun } from "../jobs/select/run-selection.ts";
 import { type Selected, selectedJobs, selectionOf } from "../jobs/select/selection.ts";
@@ -48,7 +48,8 @@ export async function selectBatch(
     const job = one.job ?? orFail(await client.getJob(one.id)).job;
     if (job?.spec === undefined || !fits(job.spec) || job.reason === "skipped") return [];
     notes.push(outOfDateNote(job));
-    const found = await expandArrays(client, { ...one, job }, { latestRuns: one.isByName });
+    const runs = await expandArrays(client, { ...one, job }, { latestRuns: one.isByName });
+    const found = runs.filter(isCurrent);
     gaps.push(...absentElements({ ...one, job }, found, states.length > 0));
     return found;
   };

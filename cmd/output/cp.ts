@@ -52,6 +52,8 @@ export const cp = command({
   repeat: SELECT_REPEAT,
   positionals: { name: "JOB:PATH DEST", min: 1, max: 2, orFlags: Object.keys(SELECT_ARGS) },
   run: usingClient(async (client, { invocation, world }) => {
+    // An unset variable would otherwise stand for the root directory.
+    if (invocation.positionals.at(-1) === "") throw noTarget("the destination is empty");
     if (isBatch(invocation)) return copyBatch(client, { invocation, world });
     const [from = "", target] = invocation.positionals;
     const list = invocation.isSet("ls");
@@ -83,6 +85,9 @@ export const cp = command({
   }),
 });
 
+/** As for scp, a local path with a colon has a slash before it. */
+const SOURCE = /^[^/]*:/;
+
 type Spec = NonNullable<Job["spec"]>;
 
 const storedPath = (path: string): string => path.replace(/^(\.(\/|$))+|\/+$/g, "");
@@ -99,7 +104,7 @@ function isBatch(invocation: Invocation): boolean {
 async function copyBatch(client: Client, given: CommandContext): Promise<number> {
   const words = [...given.invocation.positionals];
   const list = given.invocation.isSet("ls");
-  if (words.length === 1 && words[0]?.includes(":") && !list) throw noTarget();
+  if (words.length === 1 && SOURCE.test(words[0] ?? "") && !list) throw noTarget();
   const target = list && words.length < 2 ? undefined : words.pop();
   if (target === undefined && !list) throw noTarget();
   const [from = ""] = words;
@@ -212,8 +217,8 @@ const noPath = (from: string) =>
     `to copy all artifacts, add a colon: ${from}:`,
   );
 
-const noTarget = () =>
-  nlFailure("invalid_argument", "no destination specified", "add a directory, or . for this one");
+const noTarget = (message = "no destination specified") =>
+  nlFailure("invalid_argument", message, "add a directory, or . for this one");
 
 const PRINTING: Printing<ArtifactPiece> = {
   columns: [

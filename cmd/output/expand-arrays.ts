@@ -1,11 +1,12 @@
 import type { Job, JobSelection } from "../../engine/client/client.ts";
-import { isReplacedElement } from "../jobs/select/current-jobs.ts";
+import { isCurrent, isReplacedElement } from "../jobs/select/current-jobs.ts";
 import { collectJobs, type JobFinder } from "../jobs/select/job-pages.ts";
+import { latestRunId } from "../jobs/select/replacements.ts";
 import type { Selected } from "../jobs/select/selection.ts";
 
 const AT_ONCE = 1_000;
 
-/** Expands an array, which has no output of its own, to its current elements in index order. */
+/** Expands an array, which has no output of its own, to its elements in index order. */
 export async function expandArrays(
   client: JobFinder,
   one: Selected,
@@ -23,9 +24,22 @@ export async function expandArrays(
   const elements = await collectJobs(client, { ...selection, array: job.id });
   onJob(job, elements.length);
   elements.sort((a, b) => a.arrayIndex - b.arrayIndex);
-  return elements
-    .filter((element) => !isReplacedElement(one, element))
-    .map((element) => ({ id: element.id, job: element }));
+  return elements.map((element) => ({
+    id: element.id,
+    job: element,
+    ...((!isCurrent(one) || isReplacedElement(one, element)) && { replaced: "all" as const }),
+  }));
+}
+
+/** Omits the replaced jobs and elements, except the last one with output while no rerun has started. */
+export function withLatestOutput(oldestFirst: readonly Selected[]): readonly Selected[] {
+  const workOf = (job: Job): string => `${latestRunId(job)}/${job.arrayIndex}`;
+  const started = new Map(
+    oldestFirst.flatMap(({ job }) => (job?.startedAt ? [[workOf(job), job]] : [])),
+  );
+  return oldestFirst.filter(
+    (one) => isCurrent(one) || (one.job?.newerRun && started.get(workOf(one.job)) === one.job),
+  );
 }
 
 /** Expands each group, and merges the elements of an array with those of its partial reruns. */

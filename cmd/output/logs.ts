@@ -8,7 +8,7 @@ import type { CommandContext, World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { NotePrinter } from "../jobs/notes/note-printer.ts";
-import { inSubmissionOrder } from "../jobs/select/current-jobs.ts";
+import { inSubmissionOrder, isCurrent } from "../jobs/select/current-jobs.ts";
 import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
 import { resolveSelection } from "../jobs/select/resolve-selection.ts";
 import { checkStepName } from "../jobs/select/resolve-step.ts";
@@ -26,7 +26,7 @@ import { outputFormat } from "../print/print.ts";
 import { DATE_ARGS, noteLastRun, noteOutcome } from "../schedules/named-run.ts";
 import { deletedElementsNote, deletedStepNotes } from "./deleted-notes.ts";
 import { eachAttempt } from "./each-attempt.ts";
-import { expandArrays, expandGroups } from "./expand-arrays.ts";
+import { expandArrays, expandGroups, withLatestOutput } from "./expand-arrays.ts";
 import { type NamedJob, noteFailures, withLabels, withNames } from "./log-labels.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
 import { type LogOptions, readLogs } from "./read-logs.ts";
@@ -116,13 +116,16 @@ async function selectJobs(client: Client, given: CommandContext): Promise<readon
     const latestRuns = one.isByName ?? isNamed;
     return expandArrays(client, one, { states: wanted, flow, latestRuns }, (job, found) => {
       fetched.set(one.id, job);
+      if (!isCurrent(one)) return;
       const isWithRerun = one.replaced !== undefined || printed.has(job.newerRun ?? "");
       if (!latestRuns && !isWithRerun) noteNewerRun(job, world);
       notes.add(outOfDateNote(job));
       if (hasAllFinished(wanted)) notes.add(deletedElementsNote(job, found, latestRuns));
     });
   };
-  const jobs = await expandGroups(inOutputOrder(pages.flat(), { isGrouped, flow }), expand);
+  const groups = inOutputOrder(pages.flat(), { isGrouped, flow });
+  const jobs = withLatestOutput(await expandGroups(groups, expand));
+  for (const { job, replaced } of jobs) if (job && replaced) noteNewerRun(job, world);
   printRepairNotes(notes, world);
   if (jobs.length === 0) {
     await checkStepName(client, context.invocation);
@@ -140,7 +143,7 @@ function inOutputOrder(
   listed: readonly Selected[],
   { isGrouped, flow }: { readonly isGrouped: boolean; readonly flow: string },
 ): readonly (readonly Selected[])[] {
-  if (isGrouped) return inSubmissionOrder(listed);
+  if (isGrouped) return inSubmissionOrder(listed, () => true);
   return (flow === "" ? listed : listed.toReversed()).map((one) => [one]);
 }
 

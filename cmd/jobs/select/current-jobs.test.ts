@@ -85,6 +85,51 @@ test("an array counts by element", async () => {
   expect((await nl("ps -q --all -l b=3")).lines).toHaveLength(4);
 });
 
+test("--failed repeats an element once, also if its own rerun has failed", async () => {
+  const [id] = (await submit("b=6", line("e", { FAILS: "all" }, { array: { count: 2 } }))).lines;
+  await nl(`rerun ${id}/1 --wait`);
+
+  await nl("rerun --failed -l b=6 -e FAILS= -e ROW=fixed --wait");
+
+  const { rows } = await nl("logs -l b=6 --state completed");
+  expect(rows).toEqual(["fixed0", "fixed1"]);
+});
+
+test("nl logs prints the earlier output until a rerun has started", async () => {
+  const array = line("e", { FAILS: "1" }, { array: { count: 2 } });
+  await submit("b=5", line("a", { FAILS: "all" }), array, line("z", {}));
+  await nl("rerun --failed -l b=5 -e ROW=again --wait");
+
+  await nl("rerun --failed -l b=5 --set require.absent=yes");
+  const pending = await nl("logs -l b=5");
+  await nl("cancel --yes -l b=5");
+  const cancelled = await nl("logs -l b=5");
+
+  for (const { rows, err } of [pending, cancelled]) {
+    expect(rows).toEqual(["again", "e0", "again1", "z"]);
+    expect(err.match(/has a newer run/g)).toHaveLength(2);
+  }
+});
+
+test("a changed rerun of a job with streamed input needs new input", async () => {
+  await nl("run -i --name load -e FAILS=all -- work");
+
+  const empty = await nl("rerun load -e FAILS=");
+  const stored = await nl("rerun load -e FAILS= --set stdin=rows --wait");
+
+  expect([empty.code, stored.code]).toEqual([4, 0]);
+  expect(empty.err).toContain("its input was streamed");
+});
+
+test.each([
+  [["-l", "b=none", ""], "the destination is empty"],
+  [["absent:", ""], "the destination is empty"],
+  [["-l", "b=none", ":out"], "no destination"],
+  [["-l", "b=none", "./at-12:00"], "no jobs match"],
+])("nl cp %j fails: %s", async (words, message) => {
+  expect((await repository.nl(["cp", ...words])).err).toContain(message);
+});
+
 test("an element that never ran keeps its array from counting as repaired", async () => {
   const array = { count: 3, max_parallel: 1, max_failures: 1 };
   const [id] = (await submit("b=4", line("e", { FAILS: "0" }, { array }))).lines;

@@ -31,14 +31,15 @@ export async function* markedPages(
 
 export const isCurrent = ({ replaced }: Selected): boolean => replaced !== "all";
 
-/** Each job with its reruns, without the replaced ones. A rerun has the position of its job. */
+/** Each job with its reruns, by default without the replaced ones. A rerun has the position of its job. */
 export function inSubmissionOrder(
   newestFirst: readonly Selected[],
+  isWanted: (one: Selected) => boolean = isCurrent,
 ): readonly (readonly Selected[])[] {
   const runs = Map.groupBy(newestFirst.toReversed(), ({ id, job }) =>
     job ? latestRunId(job) : id,
   );
-  return [...runs.values()].map((all) => all.filter(isCurrent)).filter(({ length }) => length > 0);
+  return [...runs.values()].map((all) => all.filter(isWanted)).filter(({ length }) => length > 0);
 }
 
 /** A rerun replaces an element only once that has finished. */

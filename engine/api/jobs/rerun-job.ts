@@ -271,8 +271,9 @@ function selectedElements(
   return onlyFailed ? { count, items, only: failedIndexes(view, job) } : null;
 }
 
-function rejectStreamed(job: Job, request: RerunJobRequest): NlError | null {
-  const isStreamed = request.spec === undefined && specOf(job.spec).interactive;
+/** Without new input, the command would read nothing, and most commands then succeed. */
+function rejectStreamed(job: Job, { spec }: RerunJobRequest): NlError | null {
+  const isStreamed = specOf(job.spec).interactive && !spec?.interactive && !spec?.stdin;
   return isStreamed
     ? nlError(
         "wrong_state",
