@@ -7,7 +7,7 @@ import { rejection } from "../jobs/submit/spec-values.ts";
 import type { Fields } from "../schedules/crontab/read-crontab.ts";
 import { type Adoption, type AppliedLine, crontabProject } from "./adoption.ts";
 import { type ClusterSchedules, leftSchedules, readSchedules } from "./crontab-schedules.ts";
-import type { CrontabText } from "./crontab-text.ts";
+import { type CrontabText, commentedPrefixes } from "./crontab-text.ts";
 import { type EntryLine, entryLines } from "./entry-lines.ts";
 import { nameLines } from "./line-names.ts";
 import { mergeEdit } from "./merge-edit.ts";
@@ -34,11 +34,17 @@ export async function applyLines(text: CrontabText, applying: Applying): Promise
   const { client, directory, adoption } = applying;
   const stored = await readSchedules(client);
   const named = nameLines(entryLines(text, adoption.measurement), adoption.lines, stored.foreign);
+  const commented = commentedPrefixes(text);
+  // The check skips the times of a line that is commented out, so its pause and fields can stay.
+  const resting = Object.entries(adoption.lines).filter(
+    ([name, { prefix }]) => !named.has(name) && stored.own.has(name) && commented.includes(prefix),
+  );
+  const kept = new Map<string, unknown>([...named, ...resting]);
   const lines = new Map<string, AppliedLine>();
   const problems = new Map<string, string>();
   const recreated: string[] = [];
   const unremoved = new Map<string, string>();
-  for (const name of leftSchedules(stored, named)) {
+  for (const name of leftSchedules(stored, kept)) {
     const problem = await problemOf(async () => orFail(await client.removeSchedule(name)));
     if (problem !== null) unremoved.set(name, problem);
   }
@@ -55,7 +61,8 @@ export async function applyLines(text: CrontabText, applying: Applying): Promise
     });
     if (problem !== null) problems.set(name, problem);
   }
-  return { lines: Object.fromEntries(lines), problems, unremoved, recreated };
+  // They come last, so that an edited copy is matched with its own schedule.
+  return { lines: Object.fromEntries([...lines, ...resting]), problems, unremoved, recreated };
 }
 
 /** Throws if nl cannot run the line. */

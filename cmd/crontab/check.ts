@@ -3,6 +3,7 @@ import { command } from "../cli/command.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { readCronLines } from "../dev-cluster/at-boot/cron-line.ts";
 import { adoptionDirectory, readAdoption } from "./adoption.ts";
+import { withoutReplacedLines } from "./crontab-text.ts";
 import { entryLines } from "./entry-lines.ts";
 import { matchLines } from "./line-names.ts";
 import { isRecentlySynced, startFields } from "./start-script.ts";
@@ -28,7 +29,8 @@ export const check = command({
     const text = readCronLines(world.env);
     // A crontab that cannot be read is not empty, and `nl crontab sync` reports it.
     if (!text.ok) return 0;
-    const line = matchLines(entryLines(text.value, adoption.measurement), adoption.lines).get(name);
+    const lines = entryLines(withoutReplacedLines(text.value), adoption.measurement);
+    const line = matchLines(lines, adoption.lines).get(name);
     if (line === undefined) return EXIT_SKIP;
     const fields = line.translate();
     const wanted = fields.ok && { ...fields.value, ...startFields(directory, name) };

@@ -2,11 +2,14 @@ import { nlFailure } from "../cli/nl-failure.ts";
 import { runTool } from "../cli/process/run-tool.ts";
 import type { World } from "../cli/world.ts";
 import { ADOPT_CRON_MARK, cronWord, readCronLines } from "../dev-cluster/at-boot/cron-line.ts";
+import { readLine } from "../schedules/crontab/read-line.ts";
 
 /** The lines of a crontab, with one character for each byte. */
 export type CrontabText = readonly string[];
 
 const PREFIX = /^([ \t]*)#nl:([\w.-]+)[ \t]/;
+/** A comment sign precedes the prefix. */
+const COMMENTED_PREFIX = /^([ \t]*#[ \t#]*)#nl:([\w.-]+)[ \t]/;
 
 const PROBE_MARK = "# temporary line of nl crontab adopt";
 const EXPLANATION =
@@ -20,6 +23,30 @@ export const prefixOf = (line: string): string | null => PREFIX.exec(line)?.[2] 
 export const withPrefix = (name: string, line: string): string => `#nl:${name} ${line}`;
 
 export const withoutPrefix = (line: string): string => line.replace(PREFIX, "$1");
+
+/** The names in the prefixes of lines that are commented out. */
+export const commentedPrefixes = (text: CrontabText): readonly string[] =>
+  text.flatMap((line) => {
+    const isComment = withoutPrefix(line).trimStart().startsWith("#");
+    return (isComment && (prefixOf(line) ?? COMMENTED_PREFIX.exec(line)?.[2])) || [];
+  });
+
+export const withoutCommentedPrefix = (line: string): string =>
+  line.replace(COMMENTED_PREFIX, "$1");
+
+/**
+ * An installer does not recognize its line behind a prefix, and adds it again. That counts as removing
+ * the prefix, so that the line runs once. With a variable between them, they are different lines.
+ */
+export function withoutReplacedLines(text: CrontabText): CrontabText {
+  let variables = 0;
+  const keys = text.map((line) => {
+    if (readLine(line, false).kind === "variable") variables += 1;
+    return `${variables} ${withoutPrefix(line)}`;
+  });
+  const inCron = new Set(keys.filter((_, at) => prefixOf(text[at] ?? "") === null));
+  return text.filter((line, at) => prefixOf(line) === null || !inCron.has(keys[at] ?? ""));
+}
 
 export const decoded = (line: string): string => Buffer.from(line, "latin1").toString();
 
@@ -45,7 +72,7 @@ export function withSyncLine(text: CrontabText, command: readonly string[]): Cro
 
 export function readInstalled(env: World["env"]): CrontabText {
   const lines = readCronLines(env);
-  if (lines.ok) return lines.value;
+  if (lines.ok) return withoutReplacedLines(lines.value);
   throw nlFailure("refused", `cannot read your crontab: ${lines.error}`, "make crontab -l work");
 }
 

@@ -1,7 +1,8 @@
+import { err } from "../../engine/lib/result.ts";
 import { isOwnLine } from "../dev-cluster/at-boot/cron-line.ts";
 import type { Adoption } from "./adoption.ts";
 import type { ListedLine } from "./confirm.ts";
-import type { CrontabText } from "./crontab-text.ts";
+import { type CrontabText, commentedPrefixes } from "./crontab-text.ts";
 import { type EntryLine, entryLines, type Surroundings } from "./entry-lines.ts";
 import { type NamedLines, nameLines, newNames } from "./line-names.ts";
 
@@ -19,13 +20,18 @@ type Known = {
   readonly foreign: ReadonlySet<string>;
 };
 
+/** Such a line would stop with nl, just when it is needed. */
+const WATCHES_NL = /(?:^|[\s/;&|(`])nl["']?\s(?:[^;&|]*\s)?(?:status|doctor|up|down)(?![\w.-])/;
+
 export function planMove(text: CrontabText, known: Known): MovePlan {
   const lines = entryLines(text, known.measurement).filter((line) => !isOwnLine(line.text));
   const adopted = nameLines(lines, known.lines, known.foreign);
   const movable: EntryLine[] = [];
   const staying: ListedLine[] = [];
   for (const line of lines.filter(({ prefix }) => prefix === null)) {
-    const fields = line.translate();
+    const fields = WATCHES_NL.test(line.command)
+      ? err("it checks, starts or stops nl, so it must also run while nl is down")
+      : line.translate();
     if (fields.ok) movable.push(line);
     else staying.push({ text: line.text, remark: fields.error });
   }
@@ -33,6 +39,7 @@ export function planMove(text: CrontabText, known: Known): MovePlan {
     ...known.foreign,
     ...adopted.keys(),
     ...lines.flatMap(({ prefix }) => prefix ?? []),
+    ...commentedPrefixes(text),
   ];
   return { adopted, moving: newNames(movable, taken), staying };
 }

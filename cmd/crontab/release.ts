@@ -22,6 +22,7 @@ import {
   prefixOf,
   readInstalled,
   withoutAddedLines,
+  withoutCommentedPrefix,
   withoutPrefix,
 } from "./crontab-text.ts";
 import { entryLines, type Surroundings, UNMEASURED } from "./entry-lines.ts";
@@ -66,7 +67,9 @@ async function runRelease(context: CommandContext): Promise<void> {
 }
 
 const released = (text: CrontabText): CrontabText =>
-  withoutAddedLines(text).map((line) => (isReleased(line) ? withoutPrefix(line) : line));
+  withoutAddedLines(text).map((line) =>
+    isReleased(line) ? withoutPrefix(line) : withoutCommentedPrefix(line),
+  );
 
 /** Other text has never run, and would be a syntax error or a new variable for cron. */
 const isReleased = (line: string): boolean =>

@@ -34,7 +34,7 @@ export function saveStartScript(directory: string, cron: Measurement, env: World
 (
   PATH=${shellWord(toolPath(env))}; export LC_ALL=C
   find ${synced} -mmin -${EDIT_DELAY_MINUTES_MAX} 2>/dev/null | grep -q . &&
-    crontab -l 2>/dev/null | sed "s/^/$1 /" | grep -qxFf ${synced} ||
+    [ "$(crontab -l 2>/dev/null | sed "s/^/$1 /" | grep -xFf ${synced} | cut -d: -f1)" = "$1 #nl" ] ||
     exec ${check} "$1"
 ) </dev/null || exit
 shift
@@ -60,8 +60,11 @@ export function markSynced(directory: string, lines: Adoption["lines"]): void {
   const byText = Map.groupBy(Object.entries(lines), ([, { prefix, text }]) =>
     withPrefix(prefix, text),
   );
+  // The row without the prefix is a second match if an installer adds the line again.
   const rows = [...byText].flatMap(([text, [first, copy]]) =>
-    first === undefined || copy !== undefined ? [] : `${first[0]} ${text}\n`,
+    first === undefined || copy !== undefined
+      ? []
+      : [text, first[1].text].map((one) => `${first[0]} ${one}\n`),
   );
   replaceFile(syncedPath(directory), rows.join(""));
 }

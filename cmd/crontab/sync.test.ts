@@ -5,6 +5,8 @@ import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
 import { Repository } from "../apply/testing/repository.ts";
 import { runInProcess } from "../cli/testing/run-in-process.ts";
 import { adoptionDirectory, saveAdoption } from "./adoption.ts";
+import { entryLines } from "./entry-lines.ts";
+import { planMove } from "./plan-move.ts";
 import { ESCAPES, parseMeasurement } from "./probe.ts";
 import { saveStartScript } from "./start-script.ts";
 
@@ -17,6 +19,7 @@ const MEASUREMENT = parseMeasurement(
   ["0", "0", "0027", "19", ESCAPES.debian, "readable", "n 200", "PATH=/bin", ""].join("\0"),
 );
 const YEARLY = "0 3 1 1 *";
+const UNKNOWN = { measurement: MEASUREMENT, lines: {}, foreign: new Set<string>() };
 
 let repository: Repository;
 let env: Readonly<Record<string, string>>;
@@ -139,6 +142,89 @@ test.each([[[]], [[`${YEARLY} x`]], [[`# #nl:a ${YEARLY} x`]], [[`#nl:a # ${YEAR
   },
 );
 
+test.each([`# #nl:a ${YEARLY} x`, `#nl:a #${YEARLY} x`])(
+  "%j keeps its schedule and its pause, until it is deleted",
+  async (commented) => {
+    await synced(`#nl:a ${YEARLY} x`);
+    await repository.nl(["schedule", "pause", "a"]);
+
+    expect(await synced(commented)).toBe("");
+    expect(await checked("a")).toBe(EXIT_SKIP);
+    expect(await synced(`#nl:a ${YEARLY} x`)).toBe("");
+
+    expect(await exported("a")).toContain("paused: true");
+    await synced(commented);
+    await synced();
+    expect(await names()).toBe("");
+  },
+);
+
+test("an edited copy keeps its schedule while the original is commented out", async () => {
+  await synced(`#nl:a ${YEARLY} first`, `#nl:a ${YEARLY} copy`);
+  await synced(`##nl:a ${YEARLY} first`, `#nl:a ${YEARLY} copy`);
+
+  await synced(`##nl:a ${YEARLY} first`, `#nl:a ${YEARLY} edited`);
+
+  expect(await names()).toBe("a\na-2\n");
+  expect(await exported("a-2")).toContain("edited");
+});
+
+test("a new line does not get the schedule of one that is commented out", () => {
+  const { moving } = planMove([`# #nl:x ${YEARLY} x`, `${YEARLY} x`], UNKNOWN);
+
+  expect([...moving.keys()]).toEqual(["x-2"]);
+});
+
+test("a line that an installer adds again runs only in cron, also after release", async () => {
+  const others = [`#nl:b ${YEARLY} y`, "A=1", `${YEARLY} y`];
+  await synced(`#nl:a ${YEARLY} x`, ...others);
+
+  write(`#nl:a ${YEARLY} x`, `${YEARLY} x`, ...others, `# #nl:c ${YEARLY} z`);
+
+  expect([await checked("a"), await checked("b")]).toEqual([EXIT_SKIP, 0]);
+  await crontab("sync");
+  expect(await names()).toBe("b\n");
+  await crontab("release -y");
+  expect(readFileSync(file("table"), "utf8")).toBe(
+    `${YEARLY} x\n${YEARLY} y\nA=1\n${YEARLY} y\n# ${YEARLY} z\n`,
+  );
+});
+
+test("a line that is edited to start in the next minute starts then, unless it is paused", async () => {
+  await synced(`#nl:edited ${YEARLY} x`, `#nl:paused ${YEARLY} y`);
+  await repository.nl(["schedule", "pause", "paused"]);
+  write(`#nl:edited ${YEARLY} x`, `#nl:paused ${YEARLY} y`, "#nl:due * * * * * z");
+  await crontab("sync");
+
+  const due = ["#nl:edited * * * * * x", "#nl:paused * * * * * y", "#nl:due */1 * * * * z"];
+  expect(await synced(...due)).toBe("");
+
+  const hasBackfill = async (name: string): Promise<boolean> =>
+    (await repository.nl(["schedule", "backfill", name])).out !== "";
+  const started = await Promise.all(["edited", "paused", "due"].map(hasBackfill));
+  expect(started).toEqual([true, false, false]);
+});
+
+test.each([
+  ["~/bin/nl status >/dev/null || ~/bin/nl up", false],
+  ["nl --context prod doctor", false],
+  ["(nl worker up)", false],
+  ["nl snapshot save backup", true],
+  ["nl -ba list | mail -s status ann", true],
+  ["./panl status", true],
+])("%j moves to nl: %p", (command, moves) => {
+  expect(planMove([`${YEARLY} ${command}`], UNKNOWN).moving.size).toBe(Number(moves));
+});
+
+test("only cronie takes MAILTO from the machine's variables", () => {
+  const [debian, cronie] = [ESCAPES.debian, ESCAPES.cronie].map((escapes) =>
+    entryLines([`${YEARLY} x`], { ...MEASUREMENT, escapes, variables: { MAILTO: "ops" } }),
+  );
+
+  expect(cronie?.[0]?.translate()).toMatchObject({ value: { mailto: "ops" } });
+  expect(debian?.[0]?.translate()).not.toMatchObject({ value: { mailto: "ops" } });
+});
+
 test("the former version of an edited line starts for two minutes, and other lines always", async () => {
   await synced(`#nl:a ${YEARLY} x`, `#nl:b ${YEARLY} y`);
 
@@ -205,4 +291,6 @@ test("the start script runs only a line that exists, with cron's limits and nice
 
   expect(start("a")).toEqual([0, "input\n19\n200\n"]);
   expect(start("a-2")).toEqual([EXIT_SKIP, ""]);
+  write(`#nl:a ${YEARLY} x`, `${YEARLY} x`);
+  expect(start("a")).toEqual([EXIT_SKIP, ""]);
 });

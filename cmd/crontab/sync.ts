@@ -13,6 +13,7 @@ import { waitUntil } from "./between-starts.ts";
 import { asInCron, clusterFlags, namesCluster, requireSameCluster } from "./cluster-flags.ts";
 import { prefixOf, readInstalled } from "./crontab-text.ts";
 import { readReports, saveReports } from "./open-reports.ts";
+import { startDueLines } from "./start-due-lines.ts";
 import { markSynced } from "./start-script.ts";
 
 export const sync = command({
@@ -50,13 +51,18 @@ async function synchronize(directory: string, context: CommandContext): Promise<
     throw nlFailure("wrong_state", message, "run nl crontab adopt, or nl crontab release");
   }
   if (namesCluster(invocation)) requireSameCluster(adoption.cluster, clusterFlags(context));
-  const applied = await withScheduleClient(asInCron(adoption.cluster, context), (client) =>
-    applyLines(text, { client, directory, adoption }),
-  );
-  const { lines } = applied;
-  if (!Bun.deepEquals(lines, adoption.lines)) saveAdoption(directory, { ...adoption, lines });
-  markSynced(directory, lines);
-  return reportsOf(applied);
+  return withScheduleClient(asInCron(adoption.cluster, context), async (client) => {
+    const applied = await applyLines(text, { client, directory, adoption });
+    const { lines } = applied;
+    // Their order counts too.
+    const isSaved = JSON.stringify(lines) === JSON.stringify(adoption.lines);
+    if (!isSaved) saveAdoption(directory, { ...adoption, lines });
+    markSynced(directory, lines);
+    // Only when cron starts this are the edits from before this minute.
+    const edit = { before: adoption.lines, after: lines, now: world.now() };
+    const unstarted = invocation.isSet("quiet") ? await startDueLines(client, edit) : [];
+    return [...reportsOf(applied), ...unstarted.map(cleanLine)];
+  });
 }
 
 function reportsOf({ lines, problems, unremoved, recreated }: Applied): readonly string[] {

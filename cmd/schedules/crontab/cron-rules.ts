@@ -42,7 +42,10 @@ export function withCronRules(
   const env: Record<string, string> = { ...Object.fromEntries(machineVariables(cron)), ...own };
   // Cron does not let a file change LOGNAME. A job has it by default.
   const logName = "LOGNAME" in env ? { LOGNAME: name } : {};
-  const addresses = (entry.variables["MAILTO"] ?? name).split(/[\s,]+/).filter(Boolean);
+  // Debian's cron ignores a MAILTO that PAM has set.
+  const addresses = ((cron.isDebian ? entry.variables : env)["MAILTO"] ?? name)
+    .split(/[\s,]+/)
+    .filter(Boolean);
   return {
     ...fields,
     command: [own.SHELL, "-c", entry.command],
