@@ -41,6 +41,7 @@ export type StoredResource = Relations & {
   readonly principal: string;
   readonly project?: string | undefined;
   readonly isPaused?: boolean;
+  readonly updatedAt?: number;
 };
 
 export type ApplyOptions = {

@@ -28,12 +28,22 @@ export const schedules: Section = {
     return (await rejectDependencies(read.value)) ?? ok(desiredFor(read.value, namesNoZone(value)));
   },
   list: async (client) =>
-    orFail(await client.listSchedules()).schedules.flatMap(({ definition, principal }) => {
-      if (definition === undefined) return [];
-      const { name, project, triggers, paused = false } = definition;
-      const when = whenFromWire(definition);
-      return { name, principal, project, needs: triggers?.needs, when, isPaused: paused };
-    }),
+    orFail(await client.listSchedules()).schedules.flatMap(
+      ({ definition, principal, updatedAt }) => {
+        if (definition === undefined) return [];
+        const { name, project, triggers, paused = false } = definition;
+        const when = whenFromWire(definition);
+        return {
+          name,
+          principal,
+          project,
+          needs: triggers?.needs,
+          when,
+          isPaused: paused,
+          updatedAt,
+        };
+      },
+    ),
   describe: async (client, name) => {
     const request = { nextCount: 0, after: 0, withRemovalEffects: true };
     const { schedule, removalEffects: effects } = orFail(await client.getSchedule(name, request));

@@ -16,8 +16,8 @@ import { Steps } from "../print/steps.ts";
 import { type Adoption, adoptionDirectory, readAdoption } from "./adoption.ts";
 import { asInCron, type ClusterFlags, clusterFlags, requireSameCluster } from "./cluster-flags.ts";
 import { confirm, listLines } from "./confirm.ts";
-import { readSchedules } from "./crontab-schedules.ts";
-import { readInstalled, withoutAddedLines } from "./crontab-text.ts";
+import { leftSchedules, readSchedules } from "./crontab-schedules.ts";
+import { commentedPrefixes, readInstalled, withoutAddedLines } from "./crontab-text.ts";
 import { ensureBoot } from "./ensure-boot.ts";
 import { UNMEASURED } from "./entry-lines.ts";
 import { measureCron, runTrial } from "./measure.ts";
@@ -54,10 +54,18 @@ async function runAdopt(
     const message = `adopting a crontab requires feature level ${CRON_FIELDS_LEVEL}`;
     throw nlFailure("refused", message, "upgrade every node: nl help upgrades");
   }
-  const { foreign } = await readSchedules(client);
+  const stored = await readSchedules(client);
   const sync = syncCommand(cluster, world.env);
-  const plan = planMove(text, { measurement, lines, foreign });
+  const plan = planMove(text, { measurement, lines, foreign: stored.foreign });
   preview(plan, context);
+  const commented = commentedPrefixes(text);
+  const resting = Object.entries(lines).filter(([, { prefix }]) => commented.includes(prefix));
+  const left = leftSchedules(
+    stored,
+    new Map<string, unknown>([...plan.adopted, ...plan.moving, ...resting]),
+  );
+  const rows = left.map((name) => ({ text: name }));
+  listLines("These schedules have no line in your crontab, and will be removed:", rows, world);
   await confirm(context);
   const moving = {
     client,

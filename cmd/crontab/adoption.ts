@@ -17,6 +17,8 @@ export type AppliedLine = {
   readonly prefix: string;
   readonly text: string;
   readonly fields: Fields;
+  /** When its schedule got these fields. A schedule that is older comes from a backup. */
+  readonly updatedAt: number;
 };
 
 /** What `nl crontab adopt` has saved for this account and machine. */

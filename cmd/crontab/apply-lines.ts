@@ -29,6 +29,8 @@ type Applying = {
   readonly adoption: Adoption;
 };
 
+type Version = Pick<AppliedLine, "fields" | "updatedAt">;
+
 /** Makes the crontab's project have a schedule for each line with a prefix, and no other. */
 export async function applyLines(text: CrontabText, applying: Applying): Promise<Applied> {
   const { client, directory, adoption } = applying;
@@ -49,15 +51,14 @@ export async function applyLines(text: CrontabText, applying: Applying): Promise
     if (problem !== null) unremoved.set(name, problem);
   }
   for (const [name, line] of named) {
-    const before = Object.hasOwn(adoption.lines, name) ? adoption.lines[name]?.fields : undefined;
-    const keep = (fields: Fields): unknown =>
-      lines.set(name, { prefix: line.prefix ?? "", text: line.text, fields });
+    const before = Object.hasOwn(adoption.lines, name) ? adoption.lines[name] : undefined;
+    const keep = ({ fields, updatedAt }: Version): unknown =>
+      lines.set(name, { prefix: line.prefix ?? "", text: line.text, fields, updatedAt });
     if (before !== undefined) keep(before);
     const problem = await problemOf(async () => {
       const after = lineFields(line, { name, directory });
-      await putLine(client, name, { before, after, stored });
+      keep(await putLine(client, name, { before, after, stored }));
       if (before !== undefined && !stored.own.has(name)) recreated.push(name);
-      keep(after);
     });
     if (problem !== null) problems.set(name, problem);
   }
@@ -95,18 +96,22 @@ async function problemOf(work: () => Promise<unknown>): Promise<string | null> {
 async function putLine(
   client: Client,
   name: string,
-  change: { before: Fields | undefined; after: Fields; stored: ClusterSchedules },
-): Promise<void> {
-  const { before = {}, after, stored } = change;
+  change: { before: Version | undefined; after: Fields; stored: ClusterSchedules },
+): Promise<Version> {
+  const { before, after, stored } = change;
   if (stored.foreign.has(name)) {
     const hint = "delete the line, or change the name in its prefix";
     throw nlFailure("wrong_state", "its schedule now belongs to another project or user", hint);
   }
-  if (stored.own.has(name) && Bun.deepEquals(before, after)) return;
-  const fields = stored.own.has(name) ? await merged(client, name, { before, after }) : after;
+  const own = stored.own.get(name);
+  const known = before && (own?.updatedAt ?? 0) >= before.updatedAt ? before : undefined;
+  if (own && known && Bun.deepEquals(known.fields, after)) return known;
+  const fields = own ? await merged(client, name, { before: known?.fields, after }) : after;
   const parsed = parseSchedule(name, fields);
   if (!parsed.ok) throw rejection(parsed.error);
   orFail(await client.putSchedule({ ...parsed.value, project: crontabProject() }, false));
+  const { schedule } = orFail(await client.getSchedule(name));
+  return { fields: after, updatedAt: schedule?.updatedAt ?? 0 };
 }
 
 async function merged(

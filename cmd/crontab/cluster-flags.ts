@@ -1,4 +1,6 @@
+import { realpathSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { EXECUTABLE_PATH } from "../../engine/task-host/executable.ts";
 import { Invocation } from "../cli/invocation.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
@@ -70,11 +72,17 @@ export function toolPath(env: World["env"]): string {
   return [...new Set([dirname(resolve(crontab)), "/usr/bin", "/bin"])].join(":");
 }
 
+/** Prefers a link on PATH, because an upgrade may delete the file and point the link at another. */
+export function programPath(env: World["env"]): string {
+  const link = Bun.which("nl", { PATH: env["PATH"] ?? "" });
+  return link !== null && realpathSync(link) === EXECUTABLE_PATH ? resolve(link) : EXECUTABLE_PATH;
+}
+
 /** Starts this nl without the crontab's variables. On cron's PATH, `nl` is that of coreutils. */
 export function isolatedCommand(words: readonly string[], env: World["env"]): readonly string[] {
   const variables = Object.entries({ ...directoriesIn(env), PATH: toolPath(env) });
   const command = ["/usr/bin/env", "-i", ...variables.map((one) => one.join("="))];
-  const all = [...command, ...selfCommand(...words)];
+  const all = [...command, ...selfCommand(...words).with(0, programPath(env))];
   const unusable = all.find((word) => /[\p{Cc}\\]/u.test(word));
   if (unusable === undefined) return all;
   const message = `a crontab line cannot have the backslash or control character in ${unusable}`;

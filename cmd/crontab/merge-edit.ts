@@ -5,17 +5,33 @@ import type { Fields } from "../schedules/crontab/read-crontab.ts";
 /** The fields of a line, as they were last applied and as they are now. */
 type Edit = { readonly before: Fields; readonly after: Fields };
 
+/** These follow from the text of a line, its variables and its machine. */
+const OF_LINE = [
+  ...["cron", "timezone", "command", "stdin", "env", "mailto"],
+  ...["here", "umask", "entrypoint"],
+];
+
 /**
  * Applies the edit of a line to its stored definition, and keeps every field and variable that the
  * edit does not concern. Null if the definition no longer has the line's job.
  *
+ * Without `before`, the definition is from an unknown version of the line, as after a restore.
+ * Every field that a line can change is then replaced.
+ *
  * Example: a user has set `retries` and `mailto` in nl. A new command in the crontab keeps both,
  * and a new `MAILTO` replaces `mailto`.
  */
-export function mergeEdit(name: string, stored: Fields, edit: Edit): Fields | null {
+export function mergeEdit(
+  name: string,
+  stored: Fields,
+  { before, after }: { readonly before: Fields | undefined; readonly after: Fields },
+): Fields | null {
   const { paused: _, jobs, ...settings } = stored;
   if (!Object.hasOwn(mapping(jobs), name)) return null;
   const { run, ...job } = mapping(mapping(jobs)[name]);
+  const present: Fields = { ...settings, ...job };
+  const ofLine = Object.fromEntries(OF_LINE.map((key) => [key, present[key]]));
+  const edit = { before: before ?? { ...after, ...ofLine }, after };
   const own = withEdit(job, partOf(edit, false));
   const env = withEdit(mapping(job["env"]), {
     before: mapping(edit.before["env"]),

@@ -6,7 +6,7 @@ import { shellWord } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import type { Fields } from "../schedules/crontab/read-crontab.ts";
 import { type Adoption, saveFile } from "./adoption.ts";
-import { isolatedCommand, toolPath } from "./cluster-flags.ts";
+import { isolatedCommand, programPath, toolPath } from "./cluster-flags.ts";
 import { withPrefix } from "./crontab-text.ts";
 import type { Measurement } from "./probe.ts";
 
@@ -24,6 +24,7 @@ export const startFields = (directory: string, name: string): Fields => ({
 /**
  * Every run starts with this script, which ends by becoming the line's shell. It starts nl only if
  * its line has changed or the last synchronization is old, so forty lines do not cost forty of nl.
+ * If nl has moved, the unchanged lines still start.
  */
 export function saveStartScript(directory: string, cron: Measurement, env: World["env"]): void {
   const check = isolatedCommand(["crontab", "check"], env).map(shellWord).join(" ");
@@ -33,7 +34,8 @@ export function saveStartScript(directory: string, cron: Measurement, env: World
 # Runs COMMAND with cron's limits and niceness, if the crontab still has the schedule's line.
 (
   PATH=${shellWord(toolPath(env))}; export LC_ALL=C
-  find ${synced} -mmin -${EDIT_DELAY_MINUTES_MAX} 2>/dev/null | grep -q . &&
+  { find ${synced} -mmin -${EDIT_DELAY_MINUTES_MAX} 2>/dev/null | grep -q . ||
+    [ ! -e ${shellWord(programPath(env))} ]; } &&
     [ "$(crontab -l 2>/dev/null | sed "s/^/$1 /" | grep -xFf ${synced} | cut -d: -f1)" = "$1 #nl" ] ||
     exec ${check} "$1"
 ) </dev/null || exit

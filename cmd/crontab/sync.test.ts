@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
 import { Repository } from "../apply/testing/repository.ts";
@@ -84,6 +84,38 @@ test("an edit keeps the pause, the fields and the variables that were set in nl"
   for (const text of ["count: 2", "paused: true", "kept", 'A: "2"', "5 4 1 1 *", "new"])
     expect(definition).toContain(text);
   expect(definition).not.toMatch(/once|B:|\bold\b/);
+});
+
+test("a schedule that a restore has set back gets its line again, and keeps its retries", async () => {
+  await synced("DELETED=1", `#nl:a ${YEARLY} old%input`);
+  const own = (await exported("a")).replace("once: true", "retries: 2");
+  await repository.nl(["apply", "-"], { stdin: own });
+  // This is what a later edit leaves on the machine, when the cluster has lost it.
+  const path = join(adoptionDirectory(env), "adoption.json");
+  const saved = JSON.parse(readFileSync(path, "utf8"));
+  const { stdin: _, env: variables, ...fields } = saved.lines.a.fields;
+  const edited = { cron: "5 4 1 1 *", command: ["/bin/sh", "-c", "new"] };
+  saved.lines.a.fields = { ...fields, ...edited, env: { ...variables, DELETED: undefined } };
+  saved.lines.a.updatedAt += 3_600_000;
+  writeFileSync(path, JSON.stringify(saved));
+
+  expect(await synced("#nl:a 5 4 1 1 * new")).toBe("");
+
+  const definition = await exported("a");
+  for (const text of ["count: 2", "5 4 1 1 *", "new"]) expect(definition).toContain(text);
+  expect(definition).not.toMatch(/once|DELETED|input|\bold\b/);
+});
+
+test("adopt names the schedules that it would remove", async () => {
+  await synced(`#nl:a ${YEARLY} x`, `#nl:b ${YEARLY} y`);
+  write(`${YEARLY} other`, `# #nl:b ${YEARLY} y`);
+  const flags = Object.entries(repository.connection()).map(
+    ([flag, value]) => `--${flag}=${value}`,
+  );
+
+  const { err } = await crontab(`adopt ${flags.join(" ")}`);
+
+  expect(err).toContain("will be removed:\n  a\nerror");
 });
 
 test("a copy gets its own schedule, and each keeps it when the other is deleted", async () => {
@@ -293,4 +325,19 @@ test("the start script runs only a line that exists, with cron's limits and nice
   expect(start("a-2")).toEqual([EXIT_SKIP, ""]);
   write(`#nl:a ${YEARLY} x`, `${YEARLY} x`);
   expect(start("a")).toEqual([EXIT_SKIP, ""]);
+});
+
+test("the start script follows the link to nl, and starts unchanged lines without nl", async () => {
+  const directory = adoptionDirectory(env);
+  symlinkSync(process.execPath, file("nl"));
+  saveStartScript(directory, MEASUREMENT, env);
+  await synced(`#nl:a ${YEARLY} x`, `#nl:b ${YEARLY} y`);
+  const start = (name: string) =>
+    Bun.spawnSync(["sh", join(directory, "start"), name, "true"], { env }).exitCode;
+
+  rmSync(file("nl"));
+  utimesSync(join(directory, "synced"), 0, 0);
+  write(`#nl:a ${YEARLY} x`);
+
+  expect([start("a"), start("b")]).toEqual([0, 127]);
 });
