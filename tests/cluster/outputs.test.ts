@@ -85,8 +85,20 @@ test("a job fails if its own files are in the way", async () => {
   });
 });
 
-test.skipIf(isMissing("sandbox"))("a volume at /work moves the directory to /tmp", async () => {
-  const run = 'test "$NL_OUTPUTS" = /tmp/.nl-outputs; echo 1 >"$NL_OUTPUTS/a"';
+test("a step does not find its own files among its inputs", async () => {
+  const write = 'echo 1 >"$NL_OUTPUTS/a"';
+  const after = await submit({ run: write, driver: processDriver() });
+  const run = `${write}; test $(find "$NL_INPUTS" -name a | wc -l) = 1`;
+
+  for (const driver of [processDriver(), "plain"]) {
+    const job = await finished(await submit({ run, driver, after }));
+
+    expect(job).toMatchObject({ state: "completed" });
+  }
+});
+
+test.skipIf(isMissing("sandbox"))("a volume at /work moves the directory", async () => {
+  const run = 'test ! -e /work/.nl-outputs; echo 1 >"$NL_OUTPUTS/a"';
 
   const job = await finished(
     await submit({ run, driver: "process", volumes: ["user-cache:/work"] }),

@@ -11,7 +11,7 @@ test.each<[object, string]>([
   [{ result: "$NL_OUTPUTS/r.json" }, "must be relative to $NL_OUTPUTS"],
   [{ result: "../r.json" }, "must be a file in $NL_OUTPUTS"],
   [{ volumes: ["data:/work/.nl-outputs/x"] }, "overlaps $NL_OUTPUTS"],
-  [{ volumes: ["data:/work", "more:/tmp"] }, "which is /tmp/.nl-outputs"],
+  [{ volumes: ["data:/work", "more:/run"] }, "which is /run/nl-task/.nl-outputs"],
 ])("rejects outputs with %j", (fields, text) => {
   expect(parse(fields)).toMatchObject({
     ok: false,

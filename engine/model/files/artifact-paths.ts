@@ -11,14 +11,19 @@ export type ArtifactPath = (typeof ARTIFACT_ROOTS)[number];
 
 export const OUTPUTS_NAME = ".nl-outputs";
 
-/** `$NL_OUTPUTS` in a sandbox. A mount of its own would prevent the reuse of sandboxes. */
-export function outputsPath({ volumes }: JobSpec): string {
+/**
+ * The mount that has `$NL_OUTPUTS` in a sandbox. One of its own prevents the reuse of sandboxes, but
+ * a step that searches its inputs must not find its own files. In a task, inputs count as an upload.
+ */
+export function outputsMount({ volumes, after, upload }: JobSpec): string {
   const isWorkTaken = volumes.some(({ target }) => plainPath(target) === WORK_DIRECTORY);
-  return `${isWorkTaken ? "/tmp" : WORK_DIRECTORY}/${OUTPUTS_NAME}`;
+  return isWorkTaken || (after.length > 0 && upload !== "") ? "/run/nl-task" : WORK_DIRECTORY;
 }
 
+export const outputsPath = (spec: JobSpec): string => `${outputsMount(spec)}/${OUTPUTS_NAME}`;
+
 /** Where a job leaves its files in a sandbox, which decides the directories that it needs. */
-export const sandboxPatterns = (spec: JobSpec): readonly string[] =>
+const sandboxPatterns = (spec: JobSpec): readonly string[] =>
   spec.outputs ? [outputsPath(spec)] : spec.artifacts;
 
 /**

@@ -4,7 +4,7 @@ import { hasHerePatterns } from "../../model/deprecated/has-here-patterns.ts";
 import {
   artifactPath,
   artifactPattern,
-  sandboxPatterns,
+  outputsMount,
   WORK_DIRECTORY,
 } from "../../model/files/artifact-paths.ts";
 import { plainPath } from "../../model/files/plain-path.ts";
@@ -19,13 +19,13 @@ import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
  */
 export function artifactDirectories(spec: JobSpec, directory: string): readonly Mount[] {
   const taken = new Set(spec.volumes.map(({ target }) => plainPath(target)));
-  const mounts = sandboxPatterns(spec).map((glob) =>
-    artifactPath(artifactPattern(glob, spec.workdir)),
-  );
+  const mounts = spec.outputs
+    ? [outputsMount(spec)]
+    : spec.artifacts.map((glob) => artifactPath(artifactPattern(glob, spec.workdir)));
   return [...new Set(mounts)].flatMap((target) => {
     if (target === null || taken.has(target)) return [];
     const isUpload = target === WORK_DIRECTORY && spec.upload !== "" && spec.here === "";
-    const name = isUpload ? UPLOAD_DIRECTORY : `artifacts${target.replace("/", "-")}`;
+    const name = isUpload ? UPLOAD_DIRECTORY : `artifacts${target.replaceAll("/", "-")}`;
     return [{ source: join(directory, name), target, readOnly: false }];
   });
 }

@@ -10,7 +10,7 @@ import {
 import { join } from "node:path";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, orNull, type Result, succeeds } from "../../lib/result.ts";
-import { usesWork, WORK_DIRECTORY } from "../../model/files/artifact-paths.ts";
+import { outputsMount, usesWork, WORK_DIRECTORY } from "../../model/files/artifact-paths.ts";
 import { plainPath } from "../../model/files/plain-path.ts";
 import { needsSandbox } from "../../model/jobs/needs-sandbox.ts";
 import type { StartFailure } from "../drivers/task-driver.ts";
@@ -85,7 +85,7 @@ async function startInWork(preparing: Preparing): Promise<Prepared> {
   if (isRoot()) chownSync(work.source, uid, gid);
   chmodSync(work.source, 0o700);
   const workdir = join(work.source, plainPath(spec.workdir).slice(WORK_DIRECTORY.length));
-  const others = mounts.filter((mount) => mount !== work);
+  const others = mounts.filter((one) => one !== work && one.target !== outputsMount(spec));
   return ok({ ...prepared.value, spec: { ...spec, workdir }, mounts: others });
 }
 
