@@ -1,5 +1,15 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import {
+  closeSync,
+  constants,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ok } from "../../engine/lib/result.ts";
@@ -88,4 +98,24 @@ test("links, empty directories and times are restored, but no link out of the de
   expect(readdirSync(out).sort()).toEqual(["current", "empty", "here", "up", "v1"]);
   expect(statSync(join(out, "current")).mtimeMs).toBe(1_000_000);
   expect(warnings).toHaveLength(3);
+});
+
+test("a pipe is written to, and not replaced", async () => {
+  const pipe = join(directory, "pipe");
+  Bun.spawnSync(["mkfifo", pipe]);
+  const reader = openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK);
+
+  await write(["x"], "x", "pipe");
+
+  expect(readFileSync(reader, "utf8")).toBe("abcd");
+  closeSync(reader);
+  expect(statSync(pipe).isFIFO()).toBe(true);
+});
+
+test("a name can have the greatest length that the file system allows", async () => {
+  const name = "x".repeat(255);
+
+  await write([name], "", "all");
+
+  expect(files()).toEqual([`all/${name}`]);
 });

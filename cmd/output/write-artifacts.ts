@@ -1,4 +1,14 @@
-import { closeSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeSync } from "node:fs";
+import {
+  closeSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeSync,
+} from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { ArtifactPiece } from "../../engine/client/client.ts";
 import type { Result } from "../../engine/lib/result.ts";
@@ -65,7 +75,7 @@ async function writeRegularFiles(chunks: Chunks, wanted: Wanted): Promise<number
         file?.finish();
         file = null;
         if (wanted.target === "-" && count > 0) throw notOneFile(wanted.path);
-        file = wanted.target === "-" ? onOutput(chunk, wanted) : new WrittenFile(chunk, wanted);
+        file = openFile(chunk, wanted);
         count += 1;
       }
       file?.write(chunk.data);
@@ -80,20 +90,51 @@ async function writeRegularFiles(chunks: Chunks, wanted: Wanted): Promise<number
 
 type OpenFile = Pick<WrittenFile, "write" | "finish" | "giveUp">;
 
-function onOutput(
+function openFile(chunk: ArtifactPiece, wanted: Wanted): OpenFile {
+  if (wanted.target === "-") {
+    if (chunk.path !== wanted.path) throw notOneFile(wanted.path);
+    return onStream(chunk, (data) => wanted.world.out(data));
+  }
+  const path = destinationOf(chunk.path, wanted);
+  wanted.claim?.(path);
+  if (path !== wanted.target || isReplaceable(path)) return new WrittenFile(chunk, path);
+  const file = openSync(path, "w");
+  return onStream(
+    chunk,
+    (data) => writeAll(file, data),
+    () => closeSync(file),
+  );
+}
+
+/** A rename would destroy a device, a pipe, or a link to an open file such as /dev/stdout. */
+function isReplaceable(path: string): boolean {
+  const found = lstatSync(path, { throwIfNoEntry: false });
+  if (found === undefined || found.isFile()) return true;
+  if (!found.isSymbolicLink() || readlinkSync(path).startsWith("/proc/")) return false;
+  return statSync(path, { throwIfNoEntry: false })?.isFile() ?? true;
+}
+
+function onStream(
   { path, sizeBytes }: ArtifactPiece,
-  { path: requestedPath, world }: Wanted,
+  send: (data: Uint8Array) => void,
+  close = (): void => undefined,
 ): OpenFile {
-  if (path !== requestedPath) throw notOneFile(requestedPath);
   let bytes = 0;
   return {
     write(data) {
-      world.out(data);
+      send(data);
       bytes += data.length;
     },
-    finish: () => checkWhole(path, bytes, sizeBytes),
-    giveUp: () => undefined,
+    finish() {
+      checkWhole(path, bytes, sizeBytes);
+      close();
+    },
+    giveUp: close,
   };
+}
+
+function writeAll(file: number, data: Uint8Array): void {
+  for (let done = 0; done < data.length; ) done += writeSync(file, data, done);
 }
 
 class WrittenFile {
@@ -103,23 +144,22 @@ class WrittenFile {
   readonly #file: number;
   #bytes = 0;
 
-  constructor(chunk: ArtifactPiece, wanted: Wanted) {
+  constructor(chunk: ArtifactPiece, path: string) {
     this.#chunk = chunk;
-    this.#path = destinationOf(chunk.path, wanted);
-    wanted.claim?.(this.#path);
-    this.#part = `${this.#path}.nl-part`;
-    mkdirSync(dirname(this.#path), { recursive: true });
-    // It may be a link that an earlier copy created.
-    rmSync(this.#part, { force: true });
+    this.#path = path;
+    // Two copies to one destination must not share this file, and its name must not be too long.
+    const name = `${basename(path).slice(0, 60)}.${crypto.randomUUID().slice(0, 8)}.nl-part`;
+    this.#part = join(dirname(path), name);
+    mkdirSync(dirname(path), { recursive: true });
     this.#file = openSync(
       this.#part,
-      "w",
+      "wx",
       (chunk.mode ?? (chunk.executable ? 0o777 : 0o666)) & 0o777,
     );
   }
 
   write(data: Uint8Array): void {
-    for (let done = 0; done < data.length; ) done += writeSync(this.#file, data, done);
+    writeAll(this.#file, data);
     this.#bytes += data.length;
   }
 
