@@ -1,4 +1,5 @@
 import { readdirSync, readlinkSync } from "node:fs";
+import { assert } from "../../../lib/assert.ts";
 import { orNull, succeeds } from "../../../lib/result.ts";
 import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
 import { NODE_MARK } from "./sandbox.ts";
@@ -85,6 +86,10 @@ export function mayHaveOpen(pid: number, files: readonly string[]): boolean {
  */
 export function markedProcesses(...tasks: readonly (readonly string[])[]): readonly number[] {
   if (tasks.length === 0) return [];
+  assert(
+    tasks.every((marks) => marks.length > 0),
+    "a task has marks, or every process would be one of its own",
+  );
   const limit = new RegExp(`^Max file locks +(?:${tasks.map(limitMark).join("|")}) `, "m");
   return readProcesses()
     .filter(({ pid, isZombie }) => {

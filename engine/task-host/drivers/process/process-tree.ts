@@ -38,7 +38,8 @@ export class ProcessTree {
   terminate(): boolean {
     const living = this.#living();
     if (this.#main(living) === null) return false;
-    for (const pid of living) {
+    const daemons = this.#options.isNamespace ? [] : this.orphans();
+    for (const pid of new Set([...living, ...daemons])) {
       sendSignal(pid, "SIGTERM");
       // A stopped process handles no signals until it is continued.
       sendSignal(pid, "SIGCONT");
@@ -96,7 +97,7 @@ export class ProcessTree {
     for (const { pid } of descendantsOf(process.pid)) if (left.has(pid)) sendSignal(pid, "SIGKILL");
   }
 
-  /** The processes that the exited main process of a task without a namespace has left running. */
+  /** The processes of a task without a namespace that have outlived their parents, and their children. */
   orphans(): readonly number[] {
     const left = new Set(this.#left().filter((pid) => readProcess(pid)?.isZombie === false));
     // Exec sessions share the task's cgroup and marks, but are below this host.
