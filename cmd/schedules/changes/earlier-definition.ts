@@ -21,6 +21,8 @@ type ReadableChange = ScheduleChange & {
 export type Undo = {
   readonly number: number;
   readonly definition: Definition;
+  /** The end of the pause that the undo restores, which is no part of the definition. */
+  readonly pausedUntil: number | undefined;
   /** The selected change, and those after it. */
   readonly reverted: readonly [ReadableChange, ...ScheduleChange[]];
 };
@@ -84,10 +86,15 @@ export function planUndo(recorded: Recorded, selection: Selection): Result<Undo,
   const removed = recorded.schedule ? undefined : recorded.changes?.items.at(-1)?.before;
   const later = recorded.changes?.items.filter((one) => one.number > number) ?? [];
   const reverted = [change.value, ...later] as const;
-  const { paused } =
-    (reverted.some((one) => one.changesPause) ? before : removed)?.definition ?? {};
+  const earlier = reverted.some((one) => one.changesPause) ? before : removed;
+  const [paused, pausedUntil] = [earlier?.definition?.paused, earlier?.pausedUntil];
   const project = removed?.definition?.project;
-  return ok({ number, reverted, definition: { ...before.definition, paused, project } });
+  return ok({
+    number,
+    reverted,
+    pausedUntil,
+    definition: { ...before.definition, paused, project },
+  });
 }
 
 const exportCommand = (name: string, { number }: ScheduleChange): string =>

@@ -162,3 +162,13 @@ test("a removed definition stays readable when another user reuses its name", as
   expect((await schedule("undo reused", "ann")).err).toContain("has no recorded change");
   expect((await schedule("export reused --before 1")).out).toContain("first-command");
 });
+
+test("a removed schedule returns with the end of its pause", async () => {
+  await apply('rested: {cron: "@yearly", run: a}');
+  await schedule("pause rested --until 2100-01-01");
+  await schedule("rm rested");
+
+  await schedule("undo rested");
+
+  expect((await schedule("ls")).out).toContain("paused until 2100-01-01");
+});

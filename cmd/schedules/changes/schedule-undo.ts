@@ -1,3 +1,4 @@
+import type { Client } from "../../../engine/client/client.ts";
 import { counted, formatAge } from "../../../engine/ui/view/format.ts";
 import type { Change } from "../../apply/desired-resource.ts";
 import { fieldChanges } from "../../apply/field-changes.ts";
@@ -27,8 +28,9 @@ export const scheduleUndo = command({
     // An invalid format must fail before the change, because a second undo would revert it.
     outputFormat(invocation);
     const recorded = orFail(await client.getScheduleChanges(name));
-    const { number, definition, reverted } = orFail(planUndo(recorded, selection));
-    const restored = { ...definition, restores: number };
+    const { number, definition, reverted, pausedUntil } = orFail(planUndo(recorded, selection));
+    const { until, ...pause } = remainingPause(pausedUntil, world.now());
+    const restored = { ...definition, ...pause, restores: number };
     const dependents = orFail(await client.listSchedules()).schedules.flatMap((one) =>
       one.definition?.triggers?.needs.includes(name) ? one.definition.name : [],
     );
@@ -37,7 +39,7 @@ export const scheduleUndo = command({
     const planned = orFail(await client.restoreSchedule(restored, true, related));
     const { change, fields, effects, nextAt } = invocation.isSet("dry-run")
       ? planned
-      : orFail(await client.restoreSchedule(restored, false, related));
+      : await restore(client, restored, { related, until });
     const { preview } = planned;
     const { paused, project } = (preview ?? recorded.schedule)?.definition ?? {};
     const next =
@@ -60,6 +62,24 @@ export const scheduleUndo = command({
     world.err(unrestoredWarning(reverted[0].before, preview ?? recorded.schedule));
   }),
 });
+
+function remainingPause(
+  until: number | undefined,
+  now: number,
+): { paused?: false; until?: number } {
+  if (until === undefined) return {};
+  return until > now ? { until } : { paused: false };
+}
+
+async function restore(
+  client: Client,
+  definition: Parameters<Client["restoreSchedule"]>[0],
+  { related, until }: { readonly related: string[]; readonly until: number | undefined },
+) {
+  const restored = orFail(await client.restoreSchedule(definition, false, related));
+  if (until !== undefined) orFail(await client.pauseSchedule(definition.name, true, { until }));
+  return restored;
+}
 
 function revertedText([first, ...later]: Undo["reverted"], now: number): string {
   const made = `by ${userOf(first.by)} ${formatAge(now - first.at)} ago`;

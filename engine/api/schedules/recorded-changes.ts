@@ -117,7 +117,10 @@ function changeMessage(context: ApiContext, caller: Caller, change: ScheduleChan
     by,
     kind,
     principal,
-    before: before && mayRead(caller, change) ? statelessMessage(before) : undefined,
+    before:
+      before && mayRead(caller, change)
+        ? { ...statelessMessage(before), pausedUntil: before.pausedUntil }
+        : undefined,
     obstacle: obstacleTo(context, caller, change),
     changesPause,
   };
