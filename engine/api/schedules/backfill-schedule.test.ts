@@ -35,6 +35,28 @@ test("a backfill continues under the next leader, and a second one skips what su
   expect(again.times.filter(({ skip }) => !skip)).toEqual([{ at: Date.UTC(2021, 0), skip: false }]);
 });
 
+test("a backfill omits the dates in except of the schedules whose times it inherits", async () => {
+  const client = await cluster.client();
+  const needing = (name: string, need: string) => ({
+    ...scheduleOf(name),
+    when: { kind: "none" } as const,
+    needs: [need],
+  });
+  value(await client.putSchedule({ ...scheduleOf("load"), except: ["2002-01-01"] }, false));
+  value(await client.putSchedule(needing("report", "load"), false));
+  value(await client.putSchedule(needing("mail", "report"), false));
+  const range = { name: "mail", from: "2001-01-01", to: "2003-12-31", maxParallel: 1 };
+  const read = async () =>
+    value(await client.getScheduleHistory("mail", { limit: 100, before: 0 })).schedule;
+
+  value(
+    await client.backfillSchedule({ ...range, backfillId: newJobId(), rerun: true, dryRun: false }),
+  );
+  while ((await read())?.backfill?.state === "running") await Bun.sleep(20);
+
+  expect((await read())?.backfill).toMatchObject({ total: 2, completed: 2 });
+});
+
 test("a backfill ends at the time of the clocks while the cluster's time is ahead", async () => {
   const single = await LiveCluster.start(1);
   const client = await single.client();

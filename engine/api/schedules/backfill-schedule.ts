@@ -15,6 +15,7 @@ import { carries } from "../../state/runs/carry.ts";
 import { isBeforeRecords, runAt } from "../../state/runs/read-runs.ts";
 import { movedWall, recordedTime } from "../../state/runs/recorded-time.ts";
 import { BACKFILL, type BackfillPlan, rerunsSteps } from "../../state/schedules/backfill.ts";
+import { withInheritedExcept } from "../../state/schedules/needs-graph.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { rejectNewRuns } from "../access/authorize-start.ts";
@@ -44,7 +45,7 @@ const startBackfill: Handler<"backfillSchedule"> = async (context, caller, reque
   const rejection =
     rejectCaller(replica.view, caller, schedule) ?? rejectOptions(schedule, request);
   if (rejection !== null) return err(rejection);
-  const found = await backfillTimes(schedule, request, {
+  const found = await backfillTimes(withInheritedExcept(replica.view, schedule), request, {
     now: replica.clockTime(),
     timers: platform.timers,
     movedWall: (at) => movedWall(replica.view, schedule, at),

@@ -5,6 +5,7 @@ import type { UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { movedWall, recordedTime } from "../../state/runs/recorded-time.ts";
+import { withInheritedExcept } from "../../state/schedules/needs-graph.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 
 /** The times of a backfill are those of existing records, which other zone rules may have chosen. */
@@ -25,7 +26,7 @@ export function advanceCursor(
     return wall === undefined ? nearestInstant(cursor, at) : reachedAt(wall, cursor.timezone);
   };
   const [own, last] = [ownInstant(instant), ownInstant(cursor.to)];
-  const calendar = { ...cursor, except: schedule.except };
+  const calendar = { ...cursor, except: withInheritedExcept(view, schedule).except };
   let at = nextInstant(calendar, own);
   for (; at !== null && at <= last; at = nextInstant(calendar, at)) {
     const nextAt = recordedTime(view, schedule, at);

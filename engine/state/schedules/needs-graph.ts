@@ -101,6 +101,14 @@ function withInheritedTimes({ state }: Applying, at: UnixMillis, schedule: Sched
   return { ...copy, lastAt, nextAt: lastAt, nextWall: undefined };
 }
 
+/** Also has the `except` dates of the schedules whose times it inherits, on which no run is released. */
+export function withInheritedExcept(view: ClusterView, schedule: Schedule): Schedule {
+  const source = schedule.inheritsTimes && validNeed(view, schedule, schedule.needs?.[0] ?? "");
+  const inherited = source ? withInheritedExcept(view, source).except : undefined;
+  if (inherited === undefined) return schedule;
+  return { ...schedule, except: [...new Set([...(schedule.except ?? []), ...inherited])].sort() };
+}
+
 /** The schedules that take their times from this one, also through others. */
 export function allHeirs(view: ClusterView, schedule: NeedParty): readonly Schedule[] {
   const found = new Set(heirs(view, schedule));
