@@ -177,12 +177,12 @@ test("no_success_for counts the weekend of a poll as one interval", async () => 
   expect(load.alerts()).toStartWith("no_success_for");
 });
 
-test("no_success_for alerts when a poll stays empty on its working days", async () => {
-  const alert = { no_success_for: "26h" };
+test("no_success_for counts the nights between the working days of a poll", async () => {
+  const alert = { no_success_for: "38h" };
   const load = await ScriptedLoad.create({ ...POLL, cron: "0 7,12 * * 1-5", alert });
   load.skipToHour(7, {});
 
-  for (const hour of [12, 31, 34]) load.skipToHour(hour, { load: EMPTY });
+  for (const hour of [12, 31, 36, 46]) load.skipToHour(hour, { load: EMPTY });
 
   expect(load.alerts()).toStartWith("no_success_for");
 });

@@ -4,7 +4,12 @@ import { utcTime } from "../../lib/time/local-time.ts";
 import { OVERDUE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertKind } from "../../model/schedule.ts";
-import { firstDropSinceEnd, leavesGap, sharesHoliday } from "../../state/alerts/dropped-times.ts";
+import {
+  DAILY_MILLIS,
+  firstDropSinceEnd,
+  leavesGap,
+  sharesHoliday,
+} from "../../state/alerts/dropped-times.ts";
 import { dueReminders } from "../../state/alerts/due-reminders.ts";
 import { isBackInStep, stuckTime } from "../../state/alerts/overdue-times.ts";
 import {
@@ -210,11 +215,12 @@ function successDueAt(watched: Review): number {
   return quietAt > since ? since + limit : inLogTime(watched, due) + limit;
 }
 
-/** The last time of a period if its run was empty, so that a gap after it counts too; else `since`. */
+/** The last time of a period, if its run was empty and a day without times follows; else `since`. */
 function lastEmptyTime(watched: Review, since: number, until: number): number {
   const { view, schedule } = watched;
   const run = runsBefore(view, schedule, onClocks(watched, until)).find((one) => !one.isExcepted);
-  return run?.isEmpty ? Math.max(since, inLogTime(watched, run.at)) : since;
+  const isBeforeGap = run?.isEmpty && firstDueAfter(watched, run.at) - run.at > DAILY_MILLIS;
+  return isBeforeGap ? Math.max(since, inLogTime(watched, run.at)) : since;
 }
 
 /** Only its record shows that a time was a holiday of a need. */

@@ -17,7 +17,7 @@ import { unreviewedDrops } from "./schedule-health.ts";
 /** The times that were skipped, missed or replaced, and that are overdue. */
 
 /** On the day on which the clocks go back, daily times are this far apart. */
-const DAILY_MILLIS = 25 * HOUR_MILLIS;
+export const DAILY_MILLIS = 25 * HOUR_MILLIS;
 
 /** The drops since the last review that need a message, even if a result has followed. */
 export function* newlyDropped(review: Review): Generator<OwedTime> {
