@@ -3,6 +3,7 @@ import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { hostname, tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { HIDDEN_NAME, splitNames } from "../../engine/model/notes/private-names.ts";
 import { Cgroups } from "../../engine/task-host/drivers/process/cgroups.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
@@ -187,10 +188,13 @@ describe("mailto", () => {
     expect(message).toMatch(/\n\n1\n2\n.*\[nl: \d+ bytes were not kept\].*\n999999\n$/s);
   });
 
-  test("reports a rejection", async () => {
+  test("reports a rejection, whose text only the readers of the output see", async () => {
     const { note } = await mailed("echo unknown user >&2; exit 67", {});
 
-    expect(note).toBe("the output was not mailed: sendmail exited with 67 (unknown user)");
+    expect(splitNames(note)).toEqual({
+      detail: `the output was not mailed: sendmail exited with 67 ${HIDDEN_NAME}`,
+      names: ["(unknown user)"],
+    });
   });
 
   test("does not wait for a sendmail that hangs", async () => {

@@ -1,6 +1,7 @@
 import { hostname } from "node:os";
 import { cleanLine } from "../../lib/text/clean-text.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { privateName } from "../../model/notes/private-names.ts";
 import { afterAwakeMillis } from "../after-millis.ts";
 import type { TaskAccount } from "../drivers/task-driver.ts";
 import type { TaskOutput } from "../output/task-output.ts";
@@ -49,7 +50,8 @@ export async function mailOutput(ended: Ended, mailer?: Mailer): Promise<string>
   const code = await Promise.race([started.value.exited, timeout.promise]);
   cancelTimeout();
   if (code === 0) return "";
-  const reason = error.trim() === "" ? "" : ` (${cleanLine(error.trim())})`;
+  // Every viewer reads the note, and the text can name the recipients or a login.
+  const reason = error.trim() === "" ? "" : ` ${privateName(`(${cleanLine(error.trim())})`)}`;
   if (code !== null) return notMailed(`sendmail exited with ${code}${reason}`);
   const slow = `after ${limitMillis / 1000} s`;
   if (isWritten) return `the output may not have been mailed: sendmail was still running ${slow}`;
