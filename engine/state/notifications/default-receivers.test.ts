@@ -105,6 +105,18 @@ test("that report ends as soon as nothing names the receiver, unless only a job 
   expect(reported).toMatchObject([{ host: "mailto:once@example.com" }]);
 });
 
+test("that report ends with the last schedule of a default receiver's owner, who may have left", () => {
+  const cluster = withDefault();
+  const { id: name, principal: owner } = cluster.schedule;
+  const failure = { owner, host: MAIL, problem: "status 550", retryAfterMillis: 0, dropped: 1 };
+  const receiver = receiverId(owner, { to: MAIL, secret: "" });
+  cluster.run({ kind: "record-delivery", receiver, ...failure });
+
+  cluster.run({ kind: "remove-schedule", name, mayChangeAny: true });
+
+  expect(failingReceivers(cluster.state, cluster.now)).toEqual([]);
+});
+
 test("a success, and the failure of an unscheduled job, are not reported", () => {
   const cluster = withDefault();
 

@@ -15,10 +15,13 @@ export function namedReceivers(view: ClusterView, owner: string): readonly Targe
   const schedules = view
     .records(SCHEDULE)
     .values()
-    .filter(({ principal }) => principal === owner);
+    .filter(({ principal }) => principal === owner)
+    .toArray();
+  // Nobody else can remove the default receivers of a user who has left.
+  const defaults = schedules.length === 0 ? undefined : view.records(DEFAULT_RECEIVERS).get(owner);
   const ofNodes = nodeReceiver(view);
   return [
-    ...(view.records(DEFAULT_RECEIVERS).get(owner)?.receivers ?? []),
+    ...(defaults?.receivers ?? []),
     ...(ofNodes?.principal === owner ? [ofNodes] : []),
     ...schedules.flatMap(targetsOf),
   ];
