@@ -48,8 +48,8 @@ const cluster = {
 test("an upgrade names each schedule whose owner loses an administrator's rights", async () => {
   const lines = await formerAdminWarnings(cluster, FORMER_ADMIN_LEVEL - 1);
 
-  expect(lines.map((line) => /schedule (\S+)/.exec(line)?.[1])).toEqual(["leaver-1", "leaver-6"]);
-  expect(lines[0]).toEndWith("nl user set leaver --role admin");
+  expect(lines).toEqual([expect.stringContaining("was revoked: leaver-1, leaver-6.")]);
+  expect(lines[0]).toMatch(/take it over .* Only if leaver .*: nl user set leaver --role admin$/);
   expect(await formerAdminWarnings(cluster, FORMER_ADMIN_LEVEL)).toEqual([]);
 });
 

@@ -17,10 +17,11 @@ export async function formerAdminWarnings(client: Reader, level: number): Promis
   try {
     const owners = await formerAdmins(client);
     if (owners.size === 0) return [];
-    return orFail(await client.listSchedules()).schedules.flatMap(({ principal, definition }) => {
-      const owner = principal.replace(/^user\//, "");
-      const endsAt = owners.get(owner);
-      return endsAt === undefined ? [] : [describeLoss(definition?.name ?? "", owner, endsAt)];
+    const { schedules } = orFail(await client.listSchedules());
+    return [...owners].flatMap(([owner, endsAt]) => {
+      const own = schedules.filter(({ principal }) => principal === `user/${owner}`);
+      const names = own.map(({ definition }) => definition?.name).join(", ");
+      return own.length === 0 ? [] : describeLoss(names, owner, endsAt);
     });
   } catch (error) {
     const { message } = asFailure(error);
@@ -48,9 +49,12 @@ async function formerAdmins(client: Reader): Promise<ReadonlyMap<string, number>
 const describeEnd = (endsAt: number): string =>
   endsAt === 0 ? "" : ` on ${localDate(endsAt, "UTC")}, when the last valid credential expires`;
 
-const describeLoss = (schedule: string, owner: string, endsAt: number): string =>
+/** An assigned role also promotes the user's lower certificates, so it is not the first remedy. */
+const describeLoss = (schedules: string, owner: string, endsAt: number): string =>
   cleanLine(
-    `at level ${FORMER_ADMIN_LEVEL}, schedule ${schedule} loses the rights of an administrator` +
-      `${describeEnd(endsAt)}, because an administrator's credential of ${owner} was revoked. ` +
-      `It stops if it uses them, as for another user's secret. To keep them: nl user set ${owner} --role admin`,
+    `at level ${FORMER_ADMIN_LEVEL}, these schedules lose the rights of an administrator` +
+      `${describeEnd(endsAt)}, because an administrator's credential of ${owner} was revoked: ${schedules}. ` +
+      "A schedule stops only if it uses them, as for another user's secret. " +
+      "To keep it running, take it over (nl help teams). " +
+      `Only if ${owner} should still be an administrator: nl user set ${owner} --role admin`,
   );
