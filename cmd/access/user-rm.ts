@@ -1,3 +1,6 @@
+import type { Client } from "../../engine/client/client.ts";
+import { isInvitation } from "../../engine/model/users/invitation.ts";
+import { counted } from "../../engine/ui/view/format.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
@@ -14,8 +17,12 @@ export const userRm = command({
   run: usingClient(async (client, { invocation, world }) => {
     const name = invocation.first();
     const workers = await listWorkers(client, name);
+    const invited = await openInvitations(client, name);
     const remove = () => client.removeUser(name).then(orFail);
     await reportFormerMembers({ client, world }, (member) => member === name, remove);
+    // The server of an earlier release revokes none.
+    const revoked = invited === 0 ? 0 : invited - (await openInvitations(client, name));
+    if (revoked > 0) world.err(`revoked ${counted(revoked, "open invitation")}\n`);
     const disable = asTyped(`nl user disable ${name}`, world.env);
     world.err(
       `valid certificates and tokens of ${name} now work with their own role, ` +
@@ -24,10 +31,17 @@ export const userRm = command({
     reportRemovedWorkers(workers, world);
     // The removal has succeeded, even if the caller has just removed their own access.
     const listed = await client.listSchedules();
-    for (const { principal, definition } of listed.ok ? listed.value.schedules : []) {
+    for (const { principal, definition, pausedUntil } of listed.ok ? listed.value.schedules : []) {
       if (principal !== `user/${name}` || !definition?.paused) continue;
+      if (pausedUntil !== undefined) continue;
       const resume = asTyped(`nl schedule resume ${definition.name}`, world.env);
       world.err(`schedule ${definition.name} of ${name} is paused; to resume it: ${resume}\n`);
     }
   }),
 });
+
+async function openInvitations(client: Client, name: string): Promise<number> {
+  const listed = await client.listCredentials();
+  const credentials = listed.ok ? listed.value.credentials : [];
+  return credentials.filter((one) => one.user === name && isInvitation(one) && !one.revoked).length;
+}
