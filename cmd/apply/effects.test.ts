@@ -141,6 +141,11 @@ test.each([
   [`here: /srv, ${OF_ANN}`, "/home/ann", "HOME, PATH"],
   [`here: /home/ann/p, ${OF_ANN}`, "/home/ann", "here, HOME, PATH"],
   ["here: /home/ann/p", "/home/ann", "here"],
+  [
+    `here: /srv, entrypoint: [nice, /home/ann/run], ${OF_ANN}`,
+    "/home/ann",
+    "HOME, PATH, entrypoint",
+  ],
   [`here: /home/ann/p, ${OF_ANN}`, "/home/ci", undefined],
 ])("a take-over of %s with paths in %s warns of %p", async (fields, home, kept) => {
   const stdin = `schedules: {left: {cron: '@yearly', machine: desk, run: x, ${fields}}}`;

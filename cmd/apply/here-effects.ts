@@ -72,9 +72,10 @@ function previousOwnerFields({ before, after }: Versions, shell: World["env"]): 
   // A job with `machine` records no home directory, so its directory may be in it.
   if (home === undefined) return before["here"] === after["here"] ? ["here"] : [];
   if (home === shell["HOME"]) return [];
-  const isInHome = (path: string): boolean => `${path}/`.startsWith(`${home}/`);
-  return Object.entries({ here: after["here"], ...mapping(after["env"]) })
-    .filter(([, value]) => `${value}`.split(":").some(isInHome))
+  const inHome = new RegExp(`(^|[\\s:,=<>"'])${RegExp.escape(`${home}`)}($|[/:])`);
+  const { here, entrypoint, command, run } = after;
+  return Object.entries({ here, ...mapping(after["env"]), entrypoint, command, run })
+    .filter(([, value]) => inHome.test(`${value}`))
     .map(([name]) => name);
 }
 

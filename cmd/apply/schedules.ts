@@ -16,6 +16,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { rejectDependencies } from "../flows/reject-dependencies.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 import { failoversOf } from "./check-machines.ts";
+import { rejectCrontabCheck } from "./crontab-check.ts";
 import type { Change, DesiredResource, Section } from "./desired-resource.ts";
 
 export const schedules: Section = {
@@ -77,6 +78,7 @@ const desiredFor = (schedule: ScheduleDefinition, hasDefaultZone: boolean): Desi
     const wanted = { ...schedule, project: options.project };
     const planned = orFail(await client.putSchedule(wanted, true, options));
     const { fields, nextAt, previousOwner, preview, effects } = planned;
+    rejectCrontabCheck(schedule, options, previousOwner !== "");
     const change = {
       change: planned.change as Change["change"],
       fields,

@@ -1,7 +1,5 @@
 import type { Schedule } from "../../../engine/client/client.ts";
-
-/** `nl crontab adopt` names its projects in this way. */
-const CRONTAB_PROJECT = /^crontab-/;
+import { CRONTAB_PROJECT } from "../../apply/crontab-check.ts";
 
 /** Where a schedule is defined. Null if nl cannot know, because a file has no project and one job. */
 export function originNote({ definition, parameters }: Schedule): string | null {
