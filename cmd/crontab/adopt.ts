@@ -103,6 +103,9 @@ function preview({ adopted, moving, staying }: MovePlan, { world }: CommandConte
     const hint = "add one with crontab -e, or use nl schedule add";
     throw nlFailure("not_found", "your crontab has no line that nl can run", hint);
   }
+  world.err(
+    "Every user of the cluster can read a moved command, so keep passwords in variables.\n",
+  );
   world.err("One new line applies your later edits, and nl will start at boot.\n");
 }
 

@@ -58,7 +58,7 @@ async function runRelease(context: CommandContext): Promise<void> {
       throw nlFailure(
         code,
         `cron runs your lines, but their schedules remain and skip every time: ${message}`,
-        `repeat this command when the cluster works; if it no longer exists: rm -r ${shellWord(directory)}`,
+        `repeat this command when the cluster works, with --context NAME if you have logged in again; if you no longer use it: rm -r ${shellWord(directory)}`,
       );
     });
     rmSync(directory, { recursive: true, force: true });

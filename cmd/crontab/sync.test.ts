@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
 import { mkdirSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { Client } from "../../engine/client/client.ts";
+import { ok } from "../../engine/lib/result.ts";
 import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
 import { Repository } from "../apply/testing/repository.ts";
 import { runInProcess } from "../cli/testing/run-in-process.ts";
@@ -9,6 +11,7 @@ import { entryLines } from "./entry-lines.ts";
 import { planMove } from "./plan-move.ts";
 import { ESCAPES, parseMeasurement } from "./probe.ts";
 import { saveStartScript } from "./start-script.ts";
+import { stoppedLineReports } from "./stopped-lines.ts";
 
 /** `tests/integrations/crontab-adoption.test.ts` has real crons. */
 const CRONTAB = `#!/bin/sh
@@ -287,6 +290,47 @@ test("a removed schedule returns, and that of another project is never replaced"
   await synced();
   expect(await exported("b")).toContain("own");
   await repository.nl(["schedule", "rm", "b"]);
+});
+
+test.each([
+  ["a project", "a", ["--project", "git", "--take-over"]],
+  ["a copy", "copy", []],
+])("%s cannot keep the check, which would skip it without the line", async (_, name, flags) => {
+  await synced(`#nl:a ${YEARLY} x`);
+  const stdin = (await exported("a")).replace("  a:", `  ${name}:`);
+  const apply = (text: string) =>
+    repository.nl(["apply", "-", "--dry-run", ...flags], { stdin: text });
+
+  expect((await apply(stdin)).err).toContain("remove entrypoint and empty_on_exit");
+  expect((await apply(stdin.replaceAll(/^ *(entrypoint|empty_on_exit):.*\n/gm, ""))).code).toBe(0);
+});
+
+test("a disabled user is told once that her lines have stopped", async () => {
+  await synced(`#nl:a ${YEARLY} x`);
+
+  await repository.nl(["user", "disable", "ci"], { user: "admin" });
+  const reports = [(await crontab("sync -q")).err, (await crontab("sync -q")).err];
+  await repository.nl(["user", "enable", "ci"], { user: "admin" });
+
+  expect(reports).toEqual([expect.stringMatching(/^nl cannot run .*nl crontab release\n$/), ""]);
+});
+
+test("lines that cannot run are reported only once they have raised an alert", async () => {
+  const stopped = ["a", "b", "foreign"].map((name) => ({ name, reason: `no node for ${name}` }));
+  const schedules = [
+    { definition: { name: "a" }, alerts: [{ kind: "missed" }] },
+    { definition: { name: "b" }, alerts: [] },
+    { definition: { name: "c" }, alerts: [{ kind: "missed" }] },
+    { definition: { name: "foreign" }, alerts: [{ kind: "missed" }] },
+  ];
+  const client = {
+    getLosses: async () => ok({ stopped }),
+    listSchedules: async () => ok({ schedules }),
+  } as unknown as Client;
+
+  const reports = await stoppedLineReports(client, ["a", "b", "c"]);
+
+  expect(reports).toEqual([expect.stringContaining("no node for a;")]);
 });
 
 test("while nl is down, sync is silent, and release still restores the crontab", async () => {

@@ -15,6 +15,7 @@ import { prefixOf, readInstalled } from "./crontab-text.ts";
 import { readReports, saveReports } from "./open-reports.ts";
 import { startDueLines } from "./start-due-lines.ts";
 import { markSynced } from "./start-script.ts";
+import { stoppedLineReports, stoppedReport } from "./stopped-lines.ts";
 
 export const sync = command({
   name: "sync",
@@ -61,7 +62,8 @@ async function synchronize(directory: string, context: CommandContext): Promise<
     // Only when cron starts this are the edits from before this minute.
     const edit = { before: adoption.lines, after: lines, now: world.now() };
     const unstarted = invocation.isSet("quiet") ? await startDueLines(client, edit) : [];
-    return [...reportsOf(applied), ...unstarted.map(cleanLine)];
+    const stopped = await stoppedLineReports(client, Object.keys(lines));
+    return [...reportsOf(applied), ...unstarted.map(cleanLine), ...stopped];
   });
 }
 
@@ -90,8 +92,13 @@ async function syncQuietly(directory: string, context: CommandContext): Promise<
   const reports = await synchronize(directory, context).catch((cause: unknown) => {
     const error = fsFailure(cause)?.error ?? asFailure(cause).error;
     if (isOutage(error)) return earlier;
-    const report = `nl cannot apply edits of your crontab: ${error.message}; ${error.hint}`;
-    return [...new Set([...earlier, cleanLine(report)])];
+    const reason = `${error.message}; ${error.hint}`;
+    // Only a disabled user may not even list schedules, and hers start no runs.
+    const report =
+      error.code === "forbidden"
+        ? stoppedReport(reason)
+        : cleanLine(`nl cannot apply edits of your crontab: ${reason}`);
+    return [...new Set([...earlier, report])];
   });
   saveReports(directory, reports);
   return reports.filter((report) => !earlier.includes(report));
