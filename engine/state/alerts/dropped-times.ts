@@ -1,7 +1,8 @@
 import { utcTime } from "../../lib/time/local-time.ts";
+import type { UnixMillis } from "../../model/ids.ts";
 import { runAt, runsBefore } from "../runs/read-runs.ts";
 import { dropOf, hasResult } from "../runs/run-state.ts";
-import { SCHEDULED_RUN, type ScheduledRun } from "../runs/scheduled-run.ts";
+import { blankRun, SCHEDULED_RUN, type ScheduledRun } from "../runs/scheduled-run.ts";
 import type { OwedTime } from "./owed-times.ts";
 import {
   DAY_MILLIS,
@@ -23,10 +24,18 @@ export const DAILY_MILLIS = 25 * HOUR_MILLIS;
 export function* newlyDropped(review: Review): Generator<OwedTime> {
   const { view, schedule, health } = review;
   for (const { at } of unreviewedDrops(health)) {
-    const run = runAt(view, schedule, at);
-    if (run !== undefined && isOverdueAtOnce(review, run)) yield owedTime(review, run);
+    const run = runAt(view, schedule, at) ?? evictedDrop(review, at);
+    if (at <= schedule.lastAt && isOverdueAtOnce(review, run)) yield owedTime(review, run);
   }
 }
+
+/** The runs that catch up after an outage can evict a record before the leader has reviewed it. */
+const evictedDrop = ({ schedule }: Review, at: UnixMillis): ScheduledRun => ({
+  ...blankRun(schedule, at),
+  state: "skipped",
+  drop: "skipped",
+  detail: "the reason is no longer stored",
+});
 
 /** Whether the newest drop is overdue, and no later result has made up for it. */
 export function hasOverdueDrop(review: Review): boolean {

@@ -52,6 +52,7 @@ test.each([
   ["a queued manual run shares its date with another", 17_164],
   ["a skipped time of an earlier definition is within a deleted backfill", 17_614],
   ["a deleted rerun failed after the last success", 19_574],
+  ["a dropped time is evicted before its alert begins", 220],
 ])("the answers are right when %s", async (_, seed) => {
   expect(await runSequence(seed)).toBeInstanceOf(Set);
 });
