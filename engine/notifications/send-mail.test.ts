@@ -1,5 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import dns from "node:dns";
+import { Socket } from "node:net";
 import type { MailSettings } from "../model/notifications/notification-settings.ts";
 import { mailError } from "./mail-error.ts";
 import { mailOf } from "./mail-text.ts";
@@ -62,6 +63,23 @@ test("a name with two addresses reports the error of each", async () => {
   expect(await send(server, { host: "localhost" })).toMatchObject({
     problem: expect.stringMatching(/ECONNREFUSED 127.0.0.1.*ECONNREFUSED 127.0.0.2/),
   });
+});
+
+test("a name's next address is tried, and a slow one has time for a lost packet", async () => {
+  await using server = await startMailServer();
+  const addresses = ["127.0.0.2", "127.0.0.1"].map((address) => ({ address, family: 4 }));
+  const lookup = (_host: string, _options: object, done: (...result: unknown[]) => void): void =>
+    done(null, addresses);
+  using _lookup = spyOn(dns, "lookup").mockImplementation(lookup as never);
+  using connect = spyOn(Socket.prototype, "connect");
+
+  expect(await send(server, { host: "localhost" })).toBe(250);
+
+  // A real delay would take seconds. Linux repeats a lost request after 1 s and after 3 s.
+  const [options] = connect.mock.calls.flat(2) as unknown as {
+    autoSelectFamilyAttemptTimeout?: number;
+  }[];
+  expect(options?.autoSelectFamilyAttemptTimeout).toBeGreaterThan(3_000);
 });
 
 test("line breaks in a job's name add no header or recipient, and output stays text", async () => {
