@@ -7,5 +7,3 @@ trap 'nl down --now >/dev/null 2>&1; cd /; rm -rf "$lab"' EXIT
 nl() { timeout 90 "${NL:?name the binary}" "$@"; }
 setup() { "$@" >"$lab/setup.log" 2>&1 || { echo "cannot run $*: $(cat "$lab/setup.log")"; exit 2; }; }
 up() { setup nl up --nodes 1 --port-base "${PORT_BASE:-23000}" --driver process; }
-# Waits for a file, for the given number of seconds.
-await() { for _ in $(seq "$2"); do [ -e "$1" ] && return; sleep 1; done; return 1; }
