@@ -1,10 +1,16 @@
+import type { Client } from "../../engine/client/client.ts";
 import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
-import { nlFailure } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { ApplyOptions } from "./desired-resource.ts";
 
 /** `nl crontab adopt` names its projects and its start scripts in this way. */
 export const CRONTAB_PROJECT = /^crontab-/;
 const START_SCRIPT = /\/crontab\/[^/]+\/start$/;
+
+type Job = { readonly spec?: { readonly entrypoint: readonly string[] } | undefined };
+
+const hasCheck = (jobs: readonly Job[]): boolean =>
+  jobs.some(({ spec }) => START_SCRIPT.test(spec?.entrypoint[1] ?? ""));
 
 /**
  * An export of an adopted line has the check of that line. Outside its crontab, the schedule would
@@ -15,12 +21,29 @@ export function rejectCrontabCheck(
   { stored, project = stored?.project }: ApplyOptions,
   hasNewOwner: boolean,
 ): void {
-  const hasCheck = jobs.some(({ spec }) => START_SCRIPT.test(spec.entrypoint[1] ?? ""));
   const stays = CRONTAB_PROJECT.test(project ?? "") && project === stored?.project && !hasNewOwner;
-  if (!hasCheck || stays) return;
+  if (!hasCheck(jobs) || stays) return;
   throw nlFailure(
     "invalid_spec",
     "its entrypoint starts it only for a line of the crontab that it was exported from",
     "to run it without that line, remove entrypoint and empty_on_exit",
+  );
+}
+
+/**
+ * A definition without a project keeps the stored one. It would stop the line without a trace in the
+ * crontab, and be removed together with that line.
+ */
+export async function rejectReplacedLine(
+  client: Client,
+  { name, jobs }: ScheduleDefinition,
+): Promise<void> {
+  if (hasCheck(jobs)) return;
+  const stored = orFail(await client.getSchedule(name)).schedule?.definition;
+  if (!CRONTAB_PROJECT.test(stored?.project ?? "") || !hasCheck(stored?.jobs ?? [])) return;
+  throw nlFailure(
+    "wrong_state",
+    `${name} runs a line of your crontab, and this definition would replace it`,
+    "choose another name; or, to replace the line, run nl apply with --project NAME --take-over, and then delete the line",
   );
 }

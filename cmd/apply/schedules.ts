@@ -16,7 +16,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { rejectDependencies } from "../flows/reject-dependencies.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 import { failoversOf } from "./check-machines.ts";
-import { rejectCrontabCheck } from "./crontab-check.ts";
+import { CRONTAB_PROJECT, rejectCrontabCheck, rejectReplacedLine } from "./crontab-check.ts";
 import type { Change, DesiredResource, Section } from "./desired-resource.ts";
 
 export const schedules: Section = {
@@ -79,6 +79,9 @@ const desiredFor = (schedule: ScheduleDefinition, hasDefaultZone: boolean): Desi
     const planned = orFail(await client.putSchedule(wanted, true, options));
     const { fields, nextAt, previousOwner, preview, effects } = planned;
     rejectCrontabCheck(schedule, options, previousOwner !== "");
+    const { stored, project = stored?.project } = options;
+    const staysInCrontab = project === stored?.project && CRONTAB_PROJECT.test(project ?? "");
+    if (staysInCrontab && previousOwner === "") await rejectReplacedLine(client, schedule);
     const change = {
       change: planned.change as Change["change"],
       fields,

@@ -54,11 +54,13 @@ async function runRelease(context: CommandContext): Promise<void> {
   await withRootLock(directory, world, async () => {
     await restoreCrontab(saved?.measurement ?? UNMEASURED, steps, world);
     const count = await removeSchedules(cluster, context, steps).catch((cause: unknown) => {
-      const { code, message } = asFailure(cause).error;
+      const { code, message, hint } = asFailure(cause).error;
       throw nlFailure(
         code,
         `cron runs your lines, but their schedules remain and skip every time: ${message}`,
-        `repeat this command when the cluster works, with --context NAME if you have logged in again; if you no longer use it: rm -r ${shellWord(directory)}`,
+        code === "wrong_state"
+          ? `${hint}; then repeat this command`
+          : `repeat this command when the cluster works, with --context NAME if you have logged in again; if you no longer use it: rm -r ${shellWord(directory)}`,
       );
     });
     rmSync(directory, { recursive: true, force: true });

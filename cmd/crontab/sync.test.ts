@@ -385,3 +385,28 @@ test("the start script follows the link to nl, and starts unchanged lines withou
 
   expect([start("a"), start("b")]).toEqual([0, 127]);
 });
+
+test("a file replaces a line only by taking it over, and then outlasts the line", async () => {
+  await synced(`#nl:a ${YEARLY} x`);
+  const stdin = "schedules: {a: {cron: '@yearly', run: own}}";
+  const add = ["schedule", "add", "a", "--replace", "--cron", "@yearly", "--", "own"];
+
+  expect((await repository.nl(["apply", "-"], { stdin })).err).toContain("line of your crontab");
+  expect((await repository.nl(add)).err).toContain("line of your crontab");
+  expect(await exported("a")).not.toContain("own");
+
+  await repository.nl(["apply", "-", "--project", "shop", "--take-over"], { stdin });
+  await synced();
+  expect(await exported("a")).toContain("own");
+  await repository.nl(["schedule", "rm", "a"]);
+});
+
+test("release names the way out if another schedule needs a line", async () => {
+  await synced(`#nl:a ${YEARLY} x`);
+  await repository.nl(["apply", "-"], { stdin: "schedules: {next: {needs: a, run: y}}" });
+
+  const { err } = await crontab("release -y");
+  await repository.nl(["schedule", "rm", "next"]);
+
+  expect(err).toContain("remove next first");
+});

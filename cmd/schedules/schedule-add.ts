@@ -8,6 +8,7 @@ import {
   SCHEDULE_FIELDS,
   type ScheduleField,
 } from "../../engine/model/schedules/schedule-fields.ts";
+import { rejectReplacedLine } from "../apply/crontab-check.ts";
 import { linkEffects } from "../apply/link-effects.ts";
 import { effectLines } from "../apply/run-effects.ts";
 import { willBePaused } from "../apply/schedules.ts";
@@ -71,6 +72,7 @@ export const scheduleAdd = command({
       const spec = { ...job, name: invocation.text("name") ?? name };
       const whole = { ...schedule, jobs: [{ name, spec }] };
       const planned = orFail(await client.putSchedule(whole, true));
+      if (planned.change === "changed") await rejectReplacedLine(client, whole);
       if (planned.change === "changed" && !invocation.isSet("replace")) {
         const message = `schedule ${name} already exists, and differs in ${planned.fields.join(", ")}`;
         throw nlFailure("wrong_state", message, "to replace it, add --replace");
