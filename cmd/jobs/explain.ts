@@ -6,7 +6,11 @@ import { programName } from "../cli/program-name.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { printRecord } from "../print/print.ts";
-import { explainSchedule, scheduleInsteadOfJob } from "../schedules/explain-schedule.ts";
+import {
+  explainSchedule,
+  pendingSteps,
+  scheduleInsteadOfJob,
+} from "../schedules/explain-schedule.ts";
 import { changeJobs } from "./select/change-jobs.ts";
 import { isOneWord, SOME_JOBS } from "./select/selection.ts";
 import { resolveJobId } from "./submit/resolve-job-id.ts";
@@ -21,6 +25,8 @@ export const explain = command({
     if (!isOneWord(invocation)) return explainEach(client, { invocation, world });
     const word = invocation.first();
     if (!isJobId(word) && (await explainSchedule(client, word, { invocation, world }))) return 0;
+    const steps = isJobId(word) ? [] : await pendingSteps(client, word);
+    if (steps.length > 0) return explainEach(client, { invocation, world }, steps);
     const explained = await resolveJobId(client, word)
       .then(async (id) => orFail(await client.explainJob(id)))
       .catch(async (cause: unknown) => {
@@ -45,8 +51,13 @@ export const explain = command({
 });
 
 /** Prints one line per job: many jobs are usually blocked for the same reason. */
-const explainEach = (client: Client, context: CommandContext): Promise<number> =>
+const explainEach = (
+  client: Client,
+  context: CommandContext,
+  ids?: readonly string[],
+): Promise<number> =>
   changeJobs(client, context, {
+    jobs: ids?.map((id) => ({ id, job: null })) ?? null,
     name: "explain",
     states: ["pending", "assigned"],
     selects: () => ({ withElements: true }),

@@ -44,6 +44,16 @@ export async function explainSchedule(
   return true;
 }
 
+/** The jobs of a schedule's runs that have not started. Empty if a step has the schedule's name. */
+export async function pendingSteps(client: Client, name: string): Promise<readonly string[]> {
+  const found = await client.getSchedule(name);
+  const { definition, history = [] } = (found.ok && found.value.schedule) || {};
+  if (definition?.jobs.some((job) => job.name === name)) return [];
+  return history.flatMap(({ jobs }) =>
+    jobs.flatMap(({ id, state }) => (state === "pending" ? id : [])),
+  );
+}
+
 /** Improves the error for a name that no job has, if a schedule has it. Its runs may have no jobs. */
 export async function scheduleInsteadOfJob(
   client: Client,

@@ -31,6 +31,25 @@ test.each(["nightly", "a1b2"])("nl explain knows the schedule %s without jobs", 
   expect(err).toContain("not_found");
 });
 
+test("nl explain gives the reasons of a schedule's pending steps", async () => {
+  const jobs = "{first: {require: {zone: moon}, run: x}, second: {after: first, run: x}}";
+  const stdin = `schedules: {steps: {cron: '@yearly', jobs: ${jobs}}}`;
+  await repository.nl(["apply", "-"], { stdin });
+  await repository.nl(["schedule", "run", "steps"]);
+
+  const { code, out } = await repository.nl(["explain", "steps"]);
+
+  expect([code, out]).toEqual([0, expect.stringContaining("pending: waits for first")]);
+});
+
+test("here next to jobs is the only field that is reported", async () => {
+  const stdin = "schedules: {a: {cron: '@yearly', here: ., jobs: {b: {run: 'true'}}}}";
+
+  const { err } = await repository.nl(["apply", "-"], { stdin });
+
+  expect(err.match(/\w+(?=: cannot be combined with jobs)/g)).toEqual(["here"]);
+});
+
 test("nl team set without members names the command that ends a team", async () => {
   const set = repository.nl(["team", "set", "data", "--members", ""]);
 

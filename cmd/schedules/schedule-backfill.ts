@@ -67,6 +67,7 @@ export const scheduleBackfill = command({
       }
       const progress = asTyped(`nl schedule backfill ${name}`, world.env);
       world.err(`backfill started; it continues in the cluster. For its progress: ${progress}\n`);
+      world.err(`to stop it: ${progress} --cancel\n`);
       return report(client, io, answer.backfill ?? (await fetchBackfill(client, name)));
     });
   },

@@ -40,6 +40,19 @@ test("a pause ends in the schedule's zone, and names the dependents", async () =
   expect(await nl("schedule get load")).toContain("paused until 2099-01-05 00:00 UTC+1");
 });
 
+test("a backfill and a pause both name the command that stops the backfill", async () => {
+  const cancel = "nl schedule backfill load --cancel";
+
+  const started = await nl("schedule backfill load --from 2020-01-01 --to 2021-01-01");
+  const paused = await nl("schedule pause load");
+  await nl("schedule backfill load --cancel");
+
+  expect([started, paused]).toEqual([
+    expect.stringContaining(cancel),
+    expect.stringContaining(cancel),
+  ]);
+});
+
 test("the name of today's weekday means next week", async () => {
   const today = new Date().toLocaleString("en", { weekday: "long", timeZone: "Europe/Berlin" });
 

@@ -52,7 +52,7 @@ export const schedulePause = command({
       const text = answer.value.existed
         ? `is already paused${end}`
         : `paused${end}; running jobs continue`;
-      return { ok: true, value: [`schedule ${name} ${text}`] };
+      return { ok: true, value: [`schedule ${name} ${text}`, ...backfillLines(name, schedule)] };
     });
     const dependents = activeDependents(schedules, paused);
     if (dependents.length === 0) return;
@@ -65,6 +65,11 @@ export const schedulePause = command({
     );
   }),
 });
+
+const backfillLines = (name: string, schedule: Schedule | undefined): readonly string[] =>
+  schedule?.backfill?.state === "running"
+    ? [`  its backfill still starts runs; to stop it: nl schedule backfill ${name} --cancel`]
+    : [];
 
 export const scheduleResume = command({
   name: "resume",

@@ -129,7 +129,8 @@ export async function withHere(
     if (typeof written !== "string" || written === "" || !isMapping(env)) return job;
     // A placeholder is filled in later, and must then be an absolute path.
     const here = written.startsWith("$") ? written : resolve(dirname(file), written);
-    if ("machine" in job || "machine" in defaults) return { ...job, here };
+    // Next to `jobs`, every added field would be reported as misplaced.
+    if ("machine" in job || "machine" in defaults || "jobs" in job) return { ...job, here };
     noteCallersMachine(context.invocation, here);
     const own = fromCaller(defaults, variables());
     return { ...own, ...job, here, env: { ...own.env, ...env } };
