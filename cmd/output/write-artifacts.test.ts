@@ -119,3 +119,43 @@ test("a name can have the greatest length that the file system allows", async ()
 
   expect(files()).toEqual([`all/${name}`]);
 });
+
+test("the next copy removes what an interrupted one has left", async () => {
+  const interrupted = await startCopy();
+
+  await write(["x"], "x", "x");
+
+  expect(files()).toEqual(["x"]);
+  await interrupted.finish().catch(() => undefined);
+});
+
+test("a copy does not publish or remove the incomplete file of another", async () => {
+  const first = await startCopy();
+  const second = await startCopy();
+
+  await expect(first.finish()).rejects.toThrow("another copy");
+  expect(files()).toEqual(["x.nl-part"]);
+  await second.finish();
+  expect(readFileSync(join(directory, "x"), "utf8")).toBe("abcd");
+});
+
+/** Writes the first half of the file x. */
+async function startCopy(): Promise<{ finish(): Promise<void> }> {
+  const [started, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  async function* halves() {
+    for await (const chunk of chunks(["x"])) {
+      yield chunk;
+      started.resolve();
+      await resumed.promise;
+    }
+  }
+  const world = { out: () => {}, err: () => {} };
+  const copy = writeArtifacts(halves(), { path: "x", target: directory, world });
+  await started.promise;
+  return {
+    finish() {
+      resumed.resolve();
+      return copy;
+    },
+  };
+}

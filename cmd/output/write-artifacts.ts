@@ -1,5 +1,6 @@
 import {
   closeSync,
+  fstatSync,
   lstatSync,
   mkdirSync,
   openSync,
@@ -142,20 +143,22 @@ class WrittenFile {
   readonly #path: string;
   readonly #part: string;
   readonly #file: number;
+  readonly #inode: bigint;
   #bytes = 0;
 
   constructor(chunk: ArtifactPiece, path: string) {
     this.#chunk = chunk;
     this.#path = path;
-    // Two copies to one destination must not share this file, and its name must not be too long.
-    const name = `${basename(path).slice(0, 60)}.${crypto.randomUUID().slice(0, 8)}.nl-part`;
-    this.#part = join(dirname(path), name);
+    this.#part = partPath(path);
     mkdirSync(dirname(path), { recursive: true });
+    // An interrupted copy has left it, or it is a link that an earlier copy created.
+    rmSync(this.#part, { force: true });
     this.#file = openSync(
       this.#part,
       "wx",
       (chunk.mode ?? (chunk.executable ? 0o777 : 0o666)) & 0o777,
     );
+    this.#inode = fstatSync(this.#file, { bigint: true }).ino;
   }
 
   write(data: Uint8Array): void {
@@ -165,14 +168,29 @@ class WrittenFile {
 
   finish(): void {
     checkWhole(this.#chunk.path, this.#bytes, this.#chunk.sizeBytes);
+    if (!this.#hasPart()) throw otherCopy(this.#path);
     closeSync(this.#file);
     setTime(this.#part, this.#chunk);
     renameSync(this.#part, this.#path);
   }
 
   giveUp(): void {
-    rmSync(this.#part, { force: true });
+    if (this.#hasPart()) rmSync(this.#part, { force: true });
   }
+
+  /** False if a later copy to the same destination has taken the name. */
+  #hasPart(): boolean {
+    return lstatSync(this.#part, { bigint: true, throwIfNoEntry: false })?.ino === this.#inode;
+  }
+}
+
+const NAME_BYTES_MAX = 255;
+
+/** Each copy uses the same name, so that the next one replaces what an interrupted one has left. */
+function partPath(path: string): string {
+  const name = `${basename(path)}.nl-part`;
+  const fits = Buffer.byteLength(name) <= NAME_BYTES_MAX;
+  return join(dirname(path), fits ? name : `${Bun.hash(name).toString(16)}.nl-part`);
 }
 
 /** The destination path; files in a requested directory keep their relative paths. */
@@ -198,6 +216,9 @@ const notOneFile = (path: string): NlFailure =>
     `${path || "the selection"} is not a single file`,
     "specify a destination directory",
   );
+
+const otherCopy = (path: string): NlFailure =>
+  nlFailure("refused", `another copy has started to write ${path}`, "use another destination");
 
 const unsafePath = (path: string): NlFailure =>
   nlFailure(

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
-import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { type Machine, Network } from "./harness/network.ts";
@@ -48,8 +48,7 @@ describe.skipIf(isMissing("root", "ip"))("on a slow link", () => {
     await succeed(server, "cp", `${job}:file`, "original");
 
     const copying = succeed(machine, "cp", `${job}:file`, "copy");
-    const part = () => readdirSync(lab.directory).find((name) => name.startsWith("copy."));
-    await interruptWhen(link, () => statSync(lab.path(part() ?? "copy")).size > BYTES / 2);
+    await interruptWhen(link, () => statSync(lab.path("copy.nl-part")).size > BYTES / 2);
     await copying;
 
     expect(readFileSync(lab.path("copy")).equals(readFileSync(lab.path("original")))).toBe(true);
