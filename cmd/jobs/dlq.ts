@@ -4,6 +4,7 @@ import { command } from "../cli/command.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
 import { withFailedItems } from "../schedules/run-failures.ts";
+import { eachElementOnce } from "./each-element-once.ts";
 import { INSPECT_SUMMARY, inspectOne } from "./inspect.ts";
 import { newId } from "./new-id.ts";
 import { withinParallelLimits } from "./parallel-reruns.ts";
@@ -13,7 +14,7 @@ import { changeCommand, changeJobs, selectingCommand } from "./select/change-job
 import { jobPages } from "./select/job-pages.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
 import { resolveSelection } from "./select/resolve-selection.ts";
-import { SELECT_ARGS, SELECT_REPEAT, selectionOf } from "./select/selection.ts";
+import { SELECT_ARGS, SELECT_REPEAT, type Selected, selectionOf } from "./select/selection.ts";
 import { SubmittedReruns } from "./submitted-reruns.ts";
 
 export const dlqLs = command({
@@ -52,6 +53,7 @@ const RETRY = {
   args: CURRENT_ARGS,
   selects: () => ({ deadLetters: true, withElements: true }),
   states: FINISHED_STATES,
+  omitsReplaced: true,
   inOrder: true,
   record: ({ jobId: id }: { readonly jobId: string }) => ({ id }),
   word: () => "submitted",
@@ -64,9 +66,10 @@ export const dlqRetry = selectingCommand(RETRY, async (client, context) => {
     const request = { jobId, newJobId: newId(), spec: null, onlyFailed: false, current };
     return reruns.add(await ifFailed(client, jobId, () => client.rerunJob(request)));
   };
-  const code = await withinParallelLimits(context, true, (narrow) =>
-    changeJobs(client, context, { ...RETRY, call, narrow }),
-  );
+  const code = await withinParallelLimits(context, true, (withinLimits) => {
+    const narrow = (selected: readonly Selected[]) => withinLimits(eachElementOnce(selected));
+    return changeJobs(client, context, { ...RETRY, call, narrow });
+  });
   await reruns.printRemainders(client, context);
   return code;
 });

@@ -95,6 +95,16 @@ test("--failed repeats an element once, also if its own rerun has failed", async
   expect(rows).toEqual(["fixed0", "fixed1"]);
 });
 
+test("nl dlq retry repeats an element once, also if its own rerun has failed", async () => {
+  const [id] = (await submit("b=7", line("e", { FAILS: "all" }, { array: { count: 2 } }))).lines;
+  await nl(`rerun ${id}/1 --wait`);
+
+  const retried = await nl("dlq retry -l b=7");
+  await nl("wait -l b=7");
+
+  expect(retried.lines).toHaveLength(1);
+});
+
 test("nl logs prints the earlier output until a rerun has started", async () => {
   const array = line("e", { FAILS: "1" }, { array: { count: 2 } });
   await submit("b=5", line("a", { FAILS: "all" }), array, line("z", {}));
