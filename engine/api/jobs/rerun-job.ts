@@ -199,8 +199,7 @@ function changedSpec(
     ...spec,
     // Released clients drop the field, and a rerun must not start without approval.
     approve: spec.approve || again.approve,
-    // They drop this one too. Its replacement would be `artifacts`.
-    outputs: spec.outputs || (spec.artifacts.length === 0 ? again.outputs : ""),
+    ...keptFields(spec, again),
     after: isSame ? [...again.after] : spec.after,
     array: spec.array && {
       ...spec.array,
@@ -209,6 +208,20 @@ function changedSpec(
       ...layout,
     },
   }).finish();
+}
+
+/** Clients before 1.6 drop these fields. A later one always sends `kill_mode`, and may clear them. */
+function keptFields(spec: SpecMessage, again: JobSpec): Partial<SpecMessage> {
+  if (spec.killMode !== "") return {};
+  return {
+    // Its replacement would be `artifacts`.
+    outputs: spec.outputs || (spec.artifacts.length === 0 ? again.outputs : ""),
+    ...(spec.here !== "" && {
+      killMode: again.killMode,
+      mailto: spec.mailto || again.mailto,
+      oversubscribe: spec.oversubscribe || again.oversubscribe,
+    }),
+  };
 }
 
 /** Released clients drop `columns` and `batch`, without which the same command means another. */

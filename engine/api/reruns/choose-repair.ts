@@ -1,6 +1,6 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { keepsFiles } from "../../model/files/outputs.ts";
+import { keepsFiles, OLDER_FILES_REASON } from "../../model/files/outputs.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
@@ -13,6 +13,13 @@ import { earlierSteps } from "./earlier-steps.ts";
 import { olderInputs, unrepeatableStep } from "./rerun-errors.ts";
 
 type Chosen = ReadonlyMap<string, Choice>;
+
+type Repair = {
+  readonly steps: readonly WantedStep[];
+  readonly selection: StepSelection;
+  /** The steps have a new definition. */
+  readonly isCurrent: boolean;
+};
 
 /**
  * Like `chooseSteps`. If a later run has overtaken this one, `--failed` also repeats the steps whose
@@ -27,15 +34,13 @@ type Chosen = ReadonlyMap<string, Choice>;
 export function chooseRepair(
   view: ClusterView,
   flow: Flow,
-  {
-    steps,
-    selection,
-  }: { readonly steps: readonly WantedStep[]; readonly selection: StepSelection },
+  { steps, selection, isCurrent }: Repair,
 ): Result<Chosen, NlError> {
   const usual = chooseSteps(steps, selection);
   if (!selection.onlyFailed || selection.onlyStep !== "") return ok(usual);
   const job = steps.find(({ earlier }) => earlier?.job)?.earlier?.job;
-  const names = new Set(receivers(steps, usual).map(({ name }) => name));
+  const repaired = receivers(steps, usual).filter((step) => !isHandler(step, usual));
+  const names = new Set(repaired.map(({ name }) => name));
   if (job === undefined || !isOvertaken(view, job, names)) return ok(usual);
   const stale = new Set<string>();
   let chosen = usual;
@@ -49,7 +54,14 @@ export function chooseRepair(
     .find(({ definition }) => definition?.once || definition?.artifacts.length);
   if (step === undefined) return ok(chosen);
   const starts = firstSteps(steps, usual);
-  return err(unrepeatableStep(flow, step, { stale: [...stale], starts }));
+  // `nl rerun` rejects a step that would receive older `outputs`.
+  const hasOutputs = steps.some(({ name, definition }) => stale.has(name) && definition?.outputs);
+  const arrays = (hasOutputs ? [] : starts).flatMap(({ name, definition, earlier }) =>
+    definition?.array && earlier?.job && usual.get(name)?.keepsElements ? [earlier.job.id] : [],
+  );
+  const older = steps.map(({ name }) => name).filter((name) => stale.has(name));
+  const choices = { stale: older, starts: starts.map(({ name }) => name), arrays, isCurrent };
+  return err(unrepeatableStep(flow, step, choices));
 }
 
 /** A job that is rerun alone cannot repeat its dependencies, as `chooseRepair` would. */
@@ -89,16 +101,23 @@ function isOvertaken(view: ClusterView, job: Job, names: ReadonlySet<string>): b
 const receivers = (steps: readonly WantedStep[], chosen: Chosen): readonly WantedStep[] =>
   steps.filter(({ name, spec }) => chosen.has(name) && !spec.isFinally);
 
+/** Such a step completes in a failed run too, and receives no stored files. */
+const isHandler = ({ earlier, spec }: WantedStep, chosen: Chosen): boolean =>
+  earlier?.status === "completed" && spec.after.every(({ job }) => chosen.has(job));
+
 /**
  * The steps that do not run, but whose files a chosen one receives. The cursor counts too if it goes
- * to a step with `outputs`, which would write the old rows again.
+ * to a step that would write the old rows again: one with `outputs`, or one whose files are stale.
  */
 function usedSteps(steps: readonly WantedStep[], chosen: Chosen): readonly WantedStep[] {
   const dependenciesOf = (some: readonly WantedStep[]): ReadonlySet<string> =>
     new Set(some.flatMap(({ spec }) => spec.after.map(({ job }) => job)));
   const all = receivers(steps, chosen);
   const needed = dependenciesOf(all);
-  const bounds = dependenciesOf(all.filter(({ definition }) => definition?.outputs));
+  const isStale = (name: string): boolean => chosen.get(name)?.reason === OLDER_FILES_REASON;
+  const bounds = dependenciesOf(
+    all.filter(({ name, definition }) => definition?.outputs || isStale(name)),
+  );
   return steps
     .filter(({ name, earlier }) => !chosen.has(name) && earlier?.status === "completed")
     .filter(
@@ -108,7 +127,5 @@ function usedSteps(steps: readonly WantedStep[], chosen: Chosen): readonly Wante
     );
 }
 
-const firstSteps = (steps: readonly WantedStep[], chosen: Chosen): readonly string[] =>
-  receivers(steps, chosen)
-    .filter(({ spec }) => !spec.after.some(({ job }) => chosen.has(job)))
-    .map(({ name }) => name);
+const firstSteps = (steps: readonly WantedStep[], chosen: Chosen): readonly WantedStep[] =>
+  receivers(steps, chosen).filter(({ spec }) => !spec.after.some(({ job }) => chosen.has(job)));

@@ -116,7 +116,8 @@ export function* planInSlices(
   const steps = wantedSteps(view, flow, { ...request, earlier });
   if (!steps.ok) return steps;
   const wanted = trial ? trialSteps(steps.value, request.onlyStep) : steps.value;
-  const repair = chooseRepair(view, flow, { steps: wanted, selection: request });
+  const isCurrent = request.definition !== null;
+  const repair = chooseRepair(view, flow, { steps: wanted, selection: request, isCurrent });
   if (!repair.ok) return repair;
   const chosen = repair.value;
   const choice = { wanted, chosen, request };

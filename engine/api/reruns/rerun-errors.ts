@@ -116,17 +116,30 @@ export const missingFilesError = (
     `to create them again, rerun the flow with ${fromSteps(starts)}`,
   );
 
-/** `stale` are the steps whose files the repair would use; `starts` are its first steps. */
-export const unrepeatableStep = (
+type RepairChoices = {
+  /** The steps whose files the repair would use. */
+  readonly stale: readonly string[];
+  /** The first steps of the repair. */
+  readonly starts: readonly string[];
+  /** The ids of the arrays among them, whose completed elements `--from-step` would repeat. */
+  readonly arrays: readonly string[];
+  readonly isCurrent: boolean;
+};
+
+export function unrepeatableStep(
   { id }: Flow,
   { name, definition }: Pick<EarlierStep, "name" | "definition">,
-  { stale, starts }: { readonly stale: readonly string[]; readonly starts: readonly string[] },
-): NlError =>
-  nlError(
+  { stale, starts, arrays, isCurrent }: RepairChoices,
+): NlError {
+  const command = `nl flow rerun ${id}${isCurrent ? " --current" : ""}`;
+  const toUse =
+    arrays.length > 0 ? `nl rerun --failed ${arrays.join(" ")}` : `${command} ${fromSteps(starts)}`;
+  return nlError(
     "wrong_state",
     `a later run has newer files than those of ${stale.join(", ")}, but step ${name} has ${definition?.once ? "once" : "artifacts"}, so it may not be safe to repeat`,
-    `to create them again: nl flow rerun ${id} --failed ${fromSteps(stale)}; to use them: nl flow rerun ${id} ${fromSteps(starts)}`,
+    `to create them again: ${command} --failed ${fromSteps(stale)}; to use them: ${toUse}`,
   );
+}
 
 export const olderInputs = ({ id }: Flow, step: string, dependency: string): NlError =>
   nlError(

@@ -51,7 +51,7 @@ export const flowCalls = (calls: UnaryCalls) => ({
     // An older server would ignore the field, and run the earlier definition.
     return atLevel(calls, request.current ? CURRENT_JOB_LEVEL : 0)(
       JobsService.rerunJob,
-      { ...request, spec: spec === null ? undefined : defaultedSpecMessage(spec) },
+      { ...request, spec: spec === null ? undefined : replacementMessage(spec) },
       { isOneOfMany: true },
     );
   },
@@ -84,6 +84,12 @@ export const flowCalls = (calls: UnaryCalls) => ({
 });
 
 const defaultedSpecMessage = (spec: SubmittedSpec) => specToMessage(withDefaults(spec));
+
+/** Without `kill_mode`, the server would keep the fields that older clients do not know. */
+function replacementMessage(spec: SubmittedSpec) {
+  const whole = withDefaults(spec);
+  return { ...specToMessage(whole), killMode: whole.killMode };
+}
 
 const stepMessages = (jobs: Steps) =>
   jobs.map(({ name, spec }) => ({ name, spec: defaultedSpecMessage(spec) }));

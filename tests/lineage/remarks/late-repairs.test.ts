@@ -118,6 +118,45 @@ test.each([
   expect(await rerun(load, 1, again, results("3"))).toContain("fetch");
 });
 
+test("a handler that has completed in a later failed run overtakes nothing", async () => {
+  const report = { ...STEP, after: [{ job: "load", when: "any" }] };
+  const jobs = { extract: { ...PATTERNS, ...CARRY }, load: JOBS.load, report };
+  const load = await ScriptedLoad.create({ jobs });
+  load.passHours(1, { extract: "1", load: FAILED });
+  load.passHours(1, { extract: "2", load: FAILED });
+
+  expect(await rerun(load, 1, { onlyFailed: true })).toEqual(["load", "report"]);
+});
+
+test("the hint of a rejected repair reads the bound again, and keeps --current", async () => {
+  const fetch = { ...PATTERNS, after: "bound" };
+  const load = await ScriptedLoad.create({
+    jobs: { bound: CARRY, fetch, load: { ...STEP, after: "fetch" } },
+  });
+  load.passHours(1, { bound: "1", load: FAILED });
+  load.passHours(1, { bound: "2" });
+  const command = `nl flow rerun ${load.run(1).flowId} --current`;
+
+  expect(await submit(load, 1, { onlyFailed: true, options: { current: true } })).toMatchObject({
+    error: {
+      hint: `to create them again: ${command} --failed --from-step bound --from-step fetch; to use them: ${command} --from-step load`,
+    },
+  });
+});
+
+test("the hint of a rejected repair keeps the completed elements of an array", async () => {
+  const array = { ...JOBS.load, array: { count: 2 } };
+  const load = await ScriptedLoad.create({
+    jobs: { extract: { ...PATTERNS, ...CARRY }, load: array },
+  });
+  load.passHours(1, { extract: "1", load: FAILED });
+  load.passHours(1, { extract: "2" });
+
+  expect(await submit(load, 1, { onlyFailed: true })).toMatchObject({
+    error: { hint: expect.stringMatching(/to use them: nl rerun --failed \w+$/) },
+  });
+});
+
 test.each([
   ["load", 1, "a later run has newer files than those of extract"],
   ["load", 0, "started"],
@@ -135,19 +174,29 @@ test.each([
   expect(result.ok ? "started" : result.error.message).toContain(expected);
 });
 
-test("a changed rerun keeps outputs, although its client does not know the field", async () => {
-  const load = await ScriptedLoad.create(FILES);
+const NEWER = { outputs: "optional", killMode: "process", mailto: "ops", oversubscribe: true };
+
+test.each([
+  ["keeps the fields that its client does not know", "", { ...NEWER }],
+  [
+    "clears them if its client knows them",
+    "control-group",
+    { outputs: "", killMode: "control-group", mailto: "", oversubscribe: false },
+  ],
+])("a changed rerun %s", async (_, killMode, expected) => {
+  const fields = { here: "/data", kill_mode: "process", mailto: "ops", oversubscribe: true };
+  const load = await ScriptedLoad.create({ ...FILES, ...fields });
   const { context, newId } = load.cluster;
   load.passHours(1, { load: FAILED });
   const [failed] = context.replica.view.jobs.values();
-  const spec = { name: "load", command: ["work"], env: { MODE: "fixed" } };
+  const spec = { name: "load", command: ["work"], here: "/data", killMode };
 
   const newJobId = newId();
   const request = RerunJobRequest.fromPartial({ jobId: failed?.id ?? "", newJobId, spec });
   successOf(await rerunJob(context, ALICE, request));
 
   const specs = [...context.replica.view.jobs.values()].map((job) => specOf(job.spec));
-  expect(specs.map(({ outputs }) => outputs)).toEqual(["optional", "optional"]);
+  expect(specs).toMatchObject([NEWER, expected]);
 });
 
 test.each([

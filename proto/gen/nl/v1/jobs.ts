@@ -556,7 +556,10 @@ export interface HoldJobResponse {
 export interface RerunJobRequest {
   jobId: string;
   newJobId: string;
-  /** Absent = unchanged. */
+  /**
+   * Absent = unchanged. With an empty `kill_mode`, the job keeps the fields of feature level 14 that
+   * are empty here. To clear them, send "control-group".
+   */
   spec:
     | JobSpec
     | undefined;
