@@ -37,6 +37,7 @@ export const withoutCommentedPrefix = (line: string): string =>
 /**
  * An installer does not recognize its line behind a prefix, and adds it again. That counts as removing
  * the prefix, so that the line runs once. With a variable between them, they are different lines.
+ * A line that is adopted several times is repeated on purpose.
  */
 export function withoutReplacedLines(text: CrontabText): CrontabText {
   let variables = 0;
@@ -44,8 +45,10 @@ export function withoutReplacedLines(text: CrontabText): CrontabText {
     if (readLine(line, false).kind === "variable") variables += 1;
     return `${variables} ${withoutPrefix(line)}`;
   });
-  const inCron = new Set(keys.filter((_, at) => prefixOf(text[at] ?? "") === null));
-  return text.filter((line, at) => prefixOf(line) === null || !inCron.has(keys[at] ?? ""));
+  const equal = Map.groupBy(text, (_, at) => keys[at]);
+  const isReplaced = (lines: CrontabText = []): boolean =>
+    lines.length > 1 && lines.filter((line) => prefixOf(line) !== null).length === 1;
+  return text.filter((line, at) => prefixOf(line) === null || !isReplaced(equal.get(keys[at])));
 }
 
 export const decoded = (line: string): string => Buffer.from(line, "latin1").toString();

@@ -37,12 +37,13 @@ export function nameLines(
 ): NamedLines {
   const named = new Map(matchLines(lines, applied));
   const matched = new Set(named.values());
-  const prefixes = new Set(lines.map(({ prefix }) => prefix));
+  // A line that is commented out keeps its schedule.
+  const reserved = new Set([...lines.map(({ prefix }) => prefix), ...Object.keys(applied)]);
   for (const line of lines) {
     const { prefix } = line;
     if (prefix === null || matched.has(line)) continue;
     const isTaken = (name: string): boolean =>
-      named.has(name) || foreign.has(name) || (name !== prefix && prefixes.has(name));
+      named.has(name) || foreign.has(name) || (name !== prefix && reserved.has(name));
     let name = prefix;
     for (let number = 2; isTaken(name); number++) name = `${prefix.slice(0, 58)}-${number}`;
     named.set(name, line);

@@ -210,6 +210,21 @@ test("a new line does not get the schedule of one that is commented out", () => 
   expect([...moving.keys()]).toEqual(["x-2"]);
 });
 
+test("a copy does not get the schedule and the pause of a line that is commented out", async () => {
+  await synced(`#nl:a ${YEARLY} x`, `#nl:a-2 ${YEARLY} y`);
+
+  await synced(`#nl:a ${YEARLY} x`, `#nl:a ${YEARLY} copy`, `# #nl:a-2 ${YEARLY} y`);
+
+  expect(await names()).toBe("a\na-2\na-3\n");
+  expect(await exported("a-3")).toContain("copy");
+});
+
+test("a line that is adopted twice keeps both schedules when a third is added", async () => {
+  await synced(`#nl:a ${YEARLY} x`, `#nl:b ${YEARLY} x`, `${YEARLY} x`);
+
+  expect(await names()).toBe("a\nb\n");
+});
+
 test("a line that an installer adds again runs only in cron, also after release", async () => {
   const others = [`#nl:b ${YEARLY} y`, "A=1", `${YEARLY} y`];
   await synced(`#nl:a ${YEARLY} x`, ...others);
