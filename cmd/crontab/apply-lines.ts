@@ -21,6 +21,8 @@ export type Applied = {
   readonly unremoved: ReadonlyMap<string, string>;
   /** The schedules that were missing although their lines had been applied. */
   readonly recreated: readonly string[];
+  /** The schedules that need a line that is commented out. Its empty runs skip them without an alert. */
+  readonly dependents: readonly { readonly name: string; readonly need: string }[];
 };
 
 type Applying = {
@@ -62,9 +64,26 @@ export async function applyLines(text: CrontabText, applying: Applying): Promise
     });
     if (problem !== null) problems.set(name, problem);
   }
+  const dependents = dependentsOf(new Set(resting.map(([name]) => name)), stored);
   // They come last, so that an edited copy is matched with its own schedule.
-  return { lines: Object.fromEntries([...lines, ...resting]), problems, unremoved, recreated };
+  return {
+    lines: Object.fromEntries([...lines, ...resting]),
+    problems,
+    unremoved,
+    recreated,
+    dependents,
+  };
 }
+
+const dependentsOf = (
+  names: ReadonlySet<string>,
+  { all }: ClusterSchedules,
+): Applied["dependents"] =>
+  all
+    .filter(({ name, isPaused }) => !isPaused && !names.has(name))
+    .flatMap(({ name, needs = [] }) =>
+      needs.filter((need) => names.has(need)).map((need) => ({ name, need })),
+    );
 
 /** Throws if nl cannot run the line. */
 function lineFields(

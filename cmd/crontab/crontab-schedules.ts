@@ -9,17 +9,20 @@ import { crontabProject } from "./adoption.ts";
 export type ClusterSchedules = {
   readonly own: ReadonlyMap<string, StoredResource>;
   readonly foreign: ReadonlySet<string>;
+  readonly all: readonly StoredResource[];
 };
 
 export async function readSchedules(client: Client): Promise<ClusterSchedules> {
   const { user } = orFail(await client.whoAmI());
   const project = crontabProject();
-  const { own = [], foreign = [] } = Object.groupBy(await schedules.list(client), (one) =>
+  const all = await schedules.list(client);
+  const { own = [], foreign = [] } = Object.groupBy(all, (one) =>
     one.project === project && one.principal === `user/${user}` ? "own" : "foreign",
   );
   return {
     own: new Map(own.map((one) => [one.name, one])),
     foreign: new Set(foreign.map(({ name }) => name)),
+    all,
   };
 }
 

@@ -194,6 +194,16 @@ test.each([`# #nl:a ${YEARLY} x`, `#nl:a #${YEARLY} x`])(
   },
 );
 
+test("a schedule that stops with a line that is commented out is reported once", async () => {
+  await synced(`#nl:a ${YEARLY} x`);
+  await repository.nl(["apply", "-"], { stdin: "schedules: {report: {needs: [a], run: own}}" });
+
+  const reports = [await synced(`# #nl:a ${YEARLY} x`), (await crontab("sync -q")).err];
+  await repository.nl(["schedule", "rm", "report"]);
+
+  expect(reports).toEqual([expect.stringContaining("the schedule report does not run"), ""]);
+});
+
 test("an edited copy keeps its schedule while the original is commented out", async () => {
   await synced(`#nl:a ${YEARLY} first`, `#nl:a ${YEARLY} copy`);
   await synced(`##nl:a ${YEARLY} first`, `#nl:a ${YEARLY} copy`);

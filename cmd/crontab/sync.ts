@@ -67,7 +67,13 @@ async function synchronize(directory: string, context: CommandContext): Promise<
   });
 }
 
-function reportsOf({ lines, problems, unremoved, recreated }: Applied): readonly string[] {
+function reportsOf({
+  lines,
+  problems,
+  unremoved,
+  recreated,
+  dependents,
+}: Applied): readonly string[] {
   return [
     ...[...problems].map(([name, problem]) => {
       const result = Object.hasOwn(lines, name)
@@ -82,6 +88,10 @@ function reportsOf({ lines, problems, unremoved, recreated }: Applied): readonly
     ...recreated.map(
       (name) =>
         `nl has created the schedule ${name} again, because your crontab has its line; to remove it: crontab -e`,
+    ),
+    ...dependents.map(
+      ({ name, need }) =>
+        `the schedule ${name} does not run, because it needs the line ${need}, which is commented out; to confirm that: nl schedule pause ${name}`,
     ),
   ].map(cleanLine);
 }
