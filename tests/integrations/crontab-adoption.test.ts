@@ -3,11 +3,13 @@ import { dirname } from "node:path";
 import { Lab } from "../cluster/harness/lab.ts";
 import { buildRelease, RELEASE_1_5 } from "../cluster/harness/old-build.ts";
 import { installBinary } from "../cluster/harness/program.ts";
+import { until } from "../cluster/harness/until.ts";
 import { isMissing } from "../support/requirements.ts";
 import { MailMachine, type Variant } from "./crontab/mail-machine.ts";
 import { everyMinute, installPrograms, PROGRAMS, UNDER_CRON } from "./crontab/programs.ts";
 import {
   beforeNextMinute,
+  hasRun,
   otherMail,
   readSightings,
   type Sightings,
@@ -113,6 +115,10 @@ describe.skipIf(isMissing(...NEEDS))("a crontab", () => {
 
       await machine.type("nl crontab adopt -y");
       await sleepUntil(first + 1, 20);
+      // On a busy machine, the edit could otherwise precede their checks.
+      await until("the start of the lines that the edit stops", () =>
+        ["deleted", "rewritten", "paused"].every((name) => hasRun(machine, name, first + 1)),
+      );
       await machine.type("nl schedule pause note-paused-old");
       await machine.editCrontab((text) => withMinute("61")(edit(text)));
       await sleepUntil(first + 3, 15);

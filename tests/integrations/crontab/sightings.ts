@@ -38,6 +38,9 @@ export async function readSightings(machine: MailMachine): Promise<Sightings> {
   return Map.groupBy([...noted, ...mailed], ({ name }) => name);
 }
 
+export const hasRun = (machine: MailMachine, name: string, minute: number): boolean =>
+  new RegExp(`^${minute} `, "m").test(readFileSync(machine.path("home/seen", name), "utf8"));
+
 /** The mail that no line of a test has printed. */
 export const otherMail = async (machine: MailMachine): Promise<readonly string[]> =>
   (await machine.mail()).map(({ text }) => text).filter((text) => !/^\w+ \d+ /.test(text));
