@@ -53,6 +53,7 @@ const LOGS = [
   { level: 11, commandCount: 73 },
   { level: 12, commandCount: 75 },
   { level: 13, commandCount: 75 },
+  { level: 14, commandCount: 78 },
 ];
 
 /** Hashing the state after every entry takes over a second for each log. */
