@@ -17,7 +17,7 @@ import { rejectDependencies } from "../flows/reject-dependencies.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 import { failoversOf } from "./check-machines.ts";
 import { CRONTAB_PROJECT, rejectCrontabCheck, rejectReplacedLine } from "./crontab-check.ts";
-import type { Change, DesiredResource, Section } from "./desired-resource.ts";
+import type { ApplyOptions, Change, DesiredResource, Section } from "./desired-resource.ts";
 
 export const schedules: Section = {
   noun: "schedule",
@@ -79,9 +79,7 @@ const desiredFor = (schedule: ScheduleDefinition, hasDefaultZone: boolean): Desi
     const planned = orFail(await client.putSchedule(wanted, true, options));
     const { fields, nextAt, previousOwner, preview, effects } = planned;
     rejectCrontabCheck(schedule, options, previousOwner !== "");
-    const { stored, project = stored?.project } = options;
-    const staysInCrontab = project === stored?.project && CRONTAB_PROJECT.test(project ?? "");
-    if (staysInCrontab && previousOwner === "") await rejectReplacedLine(client, schedule);
+    if (staysInCrontab(options) && previousOwner === "") await rejectReplacedLine(client, schedule);
     const change = {
       change: planned.change as Change["change"],
       fields,
@@ -90,11 +88,8 @@ const desiredFor = (schedule: ScheduleDefinition, hasDefaultZone: boolean): Desi
       failovers: failoversOf(schedule),
       after: preview && fieldsOf(preview),
     };
-    const time = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;
-    const next =
-      (schedule.paused ?? options.stored?.isPaused)
-        ? "paused"
-        : withTriggers(schedule.when.kind === "none" ? "" : time, schedule);
+    const isPaused = schedule.paused ?? options.stored?.isPaused;
+    const next = isPaused ? "paused" : nextRunText(schedule, nextAt);
     if (previousOwner === "") return { ...change, note: next };
     const { user } = orFail(await client.whoAmI());
     const note = `from ${previousOwner.replace(/^user\//, "")} to ${user}; ${next}`;
@@ -105,6 +100,14 @@ const desiredFor = (schedule: ScheduleDefinition, hasDefaultZone: boolean): Desi
     return orFail(await client.putSchedule(wanted, false, options)).effects;
   },
 });
+
+const staysInCrontab = ({ stored, project = stored?.project }: ApplyOptions): boolean =>
+  project === stored?.project && CRONTAB_PROJECT.test(project ?? "");
+
+function nextRunText(schedule: ScheduleDefinition, nextAt: number): string {
+  const time = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;
+  return withTriggers(schedule.when.kind === "none" ? "" : time, schedule);
+}
 
 /** The jobs as they run, because a template can change them while their source stays the same. */
 export function fieldsOf(schedule: Schedule): Values {

@@ -101,9 +101,8 @@ function isBatch(invocation: Invocation): boolean {
 }
 
 /** The arguments are `[:PATH] DEST`, or `[:PATH]` for a list. */
-async function copyBatch(client: Client, given: CommandContext): Promise<number> {
-  const words = [...given.invocation.positionals];
-  const list = given.invocation.isSet("ls");
+function batchArguments(positionals: readonly string[], list: boolean) {
+  const words = [...positionals];
   if (words.length === 1 && SOURCE.test(words[0] ?? "") && !list) throw noTarget();
   const target = list && words.length < 2 ? undefined : words.pop();
   if (target === undefined && !list) throw noTarget();
@@ -111,6 +110,12 @@ async function copyBatch(client: Client, given: CommandContext): Promise<number>
   if (from.indexOf(":") > 0) {
     throw new UsageError("a job cannot be combined with filter flags", "for a path alone: :PATH");
   }
+  return { from, target };
+}
+
+async function copyBatch(client: Client, given: CommandContext): Promise<number> {
+  const list = given.invocation.isSet("ls");
+  const { from, target } = batchArguments(given.invocation.positionals, list);
   if (given.invocation.isGiven("attempt")) {
     throw new UsageError("--attempt applies to one job", "nl cp --attempt N ID: DEST");
   }

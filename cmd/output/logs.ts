@@ -125,7 +125,7 @@ async function selectJobs(client: Client, given: CommandContext): Promise<readon
   };
   const groups = inOutputOrder(pages.flat(), { isGrouped, flow });
   const jobs = withLatestOutput(await expandGroups(groups, expand));
-  for (const { job, replaced } of jobs) if (job && replaced) noteNewerRun(job, world);
+  noteReplacedJobs(jobs, world);
   printRepairNotes(notes, world);
   if (jobs.length === 0) {
     await checkStepName(client, context.invocation);
@@ -136,6 +136,11 @@ async function selectJobs(client: Client, given: CommandContext): Promise<readon
   }
   noteFailures(jobs, world);
   return withNames(jobs).map((one) => ({ ...one, job: one.job ?? fetched.get(one.id) ?? null }));
+}
+
+/** The output of these jobs stands in for that of a rerun that has not started. */
+function noteReplacedJobs(jobs: readonly Selected[], world: CommandContext["world"]): void {
+  for (const { job, replaced } of jobs) if (job && replaced) noteNewerRun(job, world);
 }
 
 /** Lists start with the newest job, but a batch or a flow is read from its first one. */

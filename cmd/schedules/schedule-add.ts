@@ -72,10 +72,9 @@ export const scheduleAdd = command({
       const spec = { ...job, name: invocation.text("name") ?? name };
       const whole = { ...schedule, jobs: [{ name, spec }] };
       const planned = orFail(await client.putSchedule(whole, true));
-      if (planned.change === "changed") await rejectReplacedLine(client, whole);
-      if (planned.change === "changed" && !invocation.isSet("replace")) {
-        const message = `schedule ${name} already exists, and differs in ${planned.fields.join(", ")}`;
-        throw nlFailure("wrong_state", message, "to replace it, add --replace");
+      if (planned.change === "changed") {
+        await rejectReplacedLine(client, whole);
+        requireReplace(name, planned.fields, { invocation, world });
       }
       await uploads.send(client);
       const { change, nextAt, effects } = orFail(await client.putSchedule(whole, false));
@@ -88,6 +87,12 @@ export const scheduleAdd = command({
     });
   },
 });
+
+function requireReplace(name: string, fields: readonly string[], io: CommandContext): void {
+  if (io.invocation.isSet("replace")) return;
+  const message = `schedule ${name} already exists, and differs in ${fields.join(", ")}`;
+  throw nlFailure("wrong_state", message, "to replace it, add --replace");
+}
 
 type Added = Pick<ScheduleDefinition, "name" | "timezone"> & {
   readonly change: string;

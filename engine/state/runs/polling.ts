@@ -17,8 +17,9 @@ export const isPolling = (view: ClusterView, schedule: Schedule): boolean =>
 
 const isCrontabLine = ({ jobs }: Schedule): boolean =>
   jobs.some((job) => {
-    const spec = numberIn(job.spec, SPEC_FIELD.emptyOnExit) === EXIT_SKIP && decodeSpec(job.spec);
-    return spec && spec.ok && hasCrontabCheck(spec.value);
+    if (numberIn(job.spec, SPEC_FIELD.emptyOnExit) !== EXIT_SKIP) return false;
+    const spec = decodeSpec(job.spec);
+    return spec.ok && hasCrontabCheck(spec.value);
   });
 
 /**
