@@ -39,7 +39,7 @@ export const withoutCommentedPrefix = (line: string): string =>
  * the prefix, so that the line runs once. With a variable between them, they are different lines.
  * A line that is adopted several times is repeated on purpose.
  */
-export function withoutReplacedLines(text: CrontabText): CrontabText {
+function splitReplaced(text: CrontabText): { kept: CrontabText; replaced: CrontabText } {
   let variables = 0;
   const keys = text.map((line) => {
     if (readLine(line, false).kind === "variable") variables += 1;
@@ -48,8 +48,17 @@ export function withoutReplacedLines(text: CrontabText): CrontabText {
   const equal = Map.groupBy(text, (_, at) => keys[at]);
   const isReplaced = (lines: CrontabText = []): boolean =>
     lines.length > 1 && lines.filter((line) => prefixOf(line) !== null).length === 1;
-  return text.filter((line, at) => prefixOf(line) === null || !isReplaced(equal.get(keys[at])));
+  const { kept = [], replaced = [] } = Object.groupBy(text, (line, at) =>
+    prefixOf(line) !== null && isReplaced(equal.get(keys[at])) ? "replaced" : "kept",
+  );
+  return { kept, replaced };
 }
+
+export const withoutReplacedLines = (text: CrontabText): CrontabText => splitReplaced(text).kept;
+
+/** The names in the prefixes of the lines that `withoutReplacedLines` omits. */
+export const replacedPrefixes = (text: CrontabText): readonly string[] =>
+  splitReplaced(text).replaced.flatMap((line) => prefixOf(line) ?? []);
 
 export const decoded = (line: string): string => Buffer.from(line, "latin1").toString();
 
@@ -73,9 +82,12 @@ export function withSyncLine(text: CrontabText, command: readonly string[]): Cro
   return text.toSpliced(at, 0, EXPLANATION, line);
 }
 
-export function readInstalled(env: World["env"]): CrontabText {
+export const readInstalled = (env: World["env"]): CrontabText =>
+  withoutReplacedLines(readAllLines(env));
+
+export function readAllLines(env: World["env"]): CrontabText {
   const lines = readCronLines(env);
-  if (lines.ok) return withoutReplacedLines(lines.value);
+  if (lines.ok) return lines.value;
   throw nlFailure("refused", `cannot read your crontab: ${lines.error}`, "make crontab -l work");
 }
 

@@ -250,6 +250,22 @@ test("a line that an installer adds again runs only in cron, also after release"
   );
 });
 
+test.each([
+  ["an installer adds the line again", [`#nl:a ${YEARLY} x`]],
+  ["its twin loses its prefix", [`#nl:a ${YEARLY} x`, `#nl:b ${YEARLY} x`]],
+])("a line with a prefix that stops because %s is reported once", async (_, adopted) => {
+  await synced(...adopted);
+
+  const reports = [
+    await synced(`#nl:a ${YEARLY} x`, `${YEARLY} x`),
+    (await crontab("sync -q")).err,
+  ];
+
+  expect(reports).toEqual([expect.stringContaining("nl does not run the line a"), ""]);
+  write(`${YEARLY} x`);
+  expect(await crontab("sync")).toMatchObject({ code: 0 });
+});
+
 test("a line that is edited to start in the next minute starts then, unless it is paused", async () => {
   await synced(`#nl:edited ${YEARLY} x`, `#nl:paused ${YEARLY} y`);
   await repository.nl(["schedule", "pause", "paused"]);

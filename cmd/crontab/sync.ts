@@ -11,7 +11,7 @@ import { adoptionDirectory, readAdoption, saveAdoption } from "./adoption.ts";
 import { type Applied, applyLines, isOutage } from "./apply-lines.ts";
 import { waitUntil } from "./between-starts.ts";
 import { asInCron, clusterFlags, namesCluster, requireSameCluster } from "./cluster-flags.ts";
-import { prefixOf, readInstalled } from "./crontab-text.ts";
+import { prefixOf, readAllLines, replacedPrefixes, withoutReplacedLines } from "./crontab-text.ts";
 import { readReports, saveReports } from "./open-reports.ts";
 import { startDueLines } from "./start-due-lines.ts";
 import { markSynced } from "./start-script.ts";
@@ -44,7 +44,8 @@ const AFTER_START_MILLIS = 3_000;
 async function synchronize(directory: string, context: CommandContext): Promise<readonly string[]> {
   const { invocation, world } = context;
   await waitUntil(() => world.now() % 60_000 >= AFTER_START_MILLIS, world);
-  const text = readInstalled(world.env);
+  const written = readAllLines(world.env);
+  const text = withoutReplacedLines(written);
   const adoption = readAdoption(directory);
   if (adoption === null) {
     if (invocation.isSet("quiet") && text.every((line) => prefixOf(line) === null)) return [];
@@ -63,9 +64,14 @@ async function synchronize(directory: string, context: CommandContext): Promise<
     const edit = { before: adoption.lines, after: lines, now: world.now() };
     const unstarted = invocation.isSet("quiet") ? await startDueLines(client, edit) : [];
     const stopped = await stoppedLineReports(client, Object.keys(lines));
-    return [...reportsOf(applied), ...unstarted.map(cleanLine), ...stopped];
+    const replaced = replacedPrefixes(written).map(replacedReport);
+    return [...reportsOf(applied), ...replaced, ...unstarted.map(cleanLine), ...stopped];
   });
 }
+
+/** Only the user knows which of the two is meant. The prefixed one starts again once they differ. */
+const replacedReport = (name: string): string =>
+  `nl does not run the line ${name}, because your crontab also has it without the prefix; to delete one of the two, or to make them differ: crontab -e`;
 
 function reportsOf({
   lines,
