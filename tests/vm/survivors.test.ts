@@ -10,8 +10,11 @@ setDefaultTimeout(1_800_000);
 const PORTS = { ada: 7171, root: 7271 } as const;
 const USERS = Object.keys(PORTS);
 
-/** It keeps writing to the job's output, and records its own end. */
-const DAEMON = `trap 'echo stopping; touch $1.stopped; exit' TERM
+/**
+ * It keeps writing to the job's output, and records its own end. The trap starts no program, because
+ * systemd also signals the processes that appear while it goes through a scope.
+ */
+const DAEMON = `trap 'echo stopping; : >$1.stopped; exit' TERM
 echo $$ >$1.pid; while echo tick; do sleep 1; done`;
 
 const leave = (name: string): string =>
