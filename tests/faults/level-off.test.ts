@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { findGrowth, RESOURCES, type Usage } from "./level-off.ts";
+import { findGrowth, RESOURCES, type Usage, withoutTaskPeaks } from "./level-off.ts";
 
 const LEVEL: Usage = {
   ...{ "memory MiB": 100, "disk MiB": 10, inodes: 200 },
@@ -12,7 +12,20 @@ const hour = (usage: (minute: number) => Partial<Usage>): readonly Usage[] =>
 test.each([...RESOURCES])("reports %s that keeps growing", (name) => {
   const samples = hour((minute) => ({ [name]: LEVEL[name] + 2 * minute }));
 
-  expect(findGrowth(samples)).toEqual([expect.stringContaining(`${name} grew from`)]);
+  for (const judged of [samples, withoutTaskPeaks(samples, 6)])
+    expect(findGrowth(judged)).toEqual([expect.stringContaining(`${name} grew from`)]);
+});
+
+test("tasks that take longer at the end are no growth, but a leak below them is", () => {
+  const ofTasks = (at: number): number => (at % 6 < (at < 40 ? 2 : 5) ? 51 : 0);
+  const withLeak = (perSample: number): readonly Usage[] =>
+    withoutTaskPeaks(
+      hour((at) => ({ "open files": 43 + ofTasks(at) + perSample * at })),
+      6,
+    );
+
+  expect(findGrowth(withLeak(0))).toEqual([]);
+  expect(findGrowth(withLeak(1))).toEqual([expect.stringContaining("open files grew from")]);
 });
 
 test("accepts growth at the start, and single peaks", () => {

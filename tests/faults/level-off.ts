@@ -15,6 +15,8 @@ export type Usage = Readonly<Record<Resource, number>>;
 
 export const RESOURCES = Object.keys(NOISE) as readonly Resource[];
 
+const HELD_BY_TASKS: readonly Resource[] = ["open files", "cgroups", "processes"];
+
 /**
  * Compares the last quarter of a node's samples with the second, by their medians, and describes
  * each resource that has grown. The first quarter is left for caches and retention to fill.
@@ -39,4 +41,18 @@ export function medianUsage(samples: readonly Partial<Usage>[]): Usage {
     samples.map((sample) => sample[name] ?? 0).sort((a, b) => a - b)[samples.length >> 1] ??
     Number.NaN;
   return Object.fromEntries(RESOURCES.map((name) => [name, median(name)])) as Usage;
+}
+
+/**
+ * Replaces each sample's counts of what tasks hold with the lowest of the last `window` samples.
+ *
+ * A warm sandbox has about 17 open files, so a worker goes from 43 to over 90 and back with each map.
+ * The median then depends on how long the maps take. A leak raises the lowest count too.
+ */
+export function withoutTaskPeaks(samples: readonly Usage[], window: number): readonly Usage[] {
+  return samples.map((sample, at) => {
+    const recent = samples.slice(Math.max(0, at + 1 - window), at + 1);
+    const lowest = HELD_BY_TASKS.map((name) => [name, Math.min(...recent.map((one) => one[name]))]);
+    return { ...sample, ...Object.fromEntries(lowest) };
+  });
 }

@@ -2,7 +2,7 @@ import type { Lab } from "../cluster/harness/lab.ts";
 import { seeded } from "../support/seeded.ts";
 import { runDockerJobs } from "./docker-jobs.ts";
 import { readHistory } from "./history.ts";
-import { findGrowth, medianUsage, RESOURCES, type Usage } from "./level-off.ts";
+import { findGrowth, medianUsage, RESOURCES, type Usage, withoutTaskPeaks } from "./level-off.ts";
 import { measureUsage, sum } from "./measure-usage.ts";
 import { TestCluster } from "./test-cluster.ts";
 import { Workload } from "./workload.ts";
@@ -58,7 +58,7 @@ export async function runSoak(lab: Lab, run: SoakRun): Promise<readonly string[]
   await workload.finish();
 
   const growth = [...samples].flatMap(([name, own]) =>
-    findGrowth(own).map((sentence) => `${name}: ${sentence}`),
+    findGrowth(withoutTaskPeaks(own, SAMPLES_PER_MINUTE)).map((sentence) => `${name}: ${sentence}`),
   );
   return [...growth, ...(await checkExpiry(cluster))];
 }
