@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { $ } from "bun";
@@ -17,6 +17,9 @@ const POLL_MILLIS = 3_000;
 const NO_COMPILERS = ["Baseline", "DFG", "RegExp"].map((tier) => `BUN_JSC_use${tier}JIT=0`);
 const KERNEL_OPTIONS = [
   "root=/dev/vda rw mitigations=off cryptomgr.notests",
+  // The kernel panics if too few timer interrupts arrive during this check, as on a busy host.
+  "no_timer_check",
+  "console=ttyS0 quiet systemd.getty_auto=no",
   ...NO_COMPILERS.map((variable) => `systemd.setenv=${variable}`),
 ];
 
@@ -45,11 +48,13 @@ export class Guest {
     const { disk, kernel, initrd } = this.#base;
     const archive = join(this.#directory, "files.tar");
     await $`tar -cf ${archive} ${files.flatMap((path) => ["-C", dirname(path), basename(path)])}`;
+    const serial = join(this.#directory, "console.log");
     const restrict = this.#enter.length === 0 ? "on" : "off";
     this.#qemu = Bun.spawn([
       ...this.#enter,
       ...["setpriv", "--pdeathsig=KILL", "qemu-system-x86_64", "-nodefaults", "-display", "none"],
       ...["-accel", "tcg", "-cpu", "Nehalem", "-smp", "2", "-m", "4G", "-device", "virtio-rng-pci"],
+      ...["-serial", `file:${serial}`],
       ...["-kernel", kernel, "-initrd", initrd, "-append", KERNEL_OPTIONS.join(" ")],
       ...[disk, archive].flatMap((file) => ["-drive", `file=${file},format=raw,if=virtio`]),
       ...[
@@ -58,7 +63,9 @@ export class Guest {
         `user,model=virtio,restrict=${restrict},hostfwd=tcp:127.0.0.1:${this.#port}-:22`,
       ],
     ]);
-    await this.until("root", "true");
+    await this.until("root", "true").catch((cause: unknown) => {
+      throw new Error(`the guest did not boot:\n${readFileSync(serial, "utf8")}`, { cause });
+    });
     await this.run("root", "tar -xf /dev/vdb -C /opt");
     await this.run("root", `printf '%s\\n' ${NO_COMPILERS.join(" ")} >>/etc/environment`);
   }
