@@ -12,8 +12,8 @@ const hour = (usage: (minute: number) => Partial<Usage>): readonly Usage[] =>
 test.each([...RESOURCES])("reports %s that keeps growing", (name) => {
   const samples = hour((minute) => ({ [name]: LEVEL[name] + 2 * minute }));
 
-  for (const judged of [samples, withoutTaskPeaks(samples, 6)])
-    expect(findGrowth(judged)).toEqual([expect.stringContaining(`${name} grew from`)]);
+  for (const compared of [samples, withoutTaskPeaks(samples, 6)])
+    expect(findGrowth(compared)).toEqual([expect.stringContaining(`${name} grew from`)]);
 });
 
 test("tasks that take longer at the end are no growth, but a leak below them is", () => {
