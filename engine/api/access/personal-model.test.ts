@@ -7,6 +7,7 @@ import {
   type PutScheduleResponse,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
+import { runsTier } from "../../../tests/support/tier.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
@@ -40,7 +41,12 @@ const WAYS = [
   ["a token", "nl certs issue"],
   ["a certificate", "nl certs issue"],
 ] as const;
-const CASES = ORDERS.flatMap((order) => WAYS.map((way) => [order, ...way] as const));
+/** The short form has each order with one of the ways. */
+const CASES = ORDERS.flatMap((order, at) =>
+  WAYS.filter((_, i) => runsTier("ci") || i === at % WAYS.length).map(
+    (way) => [order, ...way] as const,
+  ),
+);
 const PERSONAL = { role: "worker", personal: true };
 
 class Office {

@@ -34,7 +34,9 @@ import { DECLARED_POLICIES, METHODS, ROUTES } from "./registry.ts";
 
 /** Fits into the smallest REST body. */
 const LENGTH = 14_400;
-const UNITS = [" ", "1", ...(runsTier("release") ? ["/", ",", "-"] : [])];
+const UNITS = [" "];
+if (runsTier("ci")) UNITS.push("1");
+if (runsTier("release")) UNITS.push("/", ",", "-");
 
 /** Many requests embed the fields of a job, and all read them with the same code. */
 const EMBEDDED = /^\..*\.spec\.|\.(?:jobs\.a|finally\.a|defaults)\./;

@@ -6,7 +6,8 @@ import { runBatch, seedsFrom } from "../run.ts";
 import { shortfalls } from "../shortfalls.ts";
 
 /** CI runs more seeds of the core in its part `simulator`. */
-const SEEDS = runsTier("release") ? 600 : 80;
+const SHORT_SEEDS = runsTier("ci") ? 80 : 40;
+const SEEDS = runsTier("release") ? 600 : SHORT_SEEDS;
 
 describe("the raft core alone", () => {
   test(`keeps every property in ${SEEDS} bad worlds that were bad enough`, async () => {
