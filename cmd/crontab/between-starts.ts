@@ -2,6 +2,7 @@ import { isDueBetween } from "../../engine/documents/schedules/is-due-between.ts
 import { Interrupted } from "../cli/interrupted.ts";
 import type { World } from "../cli/world.ts";
 import type { Steps } from "../print/steps.ts";
+import { awaitNextSecond } from "./crontab-text.ts";
 import type { EntryLine } from "./entry-lines.ts";
 
 const POLL_MILLIS = 200;
@@ -16,6 +17,7 @@ export async function awaitBetweenStarts(
   steps: Steps,
   world: World,
 ): Promise<void> {
+  await awaitNextSecond();
   const times = [...lines].map(timesOf);
   const holds = (now = world.now()): boolean =>
     !times.some((one) => isDueBetween(one, now - AFTER_START_MILLIS, now + BEFORE_START_MILLIS));

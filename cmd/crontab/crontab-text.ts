@@ -91,6 +91,17 @@ export function readAllLines(env: World["env"]): CrontabText {
   throw nlFailure("refused", `cannot read your crontab: ${lines.error}`, "make crontab -l work");
 }
 
+/** The clock that stamps files lags behind by up to one tick of the kernel. */
+const FILE_CLOCK_LAG_MILLIS = 20;
+
+/**
+ * Debian's cron compares modification times in whole seconds. If it loads the crontab between two
+ * writes of the same second, it never sees the later one. For example, it would keep running the
+ * lines that this write has moved to nl. Wait before reading the text to change, so that no edit is lost.
+ */
+export const awaitNextSecond = (): Promise<void> =>
+  Bun.sleep(1000 - (Date.now() % 1000) + FILE_CLOCK_LAG_MILLIS);
+
 export function install(text: CrontabText, env: World["env"]): void {
   const written = runTool(["crontab", "-"], env, text.map((line) => `${line}\n`).join(""));
   if (written.ok) return;

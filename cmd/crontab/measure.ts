@@ -13,7 +13,13 @@ import { rejection } from "../jobs/submit/spec-values.ts";
 import { saveFile } from "./adoption.ts";
 import { waitUntil } from "./between-starts.ts";
 import { toolPath } from "./cluster-flags.ts";
-import { install, readInstalled, withoutProbe, withProbe } from "./crontab-text.ts";
+import {
+  awaitNextSecond,
+  install,
+  readInstalled,
+  withoutProbe,
+  withProbe,
+} from "./crontab-text.ts";
 import { differences, ESCAPES, type Measurement, parseMeasurement, probeScript } from "./probe.ts";
 import { withSurroundings } from "./start-script.ts";
 
@@ -37,9 +43,11 @@ export async function measureCron({ directory, world }: Measuring): Promise<Meas
   const { script, result } = prepareProbe(directory, "cron", env);
   const [path, output] = [cronWord(script), cronWord(result)];
   const command = `set -- ${output} '${ESCAPES.written}'; [ ! -r ${path} ] || . ${path}`;
+  await awaitNextSecond();
   const deadline = world.now() + CRON_LIMIT_MILLIS;
   install(withProbe(readInstalled(env), command), env);
   try {
+    await awaitNextSecond();
     await waitUntil(() => existsSync(result) || world.now() > deadline, world);
   } finally {
     install(withoutProbe(readInstalled(env)), env);
