@@ -85,6 +85,32 @@ test("a host that missed its scope is replaced once that is available, and its t
   await node.tearDown();
 });
 
+test.each([
+  ["an older protocol", "older"],
+  ["another build", "own"],
+] as const)("input that arrives as the agent starts reaches a host of %s", async (_, name) => {
+  const node = new UpgradedNode();
+  const before = new Agent(node[name]);
+  const reader = taskRequest(["cat"], { interactive: true });
+  const { attemptId } = reader;
+  await before.listed();
+  before.renew();
+  await before.start(reader);
+  await before.phase(attemptId, "running");
+  before.disconnect();
+  const outdated = node[name].hostPid();
+  node.checks = { ...node.checks, runsAnotherExecutable: (pid) => pid === outdated };
+
+  const agent = new Agent(node);
+  const chunk = { attemptId, offset: 0, data: Buffer.from("rows"), end: true };
+  const taken = await node.hosts.writeInput(chunk);
+
+  expect(taken).toMatchObject({ ok: true, value: { offset: 4 } });
+  expect((await agent.phase(attemptId, "exited")).exitCode).toBe(0);
+  expect(await readOutputText(node.hosts, attemptId)).toBe("rows");
+  await node.tearDown();
+});
+
 async function readOutputText(hosts: TaskHosts, attemptId: AttemptId): Promise<string> {
   const request = { attemptId, offset: 0, tailBytes: 0, follow: false, holds: false };
   const signal = AbortSignal.timeout(30_000);

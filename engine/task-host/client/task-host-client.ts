@@ -206,8 +206,9 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
   }
 
   async writeInput(chunk: InputChunk): Promise<Result<InputTaken, string>> {
-    const wire = await this.#connected(this.#stopped.signal);
-    if (wire === null) return err(NOT_CONNECTED);
+    await this.#awaitConnection(this.#stopped.signal);
+    const wire = this.#connection?.wire;
+    if (wire === undefined) return err(NOT_CONNECTED);
     const message = { ...chunk, data: asBuffer(chunk.data) };
     return new Promise((resolve) => {
       const { path, responseDeserialize } = TaskHostService.writeInput;
@@ -248,8 +249,9 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
   }
 
   async exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {
-    const wire = await this.#connected(this.#stopped.signal);
-    if (wire === null) return err({ kind: "unavailable", detail: NOT_CONNECTED });
+    await this.#awaitConnection(this.#stopped.signal);
+    const wire = this.#connection?.wire;
+    if (wire === undefined) return err({ kind: "unavailable", detail: NOT_CONNECTED });
     return new Promise((resolve) =>
       wire.exchange(encodeCall(call), NO_METADATA, deadline(CALL_MILLIS), (error, update) => {
         if (error === null) return resolve(ok(update));
@@ -288,8 +290,9 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
   async *read(request: OutputRequest): AsyncGenerator<OutputChunk> {
     const { signal, ...cursor } = request;
     while (!signal.aborted) {
-      const wire = await this.#connected(signal);
-      if (wire === null) throw new Error(NOT_CONNECTED);
+      await this.#awaitConnection(signal);
+      const wire = this.#connection?.wire;
+      if (wire === undefined) throw new Error(NOT_CONNECTED);
       const failure = yield* this.#readOnce(wire, cursor, signal);
       if (failure === null || signal.aborted) return;
       if (failure.code !== Code.UNAVAILABLE) throw new Error(failure.details);
@@ -325,13 +328,15 @@ export class TaskHostClient implements TaskHost, OutputReader, TaskControl {
     }
   }
 
-  /** Waits briefly for the connection, because the agent may have only just started. */
-  async #connected(signal: AbortSignal): Promise<WireClient | null> {
+  /**
+   * Waits briefly for the connection, because the agent may have only just started. It is not
+   * returned, because it can be closed before the caller resumes.
+   */
+  async #awaitConnection(signal: AbortSignal): Promise<void> {
     if (this.#connection === null && !this.#stopped.signal.aborted) {
       const timeout: Trigger = (fire) => afterMillis(READ_TIMEOUT_MILLIS, fire);
       await this.#connections.next(whenAborted(signal), timeout);
     }
-    return this.#connection?.wire ?? null;
   }
 
   async #stayConnected(): Promise<void> {

@@ -154,7 +154,7 @@ export class TaskHosts implements TaskHost, TaskAccess {
   }
 
   writeInput(chunk: InputChunk): Promise<Result<InputTaken, string>> {
-    return (this.#holderOf(chunk.attemptId) ?? this.#own).writeInput(chunk);
+    return this.#callHolder(chunk.attemptId, (host) => host.writeInput(chunk));
   }
 
   signalTask(attemptId: AttemptId, signal: TaskSignal): Promise<Result<void, TaskHostError>> {
@@ -162,7 +162,7 @@ export class TaskHosts implements TaskHost, TaskAccess {
   }
 
   exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {
-    return (this.#holderOf(call.attemptId) ?? this.#own).exchange(call);
+    return this.#callHolder(call.attemptId, (host) => host.exchange(call));
   }
 
   async readUsage(): Promise<readonly TaskUsage[]> {
@@ -299,6 +299,25 @@ export class TaskHosts implements TaskHost, TaskAccess {
 
   #holderOf(attemptId: AttemptId): RetiringHost | undefined {
     return this.#ending.find(({ tasks }) => tasks.has(attemptId));
+  }
+
+  /**
+   * Makes a call that is safe to repeat at the host that has the attempt.
+   *
+   * After an upgrade, a call can arrive before the attempts of the retiring hosts are listed. It
+   * then waits for the current host, which reports the unknown attempt as finished. A client would
+   * stop sending its input, so the call is repeated if the attempt turns out to be elsewhere.
+   */
+  async #callHolder<T>(
+    attemptId: AttemptId,
+    call: (host: RetiringHost | TaskHostClient) => Promise<T>,
+  ): Promise<T> {
+    const holder = this.#holderOf(attemptId);
+    if (holder !== undefined) return call(holder);
+    const own = this.#own;
+    const response = await call(own);
+    const isElsewhere = own !== this.#own || this.#holderOf(attemptId) !== undefined;
+    return isElsewhere ? this.#callHolder(attemptId, call) : response;
   }
 
   #pass(event: TaskHostEvent): void {
