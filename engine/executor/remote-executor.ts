@@ -124,6 +124,11 @@ export class RemoteExecutor {
     return this.#tasks.open.size > 0 || this.#hasStarts;
   }
 
+  /** Whether the task host has reported its tasks. */
+  get knowsAttempts(): boolean {
+    return this.#tasks.isListed;
+  }
+
   /** Sends a heartbeat without waiting for the next one. */
   reportSoon(): void {
     this.#report();

@@ -266,6 +266,7 @@ const workerApi = (
     givenSettings: () => config.given,
     data: store.data,
     runningAttempt: (jobId) => executor.runningAttempt(jobId),
+    knowsAttempts: () => executor.knowsAttempts,
     isServer: (nodeId) => servers.list.some((server) => server.nodeId === nodeId),
   });
 

@@ -34,6 +34,8 @@ export type WorkerApiOptions = HeldHere &
     readonly diagnosis: NodeDiagnosis;
     /** Null: no attempt of that job runs here. */
     readonly runningAttempt: (jobId: string) => AttemptId | null;
+    /** False after a start, until the task host has reported its tasks. */
+    readonly knowsAttempts: () => boolean;
     readonly serverAddresses: () => readonly string[];
     readonly certificates: HeldCertificates;
   };
@@ -98,17 +100,21 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
 
 /** The handlers for calls to a job that runs here, and to the node itself. */
 function answersOf(options: WorkerApiOptions): ReadonlyMap<string, Answering> {
-  const { nodeId, tasks, runningAttempt, certificates } = options;
+  const { nodeId, tasks, runningAttempt, knowsAttempts, certificates } = options;
+  // An attempt that is not known yet may be running. Clients retry after this error.
+  const notReady = () =>
+    failWith("unreachable", `node ${nodeId} has not reached its task host yet`, "try again");
   return new Map([
     answering(JobsService.writeInput, async ({ jobId, ...chunk }) => {
+      if (!knowsAttempts()) return notReady();
       const attemptId = runningAttempt(jobId);
       // A finished job reads no more input.
       if (attemptId === null) return ok({ offset: chunk.offset, closed: true });
       const taken = await tasks.writeInput({ attemptId, ...chunk });
       return taken.ok ? taken : failWith("unreachable", taken.error, "submit the job again");
     }),
-    answering(JobsService.signalJob, (request) =>
-      signalHere(options, runningAttempt(request.jobId), request),
+    answering(JobsService.signalJob, async (request) =>
+      knowsAttempts() ? signalHere(options, runningAttempt(request.jobId), request) : notReady(),
     ),
     answering(NodesService.readLocalUsage, () => readLocalUsage(options)),
     answering(DiagnosisService.readNodeLog, ({ lines }) => options.diagnosis.readLog(lines)),
