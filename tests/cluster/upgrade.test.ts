@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { LAST_RELEASE, oldBuild } from "./harness/old-build.ts";
+import { LAST_RELEASE, oldBuild, RELEASE_1_5 } from "./harness/old-build.ts";
 import { testUpgradeFrom } from "./harness/releases/upgrade-tests.ts";
 
 const ROUND_TRIP_MILLIS = 180_000;
@@ -13,13 +13,13 @@ test(
   async () => {
     const lab = new Lab();
     await using _ = { [Symbol.asyncDispose]: async () => lab.close() };
-    const old = await LocalCluster.allocate(lab, "dev", await oldBuild(lab, LAST_RELEASE));
+    const old = await LocalCluster.allocate(lab, "dev", await oldBuild(lab, RELEASE_1_5));
     const now = await LocalCluster.allocate(lab, "dev");
     const upgrade = (hold: string) => now.nl(["up", "--upgrade"], { env: { NL_HOLD_LEVEL: hold } });
     await old.up("--nodes", "1", "--driver", "plain");
 
     const moved = await now.nl(["up", "--port-base", `${now.portBase}`]);
-    const held = await upgrade(`${LAST_RELEASE.featureLevel}`);
+    const held = await upgrade(`${RELEASE_1_5.featureLevel}`);
     const back = await old.nl(["up", "--upgrade"]);
     const planned = await now.nl(["cluster", "upgrade", "--dry-run"]);
     const final = await upgrade("");

@@ -81,6 +81,12 @@ export const RELEASES = [
     hostProtocol: 12,
     driverFlags: ["--allow", "plain"],
   },
+  {
+    commit: "26e5e513be891467b383b9eeadfad1a331fd5d27",
+    featureLevel: 14,
+    hostProtocol: 13,
+    driverFlags: ["--allow", "plain"],
+  },
 ] as const satisfies readonly Release[];
 
 export const RELEASE_1_1: Release = RELEASES[4];

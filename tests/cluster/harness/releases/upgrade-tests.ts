@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, dirname } from "node:path";
 import {
   CARRY_LEVEL,
   DEFERRAL_LEVEL,
@@ -9,6 +9,7 @@ import {
   FILE_REPORT_LEVEL,
   LARGE_FILES_LEVEL,
   MACHINES_LEVEL,
+  PAUSE_END_LEVEL,
   PERSONAL_LEVEL,
   SHARING_LEVEL,
   SUCCESS_LEVEL,
@@ -16,7 +17,8 @@ import {
   UNDO_LEVEL,
   V1_LEVEL,
 } from "../../../../engine/model/feature-level.ts";
-import { hostDirectory } from "../../../../engine/model/node/host-directories.ts";
+import { currentHostDirectory } from "../../../../engine/model/node/host-directories.ts";
+import { JOURNAL_FILE } from "../../../../engine/task-host/tasks/journal.ts";
 import { isMissing } from "../../../support/requirements.ts";
 import { TEST_MILLIS } from "../../../support/test-settings.ts";
 import type { Release } from "../old-build.ts";
@@ -37,6 +39,7 @@ import { OldResumedStep } from "./old-resumed-step.ts";
 import { OldSharedLoad } from "./old-shared-load.ts";
 import { OldStandby } from "./old-standby.ts";
 import { OldTeamWork } from "./old-team-work.ts";
+import { OldTimedPause } from "./old-timed-pause.ts";
 import { OldUpload } from "./old-upload.ts";
 import { UpgradedSchedule } from "./upgraded-schedule.ts";
 
@@ -72,6 +75,7 @@ const OLD_WORK: readonly OldWorkRow[] = [
   { level: MACHINES_LEVEL, create: OldStandby.create },
   { level: FILE_REPORT_LEVEL, create: OldResumedStep.create },
   { level: DEFERRAL_LEVEL, create: OldDeferredTime.create },
+  { level: PAUSE_END_LEVEL, create: OldTimedPause.create },
 ];
 
 /** A history and four restarts. Each wait has a shorter deadline of its own. */
@@ -343,9 +347,14 @@ async function runOnNewHost(cluster: OldCluster): Promise<Outcome> {
   return running;
 }
 
-/** The start requests that this version's task hosts received. */
+/**
+ * The start requests that this version's task hosts received. If the release has the same
+ * protocol, they are a later generation than its hosts.
+ */
 function requestsToHosts({ now }: OldCluster): string {
-  const journals = new Bun.Glob(`*/${hostDirectory()}/tasks.journal`);
-  const files = [...journals.scanSync(now.root)].map((file) => join(now.root, file));
+  const journals = new Bun.Glob(`*/*/${JOURNAL_FILE}`).scanSync({ cwd: now.root, absolute: true });
+  const isCurrent = (host: string) =>
+    basename(host) === currentHostDirectory(readdirSync(dirname(host)));
+  const files = [...journals].filter((file) => isCurrent(dirname(file)));
   return files.map((file) => readFileSync(file, "utf8")).join("");
 }
