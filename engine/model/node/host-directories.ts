@@ -4,7 +4,7 @@ import { type BlobId, isUpload } from "../blobs/blob-id.ts";
  * Rises with the first field after a release that a task host must obey, in a spec or start
  * request. An earlier host would silently drop it, so each version has its own directory.
  */
-export const HOST_PROTOCOL = 13;
+export const HOST_PROTOCOL = 14;
 
 /** The first protocol version whose hosts renew the lease while their agent is down. */
 export const LEASE_PROXY_SINCE = 3;

@@ -82,7 +82,7 @@ export const RELEASES = [
     driverFlags: ["--allow", "plain"],
   },
   {
-    commit: "26e5e513be891467b383b9eeadfad1a331fd5d27",
+    commit: "bc66d7c2679f792a13587b685937919e7433b526",
     featureLevel: 14,
     hostProtocol: 13,
     driverFlags: ["--allow", "plain"],
