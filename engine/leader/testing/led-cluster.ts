@@ -1,3 +1,4 @@
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { LocalTasks } from "../../platform/local-tasks.ts";
 import type { ResultReader } from "../../platform/result-reader.ts";
@@ -78,7 +79,7 @@ export class LedCluster extends FakeCluster {
     return found;
   }
 
-  register(nodeId: string, featureLevel = 1): void {
+  register(nodeId: string, featureLevel = FEATURE_LEVEL): void {
     this.leading().duties.register(registration(nodeId, featureLevel), () => {});
     this.world.advance(20);
   }
@@ -90,7 +91,7 @@ export class LedCluster extends FakeCluster {
 
 export const numbered = (number: number): JobId => String(number).padStart(12, "0") as JobId;
 
-export const registration = (nodeId: string, featureLevel = 1): RegisterNode => ({
+export const registration = (nodeId: string, featureLevel = FEATURE_LEVEL): RegisterNode => ({
   nodeId: nodeId as NodeId,
   peerId: Number(nodeId.slice(1)) as RegisterNode["peerId"],
   storeId: `store-${nodeId.slice(1)}`,

@@ -1,4 +1,5 @@
 import { err } from "../../lib/result.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, PeerId, UnixMillis } from "../../model/ids.ts";
 import type { Logger } from "../../platform/logger.ts";
 import type { SnapshotWriter } from "../../platform/snapshot-store.ts";
@@ -129,7 +130,13 @@ function bootstrapOf(size: number): Bootstrap {
     httpAddress: `127.0.0.1:${7181 + at}`,
   }));
   const at = 1_700_000_000_000 as UnixMillis;
-  return { clusterId: "test-cluster", clusterName: "test", at, members };
+  return {
+    clusterId: "test-cluster",
+    clusterName: "test",
+    at,
+    members,
+    featureLevel: FEATURE_LEVEL,
+  };
 }
 
 function isReadyLeader(replica: Replica): boolean {

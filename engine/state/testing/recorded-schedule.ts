@@ -1,18 +1,12 @@
-import { RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import { needsMaintenance } from "../runs/maintain-runs.ts";
 import { runAt, runsBefore } from "../runs/read-runs.ts";
 import type { ScheduledRun } from "../runs/scheduled-run.ts";
 import { WHOLE_RUNS } from "../schedules/backfill.ts";
-import type { ScheduleSpec } from "../schedules/schedule.ts";
-import { job, nodeInfo, START } from "./test-cluster.ts";
+import { job, START } from "./test-cluster.ts";
 import { minute, TestSchedule } from "./test-schedule.ts";
 
 /** `nightly` with the operations that write and read its run records. */
 export class RecordedSchedule extends TestSchedule {
-  constructor(change: Partial<ScheduleSpec> = {}, featureLevel = RUN_RECORDS_LEVEL) {
-    super(change, featureLevel);
-  }
-
   record(number: number): ScheduledRun | undefined {
     return runAt(this.state, this.schedule, minute(number));
   }
@@ -55,12 +49,6 @@ export class RecordedSchedule extends TestSchedule {
 
   removeSchedule(): void {
     this.run({ kind: "remove-schedule", name: "nightly", mayChangeAny: true });
-  }
-
-  upgrade(): void {
-    const featureLevel = RUN_RECORDS_LEVEL;
-    this.run({ kind: "register-node", node: nodeInfo(1, { featureLevel }) });
-    this.run({ kind: "raise-feature-level", featureLevel });
   }
 
   /** Does what the leader would, and returns the number of entries. */

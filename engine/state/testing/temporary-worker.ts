@@ -1,4 +1,5 @@
 import { assert } from "../../lib/assert.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { NOBODY, type NodeId } from "../../model/ids.ts";
 import type { CommandBody, RegisterNode } from "../command.ts";
 import { nodeInfo, type TestCluster } from "./test-cluster.ts";
@@ -6,7 +7,7 @@ import { nodeInfo, type TestCluster } from "./test-cluster.ts";
 /** The commands with which a worker joins. */
 export function joinCommands(
   storeId: string,
-  { temporary = true, name = "", featureLevel = 7 } = {},
+  { temporary = true, name = "", featureLevel = FEATURE_LEVEL } = {},
 ): readonly CommandBody[] {
   const token = { tokenId: `${temporary}`, secretHash: "hash" };
   const limits = { lifetimeMillis: 3_600_000, uses: 10_000 };
@@ -23,7 +24,7 @@ export const workerInfo = (
   storeId: string,
   change: Partial<RegisterNode> = {},
 ): RegisterNode => ({
-  ...nodeInfo(0, { peerId: NOBODY, roles: ["worker"], featureLevel: 7 }),
+  ...nodeInfo(0, { peerId: NOBODY, roles: ["worker"] }),
   nodeId: nodeId as NodeId,
   storeId,
   ...change,

@@ -1,5 +1,5 @@
 import { assert } from "../../lib/assert.ts";
-import { PIPELINES_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { ClusterView } from "../cluster-state.ts";
@@ -44,7 +44,7 @@ export const putNightly = (change: Partial<ScheduleSpec> = {}): PutSchedule => (
 
 /** A state with one node and the schedule `nightly`. */
 export class TestSchedule extends TestCluster {
-  constructor(change: Partial<ScheduleSpec> = {}, featureLevel = PIPELINES_LEVEL) {
+  constructor(change: Partial<ScheduleSpec> = {}, featureLevel = FEATURE_LEVEL) {
     super({ nodes: 1, featureLevel });
     this.run(putNightly(change));
   }
@@ -87,11 +87,10 @@ export class TestSchedule extends TestCluster {
   }
 }
 
-/** The firings of a schedule at any feature level, oldest first, without backfills. */
+/** The firings of a schedule, oldest first, without backfills. */
 export function firingsOf(view: ClusterView, name: string): readonly Firing[] {
   const schedule = view.records(SCHEDULE).get(name);
-  if (schedule === undefined || view.featureLevel < RUN_RECORDS_LEVEL)
-    return schedule?.history ?? [];
+  if (schedule === undefined) return [];
   const runs = runsBefore(view, schedule).filter(({ cause }) => cause !== "backfill");
   return runs
     .toArray()

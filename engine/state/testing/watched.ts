@@ -1,5 +1,5 @@
 import { parseJobSpec } from "../../documents/jobs/parse-job-spec.ts";
-import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { type AlertRules, NO_ALERT_RULES } from "../../model/schedule.ts";
@@ -23,7 +23,7 @@ export class Watched extends TestSchedule {
   constructor(
     rules: Partial<AlertRules> = {},
     order: Partial<ScheduleSpec> = {},
-    level = PIPELINES_LEVEL,
+    level = FEATURE_LEVEL,
   ) {
     super({}, level);
     this.#order = { jobs: [step()], ...order };
