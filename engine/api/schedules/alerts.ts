@@ -2,6 +2,7 @@ import type {
   ScheduleAlert,
   Schedule as ScheduleMessage,
 } from "../../../proto/gen/nl/v1/schedules.ts";
+import { isAboutRemovedField } from "../../model/jobs/removed-fields.ts";
 import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
 import { detailWithWorker } from "../../scheduler/awaited-worker.ts";
 import {
@@ -44,7 +45,7 @@ export const activeAlerts = (view: ClusterView): ScheduleAlert[] =>
 /** The run that began the alert `stuck` may have ended while others still wait. */
 function withPresentDetail(view: ClusterView, alert: ScheduleAlert): ScheduleAlert {
   const schedule = view.records(SCHEDULE).get(alert.schedule);
-  if (schedule === undefined) return alert;
+  if (schedule === undefined || isAboutRemovedField(alert.detail)) return alert;
   if (alert.kind === "failing")
     return { ...alert, detail: alert.detail + lastFailure(view, schedule) };
   const detail = (alert.kind === "stuck" && stuckDetail(view, schedule)) || alert.detail;
