@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { OVERDUE_LEVEL } from "../../engine/model/feature-level.ts";
 import {
   CARRY,
   EMPTY,
@@ -12,17 +11,12 @@ import { HOUR } from "./scenario.ts";
 
 /** The rules that need what the histories lack: polls, trials, repairs, approvals and deadlines. */
 
-const LEVELS = [
-  [OVERDUE_LEVEL - 1, false],
-  [OVERDUE_LEVEL, true],
-] as const;
-
-test.each(LEVELS)("at level %d, failures between empty runs alert: %p", async (level, alerts) => {
-  const load = await ScriptedLoad.create({ ...POLL, alert: { failing: 2 } }, level);
+test("failures between empty runs alert", async () => {
+  const load = await ScriptedLoad.create({ ...POLL, alert: { failing: 2 } });
 
   for (const end of [FAILED, EMPTY, FAILED]) load.passHours(1, { load: end });
 
-  expect(load.alerts().startsWith("failing")).toBe(alerts);
+  expect(load.alerts()).toStartWith("failing");
 });
 
 test("an empty run ends the alert failing, and its count restarts", async () => {
@@ -40,29 +34,26 @@ const WITH_REGION = {
 };
 const TRIAL = { parameters: { region: "us" } };
 
-test.each(LEVELS)(
-  "at level %d, a failed trial sends the ordinary message: %p",
-  async (level, does) => {
-    const load = await ScriptedLoad.create({ ...WITH_REGION, alert: { failing: true } }, level);
+test("a failed trial sends the ordinary message", async () => {
+  const load = await ScriptedLoad.create({ ...WITH_REGION, alert: { failing: true } });
 
-    await load.start(TRIAL, { load: FAILED });
+  await load.start(TRIAL, { load: FAILED });
 
-    expect(load.subjects.map(({ kind }) => kind)).toEqual([does ? "job" : "alert"]);
-  },
-);
+  expect(load.subjects.map(({ kind }) => kind)).toEqual(["job"]);
+});
 
-test.each(LEVELS)("at level %d, alerts outlast a successful trial: %p", async (level, does) => {
+test("alerts outlast a successful trial", async () => {
   const alert = { failing: true, no_success_for: "90m" };
-  const load = await ScriptedLoad.create({ ...WITH_REGION, alert }, level);
+  const load = await ScriptedLoad.create({ ...WITH_REGION, alert });
   load.passHours(2, { load: FAILED });
 
   await load.start(TRIAL, {});
 
-  expect(/^failing.*no_success_for/.test(load.alerts())).toBe(does);
+  expect(load.alerts()).toMatch(/^failing.*no_success_for/);
 });
 
-test.each(LEVELS)("at level %d, a poll's repair starts its dependents: %p", async (level, does) => {
-  const load = await ScriptedLoad.create(POLL, level);
+test("a poll's repair starts its dependents", async () => {
+  const load = await ScriptedLoad.create(POLL);
   await load.cluster.apply("rollup", { ...STEP, needs: ["load"] });
   await load.cluster.apply("report", { ...STEP, needs: ["rollup"] });
   for (const end of [0, FAILED, 0]) load.passHours(1, { load: end });
@@ -70,9 +61,7 @@ test.each(LEVELS)("at level %d, a poll's repair starts its dependents: %p", asyn
 
   await load.backfill(2, 2, {});
 
-  expect(load.tasks.map(({ name }) => name)).toEqual(
-    does ? ["load", "rollup", "report"] : ["load"],
-  );
+  expect(load.tasks.map(({ name }) => name)).toEqual(["load", "rollup", "report"]);
 });
 
 test("a dependent passes over a failed later run, and is dropped when none can come", async () => {
@@ -134,11 +123,12 @@ test.each([
   expect(load.alerts().includes("is waiting for approval")).toBe(isStuck);
 });
 
-test.each(LEVELS)("at level %d, a time after a pause is due for done_by: %p", async (level, is) => {
-  const load = await ScriptedLoad.create(
-    { ...STEP, cron: "0 2 * * *", alert: { done_by: "07:00" } },
-    level,
-  );
+test("a time after a pause is due for done_by", async () => {
+  const load = await ScriptedLoad.create({
+    ...STEP,
+    cron: "0 2 * * *",
+    alert: { done_by: "07:00" },
+  });
   const pause = (paused: boolean) =>
     load.cluster.nl.apply({ kind: "pause-schedule", name: "load", paused, mayChangeAny: true });
   pause(true);
@@ -148,7 +138,7 @@ test.each(LEVELS)("at level %d, a time after a pause is due for done_by: %p", as
 
   load.skipToHour(7, {});
 
-  expect(load.alerts().startsWith("done_by")).toBe(is);
+  expect(load.alerts()).toStartWith("done_by");
 });
 
 const CRONTAB_LINE = { ...STEP, entrypoint: ["/bin/sh", "start"], empty_on_exit: 197 };

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL, OVERDUE_LEVEL } from "../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import { SimRandom } from "../sim/world/sim-random.ts";
 import { runsTier } from "../support/tier.ts";
 import { liveThrough, textOf, violations } from "./properties.ts";
@@ -20,8 +20,8 @@ const STORIES = { ...HEALTHY, ...TROUBLES };
 /** Further failed histories are only counted. */
 const PRINTED_MAX = 3;
 
-async function findings(scenario: Scenario, level = LEVEL) {
-  const trace = await liveThrough(scenario, level);
+async function findings(scenario: Scenario) {
+  const trace = await liveThrough(scenario, LEVEL);
   const found = violations(scenario, trace);
   if (found.length === 0) return { found, report: [] };
   const time = (at: number) => (at === Infinity ? "never" : timeText(at));
@@ -62,14 +62,3 @@ test.each(FIRST_SEEDS)(
     });
   },
 );
-
-test.each([
-  ["a rare run falls on its need's holiday", "miss"],
-  ["a reboot of three minutes", "false alarm"],
-])("the earlier rules fail if %s", async (name, kind) => {
-  const scenario = STORIES[name]?.(new SimRandom(1, name));
-
-  const { found = [] } = (scenario && (await findings(scenario, OVERDUE_LEVEL - 1))) ?? {};
-
-  expect(found.map((one): string => one.kind)).toContain(kind);
-});

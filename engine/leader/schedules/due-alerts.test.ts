@@ -1,5 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { type AlertRules, OVERLAPS } from "../../model/schedule.ts";
 import { healthOf } from "../../state/alerts/schedule-health.ts";
@@ -8,36 +7,28 @@ import type { CommandBody } from "../../state/command.ts";
 import { NOTIFICATION, storedContent } from "../../state/notifications/notification.ts";
 import { SCHEDULE, type ScheduleSpec } from "../../state/schedules/schedule.ts";
 import { restoreState } from "../../state/snapshot/restore-state.ts";
-import { job, node, nodeInfo } from "../../state/testing/test-cluster.ts";
+import { job, nodeInfo } from "../../state/testing/test-cluster.ts";
 import { minute } from "../../state/testing/test-schedule.ts";
 import { step, Watched } from "../../state/testing/watched.ts";
 import { nextReviewAt, reviewSchedule } from "./due-alerts.ts";
 
-const [MINUTE, DAY] = [60_000, 24 * 60];
+const [MINUTE, HOUR, DAY] = [60_000, 60, 24 * 60];
 const FAILING = { alertFailing: true };
 
-/** From `OUTCOMES_LEVEL` on, only `reviewAt` changes its alerts. */
+/** Only `reviewAt` changes its alerts. */
 class Reviewed extends Watched {
-  constructor(
-    rules: Partial<AlertRules> = {},
-    order: Partial<ScheduleSpec> = {},
-    level = OUTCOMES_LEVEL,
-  ) {
-    super(rules, order, level);
-  }
+  readonly #seen = new Map<string, number>();
 
   proposal(): CommandBody | null {
     const { state: view, schedule, health, now } = this;
-    const review = reviewSchedule({ view, schedule, health, now }, now);
+    const firstSeen = (key: string): number => this.#seen.getOrInsert(key, now);
+    const observations = { firstSeen, isSettling: false };
+    const review = reviewSchedule({ view, schedule, health, now }, now, observations);
     return review && { kind: "set-alerts", reviews: [review], seenIndex: view.appliedIndex };
   }
 
   /** Until nothing changes. */
   override reviewAt(number: number): void {
-    if (this.state.featureLevel < OUTCOMES_LEVEL) {
-      super.reviewAt(number);
-      return;
-    }
     this.now = minute(number);
     for (let left = 3, next = this.proposal(); next !== null; next = this.proposal()) {
       expect(left--).toBePositive();
@@ -58,24 +49,31 @@ class Reviewed extends Watched {
     this.end(job(number), exitCode);
   }
 
+  finishAll(): void {
+    for (const jobId of this.schedule.running) this.end(jobId);
+    const [next] = this.schedule.waiting;
+    if (next === undefined) return;
+    this.fire((next - minute(0)) / MINUTE, "waiting");
+    this.finishAll();
+  }
+
   setQuota(jobs: number): void {
     if (jobs > 0) this.submit(99);
     this.run({ kind: "set-quota", user: "alice", running: 0, jobs, share: 0 });
   }
 
-  /** Misses minute `number`, and starts nothing in its place. */
-  miss(number: number): void {
+  /** Misses the times from minute 1 to `number`, and starts nothing in their place. */
+  missUntil(number: number): void {
     this.now = minute(number);
     const { id: name, revision } = this.schedule;
-    const times = { instant: this.now, missedAt: this.now, nextAt: minute(number + 1) };
+    const times = {
+      instant: this.now,
+      missedAt: minute(1),
+      missedCount: number,
+      nextAt: minute(number + 1),
+    };
     const ids = { jobIds: [], flowId: "", mayChangeAny: false };
     this.run({ kind: "fire-schedule", name, revision, cause: "due", ...times, ...ids });
-  }
-
-  raiseLevel(): void {
-    const featureLevel = OUTCOMES_LEVEL;
-    this.run({ kind: "register-node", node: nodeInfo(1, { featureLevel }) });
-    this.run({ kind: "raise-feature-level", featureLevel });
   }
 
   /** The jobs that its notifications report. */
@@ -90,14 +88,16 @@ const both = (kind: string): readonly string[] => [`${kind} firing`, `${kind} re
 
 type Example = {
   readonly rules?: Partial<AlertRules>;
-  /** Begins the alert by minute 2. */
+  /** Begins the alert within an hour of minute 2. */
   readonly begin: (cluster: Reviewed) => void;
   readonly end: (cluster: Reviewed) => void;
 };
 
+const succeed = (cluster: Reviewed): void => cluster.runAt(HOUR + 9);
+
 const EXAMPLES: Readonly<Record<string, Example>> = {
-  failing: { rules: FAILING, begin: (one) => one.runAt(1, 1), end: (one) => one.runAt(9) },
-  missed: { begin: (one) => one.miss(1), end: (one) => one.runAt(9) },
+  failing: { rules: FAILING, begin: (one) => one.runAt(1, 1), end: succeed },
+  missed: { begin: (one) => one.missUntil(HOUR + 2), end: succeed },
   refused: {
     begin(one) {
       one.setQuota(1);
@@ -105,11 +105,17 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
     },
     end(one) {
       one.setQuota(0);
-      one.runAt(9);
+      succeed(one);
     },
   },
-  stuck: { begin: (one) => one.fireAndReview(1, 2), end: (one) => one.begin(job(1)) },
-  no_success_for: { rules: { noSuccessForMillis: MINUTE }, begin() {}, end: (one) => one.runAt(9) },
+  stuck: {
+    begin: (one) => one.fireAndReview(1),
+    end(one) {
+      one.finishAll();
+      succeed(one);
+    },
+  },
+  no_success_for: { rules: { noSuccessForMillis: MINUTE }, begin() {}, end: succeed },
   running_for: {
     rules: { runningForMillis: MINUTE },
     begin(one) {
@@ -121,32 +127,28 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
 };
 
 describe.each(Object.entries(EXAMPLES))("%s", (kind, { rules, begin, end }) => {
-  const active = (level = OUTCOMES_LEVEL): Reviewed => {
-    const cluster = new Reviewed(rules, {}, level);
+  const active = (): Reviewed => {
+    const cluster = new Reviewed(rules);
     begin(cluster);
-    cluster.reviewAt(2);
+    cluster.reviewAt(HOUR + 2);
     return cluster;
   };
 
-  test.each([OUTCOMES_LEVEL - 1, OUTCOMES_LEVEL])(
-    "begins at level %d, and ends with its cause",
-    (level) => {
-      const cluster = active(level);
-      const { alerts } = cluster.health;
+  test("begins once, and ends with its cause", () => {
+    const cluster = active();
+    const { alerts } = cluster.health;
 
-      cluster.raiseLevel();
-      cluster.reviewAt(8);
-      expect([cluster.messages, cluster.health.alerts]).toEqual([[`${kind} firing`], alerts]);
+    cluster.reviewAt(HOUR + 8);
+    expect([cluster.messages, cluster.health.alerts]).toEqual([[`${kind} firing`], alerts]);
 
-      end(cluster);
-      cluster.reviewAt(9);
-      expect(cluster.messages).toEqual(both(kind));
-    },
-  );
+    end(cluster);
+    cluster.reviewAt(HOUR + 9);
+    expect(cluster.messages).toEqual(both(kind));
+  });
 
-  test("continues in a backup of level 11 that is restored at a higher one", () => {
-    const { state, now } = active(OUTCOMES_LEVEL - 1);
-    const featureLevel = OUTCOMES_LEVEL;
+  test("continues in a restored backup", () => {
+    const { state, now } = active();
+    const { featureLevel } = state;
     const members = [nodeInfo(1, { featureLevel })];
 
     const view = restoreState(state, {
@@ -166,9 +168,8 @@ describe.each(Object.entries(EXAMPLES))("%s", (kind, { rules, begin, end }) => {
 
   test("is sent once if two leaders propose it", () => {
     const cluster = new Reviewed(rules);
-    if (kind === "stuck") [1, 2].forEach(cluster.fireAt, cluster);
-    else begin(cluster);
-    cluster.now = minute(2);
+    begin(cluster);
+    cluster.now = minute(HOUR + 2);
     const proposal = cluster.proposal();
 
     for (const one of [proposal, proposal]) if (one) cluster.run(one);
@@ -191,7 +192,7 @@ describe.each(["failing", "missed", "refused"])("between two reviews, %s", (kind
 
     begin(cluster);
     finish(cluster);
-    if (!what.endsWith("removal")) cluster.reviewAt(9);
+    if (!what.endsWith("removal")) cluster.reviewAt(HOUR + 9);
 
     expect(cluster.messages).toEqual(both(kind));
   });
@@ -245,36 +246,33 @@ describe("failing", () => {
 });
 
 describe.each([...OVERLAPS])("stuck, with overlap %s,", (overlap) => {
-  test("begins when the next time is due while no node takes the run", () => {
+  test("begins when no node has taken a run for an hour", () => {
     const cluster = new Reviewed({}, { overlap });
 
     cluster.fireAndReview(1);
     expect(cluster.messages).toEqual([]);
     cluster.fireAndReview(2, 3);
+    cluster.reviewAt(HOUR + 3);
 
     expect(cluster.messages).toEqual(["stuck firing"]);
     expect(cluster.health.misses.stuck).toBe(overlap === "skip" ? 2 : 0);
   });
 
-  test.each([OUTCOMES_LEVEL - 1, OUTCOMES_LEVEL])(
-    "begins at level %d, and lasts until a job starts although waiting ones are given up",
-    (level) => {
-      const cluster = new Reviewed({}, { overlap }, level);
-      cluster.fireAndReview(1, 2, 3);
-      cluster.raiseLevel();
-      cluster.reviewAt(3);
+  test("lasts until a job has run although waiting ones are given up", () => {
+    const cluster = new Reviewed({}, { overlap });
+    cluster.fireAndReview(1, 2, 3);
+    cluster.reviewAt(HOUR + 3);
 
-      for (const jobId of cluster.schedule.running) cluster.run({ kind: "cancel-job", jobId });
-      cluster.reviewAt(3);
-      if (overlap === "queue") cluster.fire(2, "waiting");
-      cluster.fireAndReview(4, 5);
-      expect(cluster.messages).toEqual(["stuck firing"]);
+    for (const jobId of cluster.schedule.running) cluster.run({ kind: "cancel-job", jobId });
+    if (overlap === "queue") cluster.fire(2, "waiting");
+    cluster.fireAndReview(HOUR + 4, HOUR + 5);
+    expect(cluster.messages).toEqual(["stuck firing"]);
 
-      for (const jobId of cluster.schedule.running) cluster.end(jobId);
-      cluster.reviewAt(5);
-      expect(cluster.messages).toEqual(both("stuck"));
-    },
-  );
+    cluster.finishAll();
+    cluster.runAt(HOUR + 6);
+    cluster.reviewAt(HOUR + 6);
+    expect(cluster.messages).toEqual(both("stuck"));
+  });
 
   test.each([{}, { on_lost: "wait" }, { array: 3 }, { array: 3, on_lost: "wait" }])(
     "begins for a lost node of %j",
@@ -284,7 +282,8 @@ describe.each([...OVERLAPS])("stuck, with overlap %s,", (overlap) => {
         cluster.fireAt(1);
         cluster.begin("array" in fields ? elementId(job(1), 0) : job(1));
         cluster.mark(1, liveness);
-        cluster.fireAndReview(2, 3, 4);
+        cluster.reviewAt(1);
+        cluster.reviewAt(HOUR + 1);
         return cluster.messages;
       };
 
@@ -292,16 +291,16 @@ describe.each([...OVERLAPS])("stuck, with overlap %s,", (overlap) => {
     },
   );
 
-  test.each([false, true])("begins between two elements only after a drain: %p", (isDrained) => {
+  test("begins between two elements only after an hour", () => {
     const cluster = new Reviewed({}, { overlap, jobs: [step({ array: 3 })] });
     cluster.fireAt(1);
     cluster.end(elementId(job(1), 0));
-    if (isDrained)
-      cluster.run({ kind: "drain-node", nodeId: node(1), deadlineMillis: 0, message: "" });
 
-    cluster.fireAndReview(2, ...(isDrained ? [3] : []));
+    for (const number of [1, HOUR]) cluster.reviewAt(number);
+    expect(cluster.messages).toEqual([]);
+    cluster.reviewAt(HOUR + 1);
 
-    expect(cluster.messages).toEqual(isDrained ? ["stuck firing"] : []);
+    expect(cluster.messages).toEqual(["stuck firing"]);
   });
 });
 
@@ -310,7 +309,7 @@ describe.each<[string, object, JobId]>([
   ["approval", { approve: "go?" }, job(99)],
   ["its own run without a timeout", { here: "/srv" }, job(1)],
 ])("a schedule that waits for %s", (_, fields, running) => {
-  const waiting = (rules: Partial<AlertRules>, laterTimes = [2, 3, DAY]): Reviewed => {
+  const waiting = (rules: Partial<AlertRules>): Reviewed => {
     const cluster = new Reviewed(rules, { jobs: [step(fields)] });
     cluster.run({
       kind: "submit-jobs",
@@ -318,7 +317,7 @@ describe.each<[string, object, JobId]>([
     });
     cluster.fireAt(1);
     cluster.begin(running);
-    cluster.fireAndReview(...laterTimes);
+    cluster.fireAndReview(2, 3, DAY);
     return cluster;
   };
 
@@ -326,17 +325,7 @@ describe.each<[string, object, JobId]>([
     const cluster = waiting({});
     expect(cluster.messages).toEqual([]);
 
-    cluster.reviewAt(DAY + 1);
-
-    expect(cluster.messages).toEqual(["stuck firing"]);
-  });
-
-  test("is not stuck before its next time, as in a weekly schedule", () => {
-    const cluster = waiting({}, []);
-    cluster.reviewAt(7 * DAY);
-    expect(cluster.messages).toEqual([]);
-
-    cluster.fireAndReview(7 * DAY + 1);
+    cluster.reviewAt(DAY + 2);
 
     expect(cluster.messages).toEqual(["stuck firing"]);
   });
@@ -350,12 +339,12 @@ describe.each<[string, object, JobId]>([
   });
 });
 
-test("a refusal of level 11 ends when a later time starts, even one from before its alert", () => {
-  const cluster = new Reviewed({}, {}, OUTCOMES_LEVEL - 1);
+test("a refusal ends when a later time starts, even one from before its alert", () => {
+  const cluster = new Reviewed();
   cluster.setQuota(1);
   cluster.now = minute(5);
   cluster.fire(1);
-  cluster.raiseLevel();
+  cluster.reviewAt(5);
   cluster.setQuota(0);
 
   cluster.fire(2);
@@ -421,15 +410,6 @@ test("a step that waits for a moment when the next time is due is not stuck", ()
   expect(cluster.messages).toEqual([]);
 });
 
-test("a review by the rules of level 11 that arrives after the rise changes nothing", () => {
-  const cluster = new Reviewed({ noSuccessForMillis: MINUTE });
-  cluster.now = minute(2);
-
-  cluster.run({ kind: "review-alerts", names: ["nightly"] });
-
-  expect(cluster.messages).toEqual([]);
-});
-
 test.each([
   ["its next time", []],
   ["a user", [job(1)]],
@@ -445,16 +425,16 @@ test.each([
   expect(cluster.reportedJobs).toEqual(reported);
 });
 
-test("a job that an outage has interrupted is stuck only at the time after the outage", () => {
+test("a job that an outage has interrupted is stuck only an hour after the outage", () => {
   const cluster = new Reviewed();
   cluster.fireAt(1);
   cluster.begin(job(1));
   cluster.mark(1, "lost");
 
-  cluster.catchUp(2, 4);
-  cluster.reviewAt(4);
+  cluster.catchUp(2, 2 * HOUR);
+  cluster.reviewAt(2 * HOUR);
   expect(cluster.messages).toEqual(["missed firing"]);
-  cluster.fireAndReview(5);
+  cluster.reviewAt(3 * HOUR);
 
   expect(cluster.messages).toContain("stuck firing");
 });

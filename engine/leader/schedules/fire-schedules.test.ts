@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { When } from "../../model/schedule.ts";
 import { FakeCluster, type FakeNode } from "../../replica/testing/fake-cluster.ts";
@@ -17,7 +18,7 @@ const MINUTE = 60_000;
 const START = 1_700_000_000_000;
 const EVERY_MINUTE: When = { kind: "cron", cron: "* * * * *" };
 
-/** Three servers of the newest level, with one schedule. */
+/** Three servers with one schedule. */
 class Scheduled extends FakeCluster {
   constructor(change: Partial<Schedule> = {}) {
     super(3);
@@ -43,7 +44,7 @@ class Scheduled extends FakeCluster {
     }
     this.start();
     for (const number of [1, 2, 3]) {
-      const node = nodeInfo(number, { featureLevel: 3, roles: ["server"] });
+      const node = nodeInfo(number, { featureLevel: FEATURE_LEVEL, roles: ["server"] });
       this.run({ kind: "register-node", node });
     }
     this.world.advance(20);
@@ -115,7 +116,7 @@ describe("a schedule", () => {
     expect(cluster.history()).toEqual(["started 0", "missed 1", "started 3"]);
   });
 
-  test("S16: starts nothing early after the clocks were set back, and nothing twice", () => {
+  test("S16: continues after the clocks were set back, and starts nothing twice", () => {
     const cluster = new Scheduled();
     cluster.world.jumpWall(3 * MINUTE);
     cluster.world.advance(10_000);
@@ -123,12 +124,12 @@ describe("a schedule", () => {
 
     cluster.world.jumpWall(-3 * MINUTE);
     cluster.world.advance(3 * MINUTE);
-    const beforeItsTime = cluster.history();
+    const corrected = cluster.history();
     cluster.world.advance(MINUTE);
 
     expect(whileWrong).toEqual(["missed 0", "started 2"]);
-    expect(beforeItsTime).toEqual(whileWrong);
-    expect(cluster.history()).toEqual([...whileWrong, "started 3"]);
+    expect(corrected).toEqual(["started 0", "started 1", "skipped 2"]);
+    expect(cluster.history()).toEqual([...corrected, "started 3"]);
   });
 
   test("that queues starts the next firing as soon as the previous one finishes", () => {

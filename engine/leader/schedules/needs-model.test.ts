@@ -1,14 +1,14 @@
 import { expect, test } from "bun:test";
 import { SimRandom } from "../../../tests/sim/world/sim-random.ts";
 import { runsTier } from "../../../tests/support/tier.ts";
-import { NEEDS_LEVEL, TEAM_NEEDS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
-import { SCHEDULE_HEALTH } from "../../state/alerts/schedule-health.ts";
+import { healthOf } from "../../state/alerts/schedule-health.ts";
 import type { CommandBody } from "../../state/command.ts";
 import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduleSpec } from "../../state/schedules/schedule.ts";
 import { job, TestCluster } from "../../state/testing/test-cluster.ts";
 import { minute, putNightly } from "../../state/testing/test-schedule.ts";
+import { reviewSchedule } from "./due-alerts.ts";
 import { neededTimes } from "./needed-times.ts";
 import { WaitingRuns } from "./waiting-runs.ts";
 
@@ -56,8 +56,7 @@ class Cluster extends TestCluster {
   #lastNumber = 0;
 
   constructor(reportOwner = "alice") {
-    const featureLevel = reportOwner === "alice" ? NEEDS_LEVEL : TEAM_NEEDS_LEVEL;
-    super({ state: new TestCluster({ nodes: 1, featureLevel }).state });
+    super({ state: new TestCluster({ nodes: 1 }).state });
     this.reportOwner = reportOwner;
   }
 
@@ -278,9 +277,11 @@ function firstDifference(seed: number, reportOwner: string): object | null {
     OPERATIONS[done.at(-1) as Operation](world);
     cluster.settle();
     model.settle();
-    cluster.run({ kind: "review-alerts", names: ["report"] });
     const report = cluster.schedule("report");
-    const isStuck = cluster.state.records(SCHEDULE_HEALTH).get("report")?.alerts.length === 1;
+    const { state: view, now } = cluster;
+    const watched = { view, schedule: report, health: healthOf(view, "report", now), now };
+    const changes = reviewSchedule(watched, now)?.changes ?? [];
+    const isStuck = changes.some(({ detail }) => detail.includes("is waiting for etl"));
     const actual = {
       started: [...cluster.state.scheduledJobs(report).byTime.keys()].sort(),
       waiting: (report.blocked ?? []).map(({ at }) => at),
@@ -290,8 +291,7 @@ function firstDifference(seed: number, reportOwner: string): object | null {
     const expected = {
       started: [...model.report.keys()].filter((at) => model.report.get(at) === "started"),
       waiting: model.waiting,
-      // A run that waits for a running one is stuck only if that is late, or a rerun.
-      isStuck: hasFailure || (model.waiting.length > 0 && isStuck),
+      isStuck: hasFailure,
     };
     if (!Bun.deepEquals(actual, expected)) return { seed, done, actual, expected };
   }

@@ -11,7 +11,6 @@ import { wallTime } from "../../calendar/wall-clock.ts";
 import { assert } from "../../lib/assert.ts";
 import { localTime } from "../../lib/time/local-time.ts";
 import { runtimeOffset, setZoneRules } from "../../lib/time/zone-rules.ts";
-import { ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { dayOf } from "../../notifications/report.ts";
 import { firingRecord } from "../../records/schedule-record.ts";
@@ -43,7 +42,7 @@ class Leader extends TestCluster {
   #fired = 0;
 
   constructor() {
-    super({ nodes: 1, featureLevel: ZONE_RULES_LEVEL });
+    super({ nodes: 1 });
     this.setRules(0);
   }
 
@@ -62,7 +61,7 @@ class Leader extends TestCluster {
     return this.state.records(SCHEDULE).get(name) as Schedule;
   }
 
-  put(cron: string, { name = "nightly", isLegacy = false, ...change }: Put = {}): void {
+  put(cron: string, { name = "nightly", lacksWall = false, ...change }: Put = {}): void {
     const when = { kind: "cron", cron } as const;
     const put = putNightly({
       when,
@@ -76,7 +75,7 @@ class Leader extends TestCluster {
       ...put,
       name,
       nextAt,
-      ...(!isLegacy && { nextWall: plannedWall(put.order, nextAt) }),
+      ...(!lacksWall && { nextWall: plannedWall(put.order, nextAt) }),
     });
   }
 
@@ -118,7 +117,7 @@ class Leader extends TestCluster {
     }
   }
 }
-type Put = Partial<ScheduleSpec> & { readonly name?: string; readonly isLegacy?: boolean };
+type Put = Partial<ScheduleSpec> & { readonly name?: string; readonly lacksWall?: boolean };
 
 test.each([
   ["0 8 * * *", 7.5, 1, ["08:00", "08:00"]],
@@ -149,9 +148,9 @@ test.each([1, -1])("an hourly schedule keeps its pace when the rules move by %d"
   expect(leader.started).toHaveLength(5);
 });
 
-test("new rules correct a time that an earlier feature level has planned", () => {
+test("new rules correct a time that was stored without its wall time", () => {
   const leader = new Leader();
-  leader.put("0 8 * * *", { isLegacy: true });
+  leader.put("0 8 * * *", { lacksWall: true });
 
   leader.setRules(1);
 

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { assert } from "../../lib/assert.ts";
-import { ZONE_RULES_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { runsBefore } from "../../state/runs/read-runs.ts";
 import { scheduledTimeText } from "../../state/runs/recorded-time.ts";
@@ -18,7 +18,7 @@ test.each([
   ["UTC", "Asia/Dubai", ["1970-01-01T00:17:40Z", "1970-01-01T00:18:40Z"]],
 ])("a backfill in %s keeps its dates if the schedule moves to %s", (before, after, times) => {
   const cluster = new LedCluster(3);
-  for (const nodeId of ["n1", "n2", "n3"]) cluster.register(nodeId, ZONE_RULES_LEVEL);
+  for (const nodeId of ["n1", "n2", "n3"]) cluster.register(nodeId, FEATURE_LEVEL);
   const { replica } = cluster.leader();
   const propose = (body: CommandBody, onApplied = () => {}) =>
     replica.propose({ principal: "user/test", body }, onApplied);

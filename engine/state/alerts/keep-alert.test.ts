@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { parseJobSpec } from "../../documents/jobs/parse-job-spec.ts";
+import { reviewSchedule } from "../../leader/schedules/due-alerts.ts";
 import type { BlobId } from "../../model/blobs/blob-id.ts";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
-import { KEEP_ALERT_LEVEL } from "../../model/feature-level.ts";
 import { NOTIFICATION, storedContent } from "../notifications/notification.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { blobId } from "../testing/stored-data.ts";
@@ -21,7 +21,12 @@ const messages = ({ state }: TestSchedule): readonly string[] =>
 
 function reviewAt(cluster: TestSchedule, number: number): void {
   cluster.now = minute(number);
-  cluster.run({ kind: "review-alerts", names: ["nightly"] });
+  const { state: view, schedule, now } = cluster;
+  const review = reviewSchedule(
+    { view, schedule, health: healthOf(view, "nightly", now), now },
+    now,
+  );
+  if (review) cluster.run({ kind: "set-alerts", reviews: [review], seenIndex: view.appliedIndex });
 }
 
 const DAY = 24 * 60;
@@ -33,8 +38,8 @@ const trim = (cluster: TestSchedule, detail: string, lostIds: readonly BlobId[] 
 };
 
 /** Three runs, each with files on n1. */
-function withRuns(level = KEEP_ALERT_LEVEL): TestSchedule {
-  const cluster = new TestSchedule({ jobs: [scheduledJob(SPEC)] }, level);
+function withRuns(): TestSchedule {
+  const cluster = new TestSchedule({ jobs: [scheduledJob(SPEC)] });
   for (const number of [1, 2, 3]) {
     cluster.now = minute(number);
     cluster.fire(number);
@@ -102,12 +107,4 @@ test("ends after a week without risk or deletion, and the next one reports a del
 
   expect(early).toEqual(["keep firing"]);
   expect(messages(cluster).slice(1)).toEqual(["keep resolved", "keep firing", "keep firing"]);
-});
-
-test("does not exist below its level", () => {
-  const cluster = withRuns(KEEP_ALERT_LEVEL - 1);
-
-  trim(cluster, "first", [blobId(1)]);
-
-  expect(messages(cluster)).toEqual([]);
 });
