@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { CURRENT_TIER, TIERS, type Tier } from "../../tests/support/tier.ts";
+import { hasFrozenCommit } from "../frozen/frozen-release.ts";
 import { CLUSTER_AREAS, type FileAreas, INTEGRATION_AREAS } from "./file-areas.ts";
 import {
   CORE,
@@ -72,6 +73,13 @@ export const PARTS: readonly Part[] = [
     tier: "ci",
     summary: "The builds of the launcher and the starter match their source",
     ...script("build-launcher.ts --check"),
+  },
+  {
+    name: "frozen-machine",
+    tier: "ci",
+    summary: "The frozen state machine matches its released commit",
+    ...script("freeze-state-machine.ts --check"),
+    ...(!hasFrozenCommit() && { skipReason: "this clone lacks the released commit" }),
   },
   {
     name: "etcd",
