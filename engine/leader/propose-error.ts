@@ -1,7 +1,9 @@
 import { unreachable } from "../lib/assert.ts";
+import { err, ok } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
-import type { NodeId } from "../model/ids.ts";
-import type { ProposeFailure } from "../replica/replica.ts";
+import type { Index, NodeId } from "../model/ids.ts";
+import type { Done } from "../platform/completion.ts";
+import type { ProposeFailure, Replica } from "../replica/replica.ts";
 import type { Rejection } from "../state/command.ts";
 import { rejectionError } from "../state/rejection-table.ts";
 
@@ -24,8 +26,23 @@ export function proposeError(failure: ProposeFailure): NlError {
   }
 }
 
+/** Converts the result of a proposed registration into the response to the node. */
+export function registrationResponse(
+  nodeId: NodeId,
+  done: Done<Index, NlError>,
+): Parameters<Replica["propose"]>[1] {
+  return (proposed) => {
+    if (!proposed.ok) return done(err(proposeError(proposed.error)));
+    const { outcomes, index } = proposed.value;
+    const [outcome] = outcomes;
+    done(
+      outcome?.kind === "refused" ? err(registrationError(nodeId, outcome.rejection)) : ok(index),
+    );
+  };
+}
+
 /** Why the state machine rejected a registration, and what the operator can do. */
-export function registrationError(nodeId: NodeId, rejection: Rejection): NlError {
+function registrationError(nodeId: NodeId, rejection: Rejection): NlError {
   const sentence = `node ${nodeId} cannot register`;
   switch (rejection.kind) {
     case "wrong-store":

@@ -7,6 +7,7 @@ import type { Leadership } from "./leadership.ts";
 import { ignoredCancellations } from "./leases/ignored-cancellations.ts";
 import type { RemoveTemporaryWorkers } from "./leases/remove-temporary-workers.ts";
 import { StoppedAttempts } from "./leases/stopped-attempts.ts";
+import { isOldNode } from "./old-nodes.ts";
 
 type Heard = {
   atMillis: number;
@@ -206,8 +207,10 @@ export class WatchNodes {
 
   #isSuspect(nodeId: NodeId): boolean {
     const { replica, settings } = this.#leadership.options;
-    if (!replica.view.nodes.get(nodeId)?.registered) return false;
-    return this.#silentMillis(nodeId) >= settings.suspectMillis || this.isAgentDown(nodeId);
+    const node = replica.view.nodes.get(nodeId);
+    if (!node?.registered) return false;
+    const isSilent = this.#silentMillis(nodeId) >= settings.suspectMillis;
+    return isSilent || this.isAgentDown(nodeId) || isOldNode(node);
   }
 
   #refreshSuspects(): void {

@@ -1,5 +1,6 @@
+import { assert } from "../lib/assert.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { FEATURE_LEVEL } from "../model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../model/feature-level.ts";
 import type { Index, UnixMillis } from "../model/ids.ts";
 import { Applying } from "./applying.ts";
 import type { Command, CommandBody, Outcome } from "./command.ts";
@@ -39,6 +40,7 @@ const NOTHING: Change = { outcomes: [], facts: [], command: null };
  * the state is as before the entry, and the entry must not be skipped.
  */
 export function apply(state: ClusterState, entry: CommittedEntry): Result<Change, ApplyStop> {
+  assert(state.featureLevel >= OLDEST_LEVEL, "the frozen machine applies the older levels");
   if (entry.kind !== "normal") {
     state.advanceIndex(entry.index);
     return ok(NOTHING);

@@ -15,6 +15,7 @@ import { SET_OBJECT_STORE } from "./blobs/object-store.ts";
 import { RECORD_BLOBS } from "./blobs/record-blobs.ts";
 import { TRIM_BLOBS } from "./blobs/trim-blobs.ts";
 import { CREATE_JOIN_TOKEN } from "./cluster/create-join-token.ts";
+import { FORCE_FEATURE_LEVEL } from "./cluster/force-feature-level.ts";
 import { FORGET_NODE } from "./cluster/forget-node.ts";
 import { LEAVE_NODE } from "./cluster/leave-node.ts";
 import { NOTE_MEMBERS } from "./cluster/note-members.ts";
@@ -157,6 +158,7 @@ export const COMMANDS = {
   pauseCluster: PAUSE_CLUSTER,
   resumeCluster: RESUME_CLUSTER,
   raiseFeatureLevel: RAISE_FEATURE_LEVEL,
+  forceFeatureLevel: FORCE_FEATURE_LEVEL,
   createJoinToken: CREATE_JOIN_TOKEN,
   revokeJoinToken: REVOKE_JOIN_TOKEN,
   redeemJoinToken: REDEEM_JOIN_TOKEN,

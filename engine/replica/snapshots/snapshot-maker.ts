@@ -2,7 +2,7 @@ import type { Index, PeerId } from "../../model/ids.ts";
 import type { StorageError } from "../../platform/log-store.ts";
 import type { SnapshotWriter } from "../../platform/snapshot-store.ts";
 import type { SnapshotCreated, SnapshotMeta } from "../../raft/types.ts";
-import { StateWalk } from "../../state/snapshot/state-walk.ts";
+import type { SnapshotWalk } from "../../state/snapshot/state-walk.ts";
 import type { Booted } from "../boot.ts";
 import type { ReplicaOptions, SnapshotPolicy } from "../replica.ts";
 import type { AppliedBatch, StateMachine } from "../state-machine.ts";
@@ -67,7 +67,7 @@ export const isReplayTooLong = (changes: number, jobCount: number): boolean =>
   changes >= Math.max(REPLAYED_CHANGES.least, REPLAYED_CHANGES.perJob * jobCount);
 
 type Making = {
-  readonly walk: StateWalk;
+  readonly walk: SnapshotWalk;
   readonly writer: SnapshotWriter;
   /** Length and hash are known at the end. */
   readonly meta: SnapshotMeta;
@@ -112,6 +112,8 @@ export class SnapshotMaker {
   #entryCount = 0;
   #byteCount = 0;
   #changeCount = 0;
+  /** Until a snapshot follows the rise to `OLDEST_LEVEL`, every start needs the frozen machine. */
+  #hasRisen = false;
   /** The last index of the log when the node started. */
   readonly #replayEnd: Index;
   readonly #cut: LogCut;
@@ -134,6 +136,9 @@ export class SnapshotMaker {
     this.#byteCount += batch.bytes;
     this.#changeCount += batch.changes;
     this.#cut.note(this.#machine.appliedIndex, batch.bytes);
+    if (!batch.isRaised) return;
+    this.giveWay();
+    this.#hasRisen = true;
   }
 
   /**
@@ -145,13 +150,14 @@ export class SnapshotMaker {
     const applied = { entries: this.#entryCount, bytes: this.#byteCount };
     const { snapshots, peerId } = this.#options;
     const isDue = isSnapshotDue(applied, lastBytes, snapshots, thresholdFactorOf(peerId));
-    if (isRequested || isDue || this.#isReplayTooLong()) this.#begin();
+    if (isRequested || isDue || this.#hasRisen || this.#isReplayTooLong()) this.#begin();
   }
 
   /**
    * Abandons the snapshot in progress, because the state is being replaced or the node is stopping.
    */
   abandon(): void {
+    this.#hasRisen = false;
     this.#entryCount = 0;
     this.#byteCount = 0;
     this.#changeCount = 0;
@@ -184,11 +190,12 @@ export class SnapshotMaker {
     // An ID always identifies the same content: only snapshots recorded in the log are sent or read
     // again, and a node's log records at most one snapshot of its own per index.
     const id = `${index}-${term}-${peerId}`;
+    this.#hasRisen = false;
     this.#entryCount = 0;
     this.#byteCount = 0;
     this.#changeCount = 0;
     this.#making = {
-      walk: new StateWalk(this.#machine.state),
+      walk: this.#machine.walk(),
       writer: platform.snapshots.create(id),
       meta: { index, term, conf, id, bytes: 0, sha256: "" },
       cut: this.#cut.before(index),

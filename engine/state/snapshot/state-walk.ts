@@ -25,6 +25,9 @@ import {
 } from "./snapshot-records.ts";
 import { SpecNumbers } from "./spec-numbers.ts";
 
+/** What the frozen machine's walk offers too. */
+export type SnapshotWalk = Pick<StateWalk, "next" | "giveBack" | "stop">;
+
 /**
  * Streams a snapshot of the state at the index where the walk began, while entries continue to be
  * applied. A state allows one walk at a time; it ends with its last chunk or with `stop`.

@@ -27,7 +27,7 @@ export const goldenLogPath = (level: number): string =>
 export const readGoldenLog = (level: number): Promise<GoldenLog> => readJson(goldenLogPath(level));
 
 /**
- * Short logs, each of which reaches a branch of `engine/state/legacy` that no level's log does. Some
+ * Short logs, each of which reaches a rule of an earlier level that no level's log does. Some
  * were recorded with lower limits, because they need a record to be evicted.
  */
 export const readBranchLogs = (): Promise<
@@ -39,5 +39,5 @@ async function readJson<T>(path: string): Promise<T> {
 }
 
 /** Whether each outcome was accepted. Why one was rejected is not stored, and may be reworded. */
-export const describeOutcomes = ({ outcomes }: Change): string =>
+export const describeOutcomes = ({ outcomes }: Pick<Change, "outcomes">): string =>
   outcomes.map((outcome) => outcome.kind).join(" ");

@@ -69,6 +69,7 @@ export interface Command {
     | { $case: "pauseCluster"; value: PauseCluster }
     | { $case: "resumeCluster"; value: ResumeCluster }
     | { $case: "raiseFeatureLevel"; value: RaiseFeatureLevel }
+    | { $case: "forceFeatureLevel"; value: ForceFeatureLevel }
     | { $case: "createJoinToken"; value: CreateJoinToken }
     | { $case: "revokeJoinToken"; value: RevokeJoinToken }
     | { $case: "redeemJoinToken"; value: RedeemJoinToken }
@@ -563,6 +564,13 @@ export interface RaiseFeatureLevel {
   trustedSince?: number | undefined;
 }
 
+/** Raises a cluster to the oldest level that this version runs, although some nodes are absent. */
+export interface ForceFeatureLevel {
+  featureLevel: number;
+  /** As in RaiseFeatureLevel. */
+  trustedSince: number;
+}
+
 export interface CreateJoinToken {
   tokenId: string;
   /** SHA-256 of the secret, lower-case hex: the secret itself never enters the log. */
@@ -782,6 +790,9 @@ export const Command: MessageFns<Command> = {
         break;
       case "raiseFeatureLevel":
         RaiseFeatureLevel.encode(message.kind.value, writer.uint32(98).fork()).join();
+        break;
+      case "forceFeatureLevel":
+        ForceFeatureLevel.encode(message.kind.value, writer.uint32(3602).fork()).join();
         break;
       case "createJoinToken":
         CreateJoinToken.encode(message.kind.value, writer.uint32(106).fork()).join();
@@ -1134,6 +1145,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "raiseFeatureLevel", value: RaiseFeatureLevel.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 450: {
+            if (tag !== 3602) {
+              break;
+            }
+
+            message.kind = { $case: "forceFeatureLevel", value: ForceFeatureLevel.decode(reader, reader.uint32()) };
             continue;
           }
           case 13: {
@@ -1751,6 +1770,12 @@ export const Command: MessageFns<Command> = {
       case "raiseFeatureLevel": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "raiseFeatureLevel", value: RaiseFeatureLevel.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "forceFeatureLevel": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "forceFeatureLevel", value: ForceFeatureLevel.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -6516,6 +6541,73 @@ export const RaiseFeatureLevel: MessageFns<RaiseFeatureLevel> = {
     const message = createBaseRaiseFeatureLevel();
     message.featureLevel = object.featureLevel ?? 0;
     message.trustedSince = object.trustedSince ?? undefined;
+    return message;
+  },
+};
+
+function createBaseForceFeatureLevel(): ForceFeatureLevel {
+  return { featureLevel: 0, trustedSince: 0 };
+}
+
+export const ForceFeatureLevel: MessageFns<ForceFeatureLevel> = {
+  encode(message: ForceFeatureLevel, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.featureLevel !== 0) {
+      writer.uint32(8).uint32(message.featureLevel);
+    }
+    if (message.trustedSince !== 0) {
+      writer.uint32(16).uint64(message.trustedSince);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ForceFeatureLevel {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseForceFeatureLevel();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.featureLevel = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.trustedSince = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ForceFeatureLevel>): ForceFeatureLevel {
+    return ForceFeatureLevel.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ForceFeatureLevel>): ForceFeatureLevel {
+    const message = createBaseForceFeatureLevel();
+    message.featureLevel = object.featureLevel ?? 0;
+    message.trustedSince = object.trustedSince ?? 0;
     return message;
   },
 };
