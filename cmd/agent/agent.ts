@@ -22,6 +22,7 @@ import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
 import { joinedDirectory } from "../data-root/data-root.ts";
 import { stopTaskHosts } from "../data-root/node-process.ts";
+import { rejectBusyOldHosts, stopOldHosts } from "../data-root/old-task-hosts.ts";
 import { writeProcessFile } from "../data-root/process-file.ts";
 import { connectAsNode, untilShutdown } from "./drain-on-exit.ts";
 import { ephemeralDirectory } from "./ephemeral-directory.ts";
@@ -147,6 +148,7 @@ async function serve(options: Serving): Promise<number> {
   const reload = withLoggedResult(options.reload, logger);
   const stopping = world.interrupted;
   rejectLimitsUnlessTemporary(directory, config);
+  await rejectBusyOldHosts(directory);
   fitMinFree(config, directory);
   // On a terminal, SIGHUP means that the window was closed, and the node should exit too.
   if (!world.inIsTerminal) process.on("SIGHUP", () => void reload());
@@ -267,6 +269,7 @@ function bug(): Promise<never> {
 
 async function createTaskHosts({ directory, config, logger }: Serving, nodeId: string) {
   const { TaskHosts } = await import("../../engine/task-host/client/task-hosts.ts");
+  await stopOldHosts(directory);
   const { choice, plainFor } = config.drivers;
   return new TaskHosts({
     directory,

@@ -49,12 +49,6 @@ export const clusterJoin = command({
     }
     const uses = invocation.integer("uses", 1, 1_000) ?? 1;
     const made = orFail(await client.createJoinToken({ lifetimeMillis, uses, role, temporary }));
-    // A server of an earlier version ignores the request, and would add permanent workers.
-    if (temporary && made.temporary !== true) {
-      await client.revokeJoinToken(made.tokenId);
-      const sentence = "this cluster's version has no temporary workers";
-      throw nlFailure("refused", sentence, "upgrade every node: nl help upgrades");
-    }
     const addresses = joinAddresses(made.addresses);
     const line = `${programName(world.env)} ${joining({ ...made, addresses }, role)}`;
     const isLocal = addresses.every(isLoopback);

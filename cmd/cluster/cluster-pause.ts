@@ -72,12 +72,11 @@ async function waitUntilIdle(client: Client, limit: WaitLimit, world: World): Pr
   return world.interrupted.aborted ? EXIT_INTERRUPTED : EXIT_NOT_MET;
 }
 
-/** An older server lists only the array of a running element. */
 async function activeJobNames(client: Client): Promise<readonly string[]> {
   const active: Job[] = [];
   const selection = { states: ["assigned", "running"], withElements: true };
-  for await (const { jobs, withElements } of jobPages(client, selection)) {
-    active.push(...jobs.filter(({ elements }) => elements === undefined || !withElements));
+  for await (const { jobs } of jobPages(client, selection)) {
+    active.push(...jobs.filter(({ elements }) => elements === undefined));
     if (active.length >= NAMED_JOBS_MAX) break;
   }
   return active

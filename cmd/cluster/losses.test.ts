@@ -82,8 +82,8 @@ test("the schedules of a disabled user cannot run, although a node suits them", 
   expect(await reportFor(admin)).toMatch(/left cannot run now: .*eve is disabled.*--take-over/);
 });
 
-test("nothing is promised for an older server", async () => {
-  const getLosses = async () => err(nlError("wrong_state", "runs an older nl"));
+test("nothing is promised if the losses cannot be read", async () => {
+  const getLosses = async () => err(nlError("no_leader", "there is no leader"));
 
   expect(await reportFor({ getLosses })).toBe("");
 });

@@ -16,7 +16,7 @@ export async function problemNotes(
   status: ClusterStatus,
   world: World,
 ): Promise<readonly string[]> {
-  // A stale read also works without a leader. An older server rejects it, but reports its alerts.
+  // A stale read also works without a leader. A server that is catching up serves only its status.
   const answer = await client.getAttention({ limit: SCHEDULES_MAX, stale: true });
   if (!answer.ok) return status.alerts.map((alert) => `! ${alertText(alert)}`);
   const attention = answer.value;

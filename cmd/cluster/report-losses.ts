@@ -5,7 +5,7 @@ import { lossWarnings, survivalText, warningLine } from "../../engine/ui/view/lo
 import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 
-/** Null from an older server, and without a leader, because only that knows which nodes are down. */
+/** Null without a leader, because only that knows which nodes are down. */
 export async function readLosses(client: Client, status: ClusterStatus): Promise<Losses | null> {
   if (status.leaderId === "") return null;
   const answer = await client.getLosses({ stale: true });
@@ -17,7 +17,7 @@ export const lossNotes = (losses: Losses | null, { env }: World): readonly strin
     cleanLine(warningLine({ ...warning, remedy: asTyped(warning.remedy, env) })),
   );
 
-/** Prints the summary and the warnings after a change. An older server has neither. */
+/** Prints the summary and the warnings after a change. */
 export async function reportLosses(
   client: Pick<Client, "getLosses">,
   world: World,
@@ -31,7 +31,7 @@ export async function reportLosses(
   for (const note of lossNotes({ ...answer.value, differences }, world)) world.err(`! ${note}\n`);
 }
 
-/** A sentence for each schedule of one user that cannot run now. An older server reports none. */
+/** A sentence for each schedule of one user that cannot run now. */
 export async function stoppedSchedules(client: Client, user: string): Promise<readonly string[]> {
   const [losses, listed] = await Promise.all([client.getLosses(), client.listSchedules()]);
   if (!losses.ok || !listed.ok) return [];

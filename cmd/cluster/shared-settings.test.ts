@@ -210,11 +210,11 @@ describe("the CA of NODE_EXTRA_CA_CERTS", () => {
 
 test("a server publishes the level that it holds, and the flags that override a copy", async () => {
   const server = await serverOf(
-    await configOf({ "hold-level": "11", "keep-jobs": "1h" }, { NL_COPY_LIMIT: "1Gi" }),
+    await configOf({ "hold-level": "14", "keep-jobs": "1h" }, { NL_COPY_LIMIT: "1Gi" }),
   );
 
-  expect([10, 11].map((level) => holdsLevel(server, level))).toEqual([false, true]);
-  expect(holdsLevel(await serverOf(await configOf({})), 11)).toBe(false);
+  expect([13, 14].map((level) => holdsLevel(server, level))).toEqual([false, true]);
+  expect(holdsLevel(await serverOf(await configOf({})), 14)).toBe(false);
   expect(["keep-jobs", "copy-limit"].map((name) => hasOwnFlag(server, name))).toEqual([
     true,
     false,
@@ -231,35 +231,6 @@ test("a restore names the password file only if this machine lacks it", () => {
 
   expect(linesFor("/nowhere")).toContain("  /nowhere");
   expect(linesFor(import.meta.path)).toEqual([]);
-});
-
-describe("version 1.4.0", () => {
-  test("finds no unknown setting in a copy or a backup", async () => {
-    const source = await configOf(ALL);
-
-    expect(readFileSync(join(await addedTo(source), "inherited.yaml"), "utf8")).not.toContain(
-      "notify-ca",
-    );
-    expect((await answerOf(source, false)).settings).not.toHaveProperty("notify-ca");
-  });
-
-  test("differs in no setting that it does not publish", async () => {
-    const server = await serverOf(await configOf(ALL));
-    const { "nl.settings/notify-ca": _, "nl.settings/placement": __, ...labels } = server.labels;
-
-    expect(differingSettings(server, { ...server, labels })).toEqual([]);
-  });
-
-  test("removes no CA as the source of a copy", async () => {
-    const directory = await addedTo(await configOf(ALL));
-
-    await storeSettings(
-      { settings: { "notify-host": ["chat"] }, contents: {} },
-      { directory, flags: {}, check: async () => {} },
-    );
-
-    expect((await configOf({ dir: directory })).notifications.ca).toHaveLength(1);
-  });
 });
 
 test.each([

@@ -28,8 +28,6 @@ export type LocalCluster = {
   readonly host?: string;
   /** The log may still hold the old addresses, so each node is given the others' at startup. */
   readonly hasMoved?: true;
-  /** The level whose changes to schedules need no more listing; absent before level 11. */
-  readonly listedLevel?: number;
 };
 
 /** Node settings by environment variable name. */

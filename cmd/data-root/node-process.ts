@@ -14,7 +14,7 @@ const STOP_LIMIT_MILLIS = 8_000;
 export const agentPid = (root: string, id: string): number | null =>
   livingProcess(agentFile(root, id));
 
-/** Task hosts of older versions run next to the current one until their last task finishes. */
+/** Replaced task hosts run next to the current one until their last task finishes. */
 export function taskHosts(
   root: string,
   id: string,

@@ -1,7 +1,6 @@
 import { accessSync, constants, readdirSync, statSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import type { NodeId } from "../../engine/model/ids.ts";
 import { createCluster } from "../../engine/node/create-cluster.ts";
 import type { RestoreSource } from "../../engine/node/restore-cluster.ts";
@@ -75,7 +74,6 @@ async function create(options: Creation, nodes: readonly LocalNode[]): Promise<L
     name,
     clusterId,
     nodes,
-    listedLevel: FEATURE_LEVEL,
     ...(driver === null ? {} : { driver }),
   });
   await mkdir(dirname(root), { recursive: true });

@@ -8,6 +8,7 @@ import type { RollingHost } from "../cluster/rolling/ports.ts";
 import { testBinary } from "../cluster/rolling/test-binary.ts";
 import { type LocalNode, nodeDirectory } from "../data-root/cluster-file.ts";
 import { agentPid, startAgent, stopAgent } from "../data-root/node-process.ts";
+import { rejectBusyOldHosts } from "../data-root/old-task-hosts.ts";
 import { ownDrivers } from "../data-root/own-drivers.ts";
 import { releasePorts } from "../data-root/ports.ts";
 import { rejectRestartFromJob } from "../data-root/restart-from-job.ts";
@@ -53,6 +54,7 @@ export class LocalHost implements RollingHost {
     const pid = agentPid(root, this.nodeId);
     if (!isManaged(units, this.nodeId)) rejectRestartFromJob(pid);
     if (pid === null || !runsAnotherExecutable(pid)) return;
+    await rejectBusyOldHosts(nodeDirectory(root, this.nodeId));
     const pids = cluster.nodes.flatMap(({ id }) => agentPid(root, id) ?? []);
     // One test serves all nodes of this machine.
     if (pids.every(runsAnotherExecutable)) await testBinary(root, this.nodeId);

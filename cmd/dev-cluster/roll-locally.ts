@@ -40,11 +40,15 @@ export function rollLocally(
 }
 
 export async function withLocalClient<T>(
-  { root, cluster }: Pick<BringUp, "root" | "cluster">,
+  {
+    root,
+    cluster,
+    timeoutMillis = TIMEOUT_MILLIS,
+  }: Pick<BringUp, "root" | "cluster"> & { readonly timeoutMillis?: number },
   use: (client: Client) => Promise<T>,
 ): Promise<T> {
   const addresses = cluster.nodes.map(localRpcAddress);
-  const client = await connectTo(addresses, clientDirectory(root), TIMEOUT_MILLIS);
+  const client = await connectTo(addresses, clientDirectory(root), timeoutMillis);
   try {
     return await use(client);
   } finally {

@@ -2,9 +2,13 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { adoptBootVariables, updateBootVariables } from "../legacy/boot-variables.ts";
 import { readBootFile, writeBootFile } from "./at-boot/boot-file.ts";
-import { mergeVariables, neededVariables } from "./saved-variables.ts";
+import {
+  adoptBootVariables,
+  mergeVariables,
+  neededVariables,
+  savedVariables,
+} from "./saved-variables.ts";
 
 test("a variable stays saved until a shell changes or empties it", () => {
   const first = mergeVariables({ https_proxy: "p", NO_PROXY: "n", PATH: "/bin", TZ: "UTC" }, {});
@@ -28,19 +32,15 @@ test("only a cluster with a store keeps the AWS variables", () => {
   expect([true, false].map((hasStore) => neededVariables(AWS, hasStore))).toEqual([AWS, {}]);
 });
 
-test.each([
-  { variables: { DOCKER_HOST: "unix:///d" } },
-  { variables: { DOCKER_HOST: "unix:///other" } },
-  { variables: undefined },
-])("after a rollback, 1.2.0 finds the current variables in its boot file: %j", ({ variables }) => {
+test("the variables in a boot file of 1.2.0 are adopted, and stay removed once removed", () => {
   const root = mkdtempSync(join(tmpdir(), "nl-variables-"));
   const env = { PATH: "/bin", DOCKER_HOST: "unix:///d" };
   writeBootFile(root, { method: "cron", program: "nl", env, hasEnabledLinger: false });
 
   const adopted = adoptBootVariables(root, { format: 1, name: "dev", clusterId: "c", nodes: [] });
-  updateBootVariables(root, variables);
 
   expect(adopted.variables).toEqual({ DOCKER_HOST: "unix:///d" });
-  expect(readBootFile(root)?.env).toEqual({ PATH: "/bin", ...variables });
+  expect(readBootFile(root)?.env).toEqual({ PATH: "/bin" });
+  expect(savedVariables(root, { ...adopted, variables: undefined })).toEqual({});
   rmSync(root, { recursive: true });
 });

@@ -1,9 +1,13 @@
 import { resolve } from "node:path";
 import { readEnvironment } from "../../engine/task-host/executable.ts";
 import type { World } from "../cli/world.ts";
-import type { LocalCluster, SavedSettings } from "../data-root/cluster-file.ts";
+import {
+  type LocalCluster,
+  rememberChoices,
+  type SavedSettings,
+} from "../data-root/cluster-file.ts";
 import { agentPid } from "../data-root/node-process.ts";
-import { readBootFile } from "./at-boot/boot-file.ts";
+import { bootVariables, readBootFile, writeBootFile } from "./at-boot/boot-file.ts";
 import { changedSettings } from "./saved-settings.ts";
 
 /** The variables that a node reads, apart from its settings, `PATH` and `TZ`. */
@@ -39,6 +43,15 @@ export const neededVariables = (variables: SavedSettings, hasStore: boolean): Sa
 /** Up to 1.2.0, only `nl up --at-boot` saved them, in its own file. */
 export const savedVariables = (root: string, cluster: LocalCluster): SavedSettings =>
   cluster.variables ?? mergeVariables(readBootFile(root)?.env ?? {}, {});
+
+/** Moves them to the cluster file. A copy in the boot file would bring back a removed variable. */
+export function adoptBootVariables(root: string, cluster: LocalCluster): LocalCluster {
+  const file = readBootFile(root);
+  if (file === null || !Object.keys(file.env).some(isNodeVariable)) return cluster;
+  const adopted = rememberChoices(root, cluster, { variables: savedVariables(root, cluster) });
+  writeBootFile(root, { ...file, env: bootVariables(file.env) });
+  return adopted;
+}
 
 /** The saved variables that a running agent lacks, and those that it has in excess. */
 export function unappliedVariables(

@@ -5,7 +5,6 @@ import {
   rememberChoices,
 } from "../data-root/cluster-file.ts";
 import { agentPid } from "../data-root/node-process.ts";
-import { updateBootVariables } from "../legacy/boot-variables.ts";
 import { changedSettings, savedChoices } from "./saved-settings.ts";
 
 /**
@@ -95,6 +94,5 @@ export class SettingsChange {
 
   #save(change: Partial<LocalCluster>): void {
     this.#cluster = rememberChoices(this.#root, this.#cluster, change);
-    if ("variables" in change) updateBootVariables(this.#root, change.variables);
   }
 }

@@ -17,6 +17,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
 import { changeOfUp, reportOutdatedServers } from "../cluster/outdated-servers.ts";
+import { FORCE_ARG } from "../cluster/rolling/upgrade-obstacles.ts";
 import { noteStoppedLines } from "../crontab/note-stopped-lines.ts";
 import {
   type Choices,
@@ -29,7 +30,6 @@ import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { rejectClusterElsewhere } from "../data-root/other-machine.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
-import { adoptBootVariables } from "../legacy/boot-variables.ts";
 import { Steps } from "../print/steps.ts";
 import { applySettings } from "./apply-settings.ts";
 import { readBootFile } from "./at-boot/boot-file.ts";
@@ -37,6 +37,7 @@ import { NodeUnits } from "./at-boot/node-units.ts";
 import { disableAtBoot, enableAtBoot } from "./at-boot/set-at-boot.ts";
 import { awaitSavedHost } from "./await-saved-host.ts";
 import type { BringUp } from "./bring-up.ts";
+import { checkUpgrade } from "./check-upgrade.ts";
 import { createLocalCluster, nodeCount, portBase } from "./create-cluster.ts";
 import { checkHost, splitListenFlag } from "./listen-host.ts";
 import { moveAside } from "./move-aside.ts";
@@ -50,7 +51,12 @@ import {
   SETTING_HINTS,
   savedSettings,
 } from "./saved-settings.ts";
-import { mergeVariables, neededVariables, unappliedVariables } from "./saved-variables.ts";
+import {
+  adoptBootVariables,
+  mergeVariables,
+  neededVariables,
+  unappliedVariables,
+} from "./saved-variables.ts";
 import { SettingsChange } from "./settings-change.ts";
 import { reportOtherBuilds, reportUpgradeByStart } from "./upgrade-nodes.ts";
 
@@ -81,6 +87,7 @@ export const up = command({
       "Also start at boot and keep running after logout; --no-at-boot undoes this",
     ),
     upgrade: switchFlag("Restart running nodes one by one with this binary; jobs keep running"),
+    force: FORCE_ARG,
     fresh: switchFlag("Move existing data aside and start a new cluster"),
   },
   repeat: ["allow", "gpu"],
@@ -170,6 +177,9 @@ async function start(options: {
   const found = known ?? (await createLocalCluster({ root, count, invocation, steps, world }));
   const nodes = await nodesOnPorts({ root, cluster: found }, portBase(invocation));
   if (interrupted.aborted) throw new Interrupted("the cluster was created but not started: nl up");
+  if (known !== null && startsAgent(root, known, { host, invocation })) {
+    await checkUpgrade({ root, cluster: known, steps }, invocation.isSet("force"));
+  }
   const before = adoptBootVariables(root, found);
   const variables = neededVariables(mergeVariables(world.env, before.variables ?? {}), hasStore);
   const choices = { ...flags, settings: unlessEmpty(settings), variables: unlessEmpty(variables) };
@@ -192,6 +202,16 @@ async function start(options: {
   printEndpoints({ root, isNamed, isNew, running, cluster, up: result, world });
   warnOfOtherCluster(cluster, { invocation, world });
 }
+
+/** Whether the command starts an agent even though the others run another build. */
+const startsAgent = (
+  root: string,
+  cluster: LocalCluster,
+  { host, invocation }: { readonly host: string; readonly invocation: Invocation },
+): boolean =>
+  invocation.isSet("upgrade") ||
+  host !== (cluster.host ?? LOOPBACK_HOST) ||
+  cluster.nodes.some(({ id }) => agentPid(root, id) === null);
 
 /** These restart nothing: variables differ from shell to shell, and nl cannot undo an edit. */
 function reportUnapplied(

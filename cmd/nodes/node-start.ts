@@ -9,10 +9,12 @@ import { selfProgram } from "../cli/process/self-command.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { type Installation, isOfThisMachine } from "../cluster/add/installation.ts";
 import { installedProgram, NodeService } from "../cluster/add/node-service.ts";
+import { FORCE_ARG } from "../cluster/rolling/upgrade-obstacles.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { rejectClusterElsewhere, rejectNodeElsewhere } from "../data-root/other-machine.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 import { bringUp } from "../dev-cluster/bring-up.ts";
+import { checkUpgrade } from "../dev-cluster/check-upgrade.ts";
 import { awaitExitingAgent } from "../dev-cluster/exiting-agent.ts";
 import { requireLocalNode } from "../dev-cluster/local-node.ts";
 import { Steps } from "../print/steps.ts";
@@ -29,7 +31,7 @@ export const nodeStart = command({
   summary: "Start a stopped node on this machine",
   operation: "local",
   examples: ["nl node start", "nl node start n2", "nl node start --dir /var/lib/nl/n1"],
-  args: { dir: NODE_DIR_ARG },
+  args: { dir: NODE_DIR_ARG, force: FORCE_ARG },
   positionals: NODE_POSITIONAL,
   async run(invocation, baseWorld) {
     const world = ignoringClosedPipe(baseWorld);
@@ -54,7 +56,7 @@ function start(node: SelectedNode, context: CommandContext): Promise<void> {
   const setup = nodeSetup(node.directory, world.env);
   switch (setup.kind) {
     case "up":
-      return startLocal(node, world);
+      return startLocal(node, context);
     case "added":
       return startAdded(node, setup.installation, world);
     case "service":
@@ -70,10 +72,15 @@ function start(node: SelectedNode, context: CommandContext): Promise<void> {
   }
 }
 
-async function startLocal({ directory }: SelectedNode, world: World): Promise<void> {
+async function startLocal(
+  { directory }: SelectedNode,
+  { invocation, world }: CommandContext,
+): Promise<void> {
   const root = dirname(directory);
   const { cluster, id: only } = requireLocalNode(root, basename(directory));
-  await bringUp({ root, cluster, only, isNew: false, steps: new Steps(world), world });
+  const options = { root, cluster, only, isNew: false, steps: new Steps(world), world };
+  await checkUpgrade(options, invocation.isSet("force"));
+  await bringUp(options);
 }
 
 async function startAdded(

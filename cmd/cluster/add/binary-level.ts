@@ -3,17 +3,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { orNull } from "../../../engine/lib/result.ts";
 import { tryParseJson } from "../../../engine/lib/text/try-parse-json.ts";
-import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
 import { MESSAGE_PREFIX, type Replies } from "./messages.ts";
 import type { NodeBinary } from "./node-binary.ts";
 
-/** Releases up to 1.2.0 do not report their level, but each has its own protocol. 1.0.0 has none. */
-const LEVEL_BY_PROTOCOL: Readonly<Record<number, number>> = { 0: 7, 2: 8, 3: 9 };
 const PROBE_MILLIS = 30_000;
 
-export const reportedLevel = ({ featureLevel, protocol = 0 }: Replies["ready"]): number =>
-  featureLevel ?? LEVEL_BY_PROTOCOL[protocol] ?? 0;
+/** 0 for a binary that is too old to report its level. */
+export const reportedLevel = ({ featureLevel = 0 }: Replies["ready"]): number => featureLevel;
 
 /**
  * The highest feature level that a binary supports. Null if it does not run on this machine, as
@@ -41,11 +39,24 @@ export function binaryLevel({ isDefault, bytes }: NodeBinary): number | null {
   return reply.kind === "ready" ? reportedLevel(reply) : null;
 }
 
+/** Such a cluster would stop serving with the first leader of this version. `--force` is no help. */
+export function rejectOldCluster(clusterLevel: number): void {
+  if (clusterLevel >= OLDEST_LEVEL) return;
+  throw nlFailure(
+    "refused",
+    `the cluster runs at feature level ${clusterLevel}, but this nl changes a running cluster ` +
+      `only from level ${OLDEST_LEVEL} (nl 1.6.0)`,
+    "with the previous nl, save a backup and let the jobs end; stop every node (nl down), then " +
+      "start all with this binary (nl up); for other machines, see nl help upgrades",
+  );
+}
+
 export function requireLevel(supported: number | null, clusterLevel: number): void {
   if (supported === null || supported >= clusterLevel) return;
+  const level = supported === 0 ? "a lower feature level" : `feature level ${supported}`;
   throw nlFailure(
     "wrong_state",
-    `the binary supports feature level ${supported}, but the cluster is at ${clusterLevel}`,
+    `the binary supports ${level}, but the cluster is at ${clusterLevel}`,
     "use a newer nl; a cluster cannot go back after its level has risen (nl help upgrades)",
   );
 }

@@ -1,5 +1,6 @@
 import type { Client } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
+import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { command, valueFlag } from "../../cli/command.ts";
 import { TIMEOUT_ARG, waitLimit } from "../../cli/input/wait-timeout.ts";
 import { Interrupted } from "../../cli/interrupted.ts";
@@ -7,9 +8,9 @@ import { NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { withClient } from "../../connection/with-client.ts";
 import { awaitLeave, DEADLINE_ARG, leaveDeadline, startLeave } from "../cluster-leave.ts";
+import { reportedLevel } from "./binary-level.ts";
 import { HostProgress } from "./host-progress.ts";
 import { type FoundNode, KEEPALIVE_MILLIS, type Replies } from "./messages.ts";
-import { readNodeBinary, requireSystem } from "./node-binary.ts";
 import { greetHost, requireSsh, sendBinary } from "./open-host.ts";
 import { checkDestination, SshSession } from "./ssh-session.ts";
 
@@ -24,7 +25,6 @@ export const clusterRemove = command({
     dir: valueFlag("DIR", "Data directory on the host, if nl cluster add was given one"),
     deadline: DEADLINE_ARG,
     timeout: TIMEOUT_ARG,
-    binary: valueFlag("FILE", "Binary to run on a host that has nl 1.0.0 (default: this one)"),
   },
   positionals: { name: "HOST", min: 1, max: 1 },
   run(invocation, world) {
@@ -105,7 +105,6 @@ class HostRemoval {
     );
   }
 
-  /** Uses the installed binary, unless that is too old to uninstall a node. */
   async #open(): Promise<SshSession> {
     const installed = await this.#connect();
     if (installed.host.sha256 === "") {
@@ -117,14 +116,11 @@ class HostRemoval {
     }
     const opening = { host: this.#host, progress: this.#progress };
     await sendBinary(installed.session, new Uint8Array(), opening);
-    if ((await installed.session.receive("ready")).protocol) return installed.session;
-    await installed.session.close();
-    const binary = await readNodeBinary(this.#context.invocation.text("binary"));
-    requireSystem(binary, installed.host);
-    const { session } = await this.#connect();
-    await sendBinary(session, binary.bytes, opening);
-    if ((await session.receive("ready")).protocol) return session;
-    throw nlFailure("refused", "this binary cannot uninstall a node", "use a later one");
+    if (reportedLevel(await installed.session.receive("ready")) < OLDEST_LEVEL) {
+      const hint = `upgrade it first: nl cluster add ${this.#host}; or run: nl cluster leave NODE`;
+      throw nlFailure("wrong_state", "its nl is older than 1.6.0", hint);
+    }
+    return installed.session;
   }
 
   async #connect(): Promise<{ readonly session: SshSession; readonly host: Replies["host"] }> {

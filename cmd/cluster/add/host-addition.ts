@@ -24,15 +24,12 @@ export type AddPlan = RemoteChange & {
   readonly binary: NodeBinary;
   /** The binary's highest feature level; null if it is unknown. */
   readonly supportedLevel: number | null;
+  readonly isForced: boolean;
   readonly isServer: boolean;
   /** The nodes that hosts have reported as theirs. */
   readonly claimed: Set<string>;
 };
 
-const OLD_BINARY = {
-  problem: "which nl cluster add did not install",
-  hint: "this binary is too old to adopt it; omit --binary",
-};
 const TOKEN_MILLIS = 10 * 60_000;
 const REMOVAL_MILLIS = 60_000;
 
@@ -45,8 +42,6 @@ export class HostAddition {
   #nodeId: string | null = null;
   #directory = "";
   #jobId: JobId | null = null;
-  #canDiagnose = false;
-  #canInherit = false;
   #wasServer = false;
   /** Set while a failure must be undone: from the creation of the token until the job has run. */
   #joining: { tokenId: string; earlier: readonly string[]; rpcAddress: string } | null = null;
@@ -116,7 +111,7 @@ export class HostAddition {
     this.#begin("check the host");
     await session.send("inspect", { flags, servers, isServer });
     const inspected = await session.receive("inspected");
-    const existing = await this.#existingHost(inspected);
+    const existing = await this.#existingHost(inspected, host);
     if (existing !== null) return existing;
     for (const change of inspected.replaced ?? [])
       this.#plan.progress.warn(this.#host, `this ${change}`);
@@ -139,10 +134,13 @@ export class HostAddition {
     await open.session.close();
     // The new binary decides whether it can adopt the node.
     if (open.node?.isManaged === false) return null;
-    return this.#existingHost({ ...open, isCurrent: false });
+    return this.#existingHost({ ...open, isCurrent: false }, open.system);
   }
 
-  async #existingHost(inspected: Replies["inspected"]): Promise<RemoteHost | null> {
+  async #existingHost(
+    inspected: Replies["inspected"],
+    system: Replies["host"],
+  ): Promise<RemoteHost | null> {
     const { directory, isCurrent = false } = inspected;
     this.#directory = directory;
     const member = await this.#existingMember(inspected);
@@ -151,7 +149,7 @@ export class HostAddition {
     const { nodeId } = member;
     this.#wasServer = member.peerId !== 0;
     this.#nodeId = nodeId;
-    return new RemoteHost({ name: this.#host, nodeId, directory, isCurrent }, this.#plan);
+    return new RemoteHost({ name: this.#host, nodeId, directory, isCurrent, system }, this.#plan);
   }
 
   async #connect(): Promise<{ readonly session: SshSession; readonly host: Replies["host"] }> {
@@ -171,8 +169,6 @@ export class HostAddition {
     this.#begin("run the binary");
     const ready = await session.receiveInTime("ready");
     requireLevel(reportedLevel(ready), this.#plan.featureLevel);
-    this.#canDiagnose = ready.protocol !== undefined;
-    this.#canInherit = ready.canInherit === true;
   }
 
   /** Null if the host has no node, or one that the cluster has removed. */
@@ -189,7 +185,7 @@ export class HostAddition {
     if (member === undefined) return null;
     const replace = `to replace it, first run: nl cluster leave ${nodeId}`;
     if (member.seat === "leaving") throw reject("which is leaving", "try again when it has left");
-    const adoption = node.isManaged ? undefined : (node.adoption ?? OLD_BINARY);
+    const { adoption } = node;
     if (typeof adoption === "object") throw reject(adoption.problem, adoption.hint);
     if (isServer && member.peerId === 0) throw reject("which is a worker", replace);
     const conflict = identityConflict(member, flags, this.#host);
@@ -239,9 +235,7 @@ export class HostAddition {
   /** Returns whether the inherited settings have changed. */
   async #inherit(session: SshSession, nodeId: string): Promise<boolean> {
     this.#begin("copy the settings");
-    if (this.#canInherit) return copySettings({ host: this.#host, nodeId, session }, this.#plan);
-    this.#plan.progress.warn(this.#host, "this binary copies no settings; give them as flags");
-    return false;
+    return copySettings({ host: this.#host, nodeId, session }, this.#plan);
   }
 
   /** Every inherited setting applies without a restart. */
@@ -250,11 +244,10 @@ export class HostAddition {
     this.#begin("copy the settings");
     const request = { flags: { ...flags, dir: this.#directory } };
     const opening = { ...this.#plan, binary: null, request, signal: world.interrupted };
-    const { session, canInherit = false } = await openNode(this.#host, opening);
-    this.#canInherit = canInherit;
+    const { session } = await openNode(this.#host, opening);
     const isChanged = await this.#inherit(session, nodeId).finally(() => session.close());
     // An interrupted command may have written the files, so this does not depend on `isChanged`.
-    if (canInherit) orFail(await client.reloadSettings(nodeId));
+    orFail(await client.reloadSettings(nodeId));
     return isChanged;
   }
 
@@ -276,7 +269,6 @@ export class HostAddition {
       isNew: true,
       needsDriver: true,
       readDrivers: async () => {
-        if (!this.#canDiagnose) return null;
         await session.send("diagnose", {});
         return (await session.receive("diagnosed")).drivers;
       },

@@ -157,8 +157,8 @@ test.each([
     keeps(1),
     "voter",
   ],
-  ["a leader of an earlier version", keeps(2), {}, "leader"],
-  ["no follower of an earlier version", {}, keeps(1), "leader"],
+  ["a leader that has not published its settings", keeps(2), {}, "leader"],
+  ["no follower that has not published its settings", {}, keeps(1), "leader"],
 ])("the source is %s", (_, voter, leader, expected) => {
   const nodes = Object.entries({ voter, leader }).map(([id, labels]) => ({
     id,

@@ -76,7 +76,7 @@ export async function storeSettings(
   const files = new Map([
     [passwordFile, (names.includes(MAIL_PASSWORD) ? source.mailPassword : null) ?? null],
     [inheritedFile(directory), names.length === 0 ? null : text],
-    // These are not in the file of settings, because earlier versions would not start with it.
+    // A node reads each of these from a file of its own.
     ...contentFiles(contents).map(([file, content]) => [join(directory, file), content] as const),
   ]);
   const before = new Map(files.keys().map((path) => [path, tryReadFile(path)]));
@@ -157,7 +157,7 @@ function chooseSettings(
   if (MAIL_PASSWORD in settings && mailPassword === undefined) {
     omit(
       MAIL_PASSWORD,
-      "the mail settings were not copied, because their server runs an older nl or cannot read its password file; fix that, and repeat this command",
+      "the mail settings were not copied, because their server cannot read its password file; fix that, and repeat this command",
     );
   }
   const lacksMail = [...omitted].some(isMailSetting);

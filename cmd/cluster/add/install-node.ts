@@ -6,6 +6,7 @@ import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { command } from "../../cli/command.ts";
 import { createWaitLimit } from "../../cli/input/wait-timeout.ts";
 import { EXIT_FAILED } from "../../cli/report-error.ts";
+import { rejectBusyOldHosts } from "../../data-root/old-task-hosts.ts";
 import { withRootLock } from "../../data-root/root-lock.ts";
 import { bootId } from "../rolling/boot-id.ts";
 import { testBinary } from "../rolling/test-binary.ts";
@@ -107,6 +108,7 @@ async function serveChanges(node: HostNode, next: NextRequest): Promise<Request 
           reply("inherited", await node.inherit(request));
           continue;
         case "test":
+          await rejectBusyOldHosts(node.directory);
           await testBinary(dirname(node.directory), basename(node.directory));
           break;
         case "keep":

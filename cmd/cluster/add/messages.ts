@@ -8,7 +8,7 @@ import type { AddingUser, DefaultAccount } from "./default-account.ts";
 /** Marks a host's messages, because its login scripts may print other text. */
 export const MESSAGE_PREFIX = "nl-message ";
 
-/** From this protocol on, a host knows `test`, `replace`, `keep`, `restore` and `reboot`. */
+/** The version of these messages, by which the CLI of 1.6.0 chooses its requests. */
 export const ROLLING_PROTOCOL = 3;
 
 /** The host gives up on a session that is silent for five minutes, and a drain can take longer. */
@@ -74,15 +74,17 @@ export type Replies = {
     readonly connection: string;
     /** Of the installed binary; empty if there is none. */
     readonly sha256: string;
+    /** In base64, one to a line: the directories of the machine's running task hosts. */
+    readonly taskHosts: string;
   };
   /** From the shell: the binary is complete. */
   readonly copied: object;
-  /** The binary runs. That of 1.0.0 has no `protocol`, and knows neither `find` nor `diagnose`. */
+  /** The binary runs. */
   readonly ready: {
-    readonly protocol?: number;
+    readonly protocol: number;
     readonly bootId?: string;
     readonly featureLevel?: number;
-    /** It knows `inherit`. */
+    /** The CLI of 1.6.0 sends `inherit` only if this is set. */
     readonly canInherit?: boolean;
   };
   /** Has the names of settings, and never their values. */
@@ -115,7 +117,7 @@ export type FoundNode = {
   readonly nodeId: string;
   /** `nl cluster add` installed it, so its settings are known. */
   readonly isManaged: boolean;
-  /** Otherwise: whether it can be adopted. The settings of a stopped node are unknown. Since 1.3.0. */
+  /** Otherwise: whether it can be adopted. The settings of a stopped node are unknown. */
   readonly adoption?: "running" | "stopped" | HostObstacle;
 };
 

@@ -1,5 +1,7 @@
+import { dirname } from "node:path";
 import { nlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
+import { isOldHostDirectory } from "../../data-root/old-task-hosts.ts";
 import type { HostProgress } from "./host-progress.ts";
 import type { Replies } from "./messages.ts";
 import { type Guard, remoteScript } from "./remote-script.ts";
@@ -29,6 +31,15 @@ export function greetHost(
     await session.write(remoteScript(guard));
     return session.receive("host");
   });
+}
+
+/** The directories of a node's old task hosts. An agent of 1.6.0 shuts down those without jobs. */
+export function oldHostDirectories(
+  host: Replies["host"],
+  nodeDirectory: string,
+): readonly string[] {
+  const paths = new Set(Buffer.from(host.taskHosts, "base64").toString().split("\n"));
+  return [...paths].filter((path) => dirname(path) === nodeDirectory && isOldHostDirectory(path));
 }
 
 /** Has the host run these bytes, or its installed binary if there are none. Has no time limit. */

@@ -17,8 +17,9 @@ export const remoteScript = (guard: Guard | null): string => `{
   set -eu
   if [ "$(id -u)" = 0 ]; then lib=/usr/local/lib/nl; else lib=$HOME/.local/lib/nl; fi
   sum=$(sha256sum 2>/dev/null <"$lib/nl") || sum=
-  printf '\\n${MESSAGE_PREFIX}{"kind":"host","system":"%s","loaders":"%s","connection":"%s","sha256":"%s"}\\n' \\
-    "$(uname -sm)" "$(echo /lib*/ld-*.so.*)" "\${SSH_CONNECTION:-}" "\${sum%% *}"
+  hosts=$(cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\\0' '\\n' | grep -aE '^/.*/tasks(-[0-9]+)?$' | base64 | tr -d '\\n')
+  printf '\\n${MESSAGE_PREFIX}{"kind":"host","system":"%s","loaders":"%s","connection":"%s","sha256":"%s","taskHosts":"%s"}\\n' \\
+    "$(uname -sm)" "$(echo /lib*/ld-*.so.*)" "\${SSH_CONNECTION:-}" "\${sum%% *}" "$hosts"
   read -r size
   serve() { ${guard === null ? '"$1" install-node "$lib/nl"' : guardedSession(guard)}; }
   run() { echo '${MESSAGE_PREFIX}{"kind":"copied"}'; serve "$1"; exit; }

@@ -4,6 +4,7 @@ import { readNodeBinary } from "../add/node-binary.ts";
 import { HOSTS_MAX } from "../add/open-host.ts";
 import { checkDestination } from "../add/ssh-session.ts";
 import { DRY_RUN_ARG, runRolling } from "./run-rolling.ts";
+import { FORCE_ARG } from "./upgrade-obstacles.ts";
 
 export const clusterUpgrade = command({
   name: "upgrade",
@@ -20,6 +21,7 @@ export const clusterUpgrade = command({
     skip: valueFlag("NODE", "Leave this node as it is"),
     timeout: valueFlag("TIME", "Time for a node to run its test job (default 2m)"),
     "dry-run": DRY_RUN_ARG,
+    force: FORCE_ARG,
   },
   repeat: ["skip"],
   positionals: { name: "HOST", min: 0, max: HOSTS_MAX },
@@ -33,6 +35,8 @@ export const clusterUpgrade = command({
     const given = hosts.map((destination) => ({ destination, directory, nodeId: null }));
     const binary = await readNodeBinary(invocation.text("binary"));
     const skip = invocation.list("skip");
-    return runRolling({ goal: "upgraded", binary, given, skip, names: [] }, { invocation, world });
+    const isForced = invocation.isSet("force");
+    const request = { goal: "upgraded", binary, given, skip, isForced, names: [] } as const;
+    return runRolling(request, { invocation, world });
   },
 });

@@ -40,7 +40,7 @@ export function describeRise(
 export const savesHold = ({ settings }: LocalCluster, level: number): boolean =>
   Number(settings?.["NL_HOLD_LEVEL"]) <= level;
 
-/** For the commands with which earlier releases roll back, which must keep working. */
+/** For the commands that can also roll back, and so must not reject an older binary. */
 export async function warnOfDowngrade(
   hosts: readonly CheckedHost[],
   { client, progress }: Pick<Connection, "client" | "progress">,

@@ -1,15 +1,15 @@
 import type { Client, Node } from "../../../engine/client/client.ts";
 import { type NlError, nlError } from "../../../engine/model/error-code.ts";
-import { asFailure, NlFailure, nlFailure } from "../../cli/nl-failure.ts";
+import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
+import { asFailure, NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { BringUp } from "../../dev-cluster/bring-up.ts";
 import { LocalHost } from "../../dev-cluster/local-host.ts";
 import { otherBuilds } from "../../dev-cluster/other-builds.ts";
-import { ROLLING_PROTOCOL } from "../add/messages.ts";
+import { reportedLevel } from "../add/binary-level.ts";
 import { requireSystem } from "../add/node-binary.ts";
 import { PARALLEL_HOSTS } from "../add/open-host.ts";
 import { Turns } from "../add/turns.ts";
 import { bootId } from "./boot-id.ts";
-import { recordedHosts } from "./node-hosts.ts";
 import { type OpenNode, openNode } from "./open-node.ts";
 import type { RollingHost } from "./ports.ts";
 import { type RemoteChange, RemoteHost } from "./remote-host.ts";
@@ -53,7 +53,8 @@ export async function findHosts(search: Search) {
   const given = visited.filter(({ host }) => host === null || !skipped.has(host.nodeId));
   const named = given.flatMap(({ host }) => host ?? []);
   const covered = new Set(named.map(({ nodeId }) => nodeId));
-  const records = new Map((await recordedHosts(search.client)).map((one) => [one.nodeId, one]));
+  const { hosts: recorded } = orFail(await search.client.listNodeHosts());
+  const records = new Map(recorded.map((one) => [one.nodeId, one]));
   const others = await Promise.all(
     search.nodes
       .filter(({ id }) => !covered.has(id))
@@ -110,7 +111,7 @@ async function openInstalled(address: HostAddress, search: Search): Promise<Open
 function identify(open: OpenNode, address: HostAddress, search: Search): RemoteHost {
   const { binary, clusterId, nodes } = search;
   const name = address.destination;
-  const { node, directory } = open;
+  const { node, directory, system } = open;
   const nodeId = address.nodeId ?? nodes.find(({ id }) => id === node?.nodeId)?.id;
   if (!node?.isManaged || node.clusterId !== clusterId || node.nodeId !== nodeId) {
     throw nlFailure(
@@ -119,15 +120,15 @@ function identify(open: OpenNode, address: HostAddress, search: Search): RemoteH
       "name the host and its directory: nl cluster add HOST --dir DIR",
     );
   }
-  const isCurrent = binary?.sha256 === open.system.sha256 && open.isCurrent === true;
-  return new RemoteHost({ name, nodeId: node.nodeId, directory, isCurrent }, search);
+  const isCurrent = binary?.sha256 === system.sha256 && open.isCurrent === true;
+  return new RemoteHost({ name, nodeId: node.nodeId, directory, isCurrent, system }, search);
 }
 
 /** In the host's turn, these would stop every repeat of the command before the later hosts. */
 async function requireSuitable(open: OpenNode, { binary, isReboot }: Search): Promise<void> {
   if (binary !== null) return requireSystem(binary, open.system);
-  if ((open.protocol ?? 0) < ROLLING_PROTOCOL) {
-    throw nlFailure("wrong_state", "its nl is too old", "first run: nl cluster upgrade");
+  if (reportedLevel(open) < OLDEST_LEVEL) {
+    throw nlFailure("wrong_state", "its nl is older than 1.6.0", "first run: nl cluster upgrade");
   }
   if (!isReboot) return;
   if (open.bootId === bootId()) throw new NlFailure(OWN_MACHINE);

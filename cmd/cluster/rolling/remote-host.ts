@@ -2,17 +2,13 @@ import { pause } from "../../../engine/client/pause.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { asFailure, NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import { reportedLevel, requireLevel } from "../add/binary-level.ts";
-import {
-  KEEPALIVE_MILLIS,
-  type NodeFlags,
-  type Replies,
-  type Requests,
-  ROLLING_PROTOCOL,
-} from "../add/messages.ts";
+import { KEEPALIVE_MILLIS, type NodeFlags, type Replies, type Requests } from "../add/messages.ts";
 import type { NodeBinary } from "../add/node-binary.ts";
+import { oldHostDirectories } from "../add/open-host.ts";
 import { Turns } from "../add/turns.ts";
 import { type Logins, type OpenNode, openNode } from "./open-node.ts";
 import { RebootRejected, type RollingHost } from "./ports.ts";
+import type { OldTaskHost } from "./upgrade-obstacles.ts";
 
 export type RemoteChange = Logins & {
   /** Null keeps the installed binary. */
@@ -25,7 +21,9 @@ export type RemoteChange = Logins & {
   readonly timeoutMillis: number;
 };
 
-type Found = Pick<RemoteHost, "name" | "nodeId" | "directory" | "isCurrent">;
+type Found = Pick<RemoteHost, "name" | "nodeId" | "directory" | "isCurrent"> & {
+  readonly system: Replies["host"];
+};
 
 const RECONNECT_MILLIS = 3_000;
 /** A host that is restoring its node by itself responds when that has started. */
@@ -37,6 +35,9 @@ export class RemoteHost implements RollingHost {
   readonly nodeId: string;
   readonly directory: string;
   readonly isCurrent: boolean;
+  /** The change installs another binary, and not only settings. */
+  readonly getsBinary: boolean;
+  readonly oldTaskHosts: readonly OldTaskHost[];
   readonly #change: RemoteChange;
   /** A check that has timed out may still wait for its reply. */
   readonly #calls = new Turns(1);
@@ -48,11 +49,12 @@ export class RemoteHost implements RollingHost {
     this.nodeId = found.nodeId;
     this.directory = found.directory;
     this.isCurrent = found.isCurrent;
+    this.getsBinary = change.binary !== null && change.binary.sha256 !== found.system.sha256;
+    this.oldTaskHosts = oldHostDirectories(found.system, found.directory).map((directory) => ({
+      nodeId: found.nodeId,
+      directory,
+    }));
     this.#change = change;
-  }
-
-  get #isRolling(): boolean {
-    return (this.#open?.protocol ?? 0) >= ROLLING_PROTOCOL;
   }
 
   async prepare(): Promise<void> {
@@ -60,27 +62,23 @@ export class RemoteHost implements RollingHost {
     const open = await this.#connect(world.interrupted);
     if (binary !== null) requireLevel(reportedLevel(open), featureLevel);
     for (const change of open.replaced ?? []) progress.warn(this.name, `this ${change}`);
-    if (this.#isRolling && this.#change.binary !== null) await this.#call("test", {}, "done");
+    if (binary !== null) await this.#call("test", {}, "done");
   }
 
   async restart(): Promise<void> {
     const { isReboot, progress, servers } = this.#change;
     if (isReboot) return this.#reboot();
-    const kind = this.#isRolling ? "replace" : "start";
-    const { how, warning } = await this.#call(kind, { servers }, "started");
+    const { how, warning } = await this.#call("replace", { servers }, "started");
     progress.done(this.name, `running as a ${how}`);
     if (warning !== "") progress.warn(this.name, warning);
   }
 
-  async readDrivers(): Promise<readonly DriverStatus[] | null> {
-    if (this.#open?.protocol === undefined) return null;
+  async readDrivers(): Promise<readonly DriverStatus[]> {
     return (await this.#call("diagnose", {}, "diagnosed")).drivers;
   }
 
   async keep(): Promise<void> {
-    if (this.#isRolling) await this.#call("keep", {}, "kept");
-    // Only the host's shell understands it.
-    else await this.#open?.session.send("keep", {});
+    await this.#call("keep", {}, "kept");
   }
 
   /** The host restores its node when the session ends (`remote-script.ts`). */
@@ -90,7 +88,7 @@ export class RemoteHost implements RollingHost {
     // The connection was lost. This waits for the restoration, or does it if the shell was killed.
     const installed = { ...this.#change, binary: null, flags: {} };
     await this.#connect(AbortSignal.timeout(RESTORE_MILLIS), installed);
-    if (this.#isRolling) await this.#call("restore", {}, "done");
+    await this.#call("restore", {}, "done");
   }
 
   async close(): Promise<void> {
@@ -110,9 +108,7 @@ export class RemoteHost implements RollingHost {
     if (open.node?.nodeId !== this.nodeId || open.node.clusterId !== clusterId) {
       throw nlFailure("wrong_state", `${this.directory} no longer contains node ${this.nodeId}`);
     }
-    if (open.protocol !== undefined) {
-      this.#keepalive = setInterval(() => void open.session.send("wait", {}), KEEPALIVE_MILLIS);
-    }
+    this.#keepalive = setInterval(() => void open.session.send("wait", {}), KEEPALIVE_MILLIS);
     return open;
   }
 

@@ -38,7 +38,7 @@ async function serve(host: Host): Promise<void> {
   const script = `uname -sm; echo /lib*/ld-*.so.*; sha256sum ${INSTALLED_BINARY}`;
   const printed = Bun.spawnSync(["sh", "-c", script]).stdout.toString();
   const [system = "", loaders = "", sum = ""] = printed.split("\n");
-  reply("host", { system, loaders, connection: "", sha256: sum.slice(0, 64) });
+  reply("host", { system, loaders, connection: "", sha256: sum.slice(0, 64), taskHosts: "" });
   reply("copied", {});
   reply("ready", { protocol: ROLLING_PROTOCOL, featureLevel: FEATURE_LEVEL });
   for await (const line of createInterface({ input: process.stdin })) {
