@@ -1,7 +1,7 @@
 import { isLoopback } from "../../engine/model/node/is-loopback.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { durationFlag } from "../cli/input/duration-flag.ts";
-import { nlFailure, orFail } from "../cli/nl-failure.ts";
+import { orFail } from "../cli/nl-failure.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";

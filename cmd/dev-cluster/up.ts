@@ -177,9 +177,7 @@ async function start(options: {
   const found = known ?? (await createLocalCluster({ root, count, invocation, steps, world }));
   const nodes = await nodesOnPorts({ root, cluster: found }, portBase(invocation));
   if (interrupted.aborted) throw new Interrupted("the cluster was created but not started: nl up");
-  if (known !== null && startsAgent(root, known, { host, invocation })) {
-    await checkUpgrade({ root, cluster: known, steps }, invocation.isSet("force"));
-  }
+  await checkIfUpgrade({ root, cluster: found, steps }, { host, invocation });
   const before = adoptBootVariables(root, found);
   const variables = neededVariables(mergeVariables(world.env, before.variables ?? {}), hasStore);
   const choices = { ...flags, settings: unlessEmpty(settings), variables: unlessEmpty(variables) };
@@ -203,15 +201,18 @@ async function start(options: {
   warnOfOtherCluster(cluster, { invocation, world });
 }
 
-/** Whether the command starts an agent even though the others run another build. */
-const startsAgent = (
-  root: string,
-  cluster: LocalCluster,
+/** New settings alone restart no agent of another build. */
+async function checkIfUpgrade(
+  local: Pick<BringUp, "root" | "cluster" | "steps">,
   { host, invocation }: { readonly host: string; readonly invocation: Invocation },
-): boolean =>
-  invocation.isSet("upgrade") ||
-  host !== (cluster.host ?? LOOPBACK_HOST) ||
-  cluster.nodes.some(({ id }) => agentPid(root, id) === null);
+): Promise<void> {
+  const { root, cluster } = local;
+  const startsAgent =
+    invocation.isSet("upgrade") ||
+    host !== (cluster.host ?? LOOPBACK_HOST) ||
+    cluster.nodes.some(({ id }) => agentPid(root, id) === null);
+  if (startsAgent) await checkUpgrade(local, invocation.isSet("force"));
+}
 
 /** These restart nothing: variables differ from shell to shell, and nl cannot undo an edit. */
 function reportUnapplied(

@@ -2,13 +2,11 @@ import { heapStats } from "bun:jsc";
 import { listFlows } from "../../engine/api/flows/list-flows.ts";
 import { getSchedule, listSchedules } from "../../engine/api/schedules/read-schedules.ts";
 import { assert } from "../../engine/lib/assert.ts";
-import { RUN_RECORDS_LEVEL } from "../../engine/model/feature-level.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import { LIMITS } from "../../engine/model/limits.ts";
 import { bunClock, bunRandom, bunTimers } from "../../engine/node/bun-platform.ts";
 import { bindFlow } from "../../engine/state/flows/bind-flow.ts";
 import { FLOW } from "../../engine/state/flows/flow.ts";
-import { needsMaintenance } from "../../engine/state/runs/maintain-runs.ts";
 import { SCHEDULED_RUN } from "../../engine/state/runs/scheduled-run.ts";
 import { SCHEDULE } from "../../engine/state/schedules/schedule.ts";
 import { StateLoader } from "../../engine/state/snapshot/state-loader.ts";
@@ -36,7 +34,7 @@ type Turns = Iterable<unknown>;
 
 /** The state machine, the leader's duties and the API's handlers in this process, without Raft. */
 export async function benchRecords(): Promise<void> {
-  const nl = new ApiCluster(RUN_RECORDS_LEVEL - 1);
+  const nl = new ApiCluster();
   nl.wait(Date.now());
   const platform = { ...nl.context.platform, clock: bunClock(), timers: bunTimers() };
   const context = { ...nl.context, platform };
@@ -48,7 +46,6 @@ export async function benchRecords(): Promise<void> {
   for (const _ of storeRuns(nl));
   const leader = new Leader(nl, bunRandom());
   nl.onFacts = (facts) => leader.onFacts(facts);
-  await phase("upgrade", upgrade(nl, leader));
   await phase("store the flows", storeFlows(nl));
   console.log(
     `${count()} records, ${nl.state.records(FLOW).size} flows, ${nl.state.jobs.size} jobs`,
@@ -172,11 +169,6 @@ function* lead(nl: ApiCluster, leader: Leader, isDone: () => boolean): Turns {
     nl.wait(50);
     yield* leader.turns();
   }
-}
-
-function* upgrade(nl: ApiCluster, leader: Leader): Turns {
-  yield nl.upgrade();
-  yield* lead(nl, leader, () => !needsMaintenance(nl.state, nl.now));
 }
 
 function* calls(call: () => Promise<{ readonly ok: boolean }>): Turns {

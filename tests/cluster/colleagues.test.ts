@@ -26,11 +26,11 @@ schedules:
     paused: true
     alert: {no_success_for: 26h}
     jobs:
-      extract: {here: .., run: sh extract.sh, artifacts: [rows.csv]}
+      extract: {here: .., run: sh extract.sh, outputs: required}
       report: {after: extract, run: sort extract/rows.csv >report.csv, artifacts: [report.csv]}
 `;
 const EXTRACT = `test -e ../database || { echo no database >&2; exit 1; }
-echo "extracted by $(id -un)"; printf 'pear\\napple\\n' >rows.csv`;
+echo "extracted by $(id -un)"; printf 'pear\\napple\\n' >"$NL_OUTPUTS/rows.csv"`;
 const DASHBOARD = `https://${HUB_ADDRESS}:7181`;
 
 const lab = new Lab();

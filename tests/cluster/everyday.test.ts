@@ -23,7 +23,8 @@ test("the logs of a schedule have every run and attempt, oldest first", async ()
   const run = "test $NL_ATTEMPT = 2 || { echo ERROR; exit 1; }; echo fine";
   await apply("scraper", { here: ".", run, retries: { count: 1, backoff: "1s" } });
   await nl("schedule backfill scraper --from 2024-01-01 --to 2025-01-01 --wait");
-  await nl("rerun scraper --date 2024-01-01 --wait --set", "run=echo fixed");
+  await apply("scraper", { here: ".", run: "echo fixed" });
+  await nl("rerun scraper --date 2024-01-01 --current --wait");
 
   const all = await nl("logs scraper --all --since 7d --attempt all");
   const last = await nl("logs scraper --since 7d");

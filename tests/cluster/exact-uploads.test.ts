@@ -9,7 +9,6 @@ import { FILE_SYSTEMS } from "../uploads/file-systems.ts";
 import { buildProbe } from "../uploads/project.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { oldBuild, RELEASE_1_3 } from "./harness/old-build.ts";
 import { isAlive, send } from "./harness/processes.ts";
 import { installBinary } from "./harness/program.ts";
 import { runNl } from "./harness/run-nl.ts";
@@ -137,24 +136,4 @@ describe.skipIf(isUnable)("every job sees exactly its upload", () => {
       await until("the stopped node has deleted them too", () => !hasUnpackedFiles());
     },
   );
-
-  if (!runsTier("release")) return;
-
-  test("from either client, before and after the upgrade of the node", async () => {
-    // The last release that neither divides an upload nor keeps its files.
-    const [current, old] = [program, await oldBuild(lab, RELEASE_1_3)];
-    program = old;
-    await start({ ...USUAL, seed: 6 });
-    program = current;
-    expect(await runRounds(3)).toBe(false);
-
-    await cluster.kill("n1");
-    await nl(["up"]);
-
-    expect(await runRounds(ROUNDS)).toBe(true);
-    program = old;
-    expect(await loop.round()).toBe(false);
-    program = current;
-    expect(await runRounds(3)).toBe(true);
-  });
 });

@@ -50,7 +50,7 @@ test("it opens no port, and exchanges files with another worker through a server
   const here = lab.path("project");
   mkdirSync(here);
   const jobs = {
-    first: { here, run: "echo one > a", artifacts: ["a"] },
+    first: { here, run: 'echo one > "$NL_OUTPUTS/a"', outputs: "required" },
     second: { after: ["first"], run: "cat first/a first/a > b", artifacts: ["b"] },
     third: { after: ["second"], here, run: 'cat "$NL_INPUTS/second/b" > c' },
   };

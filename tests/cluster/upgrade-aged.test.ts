@@ -1,16 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { z } from "zod";
-import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import { TEST_MILLIS } from "../support/test-settings.ts";
 import { newJob } from "./harness/jobs.ts";
 import type { LocalCluster } from "./harness/local-cluster.ts";
 import { RELEASE_1_1 } from "./harness/old-build.ts";
 import { OldCluster } from "./harness/releases/old-cluster.ts";
 import { output } from "./harness/releases/old-pipelines.ts";
-import { until } from "./harness/until.ts";
 
-/** A paused cluster of 1.1.0 with projects, repaired days and evicted flows is upgraded. */
+/** A paused cluster of 1.1.0 with projects, repaired days and evicted flows is stopped and upgraded. */
 
 /** 1.1.0 keeps the newest 2,000 flows. */
 const OTHER_FLOWS = 2_100;
@@ -27,7 +25,6 @@ const OUTCOMES = {
 
 let cluster: OldCluster;
 let waitingJob = "";
-let mixedOutcomes: Readonly<Record<string, string>>;
 
 beforeAll(async () => {
   cluster = await OldCluster.start(RELEASE_1_1);
@@ -42,12 +39,11 @@ beforeAll(async () => {
   await output(old, ["cluster", "pause", "--message", "moving racks"]);
   waitingJob = await cluster.submit("true");
 
-  for (const id of now.nodeIds) await cluster.upgrade(id);
-  mixedOutcomes = await outcomes();
-  await cluster.upgradeWorker();
-  await until("the level rises", async () => {
-    return (await cluster.status("n3"))?.featureLevel === FEATURE_LEVEL;
-  });
+  await cluster.stopWorker();
+  await output(now, ["down"]);
+  cluster.startWorker();
+  await cluster.startAll();
+  await cluster.untilRaised();
 }, 2 * TEST_MILLIS);
 
 afterAll(() => cluster?.close());
@@ -64,8 +60,7 @@ describe("after the upgrade", () => {
     expect(await cluster.wait(waitingJob)).toMatchObject({ state: "completed" });
   });
 
-  test("every day has its outcome, as it had before the level rose", async () => {
-    expect(mixedOutcomes).toEqual(OUTCOMES);
+  test("every day has its outcome", async () => {
     expect(await outcomes()).toEqual(OUTCOMES);
   });
 
@@ -96,32 +91,6 @@ describe("after the upgrade", () => {
     await output(cluster.now, ["apply", "--prune", "--yes", "-f", saveProject("data", ["etl"])]);
 
     expect(await output(cluster.now, ["schedule", "ls", "-q"])).toBe("etl\ntidy\n");
-  });
-
-  test("only a client that knows keep can remove it", async () => {
-    const { old, now, lab } = cluster;
-    const get = ["schedule", "get", "dump", "-o", "yaml"];
-    const apply = ["apply", "--yes", "-f", lab.path("dump.yaml")];
-    await output(now, [
-      "schedule",
-      "add",
-      "dump",
-      "--cron",
-      "@yearly",
-      "--keep",
-      "30",
-      "--",
-      "true",
-    ]);
-    writeFileSync(lab.path("dump.yaml"), (await output(old, get)).replace("@yearly", "@monthly"));
-
-    await output(old, apply);
-    const edited = await output(now, get);
-    await output(now, apply);
-
-    expect(edited).toContain("@monthly");
-    expect(edited).toContain("keepRuns: 30");
-    expect(await output(now, get)).not.toContain("keepRuns: 30");
   });
 });
 

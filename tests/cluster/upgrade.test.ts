@@ -1,35 +1,30 @@
-import { describe, expect, test } from "bun:test";
-import { Lab } from "./harness/lab.ts";
-import { LocalCluster } from "./harness/local-cluster.ts";
-import { LAST_RELEASE, oldBuild, RELEASE_1_5 } from "./harness/old-build.ts";
-import { testUpgradeFrom } from "./harness/releases/upgrade-tests.ts";
+import { expect, test } from "bun:test";
+import { TEST_MILLIS } from "../support/test-settings.ts";
+import { LAST_RELEASE } from "./harness/old-build.ts";
+import { OldCluster } from "./harness/releases/old-cluster.ts";
+import { output } from "./harness/releases/old-pipelines.ts";
+import { upgradeUnderLoad } from "./harness/releases/rolling-upgrade.ts";
 
-const ROUND_TRIP_MILLIS = 180_000;
-
-describe("a cluster of the newest release", () => testUpgradeFrom(LAST_RELEASE));
+/** A history and four restarts. Each wait has a shorter deadline of its own. */
+const UPGRADE_MILLIS = 3 * TEST_MILLIS;
+const PLAIN = ["--driver", "plain"];
 
 test(
-  "nl up --upgrade keeps the way back with a hold, and announces its end without one",
+  "the previous release upgrades node by node under load, and its CLI drives the new cluster",
   async () => {
-    const lab = new Lab();
-    await using _ = { [Symbol.asyncDispose]: async () => lab.close() };
-    const old = await LocalCluster.allocate(lab, "dev", await oldBuild(lab, RELEASE_1_5));
-    const now = await LocalCluster.allocate(lab, "dev");
-    const upgrade = (hold: string) => now.nl(["up", "--upgrade"], { env: { NL_HOLD_LEVEL: hold } });
-    await old.up("--nodes", "1", "--driver", "plain");
+    await using cluster = await OldCluster.start(LAST_RELEASE);
+    const { old } = cluster;
 
-    const moved = await now.nl(["up", "--port-base", `${now.portBase}`]);
-    const held = await upgrade(`${RELEASE_1_5.featureLevel}`);
-    const back = await old.nl(["up", "--upgrade"]);
-    const planned = await now.nl(["cluster", "upgrade", "--dry-run"]);
-    const final = await upgrade("");
+    await upgradeUnderLoad(cluster);
 
-    // A new address restarts the agents, which would upgrade them.
-    expect(moved).toMatchObject({ code: 4, stderr: expect.stringContaining("another build") });
-    expect([held.code, back.code, final.code], back.stderr).toEqual([0, 0, 0]);
-    expect(held.stderr).not.toContain("feature level");
-    expect(planned).toMatchObject({ code: 0, stderr: expect.not.stringContaining("NL_HOLD") });
-    expect(final.stderr).toMatch(/feature level rises from.*no\s+way\s+back.*NL_HOLD_LEVEL=/s);
+    const ran = await old.nl(["run", ...PLAIN, "--", "sh", "-c", "echo hi; exit 3"]);
+    const id = (await output(old, ["submit", ...PLAIN, "--", "sleep", "600"])).trim();
+    expect(ran).toMatchObject({ code: 3, stdout: "hi\n" });
+    expect(await output(old, ["ps"])).toContain(id);
+    await output(old, ["cancel", id]);
+    expect(await cluster.wait(id)).toMatchObject({ state: "cancelled" });
+    await output(old, ["undrain", "n3"]);
+    expect(await output(old, ["node", "ls"])).toMatch(/^n3 .* ready/m);
   },
-  ROUND_TRIP_MILLIS,
+  UPGRADE_MILLIS,
 );

@@ -4,7 +4,6 @@ import type { Client } from "../../../engine/client/client.ts";
 import type { World } from "../../cli/world.ts";
 import { HostProgress } from "../add/host-progress.ts";
 import { ConnectedCluster } from "./connected-cluster.ts";
-import { recordedHosts } from "./node-hosts.ts";
 import { RollingLock } from "./rolling-lock.ts";
 
 let live: LiveCluster;
@@ -69,5 +68,5 @@ test("only an administrator records a host, and only a valid one", async () => {
   );
   expect(await set(client, { destination: "-v" })).toBe("invalid_argument");
   expect(await set(client, { nodeId: "n9" })).toBe("not_found");
-  expect(await recordedHosts(client)).toEqual([host]);
+  expect(value(await client.listNodeHosts()).hosts).toEqual([host]);
 });

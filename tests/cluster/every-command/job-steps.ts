@@ -5,7 +5,6 @@ import { ID, type Runner } from "./runner.ts";
 
 export async function runJobs(r: Runner): Promise<void> {
   await r.throughTaskHost("n1");
-  await r.throughCopier();
   await r.nl("map -k -- echo item {} ::: a b", /^item a\nitem b\n/);
 
   const run = "echo printed; echo kept >a.txt; echo 42 >n.json";

@@ -138,18 +138,6 @@ export class Runner {
     await this.#record(argvOf(this.cluster.taskHostPid(nodeId)).slice(1));
   }
 
-  /** Keeps a file of a job with `here`, which is the work of `nl copy-artifacts`. */
-  async throughCopier(): Promise<void> {
-    const id = await this.nl("submit -q --here --artifact made -- cp /etc/passwd made", ID);
-    await this.untilState(id, "completed");
-    await this.change(
-      `cp ${id}:made copied`,
-      () => Bun.file(this.lab.path("copied")).text(),
-      "root",
-    );
-    await this.#record(["copy-artifacts"]);
-  }
-
   async job(id: string): Promise<Job | undefined> {
     return orFail(await this.client.getJob(id)).job;
   }

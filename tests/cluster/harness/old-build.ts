@@ -91,10 +91,8 @@ export const RELEASES = [
 
 export const RELEASE_1_1: Release = RELEASES[4];
 export const RELEASE_1_3: Release = RELEASES[6];
-export const RELEASE_1_4: Release = RELEASES[7];
 export const RELEASE_1_5: Release = RELEASES[9];
 export const LAST_RELEASE: Release = RELEASES.at(-1) ?? RELEASES[0];
-export const EARLIER_RELEASES: readonly Release[] = RELEASES.slice(0, -1);
 
 const repository = join(import.meta.dir, "..", "..", "..");
 
@@ -126,13 +124,18 @@ export async function buildRelease(release: Release, directory: string): Promise
   return binary;
 }
 
-export async function extractRelease(release: Release, directory: string): Promise<void> {
+/** Without `paths`, it extracts all files. */
+export async function extractRelease(
+  release: Release,
+  directory: string,
+  paths: readonly string[] = [],
+): Promise<void> {
   const { commit } = release;
   if (!(await isInHistory(release))) {
     throw new Error(`git cannot read commit ${commit} in this clone: git fetch --unshallow`);
   }
   const archive = join(directory, "nl.tar");
-  await must(["git", "archive", "--output", archive, commit], repository);
+  await must(["git", "archive", "--output", archive, commit, ...paths], repository);
   await must(["tar", "-xf", archive], directory);
 }
 
@@ -155,7 +158,7 @@ function copyAtomically(from: string, to: string): void {
 }
 
 /** Reuses the current dependencies if the lock file is the same; otherwise installs its own. */
-async function addDependencies(directory: string): Promise<void> {
+export async function addDependencies(directory: string): Promise<void> {
   const lockOf = (root: string): string => readFileSync(join(root, "bun.lock"), "utf8");
   if (lockOf(directory) === lockOf(repository)) {
     symlinkSync(join(repository, "node_modules"), join(directory, "node_modules"));

@@ -3,15 +3,16 @@ import { readClusterFile } from "../../../../cmd/data-root/cluster-file.ts";
 import { ownerFlag } from "../../../../cmd/dev-cluster/owner-flag.ts";
 import type { ClusterStatus, Job } from "../../../../engine/client/client.ts";
 import type { GrpcClient } from "../../../../engine/client/grpc-client.ts";
-import { RECEIVERS_LEVEL } from "../../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../../../engine/model/feature-level.ts";
 import { newJob } from "../jobs.ts";
 import { Lab } from "../lab.ts";
 import { LocalCluster } from "../local-cluster.ts";
-import { oldBuild, type Release } from "../old-build.ts";
+import { LAST_RELEASE, oldBuild, type Release } from "../old-build.ts";
 import { isAlive } from "../processes.ts";
 import { program } from "../program.ts";
 import { until } from "../until.ts";
 import { Witness } from "../witness.ts";
+import { type Connect, connectAsAdmin, releasedConnect } from "./released-client.ts";
 import { Webhook } from "./webhook.ts";
 
 type JobFields = Readonly<Record<string, unknown>>;
@@ -24,6 +25,7 @@ export const WITH_ARTIFACT: JobFields = { driver: "process", artifacts: [ARTIFAC
 const SNAPSHOTS = { NL_SNAPSHOT_ENTRIES: "100", NL_SNAPSHOT_KEEP: "0" };
 /** The first release has no worker nodes, artifacts or node requirements. */
 const FIRST_RELEASE_LEVEL = 1;
+const RECEIVERS_LEVEL = 9;
 /** Most jobs run without a sandbox, so that they can write to the lab. */
 const ALLOW_PLAIN = ["--allow", "plain"];
 const HTTP_OFFSET = 10;
@@ -38,7 +40,12 @@ export class OldCluster {
   /** The same cluster, with the program of the release and with that of this version. */
   readonly old: LocalCluster;
   readonly now: LocalCluster;
+  /** For work after the upgrade: the release's own CLI if this version still serves it. */
+  readonly cli: LocalCluster;
+  readonly connectWith: Connect;
   readonly client: GrpcClient;
+  /** The release can be upgraded while it runs, and has `outputs`. */
+  readonly isLast: boolean;
   readonly witness: Witness;
   readonly webhook: Webhook;
   readonly hasWorker: boolean;
@@ -47,7 +54,7 @@ export class OldCluster {
 
   private constructor(
     release: Release,
-    parts: Pick<OldCluster, "oldProgram" | "lab" | "old" | "now" | "webhook">,
+    parts: Pick<OldCluster, "oldProgram" | "lab" | "old" | "now" | "webhook" | "connectWith">,
   ) {
     this.release = release;
     this.oldProgram = parts.oldProgram;
@@ -55,23 +62,30 @@ export class OldCluster {
     this.old = parts.old;
     this.now = parts.now;
     this.webhook = parts.webhook;
-    this.client = parts.now.client();
+    this.isLast = release === LAST_RELEASE;
+    this.cli = this.isLast ? parts.old : parts.now;
+    this.connectWith = parts.connectWith;
+    this.client = this.connect();
     this.witness = new Witness(parts.lab.path("witness"));
     this.hasWorker = release.featureLevel > FIRST_RELEASE_LEVEL;
     this.hasArtifacts = this.hasWorker;
   }
 
-  static async start(release: Release): Promise<OldCluster> {
+  static async start(
+    release: Release,
+    settings: Readonly<Record<string, string>> = {},
+  ): Promise<OldCluster> {
     const lab = new Lab();
     const oldProgram = await oldBuild(lab, release);
     const old = await LocalCluster.allocate(lab, "dev", oldProgram);
     const words = ["up", "--port-base", `${old.portBase}`, ...release.driverFlags];
     const webhook = new Webhook();
     const allowed = release.featureLevel >= RECEIVERS_LEVEL && { NL_NOTIFY_HOST: webhook.host };
-    const up = await old.nl(words, { env: { ...SNAPSHOTS, ...allowed } });
+    const up = await old.nl(words, { env: { ...SNAPSHOTS, ...allowed, ...settings } });
     if (up.code !== 0) throw new Error(`nl up failed: ${up.stderr}`);
     const now = await LocalCluster.allocate(lab, "dev");
-    const cluster = new OldCluster(release, { oldProgram, lab, old, now, webhook });
+    const connectWith = await releasedConnect(lab);
+    const cluster = new OldCluster(release, { oldProgram, lab, old, now, webhook, connectWith });
     if (cluster.hasWorker)
       await cluster.#joinWorker([...oldProgram, "agent", ...release.driverFlags]);
     return cluster;
@@ -80,6 +94,10 @@ export class OldCluster {
   /** Without n3, which the tests drain. The worker node is last. */
   get workingNodes(): readonly string[] {
     return this.hasWorker ? ["n1", "n2", "w1"] : ["n1", "n2"];
+  }
+
+  connect(addresses?: readonly string[]): GrpcClient {
+    return connectAsAdmin(this.connectWith, this.now, addresses);
   }
 
   /** Job fields that select a node, if the release supports that. */
@@ -138,11 +156,29 @@ export class OldCluster {
     });
   }
 
+  /** Starts the stopped servers with this version, and returns what `nl up` has reported. */
+  async startAll(): Promise<string> {
+    const env = { NL_NOTIFY_HOST: this.webhook.host };
+    const { code, stderr } = await this.now.nl(["up", ...ALLOW_PLAIN], { env });
+    if (code !== 0) throw new Error(`nl up failed: ${stderr}\n${this.now.tail("n1")}`);
+    return stderr;
+  }
+
+  async untilRaised(): Promise<void> {
+    await until("the level rises", async () => {
+      return (await this.status("n1"))?.featureLevel === FEATURE_LEVEL;
+    });
+  }
+
   /** Does nothing if the release had no worker nodes. */
-  async upgradeWorker(): Promise<void> {
+  async stopWorker(): Promise<void> {
+    this.#worker?.process.kill("SIGTERM");
+    await this.#worker?.process.exited;
+  }
+
+  /** Starts the stopped worker node with this version. */
+  startWorker(): void {
     if (this.#worker === null) return;
-    this.#worker.process.kill("SIGTERM");
-    await this.#worker.process.exited;
     this.startNode("w1", program("agent", ...ALLOW_PLAIN, ...this.#worker.flags));
   }
 
@@ -180,15 +216,20 @@ export class OldCluster {
 
   /** This server's own status; null if it does not respond. */
   async status(id: string, address = this.now.addressOf(id)): Promise<ClusterStatus | null> {
-    const client = this.now.client([address]);
+    const client = this.connect([address]);
     const status = await client.getStatus();
     client.close();
     return status.ok && status.value.nodeId === id ? status.value : null;
   }
 
   async close(): Promise<void> {
+    this.client.close();
     await this.lab.close();
     await this.webhook.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   /** As `nl up` passes it. Without it, a server runs no jobs with `here`. */

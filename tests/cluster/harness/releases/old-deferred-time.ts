@@ -50,9 +50,12 @@ export class OldDeferredTime {
     expect(started).toEqual([]);
   }
 
-  async upgrade(): Promise<void> {
+  async stop(): Promise<void> {
     this.#process.kill("SIGTERM");
     await this.#process.exited;
+  }
+
+  start(): void {
     this.#cluster.startNode(NAME, program("agent", ...this.#flags));
   }
 

@@ -1,10 +1,11 @@
 import { expect } from "bun:test";
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { z } from "zod";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { value } from "../../../../engine/api/testing/live-cluster.ts";
 import type { GrpcClient } from "../../../../engine/client/grpc-client.ts";
 import { mintJobId } from "../../../../engine/model/ids.ts";
 import { bunRandom } from "../../../../engine/node/bun-platform.ts";
+import type { LocalCluster } from "../local-cluster.ts";
+import { until } from "../until.ts";
 import type { OldCluster } from "./old-cluster.ts";
 import { output } from "./old-pipelines.ts";
 
@@ -22,11 +23,12 @@ const DOWNLOAD = [
   'echo "$day"',
 ].join("\n");
 
+const WITH_PATTERN = { run: DOWNLOAD, artifacts: ["*.csv"] };
+const WITH_OUTPUTS = { run: `cd "$NL_OUTPUTS"\n${DOWNLOAD}`, outputs: "required" };
+
 const FIRST = { state: "completed", from: "", isHeld: false, remarks: [] };
 const HELD = { state: "completed", from: "1", isHeld: true, remarks: ["resumed-files"] };
 const REPEATED = { state: "completed", from: "1", isHeld: false, remarks: [] };
-
-const message = z.object({ alerts: z.array(z.object({ kind: z.string(), state: z.string() })) });
 
 /**
  * A run of release 1.4.0 that has kept a file of a failed attempt. It has a remark, holds the
@@ -44,7 +46,7 @@ export class OldHeldCursor {
   static async create(cluster: OldCluster): Promise<OldHeldCursor> {
     const { lab, client, webhook } = cluster;
     mkdirSync(lab.path(NAME));
-    await applyWithRelease(cluster);
+    await apply(cluster, cluster.old, WITH_PATTERN);
     await run(cluster);
     writeFileSync(lab.path(NAME, "interrupt"), "");
     await run(cluster);
@@ -69,36 +71,39 @@ export class OldHeldCursor {
     expect(sentAlerts(this.#cluster)).toEqual(["leftovers firing"]);
   }
 
-  /** The owner deletes the file that the remark names. The next run repeats the held range. */
+  /** The owner changes the step to `outputs`. The next run repeats the held range. */
   async expectToContinue(): Promise<void> {
-    const { now, lab, client, webhook } = this.#cluster;
+    const { now, client } = this.#cluster;
     const history = await output(now, ["schedule", "history", NAME]);
-    rmSync(lab.path(NAME, "2.csv"));
+    await apply(this.#cluster, now, WITH_OUTPUTS);
 
     await run(this.#cluster);
 
     expect(history).toMatch(/kept\s+files\s+of\s+a\s+failed\s+attempt:\s+2\.csv/);
-    await webhook.receive(PATH, "resolved");
+    await until("the end of the alert is sent", () => sentAlerts(this.#cluster).length > 1);
     const runs = [FIRST, HELD, REPEATED];
     expect(await readSchedule(client)).toEqual({ cursor: "2", runs, alerts: [] });
     expect(sentAlerts(this.#cluster)).toEqual(["leftovers firing", "leftovers resolved"]);
   }
 }
 
-async function applyWithRelease({ old, lab, webhook }: OldCluster): Promise<void> {
+async function apply(
+  { lab, webhook }: OldCluster,
+  program: LocalCluster,
+  step: object,
+): Promise<void> {
   const schedule = {
     cron: "@yearly",
     here: NAME,
     resources: { cpu: 0.1 },
-    run: DOWNLOAD,
+    ...step,
     retries: { count: 1, backoff: "1s" },
-    artifacts: ["*.csv"],
     result: { from: "stdout" },
     carry: true,
     notify: { to: webhook.url(PATH), when: "failure" },
   };
   writeFileSync(lab.path(FILE), JSON.stringify({ schedules: { [NAME]: schedule } }));
-  await output(old, ["apply", "--yes", "-f", FILE]);
+  await output(program, ["apply", "--yes", "-f", FILE]);
 }
 
 async function run(cluster: OldCluster): Promise<void> {
@@ -123,12 +128,15 @@ async function readSchedule(client: GrpcClient) {
       isHeld: isCursorHeld,
       remarks: (remarks?.items ?? []).map(({ kind }) => kind),
     })),
-    alerts: alerts.map(({ kind, since }) => ({ kind, since })),
+    alerts: alerts.filter(isLeftovers).map(({ kind, since }) => ({ kind, since })),
   };
 }
 
+/** The upgrade adds an alert about the pattern. */
+const isLeftovers = ({ kind }: { readonly kind: string }): boolean => kind === "leftovers";
+
 const sentAlerts = ({ webhook }: OldCluster): readonly string[] =>
   webhook
-    .messagesTo(PATH)
-    .flatMap((body) => message.parse(JSON.parse(body)).alerts)
+    .alertsTo(PATH)
+    .filter(isLeftovers)
     .map(({ kind, state }) => `${kind} ${state}`);

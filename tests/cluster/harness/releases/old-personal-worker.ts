@@ -35,14 +35,14 @@ export class OldPersonalWorker {
 
     const [nodeId = ""] = await listWorkers(cluster);
     const worker = new OldPersonalWorker(cluster, nodeId);
-    await worker.expectUnchanged("n1");
+    await worker.#expectToRun(old, "n1");
     return worker;
   }
 
-  /** Her client and her worker are still those of the release. */
+  /** Her client and her worker are still those of the release, so only 1.6.0 can run a job. */
   async expectUnchanged(serverId: string): Promise<void> {
     await this.#expectWorker(this.#cluster.oldProgram);
-    await this.#expectToRun(this.#cluster.old, serverId);
+    if (this.#cluster.isLast) await this.#expectToRun(this.#cluster.old, serverId);
   }
 
   /** The worker stays the same member, so it needs no new consent. */

@@ -4,6 +4,8 @@ import { value } from "../../../../engine/api/testing/live-cluster.ts";
 import type { GrpcClient } from "../../../../engine/client/grpc-client.ts";
 import { mintJobId } from "../../../../engine/model/ids.ts";
 import { bunRandom } from "../../../../engine/node/bun-platform.ts";
+import type { LocalCluster } from "../local-cluster.ts";
+import { until } from "../until.ts";
 import type { OldCluster } from "./old-cluster.ts";
 import { output } from "./old-pipelines.ts";
 
@@ -19,6 +21,9 @@ const DOWNLOAD = [
   "test ! -e interrupt",
   "echo rows >second.csv",
 ].join(" && ");
+
+const WITH_PATTERN = { run: DOWNLOAD, artifacts: ["*.csv"], resumes: true };
+const WITH_OUTPUTS = { run: `${DOWNLOAD} && cp *.csv "$NL_OUTPUTS"`, outputs: "required" };
 
 /**
  * A step of release 1.5.0 with `resumes`, whose run has failed after one file. Its attempt has a
@@ -39,7 +44,7 @@ export class OldResumedStep {
     const { lab, client, webhook } = cluster;
     mkdirSync(lab.path(NAME));
     writeFileSync(lab.path(NAME, "interrupt"), "");
-    await applyWithRelease(cluster);
+    await apply(cluster, cluster.old, WITH_PATTERN);
     const jobId = await run(cluster, "failed");
     await webhook.receive(PATH, "failing");
 
@@ -56,45 +61,55 @@ export class OldResumedStep {
   }
 
   async expectUnchanged(serverId: string): Promise<void> {
-    const { now, webhook } = this.#cluster;
+    const { now } = this.#cluster;
     const client = now.client([now.addressOf(serverId)]);
     const read = await readStored(client, this.#jobId);
     client.close();
     expect(read).toEqual(this.#stored);
-    expect(webhook.messagesTo(PATH)).toHaveLength(1);
+    expect(sentFailing(this.#cluster)).toEqual(["firing"]);
   }
 
-  /** The next run passes on the file of the failed one too, and ends the alert. */
+  /** After the change to `outputs`, a run has the file of the failed one too, and ends the alert. */
   async expectToContinue(): Promise<void> {
-    const { lab, client, webhook } = this.#cluster;
+    const { now, lab, client } = this.#cluster;
     rmSync(lab.path(NAME, "interrupt"));
+    await apply(this.#cluster, now, WITH_OUTPUTS);
 
     const jobId = await run(this.#cluster, "completed");
 
-    await webhook.receive(PATH, "resolved");
-    expect(await readStored(client, jobId)).toMatchObject({
-      state: "completed",
-      alerts: [],
-      attempts: [{ files: { counts: [{ storedCount: 2, writtenCount: 1, leftoverCount: 1 }] } }],
-    });
+    await until("the end of the alert is sent", () => sentFailing(this.#cluster).length > 1);
+    expect(sentFailing(this.#cluster)).toEqual(["firing", "resolved"]);
+    expect(await readStored(client, jobId)).toMatchObject({ state: "completed", alerts: [] });
+    expect(await output(now, ["cp", `${jobId}:first.csv`, "-"])).toBe("rows\n");
   }
 }
 
-async function applyWithRelease({ old, lab, webhook }: OldCluster): Promise<void> {
+async function apply(
+  { lab, webhook }: OldCluster,
+  program: LocalCluster,
+  step: object,
+): Promise<void> {
   const schedule = {
     cron: "@yearly",
     here: NAME,
     resources: { cpu: 0.1, memory: "256MiB" },
-    run: DOWNLOAD,
-    artifacts: ["*.csv"],
-    resumes: true,
+    ...step,
     accept: ["no-node"],
     alert: { failing: true },
     notify: { to: webhook.url(PATH), when: "failure" },
   };
   writeFileSync(lab.path(FILE), JSON.stringify({ schedules: { [NAME]: schedule } }));
-  await output(old, ["apply", "--yes", "-f", FILE]);
+  await output(program, ["apply", "--yes", "-f", FILE]);
 }
+
+/** The upgrade adds an alert about the pattern. */
+const isFailing = ({ kind }: { readonly kind: string }): boolean => kind === "failing";
+
+const sentFailing = ({ webhook }: OldCluster): readonly string[] =>
+  webhook
+    .alertsTo(PATH)
+    .filter(isFailing)
+    .map(({ state }) => state);
 
 async function run(cluster: OldCluster, expected: string): Promise<string> {
   const jobId = mintJobId((n) => bunRandom().below(n));
@@ -110,7 +125,7 @@ async function readStored(client: GrpcClient, jobId: string) {
   return {
     state,
     accept: definition?.accept,
-    alerts: alerts.map(({ kind, since }) => ({ kind, since })),
+    alerts: alerts.filter(isFailing).map(({ kind, since }) => ({ kind, since })),
     attempts: attempts.map(({ files, limits }) => ({ files, limits })),
   };
 }

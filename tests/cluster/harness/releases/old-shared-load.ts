@@ -1,6 +1,6 @@
 import { expect } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { connect, type GrpcClient } from "../../../../engine/client/grpc-client.ts";
+import type { GrpcClient } from "../../../../engine/client/grpc-client.ts";
 import { redeemInvitation, trustNode } from "../../../../engine/client/log-in.ts";
 import type { Result } from "../../../../engine/lib/result.ts";
 import type { NlError } from "../../../../engine/model/error-code.ts";
@@ -8,6 +8,7 @@ import { mintJobId } from "../../../../engine/model/ids.ts";
 import { parseInvitation } from "../../../../engine/model/users/invitation.ts";
 import { bunRandom } from "../../../../engine/node/bun-platform.ts";
 import { createKeyRequest } from "../../../../engine/security/certificates/certificates.ts";
+import type { LocalCluster } from "../local-cluster.ts";
 import { ARTIFACT, type OldCluster } from "./old-cluster.ts";
 import { output } from "./old-pipelines.ts";
 
@@ -30,7 +31,7 @@ const REQUEST_MILLIS = 30_000;
 const LOAD = [
   "to=$(cat last-row)",
   'test "$to" != "$NL_PREVIOUS_RESULT" || exit 99',
-  `seq $((NL_PREVIOUS_RESULT + 1)) "$to" >${ARTIFACT}`,
+  `seq $((NL_PREVIOUS_RESULT + 1)) "$to" >"\${NL_OUTPUTS:-.}/${ARTIFACT}"`,
   'echo "$to"',
 ].join("\n");
 
@@ -63,7 +64,7 @@ export class OldSharedLoad {
     const member = await logIn((await invite("mia")).link);
     const work = new OldSharedLoad(cluster, member, await invite("noa"));
     mkdirSync(lab.path(NAME));
-    await work.#applyWithRelease("0 2 1 1 *");
+    await work.#apply(cluster.old, "0 2 1 1 *");
 
     work.#setLastRow(3);
     work.#firstJobId = await work.#run(client, loaded("", "3"));
@@ -73,13 +74,13 @@ export class OldSharedLoad {
     return work;
   }
 
-  /** As the member, who also starts a run that must find nothing to do. */
+  /** As the member, who also starts a run with nothing to do, if the step has `outputs`. */
   async expectUnchanged(serverId: string): Promise<void> {
     const { now, client } = this.#cluster;
     const member = this.#connectMember(now.addressOf(serverId));
     try {
       await this.#expectStored(member);
-      await this.#run(member, empty("3"));
+      if (this.#cluster.isLast) await this.#run(member, empty("3"));
     } finally {
       member.close();
     }
@@ -88,17 +89,17 @@ export class OldSharedLoad {
     expect(invitation).toMatchObject({ user: "noa", revoked: false });
   }
 
-  /** The release's client edits the schedule, accepts the invitation, and loads the new rows. */
+  /** The owner edits the schedule. The invited user logs in, and loads the new rows. */
   async expectToContinue(): Promise<void> {
-    const { old, now, lab, client } = this.#cluster;
+    const { cli, now, lab, client } = this.#cluster;
     const login = ["login", this.#unused.link];
     const invited = { XDG_CONFIG_HOME: lab.path("noa"), NL_CONTEXT: "noa" };
     this.#setLastRow(5);
 
-    await this.#applyWithRelease("0 3 1 1 *");
-    await output(old, login, { XDG_CONFIG_HOME: lab.path("noa") });
+    await this.#apply(cli, "0 3 1 1 *");
+    await output(cli, login, { XDG_CONFIG_HOME: lab.path("noa") });
     const again = await now.nl(login, { env: { XDG_CONFIG_HOME: lab.path("noa-again") } });
-    const jobId = (await output(old, ["schedule", "run", NAME], invited)).trim();
+    const jobId = (await output(cli, ["schedule", "run", NAME], invited)).trim();
     await this.#expectRun(jobId, loaded("3", "5"));
 
     expect(again.stderr).toMatch(/invitation has already been used/);
@@ -108,8 +109,9 @@ export class OldSharedLoad {
     await this.#expectStored(client);
   }
 
-  async #applyWithRelease(cron: string): Promise<void> {
-    const { old, lab } = this.#cluster;
+  async #apply(program: LocalCluster, cron: string): Promise<void> {
+    const { old, lab, isLast } = this.#cluster;
+    const files = program === old && !isLast ? { artifacts: [ARTIFACT] } : { outputs: "optional" };
     const schedule = {
       cron,
       paused: true,
@@ -117,13 +119,13 @@ export class OldSharedLoad {
       here: NAME,
       resources: { cpu: 0.1 },
       run: LOAD,
-      artifacts: [ARTIFACT],
+      ...files,
       result: { from: "stdout" },
       carry: true,
       empty_on_exit: 99,
     };
     writeFileSync(lab.path(FILE), JSON.stringify({ schedules: { [NAME]: schedule } }));
-    await output(old, ["apply", "--yes", "-f", FILE]);
+    await output(program, ["apply", "--yes", "-f", FILE]);
   }
 
   #setLastRow(row: number): void {
@@ -152,7 +154,8 @@ export class OldSharedLoad {
 
   #connectMember(address: string): GrpcClient {
     const credentials = this.#member;
-    return connect({ addresses: [address], credentials, requestTimeoutMillis: REQUEST_MILLIS });
+    const options = { addresses: [address], credentials, requestTimeoutMillis: REQUEST_MILLIS };
+    return this.#cluster.connectWith(options);
   }
 }
 

@@ -39,13 +39,16 @@ export class OldStandby {
     expect(await readRoles(this.#cluster)).toEqual(ROLES);
   }
 
-  async upgrade(): Promise<void> {
+  async stop(): Promise<void> {
     // unshare passes no signal on, and exits with the agent.
     const agents = withDescendants([this.#process.pid]).filter((pid) => {
       return pid !== this.#process.pid && argvOf(pid).includes("agent");
     });
     for (const pid of agents) send(pid, "SIGTERM");
     await this.#process.exited;
+  }
+
+  start(): void {
     this.#process = this.#start(program());
   }
 

@@ -1,6 +1,5 @@
 import { expect } from "bun:test";
 import { writeFileSync } from "node:fs";
-import { CARRY_LEVEL } from "../../../../engine/model/feature-level.ts";
 import type { LocalCluster } from "../local-cluster.ts";
 import type { OldCluster } from "./old-cluster.ts";
 import { output } from "./old-pipelines.ts";
@@ -34,26 +33,18 @@ export class UpgradedSchedule {
     const work = new UpgradedSchedule(cluster);
     await output(cluster.old, work.#applying(BEFORE));
     await output(cluster.old, RUN);
-    await expectToImport(cluster);
     return work;
   }
 
-  async expectUnchanged(serverId: string): Promise<void> {
-    const { featureLevel = CARRY_LEVEL } = (await this.#cluster.status(serverId)) ?? {};
-    if (featureLevel >= CARRY_LEVEL) return;
-    const { stderr } = await this.#cluster.now.nl(this.#applying(AFTER));
-    expect(stderr).toContain(`feature level ${CARRY_LEVEL}`);
+  async expectUnchanged(): Promise<void> {
+    expect((await readSchedule(this.#cluster.now)).history).toHaveLength(1);
   }
 
   async expectToContinue(): Promise<void> {
-    const { old, now, lab } = this.#cluster;
+    const { now, lab } = this.#cluster;
     await output(now, this.#applying(AFTER));
     await output(now, RUN);
 
-    // The release's client edits what it can read of the schedule.
-    const read = await output(old, ["schedule", "get", "counter", "-o", "yaml"]);
-    writeFileSync(lab.path("counter.yaml"), read.replaceAll(BEFORE.cron, "0 3 1 1 *"));
-    await output(old, ["apply", "--yes", "-f", "counter.yaml"]);
     const link = (await output(now, ["user", "invite", "bea", "--team", OPTIONS.team])).trim();
     const colleague = { XDG_CONFIG_HOME: lab.path("bea") };
     await output(now, ["login", link], colleague);
@@ -63,7 +54,7 @@ export class UpgradedSchedule {
     const { definition, carried, history } = await readSchedule(now);
     expect(definition).toMatchObject({
       ...OPTIONS,
-      cron: "0 3 1 1 *",
+      cron: BEFORE.cron,
       jobs: { counter: JOB_FIELDS },
     });
     expect(carried.value).toBe("2");
@@ -75,13 +66,6 @@ export class UpgradedSchedule {
     writeFileSync(this.#cluster.lab.path(FILE), JSON.stringify({ schedules: { counter } }));
     return ["apply", "--yes", "-f", FILE];
   }
-}
-
-/** An empty MAILTO needs no feature that the release lacks. */
-async function expectToImport({ now, lab }: OldCluster): Promise<void> {
-  writeFileSync(lab.path("crontab"), 'MAILTO=""\n0 2 1 1 * true\n');
-  writeFileSync(lab.path("imported.yaml"), await output(now, ["schedule", "import", "crontab"]));
-  await output(now, ["apply", "--dry-run", "-f", "imported.yaml"]);
 }
 
 const readSchedule = async (program: LocalCluster) =>

@@ -1,4 +1,8 @@
+import { z } from "zod";
 import { until } from "../until.ts";
+
+const alert = z.object({ kind: z.string(), state: z.string() });
+const message = z.object({ alerts: z.array(alert).default([]) });
 
 /** A receiver of notifications on the loopback interface. */
 export class Webhook {
@@ -28,9 +32,11 @@ export class Webhook {
     });
   }
 
-  /** The messages so far, oldest first. */
-  messagesTo(path: string): readonly string[] {
-    return this.#received.filter((one) => one.path === path).map(({ body }) => body);
+  /** The alerts in the messages so far, oldest first. */
+  alertsTo(path: string): readonly z.infer<typeof alert>[] {
+    return this.#received
+      .filter((one) => one.path === path)
+      .flatMap(({ body }) => message.parse(JSON.parse(body)).alerts);
   }
 
   close(): Promise<void> {

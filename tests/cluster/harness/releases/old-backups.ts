@@ -1,0 +1,70 @@
+import { expect } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { value } from "../../../../engine/api/testing/live-cluster.ts";
+import type { GrpcClient } from "../../../../engine/client/grpc-client.ts";
+import { LocalCluster } from "../local-cluster.ts";
+import type { OldCluster } from "./old-cluster.ts";
+import type { History } from "./old-history.ts";
+import { output } from "./old-pipelines.ts";
+
+const SECRETS_LEVEL = 3;
+const SCHEDULES_LEVEL = 6;
+const COMPLETE_BACKUPS_LEVEL = 6;
+
+/** Saves each kind of backup that the release has. Returns the check that this version restores them. */
+export async function saveBackups(
+  cluster: OldCluster,
+  history: History,
+): Promise<() => Promise<void>> {
+  const { old, lab, release } = cluster;
+  const level = release.featureLevel;
+  const caKey = level >= SECRETS_LEVEL ? ["--ca-key", join(old.root, "n1/certs/ca-key.pem")] : [];
+  const passphrase = ["--passphrase-file", lab.path("passphrase")];
+  writeFileSync(lab.path("passphrase"), "a long enough passphrase\n");
+  const backups = [
+    { name: "snapshot", save: [], restore: caKey },
+    ...(level >= COMPLETE_BACKUPS_LEVEL
+      ? [{ name: "complete", save: passphrase, restore: passphrase }]
+      : []),
+  ];
+  const read = async (client: GrpcClient) => ({
+    jobs: await readJobs(client, history.ids),
+    cursors: level >= SCHEDULES_LEVEL ? await readCursors(client) : {},
+  });
+  const saved = await read(cluster.client);
+  for (const { name, save } of backups) await output(old, ["snapshot", "save", name, ...save]);
+
+  return async () => {
+    for (const { name, restore } of backups) {
+      const restored = await LocalCluster.allocate(lab, `restored-${name}`);
+      const flags = ["--dir", restored.root, "--nodes", "1", "--port-base", `${restored.portBase}`];
+
+      await output(restored, ["snapshot", "restore", name, ...flags, ...restore]);
+      await output(restored, ["up", "--driver", "plain"]);
+
+      expect(await read(restored.client()), name).toEqual(saved);
+      for (const work of history.work) await work.expectRestored?.(restored);
+      restored.closeClients();
+      await output(restored, ["down"]);
+    }
+  };
+}
+
+const readJobs = (client: GrpcClient, ids: readonly string[]) =>
+  Promise.all(
+    ids.map(async (id) => {
+      const { state, exitCode, finishedAt, spec } = value(await client.getJob(id)).job ?? {};
+      return { state, exitCode, finishedAt, command: spec?.command };
+    }),
+  );
+
+/** Of every schedule, by name; empty if it has none. */
+async function readCursors(client: GrpcClient): Promise<Readonly<Record<string, string>>> {
+  const cursors: Record<string, string> = {};
+  for (const { definition } of value(await client.listSchedules()).schedules) {
+    const name = definition?.name ?? "";
+    cursors[name] = value(await client.getSchedule(name)).schedule?.carried?.value ?? "";
+  }
+  return cursors;
+}
