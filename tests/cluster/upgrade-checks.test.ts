@@ -163,7 +163,7 @@ async function readLoad(cluster: LocalCluster) {
   cluster.closeClients();
   return {
     cursor: carried?.value,
-    runs: history.map(({ at, state }) => ({ at, state })),
+    runs: history.map(({ instant, state }) => ({ instant, state })),
     file: await output(cluster, ["cp", "load:day.csv", "-"]),
   };
 }

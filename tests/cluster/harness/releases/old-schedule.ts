@@ -51,5 +51,6 @@ async function expectToRun(cluster: OldCluster, program: LocalCluster): Promise<
 
 async function readSchedule(client: GrpcClient) {
   const { definition, history = [] } = value(await client.getSchedule(NAME)).schedule ?? {};
-  return { cron: definition?.cron, runs: history.map(({ at, outcome }) => ({ at, outcome })) };
+  const runs = history.map(({ instant, outcome }) => ({ instant, outcome }));
+  return { cron: definition?.cron, runs };
 }
