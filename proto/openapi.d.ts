@@ -90,7 +90,7 @@ export type JobDocument = {
   readonly secrets?: ReadonlyArray<string>;
   /** Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`) */
   readonly outputs?: "" | "required" | "optional";
-  /** Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs` */
+  /** Glob patterns of files to keep from a sandbox. With `here`, use `outputs` */
   readonly artifacts?: ReadonlyArray<string>;
   /** Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`) */
   readonly resumes?: boolean;
@@ -502,7 +502,7 @@ export type StepDocument = {
   readonly secrets?: ReadonlyArray<string>;
   /** Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`) */
   readonly outputs?: "" | "required" | "optional" | Placeholder;
-  /** Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs` */
+  /** Glob patterns of files to keep from a sandbox. With `here`, use `outputs` */
   readonly artifacts?: ReadonlyArray<string>;
   /** Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`) */
   readonly resumes?: boolean | Placeholder;
@@ -807,7 +807,7 @@ export type JobDefinition = {
   readonly secrets?: ReadonlyArray<string>;
   /** Keep what the job puts into `$NL_OUTPUTS`: `required` fails the job if that is no data, and `optional` does not (`nl help inputs`) */
   readonly outputs?: "" | "required" | "optional";
-  /** Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs` */
+  /** Glob patterns of files to keep from a sandbox. With `here`, use `outputs` */
   readonly artifacts?: ReadonlyArray<string>;
   /** Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`) */
   readonly resumes?: boolean;

@@ -26,16 +26,15 @@ const sources = [...new Bun.Glob("{cmd,engine,tui}/**/*.{ts,tsx}").scanSync(root
   .map((path) => ({ path, text: read(path) }));
 
 const EXPRESSION = /\s*(\d+\b|[A-Z][A-Z\d_]*\b(?![.(])(?: \+ \d+)?)/;
-/** What precedes the level of a row, a constant, a stored field, or a gate of the API or client. */
-const DECLARES =
-  /\b(?:level|belowLevel):|_LEVEL =|\b(?:later|omittable)(?:<.*>)?\(|\b(?:requireLevel|atLevel)\(\w+,/;
+/** What precedes the level of a row, a constant or a stored field. */
+const DECLARES = /\b(?:level|belowLevel):|_LEVEL =|\b(?:later|omittable)(?:<.*>)?\(/;
 const COMPARES = /[lL]evel (?:[<>]=?|[!=]==)/;
 const NAMES_PROTOCOL = /_SINCE =|\b[pP]rotocol (?:[<>]=?|[!=]==)/;
 const VERSIONS = /(?<=[fF]eature )level (\d+) and task host protocol (\d+)/;
 
 const TABLES: Readonly<Record<string, readonly Declared[]>> = {
   "job field": ALL_FIELDS.map(({ path, field }) => ({ name: path, level: field.level ?? 1 })),
-  "schedule field": OPTION_ROWS.map(({ path, level }) => ({ name: path, level })),
+  "schedule field": OPTION_ROWS.map(({ path, level = 1 }) => ({ name: path, level })),
   "log command": Object.values(COMMANDS).map(({ kind, level }) => ({ name: kind, level })),
   "record kind": RECORD_KINDS.map(({ name, level }) => ({ name, level })),
 };

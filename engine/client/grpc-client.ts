@@ -85,7 +85,7 @@ export function connect(options: ConnectOptions): GrpcClient {
     saveSnapshot: (signal) => saveSnapshot(pool, signal),
     readArtifacts: (request, signal) =>
       readArtifacts(pool, request, { signal, patienceMillis: timeoutMillis }),
-    submitStream: () => new SubmitStream(pool),
+    submitStream: () => new SubmitStream(pool, calls.levels),
     close: () => pool.close(),
   };
 }

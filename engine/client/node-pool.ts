@@ -7,6 +7,7 @@ import {
 import { assert } from "../lib/assert.ts";
 import { DIRECT_CHANNEL } from "../lib/network/direct-channel.ts";
 import type { NlError } from "../model/error-code.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { linkOf, watchedClient } from "../transport/grpc/watched-client.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { type Credentials, diagnoseDial } from "./diagnose-dial.ts";
@@ -34,6 +35,8 @@ const RECEIVE_BYTES_MAX = 16 * 1024 * 1024;
 
 const OPTIONS = {
   ping: PING,
+  // Lets a server tell nl from other programs, and reject every call of a release that is too old.
+  "grpc.primary_user_agent": `nl-level/${FEATURE_LEVEL}`,
   "grpc.ssl_target_name_override": CLUSTER_SERVER_NAME,
   "grpc.default_authority": CLUSTER_SERVER_NAME,
   "grpc.max_receive_message_length": RECEIVE_BYTES_MAX,

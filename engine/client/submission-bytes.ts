@@ -20,10 +20,7 @@ export function submissionBytes({ jobId, spec }: Submission): Result<Uint8Array,
   }
 }
 
-/**
- * The spec's feature level. Above 1 it needs `SUBMIT_NEWER`, because older servers accept the other
- * calls and drop unknown fields.
- */
+/** Above `OLDEST_LEVEL` a spec needs `SUBMIT_NEWER`: the other calls drop unknown fields. */
 export const levelOf = ({ spec }: Submission): number => levelOfSpec(withDefaults(spec));
 
 const JOBS_IN_BATCH = 10;

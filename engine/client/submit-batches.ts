@@ -1,6 +1,7 @@
 import type { SubmitOutcome } from "../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
+import { OLDEST_LEVEL } from "../model/feature-level.ts";
 import { mayPass, outcomeError, withDoubt } from "./call-error.ts";
 import type { Submission } from "./client.ts";
 import { pause } from "./pause.ts";
@@ -55,7 +56,7 @@ export async function submitBatches(
 function send(calls: UnaryCalls, batch: readonly Slot[], traits: Partial<Traits>) {
   const jobs = batch.map(({ bytes }) => bytes);
   const level = Math.max(...batch.map((slot) => slot.level));
-  return level === 1
+  return level === OLDEST_LEVEL
     ? calls.call(SUBMIT_JOBS, jobs, traits)
     : calls.call(SUBMIT_NEWER, { jobs, level }, traits);
 }
@@ -111,8 +112,8 @@ const isOpen = (outcome: SubmitOutcome | undefined): boolean =>
   outcome?.failure !== undefined && mayPass(outcomeError(outcome.failure));
 
 /**
- * Batches each feature level separately, so that an older cluster rejects only the specs that it
- * does not support.
+ * Batches each feature level separately, so that a cluster whose level is held rejects only the
+ * specs that it does not support.
  */
 function cut(slots: readonly Slot[]): readonly (readonly Slot[])[] {
   const batches: Slot[][] = [];

@@ -2,8 +2,10 @@ import { type ClientDuplexStream, Metadata, type ServiceError } from "@grpc/grpc
 import type { SubmitOutcome, SubmitStreamResponse } from "../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
+import { OLDEST_LEVEL } from "../model/feature-level.ts";
 import { callError, mayPass, outcomeError, unreachable, withDoubt } from "./call-error.ts";
 import type { Submission } from "./client.ts";
+import type { LevelCheck } from "./level-check.ts";
 import type { NodePool } from "./node-pool.ts";
 import { pause, roundPause } from "./pause.ts";
 import { levelOf, SUBMIT_STREAM, submissionBytes } from "./submission-bytes.ts";
@@ -41,6 +43,7 @@ type Stream = ClientDuplexStream<
  */
 export class SubmitStream {
   readonly #pool: NodePool;
+  readonly #levels: LevelCheck;
   #queue: Held[] = [];
   readonly #sent = new Map<number, readonly Held[]>();
   #stream: Stream | null = null;
@@ -54,7 +57,8 @@ export class SubmitStream {
   #sequence = 0;
   #failures = 0;
 
-  constructor(pool: NodePool) {
+  constructor(pool: NodePool, levels: LevelCheck) {
+    this.#levels = levels;
     this.#pool = pool;
   }
 
@@ -62,7 +66,7 @@ export class SubmitStream {
   submit(submission: Submission): Promise<Result<SubmitOutcome, NlError>> {
     if (this.#isClosed) return Promise.resolve(err(closed()));
     if (this.#queue.length + this.#inFlight >= HELD_MAX) return Promise.resolve(err(tooMany()));
-    if (levelOf(submission) > 1) return Promise.resolve(err(newerField()));
+    if (levelOf(submission) > OLDEST_LEVEL) return Promise.resolve(err(newerField()));
     const encoded = submissionBytes(submission);
     if (!encoded.ok) return Promise.resolve(encoded);
     const bytes = encoded.value;
@@ -123,10 +127,12 @@ export class SubmitStream {
 
   async #connect(): Promise<void> {
     this.#isConnecting = true;
+    const tooOld = await this.#levels.require(OLDEST_LEVEL);
     const address = this.#pool.current;
     const channel = await this.#pool.connected(address);
     this.#isConnecting = false;
     if (this.#isClosed) return;
+    if (tooOld !== null) return this.#onBroken(address, tooOld);
     if (channel === undefined) return this.#onBroken(address, unreachable([address], ""));
     const { path, requestSerialize, responseDeserialize } = SUBMIT_STREAM;
     const stream: Stream = channel.makeBidiStreamRequest(
@@ -247,7 +253,7 @@ const interrupted = (): NlError =>
 
 const closed = (): NlError => nlError("unreachable", "the client is closed", "create a new client");
 
-/** An older server would silently drop the newer fields. */
+/** A server of the previous release would silently drop the newer fields. */
 const newerField = (): NlError =>
   nlError(
     "invalid_spec",

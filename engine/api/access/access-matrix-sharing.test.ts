@@ -7,7 +7,6 @@ import { PutScheduleRequest, SchedulesService } from "../../../proto/gen/nl/v1/s
 import { until } from "../../../tests/cluster/harness/until.ts";
 import { runsTier } from "../../../tests/support/tier.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
-import { SHARING_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { NO_NOTIFICATIONS } from "../../model/notifications/notification-settings.ts";
 import { POLICIES } from "../../model/operations.ts";
@@ -243,15 +242,14 @@ test.each<[string, (schedule: ScheduleDefinition) => Promise<unknown>]>([
   value(await ann.cancelJob(jobId));
 });
 
-test("only the owner sets the team, and a take-over by an earlier client drops it", async () => {
+test("only the owner sets the team, and a take-over by a program without a client level drops it", async () => {
   const name = await new Runs(ann, "data").schedule();
   const stored = { ...scheduleOf(name), overlap: "allow" } as const;
   const request = PutScheduleRequest.fromPartial({ schedule: scheduleToMessage(stored) });
 
   const changed = await root.putSchedule({ ...stored, team: "web" }, false);
   const removed = await root.putSchedule(stored, false);
-  const clientLevel = SHARING_LEVEL - 1;
-  value(await root.call(SchedulesService.putSchedule, { ...request, takeOver: true, clientLevel }));
+  value(await root.call(SchedulesService.putSchedule, { ...request, takeOver: true }));
 
   for (const one of [changed, removed]) expect(one).toMatchObject({ error: { code: "forbidden" } });
   expect(value(await root.getSchedule(name)).schedule?.definition?.team).toBeUndefined();
@@ -308,25 +306,12 @@ test("a member cannot set the carried value, and sees only those of shared runs"
   expect(effects.map(({ message }) => message).join()).toContain("not those of its earlier runs");
 });
 
-test("an edit by an earlier client keeps the team", async () => {
+test("an edit by a program without a client level keeps the team", async () => {
   const name = await new Runs(ann, "data").schedule();
   const schedule = scheduleToMessage({ ...scheduleOf(name), timezone: "Asia/Tokyo" });
-  const request = PutScheduleRequest.fromPartial({ schedule, clientLevel: SHARING_LEVEL - 1 });
+  const request = PutScheduleRequest.fromPartial({ schedule });
 
   value(await ann.call(SchedulesService.putSchedule, request));
 
   expect(value(await ann.getSchedule(name)).schedule?.definition?.team).toBe("data");
-});
-
-test("sharing and inviting wait until every server supports them", async () => {
-  const earlier = await LiveCluster.start(1, { node: { holdLevel: SHARING_LEVEL - 1 } });
-  const admin = await earlier.client();
-  await earlier.leader(admin);
-
-  const shared = await admin.putSchedule({ ...scheduleOf("s"), team: "data" }, false);
-  const invited = await admin.inviteUser({ name: "bea", role: "", team: "data" });
-  await earlier.stop();
-
-  const tooOld = { error: { message: expect.stringContaining(`level ${SHARING_LEVEL}`) } };
-  for (const answer of [shared, invited]) expect(answer).toMatchObject(tooOld);
 });

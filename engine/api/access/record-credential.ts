@@ -33,7 +33,6 @@ export async function recordCredential(
     const rejection = rejectRecord(record, {
       byAdmin: principal.kind === "user" && principal.role === "admin",
       records: view.records(CREDENTIAL).values(),
-      featureLevel: view.featureLevel,
       now: context.platform.clock.now(),
     });
     if (rejection !== null) return err(rejection);

@@ -7,7 +7,7 @@ import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { FEATURE_LEVEL, SHARING_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { EMPTY_REPORT, NO_FILES } from "../../model/files/file-report.ts";
 import { isRestricted } from "../../model/jobs/restricted.ts";
 import { hereNote } from "../../model/legacy/names-in-note.ts";
@@ -302,8 +302,8 @@ test.each<[string, string, string | undefined, string | undefined]>([
   ["another administrator's change", "boss", "web", "forbidden"],
   ["another administrator's edit", "boss", "data", "data"],
   ["the owner's change", "ann", "web", "web"],
-  ["the owner's edit with an earlier client", "ann", undefined, "data"],
-  ["a take-over with an earlier client", "heir", undefined, undefined],
+  ["the owner's edit without a client level", "ann", undefined, "data"],
+  ["a take-over without a client level", "heir", undefined, undefined],
 ])("the team after %s", async (_, name, team, expected) => {
   const world = new SharingWorld(1);
   const { cluster } = world;
@@ -315,7 +315,7 @@ test.each<[string, string, string | undefined, string | undefined]>([
   const put = await cluster.call(world.as(name), SchedulesService.putSchedule, {
     schedule: { ...definition, team },
     takeOver: name === "heir",
-    clientLevel: team === undefined ? SHARING_LEVEL - 1 : FEATURE_LEVEL,
+    clientLevel: team === undefined ? undefined : FEATURE_LEVEL,
   });
 
   const after = cluster.machine.state.records(SCHEDULE).get(NAME);

@@ -1,13 +1,8 @@
 import type { ScheduleDefinition } from "../../../proto/gen/nl/v1/schedules.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
-import type { Values } from "../../model/job-fields/field.ts";
-import {
-  type FieldEntry,
-  NEWER_FIELDS,
-  valueIn,
-  withValue,
-} from "../../model/job-fields/field-list.ts";
+import { NEWER_FIELDS, valueIn, withValue } from "../../model/job-fields/field-list.ts";
+import { isSet } from "../../model/job-fields/spec-defaults.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 
@@ -40,11 +35,4 @@ export function preserveJobFields(
     }
   }
   return ok({ ...message, jobs });
-}
-
-/** False is a value of a field that has no default. */
-function isSet(spec: Values, entry: FieldEntry): boolean {
-  const value = valueIn(spec, entry);
-  const unset = entry.field.default;
-  return unset === undefined ? value !== undefined : Boolean(value) && value !== unset;
 }

@@ -3,7 +3,7 @@ import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { UnaryCalls } from "../../client/unary-calls.ts";
 import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
-import { ACCEPT_LEVEL, CARRY_LEVEL } from "../../model/feature-level.ts";
+import { OLDEST_LEVEL } from "../../model/feature-level.ts";
 import { NeedsIndex } from "../../state/schedules/needs-index.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 
@@ -60,6 +60,24 @@ test("the order of variables is no change, also with parameters", async () => {
   expect((await put({ HOME: "/bin", PATH: "/" })).change).toBe("changed");
 });
 
+test("a CLI from before 1.6.0 changes no schedule", async () => {
+  cluster = await LiveCluster.start(1);
+  await cluster.leader();
+  const client = await cluster.client();
+  const schedule = value(parseSchedule("a", { run: "true", cron: "@yearly" }));
+  const older = sendClientLevel(OLDEST_LEVEL - 1);
+
+  const rejected = await client.putSchedule(schedule, false);
+  older.mockRestore();
+  sendClientLevel(OLDEST_LEVEL);
+  const accepted = await client.putSchedule(schedule, false);
+
+  expect(rejected).toMatchObject({
+    error: { hint: "upgrade nl on this machine to 1.6.0 or later" },
+  });
+  expect(value(accepted).change).toBe("created");
+});
+
 test("only a client that knows keep can remove it", async () => {
   cluster = await LiveCluster.start(1);
   await cluster.leader();
@@ -67,7 +85,6 @@ test("only a client that knows keep can remove it", async () => {
   const put = async (fields: object) =>
     value(await client.putSchedule(value(parseSchedule("a", { run: "true", ...fields })), false));
   await put({ cron: "@yearly", keep: 30 });
-  // A client of 1.1.0 sends no level.
   const older = sendClientLevel(undefined);
 
   const edited = await put({ cron: "@monthly" });
@@ -87,7 +104,7 @@ test("only a client that knows accept can remove it", async () => {
     return value(await client.putSchedule(value(parseSchedule("a", file)), false));
   };
   await put({ accept: ["common-exit-code"] });
-  const older = sendClientLevel(ACCEPT_LEVEL - 1);
+  const older = sendClientLevel(undefined);
 
   const edited = await put({ cron: "@monthly" });
   older.mockRestore();
@@ -109,7 +126,7 @@ test("only a client that knows carry and empty_on_exit can remove them", async (
   };
   const load = { run: "true", result: { from: "stdout" } };
   value(await put({ cron: "@yearly", jobs: { load: { ...load, carry: true, empty_on_exit: 9 } } }));
-  const older = sendClientLevel(CARRY_LEVEL - 1);
+  const older = sendClientLevel(undefined);
 
   const edited = value(await put({ jobs: { load } }));
   const renamed = await put({ jobs: { other: load } });

@@ -10,6 +10,7 @@ import {
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { bulkEncoder } from "../../lib/bytes/bulk-encoder.ts";
 import { err, ok } from "../../lib/result.ts";
+import { OLDEST_LEVEL } from "../../model/feature-level.ts";
 import { outcomeError } from "../call-error.ts";
 import type { CallResult, ExecProgram, JobSelection, Submission } from "../client.ts";
 import { levelOf, SUBMIT_JOB, submissionBytes } from "../submission-bytes.ts";
@@ -30,7 +31,7 @@ const PUT_UPLOAD = { ...JobsService.putUpload, requestSerialize: bulkEncoder(Put
 export function jobCalls(calls: UnaryCalls) {
   return {
     submitJob: async (submission: Submission) => {
-      if (levelOf(submission) > 1) return submitOne(calls, submission);
+      if (levelOf(submission) > OLDEST_LEVEL) return submitOne(calls, submission);
       const bytes = submissionBytes(submission);
       return bytes.ok ? calls.call(SUBMIT_JOB, bytes.value) : bytes;
     },

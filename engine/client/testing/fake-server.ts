@@ -4,7 +4,11 @@ import {
   type ServerWritableStream,
   type UntypedHandleCall,
 } from "@grpc/grpc-js";
-import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
+import {
+  ClusterService,
+  ClusterStatus,
+  type GetStatusRequest,
+} from "../../../proto/gen/nl/v1/cluster.ts";
 import {
   type ArtifactPiece,
   Failure,
@@ -21,6 +25,7 @@ import {
   WatchService,
 } from "../../../proto/gen/nl/v1/watch.ts";
 import { ERROR_CODES, type NlError } from "../../model/error-code.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import { bunTimers } from "../../node/bun-platform.ts";
 import {
@@ -42,6 +47,8 @@ type Unary = (
 
 /** A fake node's handlers. Calls without a handler fail as `internal`. */
 export type FakeBehaviour = {
+  /** The response to a client's check of the level, which `unary` does not see. */
+  readonly featureLevel?: number;
   readonly unary?: Unary;
   readonly readOutput?: (call: ServerWritableStream<ReadOutputRequest, OutputChunk>) => void;
   readonly readArtifacts?: (call: ServerWritableStream<unknown, ArtifactPiece>) => void;
@@ -71,7 +78,11 @@ export class FakeServers {
     const leaf = must(await issueNodeCertificate(authority, node));
     const tls = { ...leaf, caPem: authority.certificatePem };
     const server = new GrpcServer({ tls, timers: bunTimers() });
-    const answer = unaryHandler(behaviour.unary ?? (() => rejection));
+    const { unary = () => rejection, featureLevel = FEATURE_LEVEL } = behaviour;
+    const status = { value: ClusterStatus.fromPartial({ featureLevel }) };
+    const answer = unaryHandler((request) =>
+      (request as GetStatusRequest).levelOnly ? status : unary(request),
+    );
     const reject = (call: { emit(event: "error", error: object): boolean }): void => {
       call.emit("error", statusOf(rejection));
     };

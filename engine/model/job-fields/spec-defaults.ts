@@ -1,21 +1,7 @@
-import {
-  GPUS_HERE_LEVEL,
-  HERE_FILES_LEVEL,
-  LESSER_LEVEL,
-  MACHINES_LEVEL,
-  MAIL_LEVEL,
-  PIPELINES_LEVEL,
-  RECEIVERS_LEVEL,
-  STORE_LEVEL,
-  V1_LEVEL,
-} from "../feature-level.ts";
-import { INPUTS_VARIABLE, type JobSpec, type Notify, STDOUT_RESULT } from "../job-spec.ts";
-import { hasSeveralMachines } from "../jobs/machine-list.ts";
-import { isLesser } from "../jobs/restricted.ts";
-import { MAILTO, TO_NONE, urlSecretOf } from "../notifications/receiver.ts";
+import { OLDEST_LEVEL } from "../feature-level.ts";
+import type { JobSpec } from "../job-spec.ts";
 import { defaultAmong, type Field, type Fields, type Values } from "./field.ts";
-import { type KeysWith, NEWER_FIELDS, valueIn, withValue } from "./field-list.ts";
-import { hasLayout } from "./item-values.ts";
+import { type FieldEntry, type KeysWith, NEWER_FIELDS, valueIn, withValue } from "./field-list.ts";
 import { JOB_FIELDS } from "./job-fields.ts";
 
 export const SPEC_DEFAULTS = defaultsOf(JOB_FIELDS) as Pick<
@@ -39,8 +25,6 @@ export const defaultMaxBackoffMillis = (backoffMillis: number): number =>
 
 type NewerKey = KeysWith<{ level: number }>;
 
-type LevelledSpec = Pick<JobSpec, NewerKey | "resources" | "command" | "labels">;
-
 /** What a client program passes: it may have been written before the newer fields existed. */
 export type SubmittedSpec = Omit<JobSpec, NewerKey> & Partial<Pick<JobSpec, NewerKey>>;
 
@@ -52,44 +36,25 @@ export function withDefaults(spec: SubmittedSpec): JobSpec {
   ) as JobSpec;
 }
 
-const hasNewerOptions = ({ array, notify }: Pick<JobSpec, "array" | "notify">): boolean =>
-  array?.itemsFrom !== undefined ||
-  notify.some(({ format, stderr }) => (format ?? stderr) !== undefined);
-
-const isNewerTarget = ({ to, output }: Notify): boolean =>
-  output !== undefined || to.startsWith(MAILTO) || urlSecretOf(to) !== "";
-
-const hasMapOptions = ({ array }: Pick<JobSpec, "array">): boolean =>
-  (array?.maxFailures ?? array?.itemsHash ?? array?.placeholders ?? array?.allNodes) !== undefined;
-
-/** Earlier versions run a job with `here` and `after` without its inputs, so only a use counts. */
-function hasFilesHere({ here, artifacts, result, after, command }: LevelledSpec): boolean {
-  if (here === "") return false;
-  const readsInputs = after.length > 0 && command.some((word) => word.includes(INPUTS_VARIABLE));
-  return readsInputs || artifacts.length > 0 || (result !== "" && result !== STDOUT_RESULT);
-}
-
-/** The level of options that are newer than the fields they are in, and of combinations. */
-function optionsLevel(spec: LevelledSpec): number {
-  if (hasSeveralMachines(spec.machine)) return MACHINES_LEVEL;
-  if (spec.notify.some(({ to }) => to === TO_NONE)) return MAIL_LEVEL;
-  if (hasFilesHere(spec)) return HERE_FILES_LEVEL;
-  if (spec.notify.some(isNewerTarget)) return RECEIVERS_LEVEL;
-  if (hasLayout(spec.array ?? {}) || spec.result === STDOUT_RESULT) return V1_LEVEL;
-  if (spec.after.some(({ when }) => when === "not_failed")) return V1_LEVEL;
-  if (spec.here !== "" && spec.gpus !== "") return GPUS_HERE_LEVEL;
-  if (hasMapOptions(spec)) return STORE_LEVEL;
-  return hasNewerOptions(spec) ? PIPELINES_LEVEL : 1;
-}
-
 /** The lowest feature level that supports every field that the spec sets. */
-export function levelOfSpec(spec: LevelledSpec): number {
-  let highest = Math.max(optionsLevel(spec), isLesser(spec) ? LESSER_LEVEL : 1);
+export function levelOfSpec(spec: SubmittedSpec): number {
+  let highest = OLDEST_LEVEL;
   for (const entry of NEWER_FIELDS) {
-    const { field } = entry;
-    const value = valueIn(spec, entry) ?? field.default;
-    const isDefault = Array.isArray(value) ? value.length === 0 : value === field.default;
-    if (!isDefault) highest = Math.max(highest, field.level ?? 1);
+    const { level = 0 } = entry.field;
+    if (level > highest && isSet(spec, entry)) highest = level;
   }
   return highest;
+}
+
+export const levelOfJobs = (jobs: readonly { readonly spec: SubmittedSpec }[]): number =>
+  jobs.reduce((highest, { spec }) => Math.max(highest, levelOfSpec(spec)), OLDEST_LEVEL);
+
+/** Whether a spec or its message has another value than the default of a newer field. */
+export function isSet(spec: Values, entry: FieldEntry): boolean {
+  const value = valueIn(spec, entry);
+  const unset = entry.field.default;
+  // False is a value of a field that has no default.
+  if (unset === undefined || !value) return unset === undefined && value !== undefined;
+  if (typeof value !== "object" || unset === null) return value !== unset;
+  return Object.keys(value).length > 0;
 }

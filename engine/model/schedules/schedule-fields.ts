@@ -1,15 +1,3 @@
-import {
-  ACCEPT_LEVEL,
-  CARRY_LEVEL,
-  FLOWS_LEVEL,
-  KEEP_LEVEL,
-  MAIL_LEVEL,
-  OUTCOMES_LEVEL,
-  PIPELINES_LEVEL,
-  REMINDERS_LEVEL,
-  SHARING_LEVEL,
-  V1_LEVEL,
-} from "../feature-level.ts";
 import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleOptions } from "../schedule.ts";
 
 export const CATCH_UPS: ReadonlyMap<string, number> = new Map([
@@ -22,11 +10,14 @@ export type ScheduleOption<Value = ScheduleOptions[keyof ScheduleOptions]> = {
   readonly type: "text" | "number" | "duration" | "boolean";
   /** If it is undefined, JSON omits the option unless it is set. */
   readonly default: Value;
-  /** The feature level that any other value requires. */
-  readonly level: number;
+  /**
+   * The feature level that any other value requires, and that a client needs to remove it. Absent
+   * up to `DEFAULT_CLIENT_LEVEL`.
+   */
+  readonly level?: number;
   /** Its key within the field, if the field is a mapping. */
   readonly part?: string;
-  /** An older option that is set together with this one, and that older clients know. */
+  /** An option that is set together with this one, and that every client knows. */
   readonly refines?: keyof ScheduleOptions;
   /** An option without which this one is invalid. */
   readonly requires?: keyof ScheduleOptions;
@@ -49,7 +40,6 @@ export type ScheduleField = {
 const ALERT_DURATION = {
   type: "duration",
   default: 0,
-  level: PIPELINES_LEVEL,
   isNullable: true,
 } as const;
 
@@ -57,7 +47,7 @@ const ALERT_DURATION = {
 export const SCHEDULE_FIELDS = {
   description: {
     description: "What the schedule does, for `nl schedule get`",
-    options: { description: { type: "text", default: "", level: V1_LEVEL } },
+    options: { description: { type: "text", default: "" } },
   },
   cron: {
     description:
@@ -90,7 +80,6 @@ export const SCHEDULE_FIELDS = {
       overlap: {
         type: "text",
         default: SCHEDULE_DEFAULTS.overlap,
-        level: FLOWS_LEVEL,
         print: printOverlap,
       },
     },
@@ -103,7 +92,6 @@ export const SCHEDULE_FIELDS = {
       catchUpMax: {
         type: "number",
         default: SCHEDULE_DEFAULTS.catchUpMax,
-        level: FLOWS_LEVEL,
         print: printCatchUp,
       },
     },
@@ -111,22 +99,22 @@ export const SCHEDULE_FIELDS = {
   jitter: {
     description: "Maximum delay added to each run, to spread out start times (default 0)",
     flag: "TIME",
-    options: { jitterMillis: { type: "duration", default: 0, level: FLOWS_LEVEL } },
+    options: { jitterMillis: { type: "duration", default: 0 } },
   },
   keep: {
     description:
       "How long to keep the jobs and output of its runs, such as 90d, 4w, 6mo (of 31 days) or 1y (of 366), or how many runs (`nl help retention`)",
     flag: "TIME|RUNS",
     options: {
-      keepMillis: { type: "duration", default: undefined, level: KEEP_LEVEL },
-      keepRuns: { type: "number", default: undefined, level: KEEP_LEVEL },
+      keepMillis: { type: "duration", default: undefined, level: 9 },
+      keepRuns: { type: "number", default: undefined, level: 9 },
     },
   },
   team: {
     description:
       "Team whose members can read, rerun, backfill and pause it; it still runs as you (`nl help teams`)",
     flag: "TEAM",
-    options: { team: { type: "text", default: undefined, level: SHARING_LEVEL } },
+    options: { team: { type: "text", default: undefined, level: 10 } },
   },
   alert: {
     description:
@@ -134,26 +122,26 @@ export const SCHEDULE_FIELDS = {
     options: {
       noSuccessForMillis: { ...ALERT_DURATION, part: "no_success_for" },
       runningForMillis: { ...ALERT_DURATION, part: "running_for" },
-      alertFailing: { type: "boolean", default: false, level: V1_LEVEL, part: "failing" },
+      alertFailing: { type: "boolean", default: false, part: "failing" },
       failingRuns: {
         type: "number",
         default: undefined,
-        level: MAIL_LEVEL,
+        level: 10,
         part: "failing",
         refines: "alertFailing",
       },
-      doneBy: { type: "text", default: undefined, level: CARRY_LEVEL, part: "done_by" },
+      doneBy: { type: "text", default: undefined, level: 10, part: "done_by" },
       doneFrom: {
         type: "text",
         default: undefined,
-        level: OUTCOMES_LEVEL,
+        level: 12,
         part: "done_from",
         requires: "doneBy",
       },
       remindMillis: {
         type: "duration",
         default: undefined,
-        level: REMINDERS_LEVEL,
+        level: 11,
         part: "remind",
       },
     },
@@ -165,7 +153,7 @@ export const SCHEDULE_FIELDS = {
       accept: {
         type: "text",
         default: undefined,
-        level: ACCEPT_LEVEL,
+        level: 12,
         print: ({ accept }) => accept?.split(","),
       },
     },

@@ -28,7 +28,7 @@ export const pickOptions = (source: WithOptions, level = Infinity): ScheduleOpti
   Object.fromEntries(
     OPTION_ROWS.map((row) => [
       row.key,
-      (row.level > level ? null : source[row.key]) ?? row.default,
+      ((row.level ?? 0) > level ? null : source[row.key]) ?? row.default,
     ]),
   ) as ScheduleOptions;
 
@@ -58,7 +58,7 @@ export function preservedOptions(
   const isOmitted = ({ key, path, refines }: OptionRow): boolean =>
     refines ? sent[key] === undefined && sent[refines] === stored[refines] : !sentPaths.has(path);
   const rows = changedOptions(stored, {}).filter(
-    (row) => row.level > clientLevel && isOmitted(row),
+    (row) => (row.level ?? 0) > clientLevel && isOmitted(row),
   );
   const remains = (key: keyof ScheduleOptions): boolean =>
     sent[key] !== undefined || rows.some((row) => row.key === key);

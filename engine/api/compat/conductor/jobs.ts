@@ -6,6 +6,7 @@ import {
 } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { failWith, fromFailure, type NlError } from "../../../model/error-code.ts";
+import { FEATURE_LEVEL } from "../../../model/feature-level.ts";
 import { type JobId, mintJobId } from "../../../model/ids.ts";
 import { levelOfSpec } from "../../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
@@ -71,7 +72,7 @@ async function submitAgain(
   if (!before.ok) return failWith("invalid_spec", before.error);
   const spec = specToMessage(inCallersTrace(compatCall, withOptions(before.value, request)));
   const newJobId = mintJobId((n) => compatCall.platform.random.below(n));
-  const rerun = { jobId, newJobId, spec, onlyFailed: false };
+  const rerun = { jobId, newJobId, spec, onlyFailed: false, clientLevel: FEATURE_LEVEL };
   const again = await callNativeApi(compatCall, JobsService.rerunJob, rerun);
   return again.ok ? ok(newJobId) : again;
 }

@@ -14,7 +14,7 @@ import { isMapping } from "../../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
 import type { JobId } from "../../../model/ids.ts";
-import { levelOfSpec } from "../../../model/job-fields/spec-defaults.ts";
+import { levelOfJobs } from "../../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import { specToMessage } from "../../../model/wire/spec-message.ts";
 import { badDocument, badSpec, ownId, validate } from "../../http/input.ts";
@@ -55,15 +55,11 @@ export async function submitAll(
   call: Call,
   submissions: readonly Submission[],
 ): Promise<Result<readonly SubmitOutcome[], NlError>> {
-  const featureLevel = Math.max(...submissions.map(({ spec }) => levelOfSpec(spec)));
+  const featureLevel = levelOfJobs(submissions);
   const jobs: SubmitJobRequest[] = submissions.map(({ jobId, spec }) => ({
     jobId,
     spec: specToMessage(spec),
   }));
-  // A leader that is older than this node would drop the newer fields of the ordinary call.
-  const answer =
-    featureLevel > 1
-      ? await callApi(call, JobsService.submitNewer, { jobs, featureLevel })
-      : await callApi(call, JobsService.submitJobs, { jobs });
+  const answer = await callApi(call, JobsService.submitNewer, { jobs, featureLevel });
   return answer.ok ? ok(answer.value.outcomes) : answer;
 }

@@ -287,6 +287,11 @@ export interface TimeZone {
 }
 
 export interface GetStatusRequest {
+  /**
+   * Respond only with `feature_level`: the level by whose rules this server handles requests.
+   * 1.6.0 ignores it, and sends the whole status.
+   */
+  levelOnly?: boolean | undefined;
 }
 
 export interface ClusterStatus {
@@ -3122,11 +3127,14 @@ export const TimeZone: MessageFns<TimeZone> = {
 };
 
 function createBaseGetStatusRequest(): GetStatusRequest {
-  return {};
+  return { levelOnly: undefined };
 }
 
 export const GetStatusRequest: MessageFns<GetStatusRequest> = {
-  encode(_: GetStatusRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: GetStatusRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.levelOnly !== undefined) {
+      writer.uint32(8).bool(message.levelOnly);
+    }
     return writer;
   },
 
@@ -3143,6 +3151,14 @@ export const GetStatusRequest: MessageFns<GetStatusRequest> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.levelOnly = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3158,8 +3174,9 @@ export const GetStatusRequest: MessageFns<GetStatusRequest> = {
   create(base?: DeepPartial<GetStatusRequest>): GetStatusRequest {
     return GetStatusRequest.fromPartial(base ?? {});
   },
-  fromPartial(_: DeepPartial<GetStatusRequest>): GetStatusRequest {
+  fromPartial(object: DeepPartial<GetStatusRequest>): GetStatusRequest {
     const message = createBaseGetStatusRequest();
+    message.levelOnly = object.levelOnly ?? undefined;
     return message;
   },
 };

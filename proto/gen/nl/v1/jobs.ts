@@ -556,17 +556,21 @@ export interface HoldJobResponse {
 export interface RerunJobRequest {
   jobId: string;
   newJobId: string;
-  /**
-   * Absent = unchanged. With an empty `kill_mode`, the job keeps the fields of feature level 14 that
-   * are empty here. To clear them, send "control-group".
-   */
+  /** Absent = unchanged. It is rejected if it lacks a field of the job that is above `client_level`. */
   spec:
     | JobSpec
     | undefined;
   /** For an array: rerun only the elements that did not complete. */
   onlyFailed: boolean;
   /** Use the present definition of the job's schedule, which has one job. Since feature level 9. */
-  current?: boolean | undefined;
+  current?:
+    | boolean
+    | undefined;
+  /**
+   * The highest feature level that the client knows. If absent, that of the newest field in `spec`:
+   * any `kill_mode` shows level 14.
+   */
+  clientLevel?: number | undefined;
 }
 
 export interface DebugJobRequest {
@@ -5094,7 +5098,7 @@ export const HoldJobResponse: MessageFns<HoldJobResponse> = {
 };
 
 function createBaseRerunJobRequest(): RerunJobRequest {
-  return { jobId: "", newJobId: "", spec: undefined, onlyFailed: false, current: undefined };
+  return { jobId: "", newJobId: "", spec: undefined, onlyFailed: false, current: undefined, clientLevel: undefined };
 }
 
 export const RerunJobRequest: MessageFns<RerunJobRequest> = {
@@ -5113,6 +5117,9 @@ export const RerunJobRequest: MessageFns<RerunJobRequest> = {
     }
     if (message.current !== undefined) {
       writer.uint32(40).bool(message.current);
+    }
+    if (message.clientLevel !== undefined) {
+      writer.uint32(48).uint32(message.clientLevel);
     }
     return writer;
   },
@@ -5170,6 +5177,14 @@ export const RerunJobRequest: MessageFns<RerunJobRequest> = {
             message.current = reader.bool();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.clientLevel = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5192,6 +5207,7 @@ export const RerunJobRequest: MessageFns<RerunJobRequest> = {
     message.spec = (object.spec !== undefined && object.spec !== null) ? JobSpec.fromPartial(object.spec) : undefined;
     message.onlyFailed = object.onlyFailed ?? false;
     message.current = object.current ?? undefined;
+    message.clientLevel = object.clientLevel ?? undefined;
     return message;
   },
 };

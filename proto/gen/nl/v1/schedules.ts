@@ -144,14 +144,15 @@ export interface PutScheduleRequest {
     | undefined;
   /**
    * The highest feature level that the client knows; 8 if absent. A field of a later level, such as
-   * keep_runs at level 9, keeps its stored value unless the request sets it.
+   * keep_runs at level 9, keeps its stored value unless the request sets it. A request that
+   * names a level below 14 is rejected.
    */
   clientLevel?:
     | number
     | undefined;
   /**
    * For an undo: the number of the change whose earlier definition this is. Its jobs are stored
-   * as they were, without the present job defaults. Servers up to 1.4.0 ignore it.
+   * as they were, without the present job defaults.
    */
   restores?: number | undefined;
 }
