@@ -1,6 +1,7 @@
 import { cpSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { intendedBreaks } from "../tests/surface/intended-breaks.ts";
 import { BRIEF_RUN_SETTINGS } from "./brief-run.ts";
 import { parseWords, reject } from "./command-line.ts";
 
@@ -31,10 +32,7 @@ const TYPES: readonly Check[] = [
 
 const PROTO: readonly Check[] = [
   { name: "generated code is current", run: generatedIsCurrent },
-  {
-    name: "the gRPC API is compatible with the last release",
-    run: () => output([bin("buf"), "breaking", "proto", "--against", "proto/released.binpb"]),
-  },
+  { name: "the gRPC API is compatible with the last release", run: onlyIntendedBreaks },
 ];
 
 const ALL: readonly Check[] = [
@@ -85,6 +83,25 @@ function fixChanged(): string | Promise<string> {
   if (positionals.length === 0) return "";
   const flags = ["--write", "--no-errors-on-unmatched"];
   return output([bun, "--bun", bin("biome"), "check", ...flags, ...positionals]);
+}
+
+async function onlyIntendedBreaks(): Promise<string> {
+  const report = await output([
+    bin("buf"),
+    "breaking",
+    "proto",
+    "--against",
+    "proto/released.binpb",
+  ]);
+  const found = report === "" ? [] : report.split("\n");
+  const intended = intendedBreaks("grpc");
+  const names = (line: string, subject: string) => line.endsWith(`Previously present ${subject}.`);
+  const unintended = found.filter((line) => !intended.some((subject) => names(line, subject)));
+  const stale = intended.filter((subject) => !found.some((line) => names(line, subject)));
+  return [
+    ...unintended,
+    ...stale.map((one) => `tests/surface/breaks.tsv: no such break: ${one}`),
+  ].join("\n");
 }
 
 async function generatedIsCurrent(): Promise<string> {

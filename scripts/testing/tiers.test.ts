@@ -18,7 +18,7 @@ const filesOfParts = new Map(
 const TOOLS = [
   ...["bun", "fetch-bun", "install.sh", "nl", "nl.service", "test"],
   ...["base-image.ts", "bench.ts", "brief-run.ts", "build.ts", "command-line.ts", "generate.ts"],
-  ...["in-system.ts", "install-test-tools.ts", "man.ts", "record-command-lines.ts"],
+  ...["in-system.ts", "install-test-tools.ts", "man.ts"],
   ...["record-golden-log.ts", "release.ts", "replay.ts", "screenshots.ts", "test.ts"],
   ...["conditions.ts", "test-image.ts"],
 ].map((name) => `scripts/${name}`);

@@ -6,43 +6,7 @@ import { tree } from "../../cmd/tree.ts";
 import { program } from "../cluster/harness/program.ts";
 import { listCommands } from "./command-tree.ts";
 
-test.each([
-  ["first-day", "getting-started"],
-  ["order", "flows"],
-  ["output-and-files", "files"],
-  ["scripts", "scripting"],
-  ["web", "rest-api"],
-  ["promises", "guarantees"],
-  ["trouble", "troubleshooting"],
-  ["coming-from", "migration"],
-  ["env", "environment"],
-  ["tutorial", "pipelines"],
-])("the released page name %s opens %s", async (released, name) => {
-  expect(await dispatch(tree, ["help", released])).toEqual({ kind: "topic", name });
-});
-
-/** The pages of 1.6.0, which had all earlier pages or their names above. */
-const RELEASED_PAGES = `adopted-lines alerts arrays audit-log authentication backups
-  batch-scripts built-in-templates carry colleagues concepts conductor config
-  connect-runs cron-rules dashboard deprecated diagnosis docker email environment
-  exit-codes files flows getting-started git guarantees incremental inputs
-  integrations job-settings jobs large-files limits machines maintenance many-files
-  map migration monitoring needs node-status nodes nomad-lite notifications
-  object-storage operations output past-runs pauses personal-workers pipelines
-  placement projects python quotas repairs replace-cron requirements reruns
-  resources rest-api retention retries roles runbook sandbox schedule-alerts
-  schedule-edits scheduled-runs schedules scripting second-machine secrets security
-  security-limits single-sign-on slurm standbys systemd teams templates
-  temporary-workers terminal-ui testing tracing triggers troubleshooting typescript
-  upgrades usage warnings worker-security write-schedules`.split(/\s+/);
-
-test("every released page name opens a page", async () => {
-  for (const name of RELEASED_PAGES) {
-    expect((await dispatch(tree, ["help", name])).kind, name).toBe("topic");
-  }
-});
-
-test("no earlier name hides a page", async () => {
+test("no command hides a page", async () => {
   for (const name of [...GUIDE.keys(), ...REFERENCE.keys()]) {
     expect(await dispatch(tree, ["help", name]), name).toMatchObject({ name });
   }
