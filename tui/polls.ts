@@ -37,7 +37,7 @@ export const createPolls = (client: Client, store: TopStore, specText: SpecText)
 
 const isOpen = ({ ui }: TopStore, ...views: readonly View[]): boolean => views.includes(ui.view);
 
-/** An older server rejects the call. Usage is then unknown, which is not an error. */
+/** After a failure, usage is unknown, which is not an error. */
 const usagePoll = (client: Client, store: TopStore): Poll => ({
   isWanted: () => !isOpen(store, "schedules", "runs", "flows", ...TEXT_VIEWS),
   async read() {
@@ -49,7 +49,7 @@ const usagePoll = (client: Client, store: TopStore): Poll => ({
   },
 });
 
-/** An older server rejects the call. Nothing is then listed, and nothing is called well. */
+/** After a failure nothing is listed, and nothing is called well. */
 const attentionPoll = (client: Client, store: TopStore): Poll => ({
   isWanted: () => isOpen(store, ...FIRST_PAGE, "jobs"),
   // With a key, the pause grows if the server needs long to read every job.
@@ -69,7 +69,6 @@ const overviewPoll = (client: Client, store: TopStore): Poll => ({
   },
 });
 
-/** An older server rejects the call, and the screen then has no line about machines. */
 const lossesPoll = (client: Client, store: TopStore): Poll => ({
   pauseMillis: LOSSES_MILLIS,
   isWanted: () => isOpen(store, "problems", "cluster"),

@@ -38,15 +38,13 @@ async function search(
   const inStates = (states: string[]) =>
     readMatches({
       read: (cursor) => client.listJobs({ ...request, states, cursor }),
-      // An older server ignores the search.
+      // The server also matches the middle of an ID.
       matches: ({ jobs }) => jobs.filter((job) => jobMatches(job, filter)),
       wantsMore,
     });
   const newest = await inStates([]);
   if (!newest.ok) return { rows: [], note: `search failed: ${newest.error.message}` };
   const { rows, last } = newest.value;
-  if (withElements && !last.withElements)
-    return { rows, note: "the server is too old to list elements" };
   if (last.nextCursor === "") return { rows, note: "" };
   // An element can run for longer than all of these.
   const active = withElements ? await inStates(["assigned", "running"]) : null;

@@ -20,9 +20,7 @@ export const userRm = command({
     const invited = await openInvitations(client, name);
     const remove = () => client.removeUser(name).then(orFail);
     await reportFormerMembers({ client, world }, (member) => member === name, remove);
-    // The server of an earlier release revokes none.
-    const revoked = invited === 0 ? 0 : invited - (await openInvitations(client, name));
-    if (revoked > 0) world.err(`revoked ${counted(revoked, "open invitation")}\n`);
+    if (invited > 0) world.err(`revoked ${counted(invited, "open invitation")}\n`);
     const disable = asTyped(`nl user disable ${name}`, world.env);
     world.err(
       `valid certificates and tokens of ${name} now work with their own role, ` +

@@ -33,7 +33,7 @@ export type DesiredFiles = DesiredSet & {
   readonly uploads: Uploads;
   /** The directories that the command line names. */
   readonly directories: readonly string[];
-  /** One document without a project, whose prune keeps the behaviour of version 1.0.0. */
+  /** One document without a project, whose prune needs no confirmation. */
   readonly isSingleFile: boolean;
   /** False if no job takes values from the caller's shell. Absent if that is unknown. */
   readonly usesShell?: boolean;

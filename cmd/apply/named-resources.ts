@@ -27,13 +27,7 @@ export const namedResources: Section = {
     const error = specError("", wrongName ?? SHAPE, "db: 10, or licence: {nodes: {n1: 4}}");
     return err({ kind: "written", path: [], cause: error });
   },
-  list: async (client) => {
-    const listed = await client.listResources();
-    // A server of an earlier version rejects the call, and has no named resources.
-    return !listed.ok && listed.error.code === "refused"
-      ? []
-      : orFail(listed).resources.map(withOwner);
-  },
+  list: async (client) => orFail(await client.listResources()).resources.map(withOwner),
   describe: async (client, name) => ({
     fields: fieldsOf(await storedAmounts(client, name)),
     loses: ["its amounts (jobs that reserve it will wait)"],

@@ -100,7 +100,7 @@ export function withLearned(cache: MemberCache, given: readonly string[]): reado
 
 /** An address that no server has ever had may be a proxy's, so it is not absent. */
 function findAbsent(cache: MemberCache, peers: ClusterStatus["peers"]): readonly string[] {
-  // An earlier version takes every line in the file of a data directory for an address.
+  // Only the addresses of a context are ordered by this.
   if (cache.given === null) return [];
   const earlier = [...learnedMembers(cache, []), ...absentMembers(cache)];
   const isRemoved = (one: string): boolean =>

@@ -16,9 +16,9 @@ export const stateSuffix = ({ isEmpty, isCursorHeld }: FlowInfo): string =>
 export const descriptionLines = ({ description }: FlowInfo): string[] =>
   description ? [`description: ${cleanLine(description.trim())}`] : [];
 
-/** The runs of a backfill differ only in their scheduled time. An older server omits it in `flow`. */
-export function scheduleLines(flow: FlowInfo, steps: readonly FlowStep[]): readonly string[] {
-  const at = flow.scheduledAt ?? steps.find(({ job }) => job?.scheduledAt)?.job?.scheduledAt;
+/** The runs of a backfill differ only in their scheduled time. */
+export function scheduleLines(flow: FlowInfo): readonly string[] {
+  const at = flow.scheduledAt;
   const time = at === undefined ? "" : `, scheduled for ${localTime(at, flow.timezone ?? "UTC")}`;
   return flow.schedule === "" ? [] : [`schedule: ${cleanLine(flow.schedule)}${time}`];
 }

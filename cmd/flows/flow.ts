@@ -74,7 +74,7 @@ export const flowShow = command({
     if (isForPeople(outputFormat(invocation))) {
       const about = [
         ...descriptionLines(flow),
-        ...scheduleLines(flow, steps),
+        ...scheduleLines(flow),
         ...parameterLines(steps),
         ...waitingLines(run?.waiting),
       ];

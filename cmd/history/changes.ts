@@ -12,10 +12,7 @@ export async function fetchChanges(
 ): Promise<readonly Comparison[]> {
   const response = await client.getChanges(request);
   if (response.ok) return response.value.comparisons;
-  // An older server does not have this call.
-  if (response.error.code !== "refused") {
-    world.err(`nl: cannot compare with the last success: ${cleanLine(response.error.message)}\n`);
-  }
+  world.err(`nl: cannot compare with the last success: ${cleanLine(response.error.message)}\n`);
   return [];
 }
 

@@ -44,18 +44,17 @@ export const notifyTest = command({
     for (const { nodeId, untested } of others) {
       if (untested !== "") world.err(`! ${nodeId} was not tested, because ${untested}\n`);
     }
-    await warnOfOtherServers(client, others.length, world);
+    await warnOfOtherServers(client, world);
   }),
 });
 
 /** A delivery proves little if it used a mail server that the user has replaced. */
-async function warnOfOtherServers(client: Client, reported: number, world: World): Promise<void> {
+async function warnOfOtherServers(client: Client, world: World): Promise<void> {
   const listed = await client.listNodes();
   const servers = listed.ok
     ? listed.value.nodes.filter(({ roles }) => roles.includes("server"))
     : [];
   if (groupByMachine(servers).length < 2) return;
-  if (reported === 0) world.err("! only the leader was tested, because it runs an older nl\n");
   const differences = settingDifferences(servers).filter(
     ({ setting }) => SHARED_SETTINGS[setting]?.service === "notifications",
   );

@@ -66,10 +66,8 @@ export async function jobsOfSchedule(
   // The state of an array is not that of its elements.
   const { states = [], ...ofSteps } = selection;
   for await (const { jobs } of jobPages(client, { ...ofSteps, withStanding: true })) {
-    // An older server ignores the filter.
-    const own = jobs.filter(({ schedule }) => schedule === selection.schedule);
     listed.push(
-      ...own.filter(({ finishedAt }) => (finishedAt || since) >= since - CLOCK_MARGIN_MILLIS),
+      ...jobs.filter(({ finishedAt }) => (finishedAt || since) >= since - CLOCK_MARGIN_MILLIS),
     );
   }
   listed.reverse().sort((a, b) => (a.scheduledAt ?? 0) - (b.scheduledAt ?? 0));

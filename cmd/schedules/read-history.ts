@@ -43,8 +43,7 @@ export async function readHistory(
     runs.push(...history.toReversed());
     hasMore = history.length === limit && runs.length < wanted;
   }
-  // An older server ignores the limit.
-  return { runs: runs.slice(0, wanted), timezone, incompleteUntil };
+  return { runs, timezone, incompleteUntil };
 }
 
 export const hasFailed = (run: ScheduleFiring): boolean =>

@@ -8,7 +8,7 @@ import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
 export type StoredDefinition = ReviewedSchedule & {
   readonly timezone: string;
   readonly except: readonly string[];
-  /** Its failures reach nobody. A server of 1.5.0 or earlier does not report that. */
+  /** Its failures reach nobody. */
   readonly lacksReceiver?: boolean | undefined;
 };
 
@@ -16,7 +16,7 @@ type Reader = Pick<Client, "listSchedules" | "getScheduleHistory">;
 
 const PARALLEL_READS = 16;
 
-/** Every schedule with its steps, which the list omits. It works with servers of any release. */
+/** Every schedule with its steps, which the list omits. */
 export async function storedDefinitions(
   client: Reader,
 ): Promise<Result<readonly StoredDefinition[], NlError>> {

@@ -11,14 +11,14 @@ type Directory = WholeArchive & {
   readonly search: { readonly matchesDefinitions: boolean; readonly matchesJobs: boolean };
 };
 
-/** An older server responds with `refused`. After the others, the command cannot send anything. */
-const UNDIVIDED: readonly ErrorCode[] = ["refused", "no_cluster", "unauthenticated", "forbidden"];
+/** After these errors, the command cannot send anything. */
+const UNDIVIDED: readonly ErrorCode[] = ["no_cluster", "unauthenticated", "forbidden"];
 
 /**
  * Whether to divide a large directory. Dividing changes its hash, so it stays whole if stored work
  * already has it that way. For the same reason, a cluster that does not respond fails the command.
  *
- * For example, an earlier version has stored a schedule with 50 MB. The sizes match, so the directory
+ * For example, a stored schedule has one archive of 50 MB. The sizes match, so the directory
  * is hashed as one archive. That matches too, and `nl apply` changes nothing. After an edit it is divided.
  */
 export async function planDivision(

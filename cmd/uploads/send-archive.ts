@@ -71,7 +71,7 @@ async function trySend(
   const queue = new StepQueue(
     "bytes" in content ? streamSteps(content.bytes()) : directorySteps(content, base),
   );
-  const mayOverlap = (): boolean => taken.mayPipeline === true && isFast(transfer);
+  const mayOverlap = (): boolean => isFast(transfer);
   async function* requests() {
     let end = 0;
     do {
@@ -80,8 +80,7 @@ async function trySend(
       const chunk = { offset, isPipelined: offset > taken.offset, ...chunkOf(steps, base) };
       const sentBytes = steps.reduce((sum, { data }) => sum + data.length, 0);
       const next = steps.reduce((sum, step) => sum + lengthOf(step), offset);
-      // An older server ignores a chunk of which another client has sent a part.
-      if (taken.mayPipeline) end = next;
+      end = next;
       yield async () => {
         const sentAt = performance.now();
         const answer = await put(sending, chunk);

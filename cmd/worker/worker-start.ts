@@ -176,11 +176,6 @@ export class WorkerStart {
     const request = { lifetimeMillis: TOKEN_MILLIS, uses: 1, personal: true };
     const made = orFail(await client.createJoinToken({ ...request, role: "worker" }));
     try {
-      // An earlier server ignores the field, and would send the jobs of all users to this account.
-      if (made.personal !== true) {
-        const sentence = "this cluster's version has no personal workers";
-        throw nlFailure("refused", sentence, "upgrade every node: nl help upgrades");
-      }
       const rpcAddresses = (await listServers(client)).map(({ address }) => address);
       const addresses = joinAddresses(made.addresses);
       const joining = { token: made.token, addresses, rpcAddresses, isServer: false };

@@ -15,7 +15,7 @@ import { TaskSealer } from "./task-sealer.ts";
 const attemptId = "job.1" as AttemptId;
 const OUTPUT = { id: packBlob("a".repeat(64)), sizeBytes: 1, content: "output" } as const;
 
-const IDLE: BlobOrders = { ...NO_ORDERS, index: 1 as Index, maySeal: true, isAuditComplete: true };
+const IDLE: BlobOrders = { ...NO_ORDERS, index: 1 as Index, isAuditComplete: true };
 
 /** A started keeper with an empty store, whose writes fail when the test says so. */
 function startNode({ excessBytes = 0, isDiskLow = false, takesCopies = true } = {}) {

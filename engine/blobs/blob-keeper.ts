@@ -48,8 +48,8 @@ export class BlobKeeper {
   readonly inventory: BlobInventory;
   readonly fetcher: BlobFetcher;
   readonly checker: CopyChecker;
-  /** Called when the cluster's feature level first allows sealing. */
-  onMaySeal: () => void = () => {};
+  /** Called at the leader's first response. */
+  onFirstOrders: () => void = () => {};
   readonly #options: BlobKeeperOptions;
   readonly #scrub: Scrub | null;
   readonly #changes = new UnreportedChanges();
@@ -60,9 +60,7 @@ export class BlobKeeper {
   #audit: BlobReport["audit"] = "";
   #seenIndex = 0 as Index;
   #ticket = "";
-  #maySeal = false;
-  #mayBundle = false;
-  #hasKeepAlert: boolean | null = null;
+  #hasOrders = false;
   #isRunning = false;
   #isCalling = false;
   #isCopying = false;
@@ -93,17 +91,9 @@ export class BlobKeeper {
     this.#scrub = scrubLog === undefined ? null : new Scrub({ ...options, scrubLog, verify });
   }
 
-  get maySeal(): boolean {
-    return this.#maySeal;
-  }
-
-  get mayBundle(): boolean {
-    return this.#mayBundle;
-  }
-
-  /** Null until the leader has responded. */
-  get hasKeepAlert(): boolean | null {
-    return this.#hasKeepAlert;
+  /** Whether a leader has responded since the start. */
+  get hasOrders(): boolean {
+    return this.#hasOrders;
   }
 
   get isDiskLow(): boolean {
@@ -264,15 +254,13 @@ export class BlobKeeper {
   }
 
   #applyOrders(orders: BlobOrders): void {
-    const isNewLevel = orders.maySeal && !this.#maySeal;
-    this.#maySeal ||= orders.maySeal;
-    this.#mayBundle ||= orders.mayBundle;
-    this.#hasKeepAlert ||= orders.hasKeepAlert;
+    const isFirst = !this.#hasOrders;
+    this.#hasOrders = true;
     this.#seenIndex = orders.index;
     for (const id of orders.remove) this.inventory.remove(id);
     this.inventory.checkLater(orders.cached);
     this.inventory.check(orders.deleted);
-    if (orders.hasGap || isNewLevel) this.inventory.checkAll();
+    if (orders.hasGap || isFirst) this.inventory.checkAll();
     this.#compare(orders);
     for (const id of orders.verify) this.checker.suspect(id);
     for (const output of orders.excerpts) this.#trim(output);
@@ -280,7 +268,7 @@ export class BlobKeeper {
       if (worker === undefined) this.#startCopies(blobs);
       else this.#startPersonalCopies(worker, blobs);
     }
-    if (isNewLevel) this.onMaySeal();
+    if (isFirst) this.onFirstOrders();
   }
 
   /** Reports the blobs of an audit page that this holder should have, but does not. */
@@ -304,7 +292,7 @@ export class BlobKeeper {
     });
   }
 
-  /** Small copies do not wait for a large one. A leader of an earlier version repeats its order. */
+  /** Small copies do not wait for a large one. */
   #startCopies(ordered: readonly BlobLocation[]): void {
     const large = ordered.find(({ sizeBytes }) => sizeBytes > this.#options.settings.largeBytes);
     const others = ordered.filter(({ id }) => id !== (this.#largeCopy ?? large?.id));

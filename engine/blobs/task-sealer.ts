@@ -46,7 +46,7 @@ export class TaskSealer {
 
   constructor(options: TaskSealerOptions) {
     this.#options = options;
-    options.keeper.onMaySeal = () => this.#next();
+    options.keeper.onFirstOrders = () => this.#next();
   }
 
   stop(): void {
@@ -70,7 +70,7 @@ export class TaskSealer {
   }
 
   #next(): void {
-    if (!this.#options.keeper.maySeal || this.#isStopped) return;
+    if (!this.#options.keeper.hasOrders || this.#isStopped) return;
     for (const [attemptId, task] of this.#waiting) {
       if (this.#sealing === SEALING_MAX) return;
       this.#waiting.delete(attemptId);

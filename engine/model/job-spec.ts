@@ -99,7 +99,7 @@ export type JobSpec = {
   readonly givenLimits: readonly string[];
   /** Fields that the cluster's job defaults must not replace. Empty once the job is admitted. */
   readonly explicit: readonly string[];
-  /** The same for `onLost`, which earlier servers would reject in `explicit`. */
+  /** The same for `onLost`, which 1.6.0 rejects in `explicit`. */
   readonly isOnLostExplicit: boolean;
   /** The submitted `resources.memoryBytes` once the cluster has raised it; otherwise 0. */
   readonly submittedMemoryBytes: number;

@@ -25,7 +25,7 @@ export const OVERLAPS = ["skip", "queue", "replace", "allow"] as const;
 /** What happens to a firing while the jobs of an earlier one are unfinished. */
 export type Overlap = (typeof OVERLAPS)[number];
 
-/** The highest `catchUpMax`, which means no limit: released clients send it for `catch_up: all`. */
+/** The highest `catchUpMax`, which means no limit: clients send it for `catch_up: all`. */
 export const CATCH_UP_ALL = 100;
 
 /** A firing later than this counts as missed. A leader change takes only seconds. */

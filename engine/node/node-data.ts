@@ -69,8 +69,6 @@ export function createNodeData(options: Options): NodeData {
   });
   const bytes: BlobFiles = new BlobFiles({
     ...options,
-    mayBundle: () => keeper.mayBundle,
-    hasKeepAlert: () => keeper.hasKeepAlert,
     limitBytes: () => config.storeLimitBytes,
     spareBytes: () => disk.spareBytes(),
     lackingInodes: () => disk.lackingInodes(),

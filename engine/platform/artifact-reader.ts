@@ -70,7 +70,7 @@ export function filesFrom<File extends { readonly path: string }>(
 }
 
 /**
- * Drops what precedes the position, which an older node sends again. A source that skips it must
+ * Drops what precedes the position, which a source may send again. A source that skips it must
  * still send one chunk of that file, even if it is empty.
  */
 export async function* chunksFrom<T extends Chunk, E>(

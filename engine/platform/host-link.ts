@@ -8,7 +8,7 @@ import type { Declined, TaskRequest, TaskSecret, TaskStatus, TaskStop } from "./
 /** What a node without replicated state reports to the leader. */
 export type HostBeat = {
   readonly nodeId: NodeId;
-  /** The caller's instance of the node. Absent for an earlier version. */
+  /** The caller's instance of the node. */
   readonly instance?: string | undefined;
   /** The IP address of the caller's connection. The server that receives the call adds it. */
   readonly source?: string | undefined;

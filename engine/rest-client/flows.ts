@@ -4,23 +4,18 @@ import { isFinished, waitJob } from "./jobs.ts";
 import { type Servers, segment, sleep } from "./servers.ts";
 
 const POLL_MILLIS = 200;
-/** Common reverse proxies reject a request line above 8 KiB. */
-const QUERY_BYTES_MAX = 4_000;
 
 export function submitFlow(servers: Servers, flow: FlowDocument, options: FlowOptions) {
-  const query = new URLSearchParams();
+  const given = new Map<string, string>();
   for (const [name, value] of Object.entries(options.parameters ?? {})) {
     if (value === undefined) continue;
     if (typeof value !== "string" && typeof value !== "boolean" && !Number.isFinite(value)) {
       const message = `parameter ${name} must be a string, a number or a boolean`;
       throw new NlError("invalid_argument", message, "use JSON.stringify for other values");
     }
-    query.set(name, `${value}`);
+    given.set(name, `${value}`);
   }
-  // Servers of earlier versions read values only from the query.
-  if (`${query}`.length <= QUERY_BYTES_MAX)
-    return servers.create(`/v1/flows?${query}`, flow, options);
-  const values = { ...flow.values, ...Object.fromEntries(query) };
+  const values = { ...flow.values, ...Object.fromEntries(given) };
   return servers.create("/v1/flows", { ...flow, values }, options);
 }
 

@@ -381,9 +381,8 @@ async function upload(servers, body, { signal }) {
 
 // engine/rest-client/flows.ts
 var POLL_MILLIS = 200;
-var QUERY_BYTES_MAX = 4000;
 function submitFlow(servers, flow, options) {
-  const query = new URLSearchParams;
+  const given = new Map;
   for (const [name, value] of Object.entries(options.parameters ?? {})) {
     if (value === undefined)
       continue;
@@ -391,11 +390,9 @@ function submitFlow(servers, flow, options) {
       const message = `parameter ${name} must be a string, a number or a boolean`;
       throw new NlError("invalid_argument", message, "use JSON.stringify for other values");
     }
-    query.set(name, `${value}`);
+    given.set(name, `${value}`);
   }
-  if (`${query}`.length <= QUERY_BYTES_MAX)
-    return servers.create(`/v1/flows?${query}`, flow, options);
-  const values = { ...flow.values, ...Object.fromEntries(query) };
+  const values = { ...flow.values, ...Object.fromEntries(given) };
   return servers.create("/v1/flows", { ...flow, values }, options);
 }
 async function getFlow(servers, name, options) {
@@ -451,7 +448,7 @@ async function* readLogs(servers, id, { follow = false, stream, attempt = 0, sig
   }
 }
 function toLogChunk(output, decoders) {
-  const { element, attempt, skippedBytes, skippedCause = "" } = output;
+  const { element, attempt, skippedBytes, skippedCause } = output;
   const stream = output.stream === "stderr" ? "stderr" : "stdout";
   const data = Buffer.from(output.data, "base64");
   const source = { ...element !== undefined && { element }, attempt, stream };

@@ -8,9 +8,7 @@ import type { Servers } from "./servers.ts";
 /** A server-sent event. A keep-alive comment is an event without a name. */
 type SentEvent = { readonly id?: string; readonly event?: string; readonly data?: string };
 
-type OutputEvent = Pick<LogChunk, "element" | "attempt" | "skippedBytes"> & {
-  /** Absent on servers of earlier versions. */
-  readonly skippedCause?: string;
+type OutputEvent = Pick<LogChunk, "element" | "attempt" | "skippedBytes" | "skippedCause"> & {
   readonly stream: string;
   readonly data: string;
 };
@@ -55,7 +53,7 @@ export async function* readLogs(
 }
 
 function toLogChunk(output: OutputEvent, decoders: Map<string, Decoding>): LogChunk {
-  const { element, attempt, skippedBytes, skippedCause = "" } = output;
+  const { element, attempt, skippedBytes, skippedCause } = output;
   const stream = output.stream === "stderr" ? "stderr" : "stdout";
   const data = Buffer.from(output.data, "base64");
   const source = { ...(element !== undefined && { element }), attempt, stream } as const;

@@ -8,7 +8,7 @@ export async function reportFormerMembers(
   isLeaving: (member: string, team: Team) => boolean,
   change: () => Promise<unknown>,
 ): Promise<void> {
-  // A server of an earlier version has no teams, and no failure here may prevent a lockout.
+  // No failure here may prevent a lockout.
   const listed = await client.listTeams();
   await change();
   for (const team of listed.ok ? listed.value.teams : []) {

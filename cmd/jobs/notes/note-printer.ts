@@ -61,8 +61,6 @@ export class NotePrinter {
     const { signal } = new AbortController();
     for (let next = 0, done = false; !done; ) {
       const page = await client.waitElements({ jobId, inOrder: true, next, open: [] }, signal);
-      // A server of an earlier release lacks the call.
-      if (!page.ok && page.error.code === "refused") return;
       if (!page.ok)
         return this.#print([`cannot read the notes of ${jobId}: ${page.error.message}`]);
       yield page.value.elements.flatMap(({ job }) => job ?? []);

@@ -56,11 +56,9 @@ async function selectedArray(
 }
 
 async function omissionNote(client: Finder, selection: JobSelection): Promise<string | null> {
+  if (selection.withElements) return null;
   const omits = `this selection leaves out array elements on ${selection.nodeId}`;
-  const limit = selection.withElements ? 1 : Number.POSITIVE_INFINITY;
-  for await (const page of jobPages(client, { ...selection, withElements: true }, limit)) {
-    if (!page.withElements) return `the server runs an older nl, so ${omits}; add --array ID`;
-    if (selection.withElements) break;
+  for await (const page of jobPages(client, { ...selection, withElements: true })) {
     const element = page.jobs.find(({ array }) => array !== "");
     if (element === undefined) continue;
     return selection.deadLetters

@@ -30,7 +30,7 @@ export function callerProxies(
   const passed = names.filter((name) => !withheld.includes(name));
   const remedy = `store it with nl secret set proxy, and add --secret proxy:${withheld[0]}`;
   warnWithheld(context, withheld, `because of a credential: ${remedy}`);
-  // A repeated id needs the same spec, also from another shell or after an upgrade from 1.1.0.
+  // A repeated id needs the same spec, also from another shell.
   if (hasId || isIdGiven(invocation)) {
     const why = "because it has an id or an idempotency key: pass each with -e NAME, or in env";
     warnWithheld(context, passed, why);

@@ -1,4 +1,4 @@
-import type { Client, Job, Submission } from "../../../engine/client/client.ts";
+import type { Client, Job } from "../../../engine/client/client.ts";
 import { idFromKey, KEY_LENGTH_MAX } from "../../../engine/documents/jobs/id-from-key.ts";
 import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
 import { commandWarnings } from "../../../engine/documents/value-warnings.ts";
@@ -63,7 +63,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
       jobId,
       spec: detach || whole.array !== null ? whole : { ...whole, held: true },
     };
-    const answer = submitHeld(client, submission);
+    const answer = client.submitJob(submission);
     const { existed } = await submitted(answer, { jobId, world, graceMillis: 5_000 });
     await noteMembers(memberCache(invocation, world), client, world);
     if (detach) {
@@ -141,16 +141,6 @@ function sharedFiles(
     "parallel elements in one directory can collect each other's files; " +
     "add --max-parallel 1, or read the files in the directory instead of keeping artifacts";
   return [{ name: "shared-files", sentence }];
-}
-
-/** Older clusters reject `held` (backpressure from the reader), so retry without it. */
-async function submitHeld(
-  client: Client,
-  { jobId, spec }: Submission,
-): ReturnType<Client["submitJob"]> {
-  const answer = await client.submitJob({ jobId, spec });
-  if (answer.ok || answer.error.code !== "refused" || !spec.held) return answer;
-  return client.submitJob({ jobId, spec: { ...spec, held: false } });
 }
 
 /**

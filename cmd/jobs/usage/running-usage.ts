@@ -9,7 +9,7 @@ export class RunningUsage {
     this.#client = client;
   }
 
-  /** A failure, as from a server of an older version, leaves the usage unknown. */
+  /** A failure leaves the usage unknown. */
   async load(jobs: readonly Job[]): Promise<void> {
     if (this.#byJob !== null || !jobs.some(({ state }) => state === "running")) return;
     const usage = await this.#client.getLiveUsage();

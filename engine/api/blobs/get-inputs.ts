@@ -13,7 +13,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { manifestToWire } from "./blob-wire.ts";
 
-/** `Blobs.GetInputs`. The leader may also ask, for a worker node of an earlier version. */
+/** `Blobs.GetInputs` */
 export const getInputs: Handler<"getInputs"> = async (context, caller, { attemptId }) => {
   const nodeId = caller.principal.kind === "node" ? caller.principal.nodeId : null;
   const job = await jobOfAttempt(context, caller, { attemptId, nodeId });

@@ -31,7 +31,7 @@ export async function readWorkerBlobs(
   if (!wanted.ok) return wanted;
   if (!isServer(principal.nodeId)) {
     const reader = principal.nodeId;
-    // A server of an older version would ignore them, and allow the read.
+    // Recent outputs are never inputs, and the check below covers only blobs.
     if (request.value.recentOutputs.length > 0) return err(notAnInput(reader));
     const allowed = await callServer(path, requestSerialize({ ...request.value, reader }));
     if (!allowed.ok) return allowed;

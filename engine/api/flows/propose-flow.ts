@@ -67,9 +67,6 @@ export async function proposeFlow(
     subject: `submitting flow ${flow.name}`,
   });
   if (!submitted.ok) return submitted;
-  // Below `ACCESS_LEVEL` nothing else notices an id that was taken while the entry was in flight.
-  const takenSince = rejectIds();
-  if (takenSince !== null) return err(rejectionError(takenSince));
   const jobs = flow.jobs.map(({ name, jobId }) => ({ name, jobId }));
   return ok({ flowId: flow.flowId, ...submitted.value, jobs });
 }

@@ -173,7 +173,7 @@ function answering(options: SecureListenerOptions, connections: Connections) {
   };
 }
 
-/** The default, which is all that older clients read, is the one without a prefix, or the first. */
+/** The default, whose fields are also at the top level, is the one without a prefix, or the first. */
 function describeIssuers(settings: readonly IssuerSettings[]): object {
   const issuers = settings.map((one) => {
     const { url: issuer, audience, prefix } = one;

@@ -103,7 +103,7 @@ export function searchTest(view: ClusterView, filter: JobFilter | null): Test {
     const entries = fields.map((bytes) => LabelMessage.decode(bytes));
     const labels = Object.fromEntries(entries.map(({ key, value }) => [key, value]));
     const row = { id, principal, labels, nodeId: run?.nodeId ?? "", ...rowFacts(view, job) };
-    // Released clients find a job by any part of its ID. The interfaces narrow the result.
+    // A search finds a job by any part of its ID. The interfaces narrow the result.
     return matches(filter, row, (word) => id.includes(word));
   };
 }

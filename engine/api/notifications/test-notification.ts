@@ -7,7 +7,6 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { ERROR_CODES, failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { groupByMachine } from "../../model/node/group-by-machine.ts";
 import { hostNameOf } from "../../model/node/node-labels.ts";
-import { publishesAll } from "../../model/node/server-settings.ts";
 import { TO_COMMAND } from "../../model/notifications/receiver.ts";
 import type { DeliveryError, Message } from "../../platform/notifier.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
@@ -68,8 +67,6 @@ async function sendFrom(
 ): Promise<Result<TestSender, NlError>> {
   const nodeId = node.id;
   if (!isUp(context, node)) return ok({ nodeId, untested: "it is down" });
-  // It would deny the call that it does not know, and audit that.
-  if (!publishesAll(node)) return ok({ nodeId, untested: "it runs an older nl" });
   const leftMillis = caller.deadlineMillis - context.platform.clock.monotonicMillis();
   const timeoutMillis = Math.ceil(Math.max(leftMillis - HOP_MILLIS, 1));
   const rpc = NotificationsService.sendTestNotification;

@@ -18,7 +18,7 @@ import { permissionDenied } from "./permission-denied.ts";
 /** The caller's identity and deadline. */
 export type Caller = {
   readonly principal: Principal;
-  /** Null for a node, for a user forwarded by an older server, and on an unauthenticated port. */
+  /** Null for a node, and on an unauthenticated port. */
   readonly credential: PresentedCredential | null;
   /** The real caller, if `principal` is a team (`withPerson`) or another owner (`inNameOf`). */
   readonly person?: string;

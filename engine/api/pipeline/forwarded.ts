@@ -49,7 +49,7 @@ export async function answerForwarded(
   return ok(ForwardResponse.encode({ response: answer.value }).finish());
 }
 
-/** Older servers do not send the credential. One that is sent must be parsed: it may be revoked. */
+/** A node and a user on an unauthenticated port have no credential. One that is sent must be parsed: it may be revoked. */
 function callerIn(request: ForwardRequest): Pick<Caller, "principal" | "credential"> | null {
   const principal = parsePrincipal(request.principal);
   if (principal === null) return null;

@@ -187,13 +187,10 @@ describe("when another server may have the upload", () => {
     );
   }
 
-  const yes = (perUser?: true) => () =>
-    ok(JobsService.putUpload.responseSerialize({ offset: 1, complete: true, perUser }));
+  test("and has it from the caller, it is the caller's, even if another user's job names it", async () => {
+    const yes = () => ok(JobsService.putUpload.responseSerialize({ offset: 1, complete: true }));
 
-  test("an older one is believed, except about an upload that another user's job names", async () => {
-    expect(await requestAsBob(yes(), false)).toEqual(ok(new Set()));
-    expect(await requestAsBob(yes(), true)).toEqual(ok(new Set([HASH])));
-    expect(await requestAsBob(yes(true), true)).toEqual(ok(new Set()));
+    expect(await requestAsBob(yes, true)).toEqual(ok(new Set()));
   });
 
   test("and does not respond, the client gets a retryable error", async () => {

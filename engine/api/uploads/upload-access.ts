@@ -69,14 +69,11 @@ export async function foreignUploads(
     if (!isSender && !(await context.uploads.has(hash, principal.name))) open.add(hash);
   }
   if (open.size === 0) return ok(open);
-  const foreign = removeOwn(view, { principal: authorOf(principal) }, open);
+  removeOwn(view, { principal: authorOf(principal) }, open);
   for (const hash of open) {
-    // During an upgrade the upload may be only on an older server. That server's answer never
-    // grants access to another user's upload.
-    const trustsOlder = !foreign.has(hash);
     const isOwn = await anyYes(
       membersAfter(view, context.nodeId).map((node) =>
-        hasUploadAt(context, caller, { node, hash, trustsOlder }),
+        hasUploadAt(context, caller, { node, hash }),
       ),
     );
     if (!isOwn.ok) return isOwn;
@@ -85,17 +82,10 @@ export async function foreignUploads(
   return ok(open);
 }
 
-/**
- * Removes from `hashes` those that the replicated state shows to be the actor's, or everybody's.
- * Returns those that the jobs and schedules of other users name.
- */
-function removeOwn(view: ClusterView, actor: Actor, hashes: Set<string>): ReadonlySet<string> {
-  const foreign = new Set<string>();
+/** Removes from `hashes` those that the replicated state shows to be the actor's, or everybody's. */
+function removeOwn(view: ClusterView, actor: Actor, hashes: Set<string>): void {
   const note = (object: Owned, named: readonly string[]): void => {
-    for (const hash of named) {
-      if (mayAccess(actor, object)) hashes.delete(hash);
-      else if (hashes.has(hash)) foreign.add(hash);
-    }
+    for (const hash of named) if (mayAccess(actor, object)) hashes.delete(hash);
   };
   for (const hash of templateUploads(view)) hashes.delete(hash);
   const earlier = recentDefinitions(view, view.appliedAt);
@@ -106,7 +96,6 @@ function removeOwn(view: ClusterView, actor: Actor, hashes: Set<string>): Readon
     if (hashes.size === 0) break;
     note(job, blobsOfRecord(job.spec));
   }
-  return foreign;
 }
 
 type AccessResult = Result<boolean, NlError>;

@@ -61,7 +61,6 @@ export class LiveUsage {
     };
   }
 
-  /** A node of an older version rejects the call, which also leaves its usage unknown. */
   async #query(node: NodeRecord): Promise<ReadUsageResponse> {
     const { nodeId, leaderLink } = this.#deps;
     if (node.id === nodeId) return (await readLocalUsage(this.#deps)).value;

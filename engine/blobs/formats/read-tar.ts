@@ -34,8 +34,8 @@ type Overrides = Map<string, string>;
 
 /**
  * Reads the members of a ustar, pax or GNU archive. Continues after an end-of-archive marker,
- * because an earlier leader appends the inputs from other jobs to an upload. Throws `TarError` if the archive
- * is malformed.
+ * like `tar --ignore-zeros`, so that concatenated archives lose nothing. Throws `TarError` if the
+ * archive is malformed.
  */
 export async function* readTar(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<TarMember> {
   const input = new Input(chunks[Symbol.asyncIterator]());

@@ -38,9 +38,9 @@ export type StoreSpace = {
   readonly spareBytes: number;
   /** How much must be freed until the disk is no longer low. */
   readonly lackingDiskBytes: number;
-  /** How many files must be deleted for that. Absent for a node of an earlier version. */
+  /** How many files must be deleted for that. */
   readonly lackingInodes?: number | undefined;
-  /** Absent for a node of an earlier version, and until a node has counted its store. */
+  /** Absent until a node has counted its store. */
   readonly limitBytes?: number | undefined;
   /** `store-limit` is not set or exceeds the disk, so the limit is a share of the available space. */
   readonly followsDisk?: boolean | undefined;
@@ -74,11 +74,11 @@ export type BlobReport = {
   /** Bytes over the limit of the store. */
   readonly excessBytes: number;
   readonly isDiskLow: boolean;
-  /** Absent for object storage, and for a node of an earlier version. */
+  /** Absent for object storage. */
   readonly space?: StoreSpace | undefined;
-  /** The `ticket` of the previous response. Absent for a node of an earlier version. */
+  /** The `ticket` of the previous response. */
   readonly ticket?: string | undefined;
-  /** A worker's instance of its node. Absent for an earlier version. */
+  /** A worker's instance of its node. */
   readonly instance?: string | undefined;
 };
 
@@ -87,11 +87,9 @@ export type BlobOrders = Readonly<typeof NO_ORDERS>;
 
 export const NO_ORDERS = {
   index: 0 as Index,
-  /** False until the cluster's feature level supports the store. */
+  /** A node of 1.6.0 waits for these three before it seals, bundles or lowers its limit. */
   maySeal: false,
-  /** No node can be rolled back to a version that does not read bundles. */
   mayBundle: false,
-  /** The cluster reports the loss of kept runs, so a store's limit may fall with the disk. */
   hasKeepAlert: false,
   /** The least interval between reports while nothing changes. It grows with the cluster. */
   idleMillis: 0,

@@ -30,7 +30,6 @@ const PROBLEMS: ReadonlyMap<string, string> = new Map<ShortageCause, string>([
 export const describeWriteError = (error: unknown): string =>
   String(firstError(error)).replace("EDQUOT: unknown error", `EDQUOT: ${WRITE_FAILURES.EDQUOT}`);
 
-/** A node of an earlier version reports no cause. */
 export const lowDiskProblem = (cause = ""): string => PROBLEMS.get(cause) ?? ALMOST_FULL;
 
 /** Both work while the disk is low: the node still accepts deletions, and `nl doctor` only reads. */

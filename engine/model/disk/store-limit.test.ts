@@ -17,19 +17,6 @@ test.each([
   );
 });
 
-test.each([
-  [null, 20 * 1024 ** 3],
-  [200, 200],
-])(
-  "with the setting %p, a cluster without the alert keep has the earlier limit",
-  (setBytes, limit) => {
-    const reading = { setBytes, storedBytes: 80, spareBytes: 10, minFreeBytes: 50 };
-
-    expect(nextStoreLimit(88, { ...reading, isSilent: true })).toBe(limit);
-    expect(nextStoreLimit(limit, reading)).toBe(88);
-  },
-);
-
 test("a limit is held while it is above half of the available space", () => {
   const reading = { setBytes: null, storedBytes: 10, spareBytes: 90, minFreeBytes: 50 };
 

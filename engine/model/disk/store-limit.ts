@@ -6,12 +6,7 @@ export type LimitReading = {
   /** Free space beyond `min-free`. Negative on a low disk. */
   readonly spareBytes: number;
   readonly minFreeBytes: number;
-  /** The cluster is below `KEEP_ALERT_LEVEL`, so it would delete kept runs without a message. */
-  readonly isSilent?: boolean;
 };
-
-/** The default of the releases that have no alert `keep`. */
-const FIXED_LIMIT_BYTES = 20 * 1024 ** 3;
 
 /** The other half is for running tasks, the log and other programs. */
 export const STORE_SHARE = 0.5;
@@ -24,14 +19,13 @@ const HEADROOM = 0.1;
 /**
  * The limit of a store. It falls only as fast as the store shrinks, so neither an upgrade nor the
  * writes of another program delete anything. `previousBytes` is null after a start, unless the
- * limit was held. It does not fall below that of earlier releases until a loss can be reported.
+ * limit was held.
  */
 export function nextStoreLimit(previousBytes: number | null, reading: LimitReading): number {
   const { setBytes, storedBytes, minFreeBytes } = reading;
   const floorBytes = Math.max(storedBytes + HEADROOM * storedBytes, HEADROOM * minFreeBytes);
   const heldBytes = Math.min(previousBytes ?? Infinity, setBytes ?? Infinity, floorBytes);
-  const earlierBytes = reading.isSilent ? (setBytes ?? FIXED_LIMIT_BYTES) : 0;
-  return Math.floor(Math.max(targetBytes(reading), heldBytes, earlierBytes));
+  return Math.floor(Math.max(targetBytes(reading), heldBytes));
 }
 
 /** Whether the limit is higher than the available space suggests. */

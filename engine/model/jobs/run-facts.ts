@@ -51,9 +51,9 @@ export type RunFacts = MeasuredUse & {
   readonly imageDigest?: string | undefined;
   /** From `formatReceived`; absent = the input was not streamed, or is unknown. */
   readonly receivedInput?: string | undefined;
-  /** Absent if there is nothing to report, below feature level 12, and from older nodes. */
+  /** Absent if there is nothing to report, and in records from below feature level 12. */
   readonly fileReport?: FileReport | undefined;
-  /** From `processesText`; absent = none outlived the command, or an older node has run it. */
+  /** From `processesText`; absent = none outlived the command, or the record is older than this field. */
   readonly killedProcesses?: string | undefined;
 };
 

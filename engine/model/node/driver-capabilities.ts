@@ -22,7 +22,7 @@ export const CAPABILITIES = {
 
 export type Capability = keyof typeof CAPABILITIES;
 
-/** A node's drivers, best first, with what each lacks. An earlier release reports no lack. */
+/** A node's drivers, best first, with what each lacks. */
 export type NodeDrivers = readonly {
   readonly kind: DriverKind;
   readonly lacks: readonly Capability[];

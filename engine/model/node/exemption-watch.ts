@@ -11,7 +11,7 @@ export class ExemptionWatch {
     return this.#current;
   }
 
-  /** An end always counts, because it is safe. Earlier versions send nothing and exempt no node. */
+  /** An end always counts, because it is safe. */
   observe(exemption: Exemption | undefined): void {
     if (exemption?.isExempt !== true) {
       this.#boundIndex = Math.max(this.#boundIndex, exemption?.index ?? 0);

@@ -11,7 +11,7 @@ export const INSTANCE_IS_COPY: ErrorCode = "job_conflict";
 
 type Labelled = { readonly labels: NodeLabels };
 
-/** Absent for a server, and for a worker of an earlier version. */
+/** Absent for a server, and in a record stored by an old release. */
 export const instanceOf = ({ labels }: Labelled): string | undefined => labels[INSTANCE_LABEL];
 
 /** A worker that returns to an earlier version names only its boot. */

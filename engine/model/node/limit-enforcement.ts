@@ -28,7 +28,7 @@ export const limitLabels = (drivers: readonly Reported[]): Labels =>
       .map(({ name, limits }) => [`${LIMITS_LABEL}${name}`, limits.join()]),
   );
 
-/** Undefined if the node has not reported them, as one of an earlier release. */
+/** Undefined if the node has not reported them. */
 export const limitsOf = (labels: Labels, driver: string): readonly string[] | undefined =>
   labels[`${LIMITS_LABEL}${driver}`]?.split(",");
 

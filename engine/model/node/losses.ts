@@ -31,7 +31,6 @@ export type MachineLoss = {
   readonly keptFiles: string[];
   readonly notifications: boolean;
   readonly signOn: boolean;
-  /** Absent from an earlier version. */
   readonly backups?: boolean | undefined;
   readonly sharesHostWith: string[];
 };

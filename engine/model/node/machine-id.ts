@@ -27,7 +27,7 @@ export const machineIdLabels = (id: string, { account, directory }: MachineAcces
 
 /**
  * Equal for nodes that share a boot, a process namespace and a network namespace, whatever their
- * host names. Empty if unknown, as for a node of an earlier version: such a node shares nothing.
+ * host names. Empty if unknown, as in a record stored by an old release: such a node shares nothing.
  */
 export const machineId = ({ labels }: Labelled): string => labels[MACHINE_ID] ?? "";
 

@@ -10,6 +10,6 @@ export const nodeLabels = ({ labels, permissions, drivers }: NodeConfig): NodeLa
   ...hereLabels(permissions),
 });
 
-/** The host name of a node's machine; empty for a node of an earlier version. */
+/** The host name of a node's machine; empty in a record stored by an old release. */
 export const hostNameOf = ({ labels }: { readonly labels: NodeLabels }): string =>
   labels[HOST_LABEL] ?? "";

@@ -79,7 +79,7 @@ function silentStatus(node: NodeFacts): StatusWithCause {
 
 const is = (status: NodeStatus, cause = ""): StatusWithCause => ({ status, cause });
 
-/** The status that a server has sent. One of an earlier release sends only the facts. */
+/** The status that a server has sent. If it is unknown to this client, the facts decide. */
 export function statusOf(
   node: NodeFields & {
     readonly status?: string | undefined;

@@ -1,6 +1,6 @@
 type Peer = { readonly role: string; readonly nonVoter?: string | undefined };
 
-/** A server of an earlier release reports only the role, which hides a learner that is down. */
+/** The role alone would hide a learner that is down. */
 export const hasVote = ({ role, nonVoter }: Peer): boolean =>
   role !== "learner" && nonVoter === undefined;
 

@@ -14,7 +14,7 @@ export const PLAIN_FOR_EVERYONE = `${LABEL}=everyone`;
 export const plainLabels = (access: PlainAccess): NodeLabels =>
   access === "nobody" ? {} : { [LABEL]: access };
 
-/** Nodes of earlier versions have no such label: where they offer plain, they offer it to everyone. */
+/** A record stored by an old release has no such label: its node offered plain to everyone. */
 export const isPlainReserved = (labels: NodeLabels): boolean =>
   (labels[LABEL] ?? "everyone") !== "everyone";
 

@@ -14,7 +14,7 @@ import { isCopied, type Service, SHARED_SETTINGS } from "./shared-settings.ts";
  * it may keep jobs for ever.
  *
  * Example: n1 has `keep-jobs: 365d`, and the server a has the default. Both keep jobs for 365 days
- * when they lead, even while n1 is down. While a runs an earlier version, n1 deletes no job by age.
+ * when they lead, even while n1 is down. Until a has published its settings, n1 deletes no job by age.
  */
 
 type Server = {
@@ -54,10 +54,6 @@ export function settingsLabels(
 }
 
 export const hasPublished = ({ labels }: Server): boolean => KEEP_JOBS in labels;
-
-/** False up to version 1.4.0. */
-export const publishesAll = (server: Server): boolean =>
-  NAMES.every((name) => digestOf(server, name) !== null);
 
 /** Its mail server, or one of its webhook hosts, is a different one on each machine. */
 export const notifiesLoopback = ({ labels }: Server): boolean => LOOPBACK in labels;

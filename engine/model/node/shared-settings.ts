@@ -15,7 +15,7 @@ export type SharedSetting = {
   readonly isMail?: true;
   /** It is sent only to the mail server that it was copied with. */
   readonly isLogin?: true;
-  /** Version 1.4.0 does not publish it, so a missing label means unknown. */
+  /** Records stored by 1.4.0 lack it, so a missing label means unknown. */
   readonly isRecent?: true;
   /** Copies and backups have its content instead of its path. A server stores that in `file`. */
   readonly content?: {

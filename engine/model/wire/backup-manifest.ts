@@ -35,7 +35,7 @@ export type BackupNode = {
   readonly isServer: boolean;
   /** Null: the node did not answer, or its version cannot report them. */
   readonly settings: GivenSettings | null;
-  /** By setting: the content of a server's file. Earlier versions ignore it. */
+  /** By setting: the content of a server's file. */
   readonly contents?: Readonly<Record<string, string>> | undefined;
 };
 

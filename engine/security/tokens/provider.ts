@@ -8,7 +8,7 @@ import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 export type IdentityProvider = {
   readonly issuer: string;
   readonly audience: string;
-  /** The prefix of its users' names, and the claims that the cluster reads. Older servers omit both. */
+  /** The prefix of its users' names, and the claims that the cluster reads. */
   readonly prefix?: string;
   readonly claims?: readonly string[];
 };

@@ -306,13 +306,6 @@ test("an unbundled blob has one copy, in its own file, also when it is written a
   expect(await listed()).toEqual([id]);
 });
 
-test("a node that may be rolled back writes only files", async () => {
-  await restart(undefined, { mayBundle: () => false });
-
-  expect(existsSync(blobPath(root, await write("small")))).toBe(true);
-  expect(await verifyCopy(store, large)).toBe("intact");
-});
-
 test("urgent blobs that arrive during a write share the next one", async () => {
   const { appendEntries } = bundleFile;
   const disk = Promise.withResolvers<void>();

@@ -38,12 +38,8 @@ type Options = Omit<BundleOptions, "directory"> & {
   readonly lackingInodes?: () => number;
   readonly onFreed?: (sizeBytes: number) => void;
   readonly minFreeBytes?: () => number;
-  /** Whether the cluster has the alert `keep`; null = unknown. */
-  readonly hasKeepAlert?: () => boolean | null;
   /** Forgets who sent an upload. False if it is too new to remove. */
   readonly releaseUpload: (id: BlobId) => boolean;
-  /** False while the node may still be rolled back to a version that cannot read bundles. */
-  readonly mayBundle: () => boolean;
 };
 
 /**
@@ -88,8 +84,7 @@ export class BlobFiles implements BlobBytes {
   limitBytes(): number | null {
     const setBytes = this.#options.limitBytes();
     const spareBytes = this.#spareBytes();
-    const hasKeepAlert = this.#options.hasKeepAlert?.();
-    if (!this.#isCounted || hasKeepAlert === null || spareBytes === Infinity) return setBytes;
+    if (!this.#isCounted || spareBytes === Infinity) return setBytes;
     if (spareBytes === null) return this.#limit.bytes ?? setBytes;
     const minFreeBytes = this.#options.minFreeBytes?.() ?? 0;
     // The disk reports what is free beyond the end of a shortage, which is above `min-free`.
@@ -99,7 +94,6 @@ export class BlobFiles implements BlobBytes {
       storedBytes: this.#storedBytes,
       spareBytes: spareBytes + marginBytes + this.#deletingBytes,
       minFreeBytes,
-      isSilent: hasKeepAlert === false,
     });
   }
 
@@ -175,7 +169,7 @@ export class BlobFiles implements BlobBytes {
   async write(
     ...[chunks, expected, bundling]: Parameters<BlobBytes["write"]>
   ): Promise<StoredBlob> {
-    const mayBundle = this.#options.mayBundle() && this.#storedBytes >= BUNDLING_FROM_BYTES;
+    const mayBundle = this.#storedBytes >= BUNDLING_FROM_BYTES;
     if (bundling === undefined || !mayBundle || !expected.endsWith("pack"))
       return this.#writeFile(chunks, expected);
     const data = await readIfSmall(chunks);

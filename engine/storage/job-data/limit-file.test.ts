@@ -19,24 +19,16 @@ test("a restart does not raise a limit that is held above its target", () => {
   expect(readdirSync(directory)).toEqual([]);
 });
 
-test.each([
-  [null, 1_000, false],
-  [false, 1_000, false],
-  [true, 400, true],
-])(
-  "a setting beyond the disk, if the alert keep is %p, gives the limit %p",
-  async (hasKeepAlert, limitBytes, followsDisk) => {
-    const files = openBlobFiles(mkdtempSync(join(directory, "node-")), {
-      limitBytes: () => 1_000,
-      spareBytes: () => 800,
-      hasKeepAlert: () => hasKeepAlert,
-    });
+test("a setting beyond the disk gives a limit that follows the disk", async () => {
+  const files = openBlobFiles(mkdtempSync(join(directory, "node-")), {
+    limitBytes: () => 1_000,
+    spareBytes: () => 800,
+  });
 
-    await files.page("");
+  await files.page("");
 
-    expect(files.space()).toMatchObject({ limitBytes, followsDisk });
-  },
-);
+  expect(files.space()).toMatchObject({ limitBytes: 400, followsDisk: true });
+});
 
 test("the default limit of an empty store is half of what is free beyond min-free", async () => {
   const [freeBytes, minFreeBytes] = [1_600, 1_000];

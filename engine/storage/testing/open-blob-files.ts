@@ -8,7 +8,6 @@ export const openBlobFiles = (directory: string, options: Partial<Options> = {})
     directory,
     limitBytes: () => 2 ** 30,
     releaseUpload: () => true,
-    mayBundle: () => true,
     logger: { log: () => {} },
     timers: {
       soon: (callback) => void setImmediate(callback),

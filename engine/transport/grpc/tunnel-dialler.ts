@@ -94,7 +94,7 @@ class DialledTunnel {
     socket.on("error", () => socket.destroy());
     socket.once("close", () => this.#onClose(socket));
     socket.once("secureConnect", () => {
-      // A server of an earlier version does not know the protocol.
+      // TLS also succeeds without an agreed protocol, as with a proxy.
       if (socket.alpnProtocol !== TUNNEL_PROTOCOL) return void socket.destroy();
       this.#isServed = true;
       socket.setNoDelay(true);

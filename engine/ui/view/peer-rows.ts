@@ -28,7 +28,7 @@ export function peerRows(model: Model): readonly PeerRow[] {
       id,
       peer,
       node,
-      // A server of an earlier release reports this only for the peer.
+      // The status is newer than the list of nodes, and covers a server that is still joining.
       status: peer?.role === "down" ? "down" : ofNode,
       isServer: peer !== null,
       isLeader: model.status?.leaderId === id,

@@ -1,7 +1,6 @@
 import type { Schedule, ScheduleRun } from "../../client/client.ts";
 import { cleanLine } from "../../lib/text/clean-text.ts";
 import { runMatches, scheduleMatches } from "./lists/row-filters.ts";
-import { lastRun, runState } from "./schedule-text.ts";
 import type { Effect, UiState } from "./ui-state.ts";
 
 export const nameOfSchedule = ({ definition }: Schedule): string =>
@@ -13,10 +12,7 @@ export const listedSchedules = ({ schedules, filter }: UiState): readonly Schedu
     .filter((schedule) => scheduleMatches(filter, schedule))
     .sort((a, b) => urgency(b) - urgency(a));
 
-/** A server of 1.4.0 sends no state. */
-function urgency({ history, alerts, ...schedule }: Schedule): number {
-  const last = lastRun(history);
-  const { state = last && runState(last) } = schedule;
+function urgency({ state, alerts }: Schedule): number {
   if (state === "failed") return 3;
   return alerts.length > 0 ? 2 : Number(state === "held");
 }

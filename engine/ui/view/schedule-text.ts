@@ -31,7 +31,6 @@ export function withTriggers(times: string, { needs = [], webhook }: Triggers = 
 type Started = Qualified & {
   readonly jobs: readonly { readonly state: string }[];
   readonly flowState: string;
-  /** Absent from the response of an older server. */
   readonly state?: string | undefined;
   readonly hasOwnValues?: boolean | undefined;
 };
@@ -58,24 +57,13 @@ export function runState({ jobs, flowState, state: recorded, empty }: Started): 
 
 const SIGNIFICANT_FIRST = ["running", "assigned", "pending", "failed", "cancelled", "completed"];
 
-/** `failed: step load`. A server of 1.4.0 sends no state, so the result of the last run replaces it. */
-export function scheduleStateText(schedule: Stated): string {
-  const { state, stateReason, history } = schedule;
-  if (state !== undefined) {
-    const separator = state === "waiting" ? " " : ": ";
-    return cleanLine([state, stateReason].filter(Boolean).join(separator));
-  }
-  const last = lastRun(history);
-  const alerts = alertKinds(schedule.alerts);
-  return [last ? outcomeText(last) : "new", alerts && `alerts: ${alerts}`]
-    .filter(Boolean)
-    .join("; ");
+/** `failed: step load` */
+export function scheduleStateText({
+  state,
+  stateReason,
+}: Pick<Schedule, "state" | "stateReason">): string {
+  return cleanLine([state, stateReason].filter(Boolean).join(state === "waiting" ? " " : ": "));
 }
-
-type Stated = Pick<Schedule, "state" | "stateReason"> & {
-  readonly history: readonly Firing[];
-  readonly alerts: readonly { readonly kind: string }[];
-};
 
 /** A run in a history, with its notes: `completed`, `skipped: 4yjcfsa39vcn was still active` */
 export const firingText = (firing: Firing): string =>

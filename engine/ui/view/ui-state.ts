@@ -215,7 +215,7 @@ export type UiState = {
   readonly queue: Listing<QueuedJob> | null;
   readonly deadLetters: Listing<Job> | null;
   readonly selectedFlowId: string;
-  /** Oldest first. Null until loaded, and from an older server. */
+  /** Oldest first. Null until loaded. */
   readonly events: ClusterEvents | null;
   readonly spec: PageText | null;
   readonly nodeLog: PageText | null;

@@ -34,7 +34,7 @@ export const runDuration = (
 export const isForPastTime = ({ scheduledAt, submittedAt }: Job): boolean =>
   submittedAt - (scheduledAt ?? submittedAt) > LATE_MILLIS;
 
-/** The name of a job's schedule or flow. An older server sends only the ID of a flow. */
+/** The name of a job's schedule or flow. Without the record of its flow, that is an ID. */
 export const originName = ({ origin, schedule, flow }: Job): string =>
   cleanLine(origin?.name || schedule || flow);
 

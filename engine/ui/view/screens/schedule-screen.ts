@@ -52,7 +52,7 @@ function scheduleLine(schedule: Schedule, { model: { jobs }, size, now }: Scene)
     span(`${fit(nameOfSchedule(schedule), name - 1)} ${fit(timingText(schedule), when - 1)} `),
     span(`${fit(next, NEXT - 1)} `, tone),
     ...historyMarks(history.slice(-(MARKS - 1))),
-    span(cleanLine(scheduleStateText({ ...schedule, history })), statusMark(state).tone),
+    span(cleanLine(scheduleStateText(schedule)), statusMark(state).tone),
     span(
       backfill?.state === "running" ? `; backfill ${cleanLine(backfillText(backfill))}` : "",
       "muted",

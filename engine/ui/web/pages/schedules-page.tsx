@@ -54,7 +54,7 @@ export function SchedulesPage({ now, search, status }: SchedulesPageProps) {
     [refresh, viewer],
   );
   const { value, problem } = useRequest<ScheduleSummariesRecord>(
-    `/v1/schedule-summaries${queryString({ search, ...filterOf(status), limit: String(limit) })}`,
+    `/v1/schedule-summaries${queryString({ search, state: isScheduleState(status) ? status : ANY_STATE, limit: String(limit) })}`,
     `${acts} ${every(limit > PAGE_ROWS ? REPORT_MILLIS : POLL_MILLIS, now)}`,
   );
   // The rows stay while the response to a new filter is on its way.
@@ -98,10 +98,6 @@ export function SchedulesPage({ now, search, status }: SchedulesPageProps) {
     </>
   );
 }
-
-/** A bookmark can have a status of an earlier release, such as `late`. */
-const filterOf = (word: string) =>
-  isScheduleState(word) ? { state: word } : { state: ANY_STATE, status: word };
 
 type Change = "run" | "pause" | "resume";
 
