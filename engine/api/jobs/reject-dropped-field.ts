@@ -1,10 +1,10 @@
 import type { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
-import type { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../model/feature-level.ts";
 import { NEWER_FIELDS } from "../../model/job-fields/field-list.ts";
 import { isSet, SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { specFromMessage } from "../../model/wire/spec-message.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 
@@ -16,15 +16,18 @@ const FIRST_CLIENT_LEVEL = 3;
  * client does not know. Only one that knows a field may therefore clear it.
  */
 export function rejectDroppedField(job: Job, request: RerunJobRequest): NlError | null {
-  const { spec: sent } = request;
-  if (sent === undefined) return null;
-  const { clientLevel = levelShownBy(sent) } = request;
+  const read = request.spec && specFromMessage(request.spec);
+  // Admission rejects a spec that cannot be read.
+  if (!read?.ok) return null;
+  const sent = read.value;
+  // The CLI of 1.6.0 always sends `kill_mode`, even its default.
+  const { clientLevel = request.spec?.killMode ? OLDEST_LEVEL : levelShownBy(sent) } = request;
   // Every rerun keeps the approval.
   const spec = { ...specOf(job.spec), approve: SPEC_DEFAULTS.approve };
   const dropped =
     NEWER_FIELDS.find(
       (entry) =>
-        (entry.field.level ?? 0) > clientLevel && isSet(spec, entry) && !isSet({ ...sent }, entry),
+        (entry.field.level ?? 0) > clientLevel && isSet(spec, entry) && !isSet(sent, entry),
     )?.path ?? (clientLevel < OLDEST_LEVEL ? droppedOption(sent, spec) : undefined);
   if (dropped === undefined) return null;
   return nlError(
@@ -34,16 +37,15 @@ export function rejectDroppedField(job: Job, request: RerunJobRequest): NlError 
   );
 }
 
-/** A client knows the fields that it sets. The CLI of 1.6.0 always sets `kill_mode`. */
-function levelShownBy(sent: SpecMessage): number {
-  if (sent.killMode !== "") return OLDEST_LEVEL;
-  const set = NEWER_FIELDS.filter((entry) => isSet({ ...sent }, entry));
+/** A client knows the fields that it sets. */
+function levelShownBy(sent: JobSpec): number {
+  const set = NEWER_FIELDS.filter((entry) => isSet(sent, entry));
   return Math.max(FIRST_CLIENT_LEVEL, ...set.map(({ field }) => field.level ?? 0));
 }
 
 /** The optional parts of `array` and `notify` are newer than those fields, and have no level. */
-function droppedOption(sent: SpecMessage, { array, notify }: JobSpec): string | undefined {
-  if (lacksKey(sent.array, array)) return "an option of array";
+function droppedOption(sent: JobSpec, { array, notify }: JobSpec): string | undefined {
+  if (lacksKey(sent.array ?? undefined, array)) return "an option of array";
   const lacks = notify.some((target) =>
     lacksKey(
       sent.notify.find(({ to, when }) => to === target.to && when === target.when),
