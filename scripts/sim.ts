@@ -18,7 +18,7 @@ const PROGRESS_EVERY = 500;
 const SHRUNK_MAX = 2;
 /** The core is by far the fastest. */
 const LAYER_SHARES = {
-  core: 0.576,
+  core: 0.556,
   clocks: 0.02,
   keep: 0.02,
   zones: 0.02,
@@ -33,6 +33,7 @@ const LAYER_SHARES = {
   pauses: 0.02,
   events: 0.02,
   records: 0.02,
+  old: 0.02,
 };
 const USAGE = `usage: bun run sim SEED [--layer L] [--without fault,…] [--skip n,…] [--until ms]
        bun run sim --seeds N [--from K] [--layer L|all] [--shrink]`;

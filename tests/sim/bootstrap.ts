@@ -1,4 +1,3 @@
-import { FEATURE_LEVEL_FIRST } from "../../engine/model/feature-level.ts";
 import type { Index, NodeId, PeerId, Term, UnixMillis } from "../../engine/model/ids.ts";
 import type { SnapshotMeta } from "../../engine/raft/types.ts";
 import { createState } from "../../engine/state/create-state.ts";
@@ -13,7 +12,7 @@ export const rpcAddressOf = (nodeId: NodeId): string => `${nodeId}:7171`;
 export const httpAddressOf = (nodeId: NodeId): string => `${nodeId}:7181`;
 
 /** The snapshot at index 1 that every node of a run starts from: all of them vote. */
-export function bootstrapMeta(nodeCount: number, featureLevel?: number): SnapshotMeta {
+export function bootstrapMeta(nodeCount: number, featureLevel: number): SnapshotMeta {
   const digest = digestOf(bootstrapBytes(nodeCount, featureLevel));
   return bootstrapSnapshot(nodeCount, { bytes: digest.bytes, sha256: digest.sha256() });
 }
@@ -42,7 +41,7 @@ const peersTo = (nodeCount: number): readonly PeerId[] =>
 const bytesByCount = new Map<string, Uint8Array>();
 
 /** The bytes of that snapshot. They are never modified, so all runs share them. */
-export function bootstrapBytes(nodeCount: number, featureLevel = FEATURE_LEVEL_FIRST): Uint8Array {
+export function bootstrapBytes(nodeCount: number, featureLevel: number): Uint8Array {
   const key = `${nodeCount} ${featureLevel}`;
   const known = bytesByCount.get(key);
   if (known !== undefined) return known;

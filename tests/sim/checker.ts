@@ -1,6 +1,7 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine/model/ids.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import type { ConfState, Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
+import type { Applied } from "../../engine/replica/replica.ts";
 import type { Plan } from "../../engine/scheduler/plan.ts";
 import type {
   AttemptState,
@@ -54,6 +55,8 @@ export type Checker = {
   readonly onSend?: (member: Member, message: Message) => void;
   readonly onBoot?: (member: Member) => void;
   readonly onApplied?: (member: Member, index: Index, chain: number) => void;
+  /** A batch that some node has applied, and its view afterwards. */
+  readonly onCommands?: (entries: readonly Applied[], view: ClusterView) => void;
   /** The state machine was swapped for the one of a snapshot. */
   readonly onRestored?: (member: Member, snapshot: SnapshotMeta) => void;
   readonly onStateHash?: (member: Member, index: Index, hash: string) => void;

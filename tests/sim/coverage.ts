@@ -4,6 +4,7 @@ import { CLONES_MINIMA, type ClonesCounter } from "./clones/clones-coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
 import { LEASE_MINIMA, type LeaseCounter } from "./lease/lease-coverage.ts";
 import { MACHINES_MINIMA, type MachinesCounter } from "./machines/machines-coverage.ts";
+import { OLD_MINIMA, type OldCounter } from "./old/old-coverage.ts";
 import { PERSONAL_MINIMA, type PersonalCounter } from "./personal/personal-coverage.ts";
 import { STORE_MINIMA, type StoreCounter } from "./store/store-coverage.ts";
 
@@ -15,6 +16,7 @@ export type Coverage = Record<
   | BoundCounter
   | ClonesCounter
   | LeaseCounter
+  | OldCounter
   | MachinesCounter
   | PersonalCounter,
   number
@@ -118,6 +120,7 @@ export const noCoverage = (): Coverage => ({
   ...zeros(Object.keys(CLONES_MINIMA) as ClonesCounter[]),
   ...zeros(Object.keys(LEASE_MINIMA) as LeaseCounter[]),
   ...zeros(Object.keys(MACHINES_MINIMA) as MachinesCounter[]),
+  ...zeros(Object.keys(OLD_MINIMA) as OldCounter[]),
   ...zeros(Object.keys(PERSONAL_MINIMA) as PersonalCounter[]),
   ...zeros(Object.keys(BOUND_MINIMA) as BoundCounter[]),
   temporaryRuns: 0,

@@ -9,6 +9,7 @@ import { leaseProfile } from "./lease/lease-profile.ts";
 import { createMachinesWorld } from "./machines/machines-world.ts";
 import { bucketProfile, storeProfile } from "./node/node-profile.ts";
 import { NodeSimulation } from "./node/node-simulation.ts";
+import { createOldWorld } from "./old/old-world.ts";
 import { pauseProfile } from "./pauses/pause-profile.ts";
 import { createPersonalWorld } from "./personal/personal-world.ts";
 import { createRecordsWorld } from "./records/records-world.ts";
@@ -41,6 +42,7 @@ const LAYERS: Readonly<Record<string, CreateWorld>> = {
   personal: createPersonalWorld,
   clones: createClonesWorld,
   bound: createBoundWorld,
+  old: createOldWorld,
   records: createRecordsWorld,
   temporary: (seed, trace, limits) => new NodeSimulation(seed, trace, limits, temporaryProfile),
   // Must fail: it shows that the checkers detect lost fsyncs.

@@ -1,6 +1,7 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine/model/ids.ts";
 import { LIMITS } from "../../engine/model/limits.ts";
 import type { Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
+import type { Applied } from "../../engine/replica/replica.ts";
 import type { Plan } from "../../engine/scheduler/plan.ts";
 import type {
   Attempt,
@@ -177,6 +178,11 @@ export class Observer {
   /** `chain`: of the log at `index`, when it was handed out to be applied. */
   appliedOne(peer: PeerId, index: Index, chain: number): void {
     this.#call.onApplied(this.#of(peer), index, chain);
+  }
+
+  /** A batch of one node, and its view afterwards. */
+  commands(entries: readonly Applied[], view: ClusterView): void {
+    this.#call.onCommands(entries, view);
   }
 
   restored(peer: PeerId, snapshot: SnapshotMeta): void {
@@ -416,6 +422,7 @@ function callsOf(checkers: readonly Checker[]) {
     onDurable: broadcast(checkers, "onDurable"),
     onSend: broadcast(checkers, "onSend"),
     onApplied: broadcast(checkers, "onApplied"),
+    onCommands: broadcast(checkers, "onCommands"),
     onRestored: broadcast(checkers, "onRestored"),
     onStateHash: broadcast(checkers, "onStateHash"),
     onJobState: broadcast(checkers, "onJobState"),

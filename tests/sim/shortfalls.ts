@@ -6,6 +6,7 @@ import type { Coverage } from "./coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
 import { LEASE_MINIMA } from "./lease/lease-coverage.ts";
 import { MACHINES_MINIMA } from "./machines/machines-coverage.ts";
+import { OLD_MINIMA } from "./old/old-coverage.ts";
 import { PERSONAL_MINIMA } from "./personal/personal-coverage.ts";
 import { median, type RunReport, total } from "./run.ts";
 import { STORE_MINIMA } from "./store/store-coverage.ts";
@@ -141,6 +142,7 @@ const MINIMA: Readonly<Record<string, Minima>> = {
   personal: { seedMillis: 2_000, medians: { personalRuns: 2 }, totals: PERSONAL_MINIMA },
   clones: { seedMillis: 2_000, medians: { finished: 8 }, totals: CLONES_MINIMA },
   bound: { seedMillis: 10_000, medians: { finished: 15 }, totals: BOUND_MINIMA },
+  old: { seedMillis: 2_000, medians: { finished: 5, levelRises: 2 }, totals: OLD_MINIMA },
   temporary: { seedMillis: 20_000, medians: { joins: 200, temporaryRuns: 100 }, totals: {} },
   sqlite: {
     seedMillis: 7_000,

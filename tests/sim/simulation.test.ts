@@ -72,6 +72,12 @@ describe("whole nodes", () => {
       expect(total(reports, "lostNodes")).toBeGreaterThan(3);
     }));
 
+  test("open a cluster of an older level with every job, also without an absent node", () =>
+    checkLayer("old", 12, (reports) => {
+      expect(total(reports, "forcedRises")).toBeGreaterThan(2);
+      expect(total(reports, "unevenLogs")).toBeGreaterThan(2);
+    }));
+
   test("start one run for each trigger while leaders change", () =>
     checkLayer("triggers", 6, (reports) => {
       expect(total(reports, "fired")).toBeGreaterThan(60);

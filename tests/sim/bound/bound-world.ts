@@ -1,4 +1,4 @@
-import { BOUND_LEVEL, FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { personalJoinCommands } from "../../../engine/state/testing/personal-worker.ts";
 import { storeIdOf } from "../bootstrap.ts";
 import { Fleet } from "../machines/fleet.ts";
@@ -53,7 +53,7 @@ export const createBoundWorld: CreateWorld = (seed, trace, limits) => {
 const boundProfile = (random: SimRandom): NodeProfile => ({
   ...nodeProfile(random),
   nodeCount: random.pick([1, 1, 3]),
-  featureLevel: random.chance(0.35) ? BOUND_LEVEL - 1 : FEATURE_LEVEL,
+  featureLevel: random.chance(0.35) ? OLDEST_LEVEL : FEATURE_LEVEL,
   tickMillis: 100,
   heartbeatTicks: 3,
   storeLimitsBytes: [2 ** 30],

@@ -1,4 +1,3 @@
-import { BOUND_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type JobId, mintJobId, type NodeId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import type { Job } from "../../../engine/state/cluster-state.ts";
@@ -51,14 +50,13 @@ export class HereJobs implements Checker {
   }
 
   submitAll(wanted: readonly HereJob[]): readonly JobId[] {
-    const hasLevel = this.#client.view().featureLevel >= BOUND_LEVEL;
     const jobs = wanted.map(({ script, ...fields }) => {
       const jobId = mintJobId((n) => this.#random.below(n));
       const command = scriptCommand(script);
       const spec = specWith({ here: "/home", driver: "plain", command, ...fields });
       const isFenced = spec.onLost === "fail" || spec.lostAfterMillis > 0;
       const hasOneMachine = !spec.machine.includes(",") && spec.machine !== this.#exemptMachine;
-      const mustContinue = hasLevel && hasOneMachine && !isFenced;
+      const mustContinue = hasOneMachine && !isFenced;
       this.#jobs.set(jobId, { script, mustContinue, isGivenUp: false, hasRun: false });
       return { jobId, spec: encodeSpec(spec) };
     });

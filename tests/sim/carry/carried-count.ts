@@ -1,4 +1,4 @@
-import { CARRY_LEVEL, FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { UnixMillis } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
@@ -26,7 +26,7 @@ const SUCCESSES_MIN = 5;
 /** The last step of a run with `carry`. */
 const COUNTED = "counted";
 
-/** The worlds of the `carry` layer: many leader changes. Half of them begin one level too low. */
+/** The worlds of the `carry` layer: many leader changes. Half of them are upgraded meanwhile. */
 export function carryProfile(random: SimRandom): NodeProfile {
   const profile = { ...triggerProfile(random), schedules: CarriedCount };
   if (random.chance(0.5)) return profile;
@@ -34,9 +34,8 @@ export function carryProfile(random: SimRandom): NodeProfile {
     ...profile,
     // A node is upgraded when it restarts.
     theme: { ...profile.theme, menu: ["power-all", "kill", "transfer"] },
-    featureLevel: CARRY_LEVEL - 1,
+    featureLevel: OLDEST_LEVEL,
     isUpgraded: true,
-    upgradedLevel: FEATURE_LEVEL,
   };
 }
 
@@ -75,9 +74,8 @@ class CarriedCount implements ScheduleWorkload {
     const { coverage } = this.#cluster.observer;
     coverage.carriedResults = Math.max(coverage.carriedResults, carried);
     if (this.#commands.unanswered > 0 || schedule.paused) return;
-    const mayCarry = view.featureLevel >= CARRY_LEVEL;
-    if (mayCarry && !carries(schedule)) this.#addCarry();
-    else if (this.#isStopped && (!mayCarry || count >= SUCCESSES_MIN)) this.#pause();
+    if (!carries(schedule)) this.#addCarry();
+    else if (this.#isStopped && count >= SUCCESSES_MIN) this.#pause();
   }
 
   unmetCondition(view: ClusterView): string {

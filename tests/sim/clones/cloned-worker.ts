@@ -1,4 +1,3 @@
-import { COPY_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { instanceOf } from "../../../engine/model/node/instance.ts";
 import type { Attempt, ClusterView } from "../../../engine/state/cluster-state.ts";
@@ -28,7 +27,7 @@ export class ClonedWorker {
     this.#fleet = fleet;
     this.#hasOwnAddresses = hasOwnAddresses;
     const original = this.#install({});
-    if (hasOwnAddresses && fleet.installedLevel >= COPY_LEVEL) this.#favoured = original;
+    if (hasOwnAddresses) this.#favoured = original;
     this.nodeId = original.nodeId;
     this.boot(original);
   }

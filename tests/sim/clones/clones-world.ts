@@ -1,5 +1,5 @@
 import { assert } from "../../../engine/lib/assert.ts";
-import { BOUND_LEVEL, FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { mintJobId } from "../../../engine/model/ids.ts";
 import { isJobFinished } from "../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
@@ -68,7 +68,7 @@ function clonesProfile(random: SimRandom, isReliable: boolean): NodeProfile {
     ...profile,
     network: { ...profile.network, ...(isReliable && { dropChance: 0, spikeChance: 0 }) },
     nodeCount: random.pick([1, 3]),
-    featureLevel: random.pick([BOUND_LEVEL - 1, FEATURE_LEVEL]),
+    featureLevel: random.pick([OLDEST_LEVEL, FEATURE_LEVEL]),
     tickMillis: 100,
     heartbeatTicks: 3,
     storeLimitsBytes: [2 ** 30],

@@ -1,4 +1,4 @@
-import { EVENTS_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import { CLUSTER_EVENT } from "../../../engine/state/events/cluster-event.ts";
 import { NODE_HEALTH } from "../../../engine/state/events/node-health.ts";
@@ -15,7 +15,7 @@ import { TeamChanges } from "./team-changes.ts";
 /** The worlds of the `events` layer: the usual faults, few jobs, a team and a receiver of node alerts. */
 export const eventsProfile = (random: SimRandom): NodeProfile => ({
   ...nodeProfile(random),
-  featureLevel: EVENTS_LEVEL,
+  featureLevel: FEATURE_LEVEL,
   isUpgraded: false,
   jobCount: 2,
   relatedShare: 0,

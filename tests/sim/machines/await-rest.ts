@@ -1,4 +1,3 @@
-import { MACHINES_LEVEL } from "../../../engine/model/feature-level.ts";
 import { BLOB } from "../../../engine/state/blobs/blob.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import { misplacedVotes } from "./misplaced-votes.ts";
@@ -20,7 +19,7 @@ export function awaitRest(scene: Scene): void {
     const unsettled = fleet.nodes.find((node) => !isSettled(node, view));
     if (unsettled !== undefined) return `${unsettled.nodeId} has not settled`;
     if (fleet.nodes.some(({ site }) => site.isLost)) return "";
-    return wrongVotes(scene, view) || wrongCopies(scene, view) || wrongExemption(scene, view);
+    return wrongVotes(scene) || wrongCopies(scene, view) || wrongExemption(scene);
   });
 }
 
@@ -30,19 +29,19 @@ function isSettled({ nodeId, site }: SiteNode, view: ClusterView): boolean {
   return node?.registered === true && node.seat !== "leaving" && node.liveness === liveness;
 }
 
-function wrongVotes({ fleet, client, promoted }: Scene, view: ClusterView): string {
+function wrongVotes({ fleet, client, promoted }: Scene): string {
   const voters = client.voters();
   const servers = fleet.servers.map((node) => ({
     machine: node.site.name,
     votes: voters.includes(node),
     isPromoted: promoted.has(node.nodeId),
   }));
-  return misplacedVotes(servers, view.featureLevel);
+  return misplacedVotes(servers);
 }
 
 /** Uploads and kept files are on two machines, however full the stores are of other data. */
 function wrongCopies({ fleet, probes }: Scene, view: ClusterView): string {
-  if (view.featureLevel < MACHINES_LEVEL || sitesOf(fleet.servers).length < 2) return "";
+  if (sitesOf(fleet.servers).length < 2) return "";
   const kept = probes.readableFiles(view);
   for (const { id, content, holders } of view.records(BLOB).values()) {
     if (content !== "upload" && !kept.has(id)) continue;
@@ -52,8 +51,8 @@ function wrongCopies({ fleet, probes }: Scene, view: ClusterView): string {
   return "";
 }
 
-function wrongExemption({ fleet }: Scene, view: ClusterView): string {
-  const sites = sitesOf(view.featureLevel < MACHINES_LEVEL ? fleet.nodes : fleet.servers);
+function wrongExemption({ fleet }: Scene): string {
+  const sites = sitesOf(fleet.servers);
   const wrong = fleet.nodes.find(
     ({ site, machine }) => machine.host.isExempt !== sites.every((other) => other === site),
   );

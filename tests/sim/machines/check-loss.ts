@@ -1,4 +1,3 @@
-import { MACHINES_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { must } from "../checker.ts";
 import { PORTABLE } from "./probes.ts";
@@ -44,8 +43,7 @@ export function checkLoss(scene: Scene, site: Site, service: JobId): boolean {
   return true;
 }
 
-const isSurvivalPromised = ({ fleet, client, promoted }: Scene): boolean =>
-  client.view().featureLevel >= MACHINES_LEVEL &&
+const isSurvivalPromised = ({ fleet, promoted }: Scene): boolean =>
   sitesOf(fleet.servers).length >= 3 &&
   fleet.nodes.every(({ nodeId, site }) => !site.isLost && !promoted.has(nodeId));
 

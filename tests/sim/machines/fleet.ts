@@ -34,6 +34,7 @@ type WorkerOptions = {
   readonly copyOf?: NodeId;
   readonly onCopy?: () => void;
   readonly origin?: Origin;
+  readonly featureLevel?: () => number;
 };
 
 /** Whole nodes on machines that they may share. It begins as `nl up` does, on one machine. */
@@ -113,7 +114,7 @@ export class Fleet {
   }
 
   /** With `copyOf`, the machine has the certificate of that node. */
-  installWorker(site: Site, { personal, copyOf, onCopy, origin }: WorkerOptions): SiteNode {
+  installWorker(site: Site, { copyOf, ...options }: WorkerOptions): SiteNode {
     const { cluster, store } = this;
     const ids = workerIds(this.#nodes.filter(({ worker }) => worker).length);
     const [nodeId, peerId] = [copyOf ?? ids.nodeId, ids.peerId];
@@ -123,9 +124,7 @@ export class Fleet {
       store,
       peerId,
       machine,
-      personal,
-      onCopy,
-      origin,
+      ...options,
       random: new SimRandom(this.#seed, ids.nodeId),
       logger: traceLogger(cluster.observer, nodeId),
       get labels() {
@@ -211,6 +210,10 @@ export class Fleet {
     const { site, machine } = this.#node(nodeId);
     const agent = { nodeId, peerId, process, machine };
     let appliedIndex: Index = disk.durable.snapshotIndex;
+    const noteInstalled = (index: Index): void => {
+      appliedIndex = index;
+      if (disk.written.snapshot !== null) observer.restored(peerId, { ...disk.written.snapshot, index });
+    };
     return new SimNode({
       nodeId,
       peerId,
@@ -236,6 +239,12 @@ export class Fleet {
       taskHost: machine.host.connect(process),
       storePorts: store.open(agent, leaderCalls(cluster, agent)),
       controlLink: simControlLink(cluster, peerId, agent),
+      onApplied: (entries, view) => {
+        // Below the oldest level, an installed snapshot is not announced.
+        const before = ((entries[0]?.index ?? 0) - 1) as Index;
+        if (before > appliedIndex) noteInstalled(before);
+        observer.commands(entries, view);
+      },
       onFacts: (facts, view) => {
         observer.applied(peerId, appliedIndex, view.appliedIndex);
         appliedIndex = view.appliedIndex;
@@ -245,8 +254,8 @@ export class Fleet {
       },
       onPlan: (...planned) => observer.planned(...planned),
       onRestored: (view) => {
-        appliedIndex = view.appliedIndex;
-        if (disk.written.snapshot !== null) observer.restored(peerId, disk.written.snapshot);
+        // The rise to the oldest level replaces the view too, but skips no entry.
+        if (view.appliedIndex <= disk.durable.snapshotIndex) noteInstalled(view.appliedIndex);
         observer.stateHash(peerId, view.appliedIndex, view.stateHash());
       },
       onStopped: (reason) => {

@@ -8,7 +8,7 @@ export const MACHINES_MINIMA = {
   unreadableFiles: 5,
   /** Jobs that started again on another machine. */
   failovers: 20,
-  /** Rises from level 10 while a machine with a voter was down. */
+  /** Rises of the level while a machine with a voter was down. */
   risesWithOutage: 10,
   /** Silent voters that a standby replaced. */
   replacedVoters: 10,

@@ -1,4 +1,4 @@
-import { FEATURE_LEVEL, MACHINES_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { must } from "../checker.ts";
 import { Nemesis } from "../nemesis.ts";
 import { type NodeProfile, nodeProfile } from "../node/node-profile.ts";
@@ -53,7 +53,7 @@ function machinesProfile(random: SimRandom): NodeProfile {
   return {
     ...nodeProfile(random),
     nodeCount: random.pick([1, 3, 3]),
-    featureLevel: random.chance(0.35) ? MACHINES_LEVEL - 1 : FEATURE_LEVEL,
+    featureLevel: random.chance(0.35) ? OLDEST_LEVEL : FEATURE_LEVEL,
     // A seed is mostly waiting, so heartbeats are most of its cost.
     tickMillis: 100,
     heartbeatTicks: 3,
@@ -105,7 +105,7 @@ function grow(scene: Scene, nemesis: Nemesis): void {
   awaitRest(scene);
 }
 
-/** Some clusters stay at level 10, where machines matter more and the prediction must hold too. */
+/** Some clusters stay at the level of the last release. */
 function maintain(scene: Scene): void {
   const { fleet, probes, random } = scene;
   if (fleet.installedLevel < FEATURE_LEVEL && random.chance(0.8)) {
@@ -117,7 +117,7 @@ function maintain(scene: Scene): void {
   if (random.chance(0.4)) probes.fillStores();
   if (random.chance(0.5)) probes.addScheduleOn(random.pick(fleet.nodes).site);
   const listed = sitesOf([random.pick(fleet.nodes), random.pick(fleet.nodes)]);
-  if (scene.client.view().featureLevel >= MACHINES_LEVEL) probes.addListedSchedule(listed);
+  probes.addListedSchedule(listed);
   awaitRest(scene);
 }
 

@@ -1,4 +1,3 @@
-import { MACHINES_LEVEL } from "../../../engine/model/feature-level.ts";
 
 /** A running server that may vote. */
 type Server = {
@@ -8,12 +7,11 @@ type Server = {
 };
 
 /** How the votes of a healthy cluster differ from the manual's rules; empty if they do not. */
-export function misplacedVotes(servers: readonly Server[], featureLevel: number): string {
+export function misplacedVotes(servers: readonly Server[]): string {
   const denied = servers.find(
-    ({ votes, isPromoted }) => !votes && (isPromoted || featureLevel < MACHINES_LEVEL),
+    ({ votes, isPromoted }) => !votes && isPromoted,
   );
   if (denied !== undefined) return `a server on ${denied.machine} has no vote`;
-  if (featureLevel < MACHINES_LEVEL) return "";
   const machines = Map.groupBy(servers, ({ machine }) => machine);
   const hasPromotion = servers.some(({ isPromoted }) => isPromoted);
   for (const [name, own] of machines) {

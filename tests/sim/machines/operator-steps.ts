@@ -1,4 +1,4 @@
-import { FEATURE_LEVEL, MACHINES_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../../engine/model/ids.ts";
 import { LEVEL_HOLD_USER } from "../../../engine/model/users/rolling-users.ts";
 import { httpAddressOf, storeIdOf } from "../bootstrap.ts";
@@ -41,7 +41,7 @@ export function removeServer({ fleet, client, random }: Scene): void {
 export function shrinkToTwo(scene: Scene): void {
   const { fleet, client, random, promoted } = scene;
   const sites = sitesOf(fleet.servers);
-  if (sites.length !== 3 || promoted.size > 0 || client.view().featureLevel < MACHINES_LEVEL)
+  if (sites.length !== 3 || promoted.size > 0)
     return;
   const leaving = random.pick(sites);
   for (const { nodeId } of fleet.servers.filter(({ site }) => site === leaving))
@@ -60,7 +60,6 @@ export function drainBriefly({ fleet, client, random }: Scene): void {
 }
 
 export function promoteServer({ fleet, client, random, promoted }: Scene): void {
-  if (client.view().featureLevel < MACHINES_LEVEL) return;
   const { nodeId } = random.pick(fleet.servers);
   client.write({ kind: "set-seat", nodeId, seat: "voter", isPromoted: true });
   promoted.add(nodeId);
@@ -94,7 +93,7 @@ export function upgradeWithOutage(scene: Scene): void {
   client.write({ kind: "revoke-credential", ...HOLD });
   client.await("liveness", () => (client.view().featureLevel === FEATURE_LEVEL ? "" : "no rise"));
   client.wait(1_000);
-  must(probes.canWrite(), "spreading keeps the quorum", () => "writes fail after the level rose");
+  must(probes.canWrite(), "a rise keeps the quorum", () => "writes fail after the level rose");
   fleet.restoreAll();
 }
 

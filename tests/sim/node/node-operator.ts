@@ -68,7 +68,7 @@ export class NodeOperator {
   }
 
   /** Empty when the Raft configuration matches the node table. */
-  unmetCondition({ nodes, featureLevel }: ClusterView): string {
+  unmetCondition({ nodes }: ClusterView): string {
     if (this.#commands.unanswered > 0) return "a change of the members has no answer";
     const leaving = [...nodes.values()].find(({ seat: raftRole }) => raftRole === "leaving");
     if (leaving !== undefined) return `${leaving.id} has not left yet`;
@@ -90,7 +90,7 @@ export class NodeOperator {
         machine: machineId(node) || node.id,
         votes: conf.voters.includes(node.peerId),
       }));
-    return misplacedVotes(servers, featureLevel);
+    return misplacedVotes(servers);
   }
 
   #later(): void {

@@ -1,4 +1,4 @@
-import { FEATURE_LEVEL, FEATURE_LEVEL_FIRST } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { SnapshotPolicy } from "../../../engine/replica/replica.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
@@ -45,8 +45,8 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   readonly featureLevel: number;
   /** Versions are mixed: all but one node come back as newer ones. */
   readonly isUpgraded: boolean;
-  /** The level that an upgraded node supports; by default the next one. */
-  readonly upgradedLevel?: number;
+  /** Only separate jobs without data, so that the faults of Raft and of leases meet many of them. */
+  readonly hasOnlyPlainJobs?: boolean;
   readonly nodeCount: number;
   readonly tickMillis: number;
   readonly heartbeatTicks: number;
@@ -146,7 +146,7 @@ const DATA: Theme = {
   firstFaultMillis: [1_500, 6_000],
 };
 
-/** Of the seeds that would otherwise stay at the first feature level. */
+/** Of the seeds that would otherwise have only plain jobs. */
 const QUEUES_CHANCE = 0.25;
 
 /** So many jobs more come where some of them are flows and arrays. */
@@ -175,11 +175,11 @@ export function nodeProfile(random: SimRandom): NodeProfile {
     changeMillisMax: random.pick([null, null, 600, 1_500]),
     hasLeaseProxies: random.chance(0.6),
   };
-  // Of the first level there is an upgrade to see, of the newest all that jobs can do.
+  // Of the oldest level there is an upgrade to see, of the newest all that jobs can do.
   const isNewest = !profile.isUpgraded && random.chance(0.6);
   const first = {
     ...profile,
-    featureLevel: FEATURE_LEVEL_FIRST,
+    featureLevel: OLDEST_LEVEL,
     relatedShare: 0,
     workerCount: 0,
     serversRunJobs: true,
@@ -193,7 +193,7 @@ export function nodeProfile(random: SimRandom): NodeProfile {
     const jobCount = profile.jobCount - RELATED_EXTRA;
     return { ...newest, jobCount, relatedShare: 0.4, workerCount: random.chance(0.25) ? 1 : 0 };
   }
-  if (!random.chance(QUEUES_CHANCE)) return first;
+  if (!random.chance(QUEUES_CHANCE)) return { ...first, hasOnlyPlainJobs: true };
   const workerCount = random.chance(0.5) ? 1 : 0;
   const serversRunJobs = workerCount === 0 || random.chance(0.4);
   return {

@@ -1,5 +1,5 @@
 import { assert } from "../../../engine/lib/assert.ts";
-import { FEATURE_LEVEL_FIRST, STORE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { Index, NodeId, PeerId } from "../../../engine/model/ids.ts";
 import type { HostLink } from "../../../engine/platform/host-link.ts";
 import { FakeSnapshotNetwork } from "../../../engine/replica/testing/fake-snapshot-network.ts";
@@ -28,7 +28,6 @@ import { SimRandom } from "../world/sim-random.ts";
 import { VirtualTime } from "../world/virtual-time.ts";
 import { AlertReceiver } from "./alert-receiver.ts";
 import { Machine } from "./machine.ts";
-import { newestLevel } from "./newest-level.ts";
 import { CLOCK_JUMP_MILLIS_MAX, nodeFaults } from "./node-faults.ts";
 import { createNodeObserver, traceLogger } from "./node-observer.ts";
 import { NodeOperator } from "./node-operator.ts";
@@ -62,8 +61,7 @@ export class NodeSimulation implements World {
   readonly #quorums: Quorums;
   readonly #snapshotNetwork: FakeSnapshotNetwork;
   readonly #workload: Workload;
-  /** Null in a cluster that stays below its feature level. */
-  readonly #store: SimStore | null;
+  readonly #store: SimStore;
   readonly #workers: readonly SimWorker[];
   readonly #temporary: TemporaryWorkers | null;
   readonly #queueFaults: QueueFaults;
@@ -109,7 +107,7 @@ export class NodeSimulation implements World {
     });
     this.#snapshotNetwork = this.#snapshots(new SimRandom(seed, "snapshots"));
     this.#workload = new Workload(this.#cluster, new SimRandom(seed, "workload"));
-    this.#store = this.#createStore(new SimRandom(seed, "store"));
+    this.#store = new SimStore(this.#cluster, new SimRandom(seed, "store"), this.#profile);
     this.#workers = this.#createWorkers(new SimRandom(seed, "worker"));
     this.#temporary = this.#createTemporaryWorkers(new SimRandom(seed, "temporary"));
     this.#queueFaults = new QueueFaults({
@@ -164,7 +162,7 @@ export class NodeSimulation implements World {
     this.#time.runUntil(this.#faultyMillis);
     this.#nemesis.stop();
     this.#queueFaults.stop();
-    this.#store?.stop();
+    this.#store.stop();
     for (const worker of this.#workers) worker.stopFaults();
     this.#stopFaults();
     this.#workload.stop();
@@ -184,12 +182,12 @@ export class NodeSimulation implements World {
   }
 
   #startWorkload(): void {
-    const { jobCount: count, relatedShare, featureLevel, isAboutQueues, schedules } = this.#profile;
+    const { jobCount: count, relatedShare, isAboutQueues, schedules } = this.#profile;
     const workload = this.#workload;
     const jobs = { ...this.#profile.theme.jobs, count, relatedShare };
     const { submitMillis = FAULTY_MILLIS - 1_000 } = this.#profile.theme;
     workload.start({ jobs, withinMillis: submitMillis });
-    if (featureLevel < STORE_LEVEL || this.#profile.machines !== undefined) return;
+    if (this.#profile.machines !== undefined) return;
     if (this.#profile.hasBrokenNode) {
       startBrokenJobs(workload);
       return;
@@ -203,13 +201,14 @@ export class NodeSimulation implements World {
     if (this.#temporary !== null) {
       const workerCount = this.#profile.temporaryWorkerCount ?? 0;
       this.#temporary.start(workerCount, this.#faultyMillis - 1_000, this.#workers);
-      this.#store?.start(workload);
+      this.#store.start(workload);
       return;
     }
     if (this.#profile.isAboutData) {
-      this.#store?.startUsersAndFaults(workload, this.#workers);
+      this.#store.startUsersAndFaults(workload, this.#workers);
       return;
     }
+    if (this.#profile.hasOnlyPlainJobs) return;
     workload.setResources();
     if (isAboutQueues) {
       workload.shortJobs(longArray, 1_000);
@@ -217,8 +216,8 @@ export class NodeSimulation implements World {
       workload.shortJobs();
       return;
     }
-    startMixedJobs(workload, { cluster: this.#cluster, seed: this.#seed, featureLevel, jobs });
-    this.#store?.start(workload);
+    startMixedJobs(workload, { cluster: this.#cluster, seed: this.#seed, jobs });
+    this.#store.start(workload);
   }
 
   /** The link for snapshots: slower than the Raft stream, chunked, and subject to partitions. */
@@ -240,18 +239,13 @@ export class NodeSimulation implements World {
       quorums: this.#quorums,
       random,
       changeMillisMax,
-      featureLevel: newestLevel(this.#profile),
+      featureLevel: this.#newestLevel,
       addMachine: () => this.#addMachine(),
     });
   }
 
-  #createStore(random: SimRandom): SimStore | null {
-    const profile = this.#profile;
-    return profile.featureLevel < STORE_LEVEL ? null : new SimStore(this.#cluster, random, profile);
-  }
-
   #createWorkers(random: SimRandom): readonly SimWorker[] {
-    const length = this.#store === null ? 0 : this.#profile.workerCount;
+    const length = this.#profile.workerCount;
     return Array.from({ length }, (_, index) => this.#worker(workerIds(index), random));
   }
 
@@ -267,7 +261,6 @@ export class NodeSimulation implements World {
 
   #worker(ids: Pick<Member, "nodeId" | "peerId">, random: SimRandom, temporary?: TemporaryParts) {
     const [cluster, store] = [this.#cluster, this.#store];
-    assert(store !== null, "a cluster with worker nodes has a data store");
     const [machine, logger] = [this.#machine(ids, null), traceLogger(this.observer, ids.nodeId)];
     const parts = { machine, logger, labels: this.#shared.labels(ids.nodeId), temporary };
     return new SimWorker({ cluster, peerId: ids.peerId, store, random, ...parts });
@@ -294,8 +287,8 @@ export class NodeSimulation implements World {
       link: this.#profile.hasLeaseProxies ? link : null,
       time: this.#time,
       random: new SimRandom(this.#seed, `machine ${nodeId}`),
-      unpack: (request) => this.#store?.unpack(nodeId, request) ?? true,
-      onForgotten: (task) => this.#store?.onForgotten(task),
+      unpack: (request) => this.#store.unpack(nodeId, request),
+      onForgotten: (task) => this.#store.onForgotten(task),
       onStarted: (task) => this.observer.taskStarted(task),
       onEnded: (task) => this.observer.taskEnded(task),
     });
@@ -329,9 +322,10 @@ export class NodeSimulation implements World {
       transport: this.#cluster.network.open(peerId, process, machine),
       notifier: this.#alerts.notifier(machine.clock.timersOf(process)),
       taskHost: machine.host.connect(process),
-      storePorts: this.#store?.open(site, leaderCalls(this.#cluster, site)) ?? null,
+      storePorts: this.#store.open(site, leaderCalls(this.#cluster, site)),
       controlLink: simControlLink(this.#cluster, peerId, { process, machine }),
       onFacts: (facts, view) => this.#onFacts(peerId, facts, view),
+      onApplied: (entries, view) => this.observer.commands(entries, view),
       onPlan: (...planned) => this.observer.planned(...planned),
       onRestored: (view) => this.#onRestored(member, view),
       onStopped: (reason, error) => {
@@ -348,16 +342,21 @@ export class NodeSimulation implements World {
     this.#time.after(0, () => this.#cluster.retire(peerId));
   }
 
+  /** The level that a new or restarted node supports. */
+  get #newestLevel(): number {
+    return this.#profile.isUpgraded ? FEATURE_LEVEL : this.#profile.featureLevel;
+  }
+
   /** In a rolling upgrade, a node that restarts reports the newer version. */
   #levelOf(peer: PeerId, life: number): number {
     const isNewer = life > 1 || peer > this.#profile.nodeCount;
-    return isNewer ? newestLevel(this.#profile) : this.#profile.featureLevel;
+    return isNewer ? this.#newestLevel : this.#profile.featureLevel;
   }
 
   /** Proposes the next feature level, which not every node supports. */
   #raiseLater(): void {
     this.#time.after(RAISE_MILLIS, () => {
-      const body = { kind: "raise-feature-level", featureLevel: FEATURE_LEVEL_FIRST + 1 } as const;
+      const body = { kind: "raise-feature-level", featureLevel: FEATURE_LEVEL } as const;
       const leader = this.#cluster.leader();
       if (leader !== null) {
         this.#cluster.within(leader, ({ replica }) => {
@@ -381,7 +380,7 @@ export class NodeSimulation implements World {
     this.#shared.onFacts(facts, view);
     this.#schedules?.onFacts(facts, view);
     this.#pauses?.onFacts(facts, view);
-    this.#store?.onFacts(facts, view);
+    this.#store.onFacts(facts, view);
     this.#queueFaults.onApplied(view);
     const aheadMillis = view.appliedAt - EPOCH_MILLIS - this.#time.now;
     must(aheadMillis <= LOG_AHEAD_MILLIS_MAX, "the log keeps the time of most", () => {
@@ -423,15 +422,11 @@ export class NodeSimulation implements World {
     const [held] = first.records(RESERVATION).keys();
     if (held !== undefined) return `${held} still holds units`;
     const behind = views.find((view) => view.stateHash() !== first.stateHash());
-    return behind === undefined ? this.#unmetDataCondition(first) : "nodes disagree";
+    return behind === undefined ? this.#store.unmetCondition(first) : "nodes disagree";
   }
 
   #unmetMemberCondition(view: ClusterView): string {
     return (this.#operator ?? this.#temporary)?.unmetCondition(view) ?? "";
-  }
-
-  #unmetDataCondition(view: ClusterView): string {
-    return this.#store?.unmetCondition(view) ?? "";
   }
 
   #mustKnowEveryJob(): void {

@@ -18,7 +18,7 @@ import type { Timers } from "../../../engine/platform/timers.ts";
 import type { Transport } from "../../../engine/platform/transport.ts";
 import type { Status } from "../../../engine/raft/types.ts";
 import { createReplica } from "../../../engine/replica/create-replica.ts";
-import type { Replica, SnapshotPolicy } from "../../../engine/replica/replica.ts";
+import type { Applied, Replica, SnapshotPolicy } from "../../../engine/replica/replica.ts";
 import type { FakeSnapshotNetwork } from "../../../engine/replica/testing/fake-snapshot-network.ts";
 import type { Plan } from "../../../engine/scheduler/plan.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
@@ -61,11 +61,11 @@ export type SimNodeOptions = {
   readonly snapshotNetwork: FakeSnapshotNetwork;
   readonly snapshotPolicy: SnapshotPolicy;
   readonly taskHost: TaskHost;
-  /** Null if the cluster stays below the feature level of the data store. */
-  readonly storePorts: StorePorts | null;
+  readonly storePorts: StorePorts;
   readonly notifier: Notifier;
   readonly localTasks: LocalTasks;
   readonly controlLink: ControlLink;
+  readonly onApplied: (entries: readonly Applied[], view: ClusterView) => void;
   readonly onFacts: (facts: readonly Fact[], view: ClusterView) => void;
   readonly onPlan: (plan: Plan, view: ClusterView, suspects: ReadonlySet<NodeId>) => void;
   readonly onRestored: (view: ClusterView) => void;
@@ -77,7 +77,7 @@ export type SimNodeOptions = {
 export class SimNode implements Driver {
   readonly replica: Replica;
   readonly duties: LeaderDuties;
-  /** Null until the node has started, and without a data store. */
+  /** Null until the node has started. */
   keeper: BlobKeeper | null = null;
   #isStarted = false;
   /** The replica does everything in turns of its own: between them, Raft stays as it is. */
@@ -111,6 +111,7 @@ export class SimNode implements Driver {
       },
     });
     this.replica.listen({
+      onApplied: (entries) => options.onApplied(entries, this.replica.view),
       onFacts: options.onFacts,
       onRestored: options.onRestored,
       onStopped: options.onStopped,
@@ -141,15 +142,11 @@ export class SimNode implements Driver {
     this.replica.start((started) => {
       if (!started.ok) throw new Error(started.error.detail);
       this.#isStarted = true;
-      const data = options.storePorts && startNodeData(options, options.storePorts, this.replica);
-      this.keeper = data?.keeper ?? null;
-      const bucket = options.storePorts?.startBucket(options, this.replica);
+      const data = startNodeData(options, options.storePorts, this.replica);
+      this.keeper = data.keeper;
+      const bucket = options.storePorts.startBucket(options, this.replica);
       const labels = (): NodeLabels => ({ ...options.labels, ...bucket?.labels });
-      createSimExecutor(
-        { ...options, taskHost: (data ?? options).taskHost },
-        this.replica,
-        labels,
-      ).start();
+      createSimExecutor({ ...options, taskHost: data.taskHost }, this.replica, labels).start();
     });
   }
 
@@ -199,7 +196,6 @@ function createSimExecutor(
   labels: () => NodeLabels,
 ): Executor {
   const { nodeId, peerId, clock, timers, random, logger, taskHost, controlLink } = options;
-  const { storePorts } = options;
   return new Executor({
     nodeId,
     clusterId: CLUSTER_ID,
@@ -229,7 +225,7 @@ function createSimExecutor(
     onOutvoted: () => {
       throw new Error(`${nodeId} has another state than the others`);
     },
-    settings: { ...EXECUTOR_SETTINGS, ...(storePorts ? {} : FEW_KEPT) },
+    settings: EXECUTOR_SETTINGS,
   });
 }
 
@@ -254,9 +250,6 @@ export const EXECUTOR_SETTINGS = {
 
 /** Tasks and disks are not ten times faster, so at a tenth these would leave the queues empty. */
 const BATCHING = { reportBatchMillis: 5, turnoverMillis: 500 };
-
-/** Without the data store, only this limit makes a task host forget the tasks of kept jobs. */
-const FEW_KEPT = { finishedKept: 10 };
 
 /** Jobs expire while faults are still active, so that retried submissions meet deleted jobs. */
 const SHORT_RETENTION = { endedMillisMin: 1_000, collectMillis: 250 };

@@ -61,6 +61,8 @@ type Options = {
   /** The leader has rejected it as a copy. */
   readonly onCopy?: (() => void) | undefined;
   readonly origin?: Origin | undefined;
+  /** The level that it supports from its next start; by default the newest. */
+  readonly featureLevel?: (() => number) | undefined;
 };
 
 /** The leader's orders, and what a checker expects the node to learn from them. */
@@ -147,7 +149,7 @@ export class SimWorker {
         ...(temporary && { storeId: temporary.storeId }),
         roles: ["worker"],
         labels: this.#options.labels,
-        featureLevel: FEATURE_LEVEL,
+        featureLevel: this.#options.featureLevel?.() ?? FEATURE_LEVEL,
       },
       taskHost: withoutWithdrawnStarts(data.taskHost, () => withdrawn),
       link: { holdTasks },

@@ -1,5 +1,5 @@
 import type { BlobOrders } from "../../../engine/model/blobs/blob-sync.ts";
-import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { CommandBody } from "../../../engine/state/command.ts";
 import { must } from "../checker.ts";
 import type { Fleet } from "../machines/fleet.ts";
@@ -70,24 +70,22 @@ export function sleep({ fleet, client, work, random }: Scene, personal: Personal
   work.awaitCopies(waiting);
 }
 
-/** It stays a member, but gets no job that its level does not support. */
+/** Its registration is rejected. It stays a member, and gets its jobs once it is upgraded. */
 export function claimOldLevel(scene: Scene, personal: Personal): void {
   const { client, work } = scene;
-  restartAt(scene, personal, 1);
+  restartAt(personal, OLDEST_LEVEL - 1);
   const jobId = work.submit(personal.owner, HERE);
   client.wait(500);
-  must(work.stateOf(jobId) === "pending", "old workers get no new jobs", () => `${jobId} began`);
-  restartAt(scene, personal, FEATURE_LEVEL);
+  const isUnstarted = ["pending", "assigned"].includes(work.stateOf(jobId) ?? "");
+  must(isUnstarted, "old workers get no new jobs", () => `${jobId} began`);
+  restartAt(personal, FEATURE_LEVEL);
   work.awaitCopies(jobId);
 }
 
-function restartAt({ client }: Scene, { nodeId, worker, liar }: Personal, level: number): void {
+function restartAt({ worker, liar }: Personal, level: number): void {
   liar.featureLevel = level;
   worker?.crash();
   worker?.start();
-  client.await("an older worker registers", () =>
-    client.view().nodes.get(nodeId)?.featureLevel === level ? "" : `${nodeId} has another level`,
-  );
 }
 
 export function changeLeader({ fleet, client }: Scene): void {

@@ -1,6 +1,5 @@
 import { scheduleHistory } from "../../../engine/api/schedules/schedule-history.ts";
 import { assert } from "../../../engine/lib/assert.ts";
-import { RUN_RECORDS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type JobId, mintJobId, type UnixMillis } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
@@ -30,8 +29,6 @@ type SeenRun = {
   readonly first: Job;
   /** In submission order. Another user's rerun is not among them. */
   readonly jobs: Map<JobId, Job>;
-  /** It began before the cluster kept records. */
-  readonly mayBeUnknown: boolean;
 };
 
 const NAME = "the history reports what happened";
@@ -46,7 +43,6 @@ export class EditedSchedules {
   readonly #runs = new Map<number, Map<number, SeenRun>>();
   #schedules: readonly Schedule[] = [];
   #seenIndex = 0;
-  #hadRecords = false;
   #isStopped = false;
 
   constructor(cluster: SimCluster<SimNode>, random: SimRandom) {
@@ -74,8 +70,7 @@ export class EditedSchedules {
     this.#schedules = [...view.records(SCHEDULE).values()];
     if (facts.length === 0) return;
     for (const job of view.jobs.values()) this.#note(job);
-    this.#hadRecords = view.featureLevel >= RUN_RECORDS_LEVEL;
-    if (this.#hadRecords) for (const schedule of this.#schedules) this.#check(view, schedule);
+    for (const schedule of this.#schedules) this.#check(view, schedule);
   }
 
   unmetCondition(): string {
@@ -89,7 +84,7 @@ export class EditedSchedules {
     const runs = this.#runs.getOrInsert(createdIndex, new Map());
     const isNewer =
       !job.links?.rerunOf && job.submittedIndex > (runs.get(at)?.first.submittedIndex ?? 0);
-    if (isNewer) runs.set(at, { first: job, jobs: new Map(), mayBeUnknown: !this.#hadRecords });
+    if (isNewer) runs.set(at, { first: job, jobs: new Map() });
     const run = runs.get(at);
     if (run?.first.scheduled?.runId !== runId) return;
     if (job.principal === run.first.principal) run.jobs.set(job.id, job);
@@ -102,7 +97,6 @@ export class EditedSchedules {
     });
     for (const [at, run] of this.#runs.get(schedule.createdIndex) ?? []) {
       const entry = history.find(({ instant }) => instant === at);
-      if (run.mayBeUnknown && (entry?.state ?? "unknown") === "unknown") continue;
       const isStored = view.jobs.has(run.first.id);
       const isOld = history.filter(({ instant }) => instant > at).length >= LIMITS.runRecords;
       if (entry === undefined && isOld && !isStored) continue;
@@ -152,7 +146,7 @@ export class EditedSchedules {
       timezone: random.pick(["UTC", "Asia/Tokyo"]),
       overlap: random.pick(["skip", "queue", "allow"]),
       jobs: steps.map((step) => ({ name: step, spec: encodeSpec(this.#spec(step)), secrets: [] })),
-      ...(this.#hadRecords && random.pick([{}, { keepRuns: 2 }, { keepMillis: 2_000 }])),
+      ...random.pick([{}, { keepRuns: 2 }, { keepMillis: 2_000 }]),
       ...(name === "report" && { needs: [random.pick(["etl", "renamed"])] }),
     });
     const nextAt =
@@ -220,20 +214,20 @@ function outcomeOf(run: SeenRun): string {
 
 function checkEntry(entry: ScheduleFiring | undefined, run: SeenRun): void {
   const { schedule, at, timezone } = run.first.scheduled ?? {};
-  const found = `${entry?.state} in ${run.mayBeUnknown ? timezone : entry?.timezone}`;
+  const found = `${entry?.state} in ${entry?.timezone}`;
   const expected = `${outcomeOf(run)} in ${timezone}`;
   must(found === expected, NAME, () => `${schedule} of ${at} is ${found}, not ${expected}`);
 }
 
-function checkFlow(view: ClusterView, { first: { id, links }, mayBeUnknown }: SeenRun): void {
-  if (mayBeUnknown || !links?.flow || !view.jobs.has(id)) return;
+function checkFlow(view: ClusterView, { first: { id, links } }: SeenRun): void {
+  if (!links?.flow || !view.jobs.has(id)) return;
   must(flowById(view, links.flow) !== undefined, NAME, () => `${id} has outlived its flow`);
 }
 
 /** In another time zone than that of the request, a run can get another date. */
-function checkBackfill(backfill: Backfill | undefined, { first, mayBeUnknown }: SeenRun): void {
+function checkBackfill(backfill: Backfill | undefined, { first }: SeenRun): void {
   const { runId, timezone } = first.scheduled ?? {};
-  if (mayBeUnknown || !backfill?.running.some((one) => one.runId === runId)) return;
+  if (!backfill?.running.some((one) => one.runId === runId)) return;
   const describe = () => `a backfill in ${backfill.timezone} has started ${runId} in ${timezone}`;
   must(timezone === backfill.timezone, NAME, describe);
 }

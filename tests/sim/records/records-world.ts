@@ -1,5 +1,6 @@
-import { FEATURE_LEVEL, RUN_RECORDS_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
+import { frozenMachine } from "../../../engine/state/frozen/frozen-machine.ts";
 import { SMALL_LIMITS, SMALL_QUEUES } from "../../lineage/small-limits.ts";
 import type { NodeProfile } from "../node/node-profile.ts";
 import { NodeSimulation } from "../node/node-simulation.ts";
@@ -7,6 +8,8 @@ import type { CreateWorld } from "../run.ts";
 import { triggerProfile } from "../triggers/trigger-profile.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import { EditedSchedules } from "./edited-schedules.ts";
+
+const LIMITS = { ...SMALL_LIMITS, ...SMALL_QUEUES, removedScheduleMillis: 1_000 };
 
 /** The worlds of the `records` layer: tables of a few entries, and many retention periods. */
 export const createRecordsWorld: CreateWorld = (seed, trace, limits) => {
@@ -17,7 +20,8 @@ export const createRecordsWorld: CreateWorld = (seed, trace, limits) => {
       return world.now;
     },
     run() {
-      using _ = overrideLimits({ ...SMALL_LIMITS, ...SMALL_QUEUES, removedScheduleMillis: 1_000 });
+      using _ = overrideLimits(LIMITS);
+      using _frozen = frozenMachine().overrideLimits(LIMITS);
       return world.run();
     },
   };
@@ -30,10 +34,8 @@ function recordsProfile(random: SimRandom): NodeProfile {
     ...profile,
     // A node is upgraded when it restarts.
     theme: isUpgraded ? { ...profile.theme, menu: ["power", "kill", "transfer"] } : profile.theme,
-    // The upgrade builds the run records.
-    featureLevel: isUpgraded ? RUN_RECORDS_LEVEL - 1 : FEATURE_LEVEL,
+    featureLevel: isUpgraded ? OLDEST_LEVEL : FEATURE_LEVEL,
     isUpgraded,
-    upgradedLevel: FEATURE_LEVEL,
     jobCount: 0,
     jobsKeptMillis: 1_000,
     hasPauses: random.chance(0.3),

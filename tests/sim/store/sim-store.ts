@@ -1,7 +1,6 @@
 import { type BlobId, type Holder, OBJECT_STORE } from "../../../engine/model/blobs/blob-id.ts";
 import type { BlobOrders, BlobReport } from "../../../engine/model/blobs/blob-sync.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
-import { DIVIDED_UPLOADS_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { Index, NodeId, PeerId } from "../../../engine/model/ids.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { TaskRequest } from "../../../engine/platform/task-host.ts";
@@ -65,7 +64,6 @@ export class SimStore {
   readonly #drains: DrainsKeepData;
   readonly #isScrubbed: boolean;
   readonly #isReliable: boolean;
-  readonly #mayDivide: boolean;
   /** Null in the `node` layer, which would spend its time waiting for repairs. */
   readonly #badCopies: BadCopies | null;
   readonly #bucket: SimObjectStore | null;
@@ -83,7 +81,6 @@ export class SimStore {
     cluster: SimCluster<SimNode>,
     random: SimRandom,
     {
-      featureLevel,
       isAboutData,
       hasBucket,
       storeLimitsBytes,
@@ -92,7 +89,6 @@ export class SimStore {
   ) {
     this.#cluster = cluster;
     this.#random = random;
-    this.#mayDivide = featureLevel >= DIVIDED_UPLOADS_LEVEL;
     this.#isReliable = isAboutMachines;
     this.#isScrubbed = isAboutData && random.chance(SCRUB_CHANCE);
     this.#badCopies = isAboutData ? new BadCopies(cluster, this.#disks, this.#isScrubbed) : null;
@@ -121,7 +117,7 @@ export class SimStore {
 
   /** Sends a directory. If it is divided, its archives may arrive at different servers. */
   upload(done: (id: BlobId) => void): void {
-    const id = this.#mayDivide && this.#random.chance(0.5) ? DIVIDED_UPLOAD : WHOLE_UPLOAD;
+    const id = this.#random.chance(0.5) ? DIVIDED_UPLOAD : WHOLE_UPLOAD;
     const archives = sentArchives(id);
     const commands = new RepeatedCommands(this.#cluster, this.#random);
     const finish = (): void => {

@@ -1,5 +1,4 @@
 import { type BlobId, type Holder, OBJECT_STORE } from "../../../engine/model/blobs/blob-id.ts";
-import { MACHINES_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type NodeId, parseAttemptId } from "../../../engine/model/ids.ts";
 import { BLOB, type BlobRecord } from "../../../engine/state/blobs/blob.ts";
 import { isObjectStoreWritable, objectStoreOf } from "../../../engine/state/blobs/object-store.ts";
@@ -106,7 +105,7 @@ function countCopies(view: ClusterView, holders: readonly NodeRecord[]): number 
   const machineCount = (nodes: readonly NodeRecord[]): number =>
     new Set(nodes.map(({ id, labels }) => labels[SITE_LABEL] ?? id)).size;
   const servers = [...view.nodes.values()].filter(({ roles }) => roles.includes("server"));
-  const isSpread = view.featureLevel >= MACHINES_LEVEL && machineCount(servers) > 1;
+  const isSpread = machineCount(servers) > 1;
   return isSpread ? machineCount(holders) : holders.length;
 }
 
