@@ -36,7 +36,7 @@ export class WatchNodes {
   readonly #returning = new Set<NodeId>();
   readonly #temporary: RemoveTemporaryWorkers;
   readonly #startedAtMillis: number;
-  #suspects: ReadonlySet<NodeId> = new Set();
+  #suspects: ReadonlySet<NodeId>;
   #checkedAtMillis: number;
 
   /** `onChange` is called when `closed` changes. */
@@ -47,9 +47,10 @@ export class WatchNodes {
     this.#stopped = new StoppedAttempts(leadership);
     this.#startedAtMillis = this.#now();
     this.#checkedAtMillis = this.#startedAtMillis;
-    for (const { id, liveness } of leadership.options.replica.view.nodes.values()) {
-      if (liveness === "lost") this.#returning.add(id);
-    }
+    const nodes = [...leadership.options.replica.view.nodes.values()];
+    for (const { id, liveness } of nodes) if (liveness === "lost") this.#returning.add(id);
+    // The first check must not call `onChange`, whose receivers do not exist yet.
+    this.#suspects = new Set(nodes.filter(isOldNode).map(({ id }) => id));
     this.#check();
   }
 
