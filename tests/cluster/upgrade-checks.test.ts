@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { value } from "../../engine/api/testing/live-cluster.ts";
+import { scriptedHost } from "./every-command/scripted-host.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { LAST_RELEASE, oldBuild, RELEASE_1_1, type Release } from "./harness/old-build.ts";
@@ -79,12 +81,12 @@ describe("a cluster of 1.6.0 with a removed feature", () => {
   });
   afterAll(() => pair?.lab.close());
 
-  test.each(["up --upgrade", "cluster upgrade", "cluster upgrade --dry-run"])(
+  test.each(["up --upgrade", "cluster upgrade", "cluster upgrade --dry-run", "cluster add box"])(
     "nl %s names the schedule and the job, and changes nothing",
     async (line) => {
       const before = readSetup(pair.now);
 
-      const { code, stderr } = await pair.now.nl(line.split(" "), { env: HELD });
+      const { code, stderr } = await pair.now.nl(line.split(" "), { env: { ...pair.withSsh, ...HELD } });
 
       expect(stderr).toMatch(SCHEDULE_LINE);
       expect(stderr).toContain(`job ${pendingId} is pending`);
@@ -149,7 +151,11 @@ async function startRelease(release: Release) {
   const old = await LocalCluster.allocate(lab, "dev", await oldBuild(lab, release));
   const now = await LocalCluster.allocate(lab, "dev");
   expect(await old.up("--nodes", "1", "--driver", "plain")).toMatchObject({ code: 0 });
-  return { lab, old, now };
+  // Every destination of ssh is then a host with that node, and with another binary.
+  const host = { binary: "false", directory: join(old.root, "n1"), listen: "", driver: "plain" };
+  mkdirSync(lab.path("bin"));
+  writeFileSync(lab.path("bin", "ssh"), scriptedHost(host), { mode: 0o755 });
+  return { lab, old, now, withSsh: { PATH: `${lab.path("bin")}:${lab.env["PATH"]}` } };
 }
 
 const readSetup = (cluster: LocalCluster) => ({

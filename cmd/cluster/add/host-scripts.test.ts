@@ -2,6 +2,8 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { MESSAGE_PREFIX } from "./messages.ts";
+import { oldHostDirectories } from "./open-host.ts";
 import { checkSudo } from "./reboot-machine.ts";
 import { remoteScript } from "./remote-script.ts";
 import { SshSession } from "./ssh-session.ts";
@@ -16,6 +18,19 @@ function createHome(programs: Readonly<Record<string, string>>) {
     writeFileSync(join(home, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   return { HOME: home, PATH: `${home}:${process.env["PATH"]}` };
 }
+
+test("the shell of a host reports the old task hosts of a node", async () => {
+  const env = createHome({ id: "echo 1000" });
+  const node = join(env.HOME, 'a "node"');
+  const running = ["tasks", "tasks-120001", "tasks-13", "other/tasks-9"].map((name) => join(node, name));
+  await using host = Bun.spawn(["sh", "-c", "echo; read -r _", ...running], { stdin: "pipe" });
+  await host.stdout.values().next();
+
+  const { stdout } = Bun.spawnSync(["sh"], { env, stdin: Buffer.from(remoteScript(null)) });
+
+  const greeting = JSON.parse(`${stdout}`.trim().slice(MESSAGE_PREFIX.length));
+  expect(oldHostDirectories(greeting, node)).toEqual(running.slice(0, 2));
+});
 
 const INSTALLED = '#!/bin/sh\ncat >"$HOME/requests"\n';
 /** It replaces the binary and the settings, and restores nothing. */
