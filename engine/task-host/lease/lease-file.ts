@@ -23,7 +23,8 @@ export class LeaseFile {
   /** Returns null if there is no lease from the current boot. */
   read(): Lease | null {
     const stored = tryParseJson(tryReadFile(this.#path) ?? "");
-    return isStored(stored) && stored.bootId === this.#bootId ? stored.lease : null;
+    if (!isStored(stored) || stored.bootId !== this.#bootId) return null;
+    return { servers: [], ...stored.lease };
   }
 
   write(lease: Lease): void {
@@ -33,7 +34,11 @@ export class LeaseFile {
   }
 }
 
-type Stored = { readonly bootId: string; readonly lease: Lease };
+/** The first release stored no servers. */
+type Stored = {
+  readonly bootId: string;
+  readonly lease: Omit<Lease, "servers"> & Partial<Pick<Lease, "servers">>;
+};
 
 function isStored(value: unknown): value is Stored {
   return typeof value === "object" && value !== null && "bootId" in value && "lease" in value;
