@@ -24,11 +24,9 @@ describe("a running cluster from before 1.6.0", () => {
   test.each(["up --upgrade --force", "cluster upgrade --force", "cluster add box"])(
     "nl %s changes nothing, and prints the steps",
     async (line) => {
-      const { now, lab } = pair;
+      const { now, withSsh } = pair;
       const before = readSetup(now);
-      const env = { NL_HOLD_LEVEL: "8", PATH: `${lab.path("bin")}:${lab.env["PATH"]}` };
-      mkdirSync(lab.path("bin"), { recursive: true });
-      writeFileSync(lab.path("bin", "ssh"), "#!/bin/sh\nexit 255\n", { mode: 0o755 });
+      const env = { ...withSsh, NL_HOLD_LEVEL: "8" };
 
       const { code, stderr } = await now.nl(line.split(" "), { env });
 
