@@ -212,7 +212,7 @@ describe("the manual", () => {
     expect([...numbered]).toEqual(names);
   });
 
-  test("has a guide without deprecated features, and without the words of internals", () => {
+  test("has a guide with only the core features, and without the words of internals", () => {
     const patterns = /\bartifacts:|--artifact\b|\bresult: [^{]|`resumes|resumes:|NL_PREVIOUS_AT/;
     const changedRerun = /\brerun\b[^`\n]* (--set|--upload|--env|-e|--file|-f)\b/;
     const words =

@@ -73,9 +73,6 @@ function briefHelp({ columns, asTyped }: HelpOptions): readonly string[] {
   ];
 }
 
-const DEPRECATED =
-  "Deprecated: artifacts with here, resumes, NL_PREVIOUS_AT and changed reruns of scheduled runs; see nl help deprecated";
-
 const FLAG_COLUMNS = 30;
 const NAME_COLUMNS = 18;
 
@@ -151,7 +148,6 @@ async function manualLines(
   return [
     "",
     asTyped("Manual: nl help PAGE, or nl help --search WORD"),
-    ...wrap(asTyped(DEPRECATED), columns),
     "",
     "Guide, in reading order",
     ...guide.flat(),
