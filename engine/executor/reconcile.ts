@@ -152,7 +152,7 @@ function exitReport(input: ReconcileInput, wanted: WantedAttempt, task: TaskStat
   const { attempt } = wanted;
   if (attempt.state === "assigned" && neverStarted(task)) {
     if (wanted.isCancelling) return endedReport(nodeId, attempt, CANCELLED_EARLY);
-    // The log accepts `declined` only during a drain; unlike an exit, it is free at every feature level.
+    // The log accepts `declined` only during a drain; unlike an exit, it is not charged to the job.
     if (drain !== null) return phaseReport(nodeId, attempt, "declined");
   }
   return taskReport(nodeId, attempt, task);

@@ -15,7 +15,7 @@ const candidates = new WeakMap<Flow["jobs"], readonly JobId[]>();
  */
 export function unrunnableCause(view: ClusterView, job: Job, spec: JobSpec): string | null {
   const own = removedFieldText(spec);
-  if (own !== null || job.scheduled === null || (spec.isFinally && !spec.carry)) return own;
+  if (own !== null || job.scheduled === null || spec.isFinally) return own;
   const whole = job.links?.array ? view.jobs.get(job.links.array) : job;
   const flow = flowById(view, whole?.links?.flow ?? "");
   if (flow === undefined) return null;

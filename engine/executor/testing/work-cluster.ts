@@ -2,6 +2,7 @@ import { createLeaderDuties, type LeaderDuties } from "../../leader/leader-dutie
 import { LEADER_DEFAULTS } from "../../leader/settings.ts";
 import { err } from "../../lib/result.ts";
 import { nlError } from "../../model/error-code.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, JobId, NodeId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
@@ -35,7 +36,10 @@ export class WorkCluster extends FakeCluster {
 
   constructor(
     size: number,
-    { featureLevel = 1, ...settings }: Partial<ExecutorSettings & { featureLevel: number }> = {},
+    {
+      featureLevel = FEATURE_LEVEL,
+      ...settings
+    }: Partial<ExecutorSettings & { featureLevel: number }> = {},
     replica: Partial<ReplicaOptions> = {},
   ) {
     super(size, () => replica);

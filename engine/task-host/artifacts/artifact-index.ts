@@ -9,7 +9,7 @@ import { isTrimmed } from "../output/trim-output.ts";
 /** The index next to a task's output: which files are artifacts, and their original names. */
 export const ARTIFACTS_INDEX = "artifacts.json";
 
-/** Links and directories. They have an index of their own, which earlier versions do not read. */
+/** Links and directories. They have an index of their own. */
 export const ENTRIES_INDEX = "entries.json";
 
 /** The pack into which the agent moves the files. */

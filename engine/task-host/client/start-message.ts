@@ -3,7 +3,7 @@ import { programSizeError, stringSizes } from "../../model/job-fields/program-si
 import { failingRequest, type TaskRequest, type TaskSecret } from "../../platform/task-host.ts";
 import { encodeRequest } from "../wire.ts";
 
-/** Task hosts of every version accept a message of this size. */
+/** A task host accepts a message of this size. */
 const START_BYTES_MAX = 5 * 1024 * 1024;
 
 /**

@@ -27,7 +27,6 @@ const NO_ORDERS: HostOrders = {
 class World {
   now = 0;
   hasAgent = false;
-  mayProxy = true;
   answerMillis = 0;
   answer: HostOrders | null = NO_ORDERS;
   tasks: TaskStatus[] = [];
@@ -82,7 +81,6 @@ beforeEach(() => {
     },
     lease: null,
     hasAgent: () => world.hasAgent,
-    mayProxy: () => world.mayProxy,
     bootMillis: () => world.now,
     after: world.after,
   });
@@ -145,15 +143,6 @@ test("carries out the leader's orders, and reports a finished task until it is r
 
   expect(world.beats.map(({ tasks }) => tasks)).toEqual([[running, ended], [running]]);
   expect(world.did.slice(0, 3)).toEqual([expect.objectContaining(LEASE_TIMES), stop, declined]);
-});
-
-test("does nothing next to a host that cannot proxy its own lease", () => {
-  world.mayProxy = false;
-  leaseProxy.onLease(LEASE);
-
-  world.pass(10_000);
-
-  expect(world.beats).toEqual([]);
 });
 
 const LEASE_TIMES = { termAfterMillis: 6_000, killAfterMillis: 9_000 };

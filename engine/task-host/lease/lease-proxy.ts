@@ -25,10 +25,6 @@ export type LeaseProxyOptions = {
   readonly lease: Lease | null;
   /** Whether an agent is connected. It may be frozen. */
   readonly hasAgent: () => boolean;
-  /**
-   * False if another host of this node cannot proxy its lease, so its tasks must be rescheduled.
-   */
-  readonly mayProxy: () => boolean;
   readonly bootMillis: () => number;
   readonly after: (millis: number, callback: () => void) => () => void;
 };
@@ -79,7 +75,7 @@ export class LeaseProxy {
   #check(): void {
     const lease = this.#lease;
     const isWanted = lease !== null && lease.servers.length > 0 && this.#isAgentDown(lease);
-    if (isWanted && this.#options.mayProxy()) this.#beat(lease);
+    if (isWanted) this.#beat(lease);
     else this.#scheduleIn(1);
   }
 

@@ -222,7 +222,7 @@ export class SimTaskHost {
 
   /** The real one, on this machine's clock. */
   #createLeaseProxy(): LeaseProxy | null {
-    const { nodeId, link, time, clock } = this.#options;
+    const { nodeId, link, clock } = this.#options;
     if (link === null) return null;
     return new LeaseProxy({
       nodeId,
@@ -237,10 +237,19 @@ export class SimTaskHost {
       },
       lease: null,
       hasAgent: () => this.#agent !== null && !this.#agent.process.isDead,
-      mayProxy: () => this.#isUp && !this.isPaused,
       bootMillis: () => clock.monotonicMillis(),
-      after: (millis, callback) => time.after(clock.trueMillis(millis), callback),
+      after: (millis, callback) => this.#afterWhileRunning(millis, callback),
     });
+  }
+
+  /** The timer of a host that is down or paused is repeated until the host runs. */
+  #afterWhileRunning(millis: number, callback: () => void): () => void {
+    const { time, clock } = this.#options;
+    let cancel = time.after(clock.trueMillis(millis), () => {
+      if (this.#isUp && !this.isPaused) callback();
+      else cancel = this.#afterWhileRunning(millis, callback);
+    });
+    return () => cancel();
   }
 
   /** The next host finds the intent of a waiting start if it was synced, and assumes that it ran. */

@@ -40,7 +40,7 @@ export async function registryLogin(
   return ok({ username, password: password.join(":"), serveraddress: server });
 }
 
-/** Older clients and other tools store a URL, such as `https://host/v1/`, as the key. */
+/** Some versions of Docker, and other tools, store a URL, such as `https://host/v1/`, as the key. */
 const hostOf = (key: string): string => key.replace(/^https?:\/\//, "").replace(/\/.*/, "");
 
 /** Docker's credential helper protocol: the server on stdin, the credentials as JSON on stdout. */
