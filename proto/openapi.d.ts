@@ -92,9 +92,7 @@ export type JobDocument = {
   readonly outputs?: "" | "required" | "optional";
   /** Glob patterns of files to keep from a sandbox. With `here`, use `outputs` */
   readonly artifacts?: ReadonlyArray<string>;
-  /** Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`) */
-  readonly resumes?: boolean;
-  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated */
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs` */
   readonly result?: string | {
     readonly from: "stdout";
     readonly format?: "json" | "text" | "lines";
@@ -175,7 +173,7 @@ export type JobDocument = {
   readonly approve?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean;
-  /** Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`) */
+  /** Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`) */
   readonly carry?: boolean;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number;
@@ -504,9 +502,7 @@ export type StepDocument = {
   readonly outputs?: "" | "required" | "optional" | Placeholder;
   /** Glob patterns of files to keep from a sandbox. With `here`, use `outputs` */
   readonly artifacts?: ReadonlyArray<string>;
-  /** Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`) */
-  readonly resumes?: boolean | Placeholder;
-  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated */
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs` */
   readonly result?: string | {
     readonly from: "stdout" | Placeholder;
     readonly format?: "json" | "text" | "lines" | Placeholder;
@@ -587,7 +583,7 @@ export type StepDocument = {
   readonly approve?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean | Placeholder;
-  /** Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`) */
+  /** Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`) */
   readonly carry?: boolean | Placeholder;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number | Placeholder;
@@ -809,9 +805,7 @@ export type JobDefinition = {
   readonly outputs?: "" | "required" | "optional";
   /** Glob patterns of files to keep from a sandbox. With `here`, use `outputs` */
   readonly artifacts?: ReadonlyArray<string>;
-  /** Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`) */
-  readonly resumes?: boolean;
-  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated */
+  /** Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs` */
   readonly result?: string | {
     readonly from: "stdout";
     readonly format?: "json" | "text" | "lines";
@@ -892,7 +886,7 @@ export type JobDefinition = {
   readonly approve?: string;
   /** A failure neither fails the flow nor enters the dead-letter queue */
   readonly allow_failure?: boolean;
-  /** Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`) */
+  /** Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`) */
   readonly carry?: boolean;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number;

@@ -3535,15 +3535,12 @@ components:
             - required
             - optional
         artifacts:
-          description: "Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs`"
+          description: "Glob patterns of files to keep from a sandbox. With `here`, use `outputs`"
           type: array
           items:
             type: string
-        resumes:
-          description: "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)"
-          type: boolean
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs`"
           anyOf:
             - type: string
             - type: object
@@ -3844,7 +3841,7 @@ components:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
         carry:
-          description: "Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`)"
+          description: "Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`)"
           type: boolean
         empty_on_exit:
           description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
@@ -4809,15 +4806,12 @@ components:
             - required
             - optional
         artifacts:
-          description: "Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs`"
+          description: "Glob patterns of files to keep from a sandbox. With `here`, use `outputs`"
           type: array
           items:
             type: string
-        resumes:
-          description: "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)"
-          type: boolean
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs`"
           anyOf:
             - type: string
             - type: object
@@ -5118,7 +5112,7 @@ components:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
         carry:
-          description: "Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`)"
+          description: "Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`)"
           type: boolean
         empty_on_exit:
           description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
@@ -5837,11 +5831,11 @@ components:
           description: "use the present definition of the job's schedule"
           type: boolean
         upload:
-          description: "the hash of an upload that replaces the job's; deprecated for a scheduled run"
+          description: "the hash of an upload that replaces the job's; not for a scheduled run"
           type: string
           minLength: 1
         env:
-          description: variables to set; deprecated for a scheduled run
+          description: variables to set; not for a scheduled run
           type: object
           propertyNames:
             type: string
@@ -6435,17 +6429,12 @@ components:
                 - optional
             - $ref: "#/components/schemas/Placeholder"
         artifacts:
-          description: "Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs`"
+          description: "Glob patterns of files to keep from a sandbox. With `here`, use `outputs`"
           type: array
           items:
             type: string
-        resumes:
-          description: "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)"
-          anyOf:
-            - type: boolean
-            - $ref: "#/components/schemas/Placeholder"
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs`"
           anyOf:
             - type: string
             - type: object
@@ -6795,7 +6784,7 @@ components:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
         carry:
-          description: "Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`)"
+          description: "Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`)"
           anyOf:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
@@ -7149,7 +7138,7 @@ components:
           type: string
           minLength: 1
         definition:
-          description: "a flow file, or a file with schedules; steps that it adds or changes run too; deprecated for a scheduled run"
+          description: "a flow file, or a file with schedules; steps that it adds or changes run too; not for a scheduled run"
           type: object
           propertyNames:
             type: string
@@ -9166,15 +9155,12 @@ components:
             - required
             - optional
         artifacts:
-          description: "Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs`"
+          description: "Glob patterns of files to keep from a sandbox. With `here`, use `outputs`"
           type: array
           items:
             type: string
-        resumes:
-          description: "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)"
-          type: boolean
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs`"
           anyOf:
             - type: string
             - type: object
@@ -9487,7 +9473,7 @@ components:
           description: A failure neither fails the flow nor enters the dead-letter queue
           type: boolean
         carry:
-          description: "Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`)"
+          description: "Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`)"
           type: boolean
         empty_on_exit:
           description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
@@ -9651,18 +9637,15 @@ components:
                   - empty-notify
                   - empty-retry
                   - held-cursor
-                  - here-artifacts
                   - ignored-file
                   - ignored-overlap
                   - missing-path
-                  - missing-resumes
                   - no-failover
                   - no-node
                   - not-failed-alone
                   - parameter-syntax
                   - partial-input
                   - quiet-need
-                  - shared-files
                   - skipped-range
                   - stale-artifact
                   - unchecked-pipe
@@ -11652,17 +11635,12 @@ components:
                 - optional
             - $ref: "#/components/schemas/Placeholder"
         artifacts:
-          description: "Glob patterns of files to keep from a sandbox. Deprecated with `here`: use `outputs`"
+          description: "Glob patterns of files to keep from a sandbox. With `here`, use `outputs`"
           type: array
           items:
             type: string
-        resumes:
-          description: "Deprecated: use `outputs`. With `here`, whether `artifacts` include the files that failed work has left (`nl help deprecated`)"
-          anyOf:
-            - type: boolean
-            - $ref: "#/components/schemas/Placeholder"
         result:
-          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). A file in a `here` directory is deprecated"
+          description: "Value of up to 64 KiB for dependent jobs: a JSON file, or `{from: stdout, format}` (`nl help inputs`). With `here`, a file needs `outputs`"
           anyOf:
             - type: string
             - type: object
@@ -12012,7 +11990,7 @@ components:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
         carry:
-          description: "Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`)"
+          description: "Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`)"
           anyOf:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"

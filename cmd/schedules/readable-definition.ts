@@ -1,4 +1,6 @@
 import type { Schedule } from "../../engine/client/client.ts";
+import { mapping, STEP_PARTS } from "../../engine/documents/flows/each-job.ts";
+import { acceptedNames, WARNINGS } from "../../engine/documents/warnings.ts";
 import { ok, type Result } from "../../engine/lib/result.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
@@ -12,7 +14,29 @@ export function readableDefinition(
   verb: "export" | "edit",
 ): Result<Values, NlError> {
   const definition = schedule && scheduleRecord(schedule).definition;
-  if (definition && !hasHiddenValue(definition)) return ok(definition);
+  if (definition && !hasHiddenValue(definition)) return ok(withoutIdleFields(definition));
   const message = `schedule ${name} has values that are hidden from you, so it cannot be ${verb}ed`;
   return failWith("forbidden", message, `${verb} it as its owner, or as an administrator`);
+}
+
+/** Omits what has no effect: unknown names in `accept`, and `resumes` in the source of a schedule with parameters. */
+function withoutIdleFields(definition: Values): Values {
+  const entries = Object.entries(withoutResumes(definition)).flatMap(([field, value]) => {
+    if (field === "defaults") return [[field, withoutResumes(value)]];
+    if (STEP_PARTS.some((part) => part === field)) return [[field, stepsWithoutResumes(value)]];
+    if (field !== "accept") return [[field, value]];
+    const names = acceptedNames(value).filter((name) => Object.hasOwn(WARNINGS, name));
+    return names.length === 0 ? [] : [[field, names]];
+  });
+  return Object.fromEntries(entries);
+}
+
+const stepsWithoutResumes = (steps: unknown): Values =>
+  Object.fromEntries(
+    Object.entries(mapping(steps)).map(([name, step]) => [name, withoutResumes(step)]),
+  );
+
+function withoutResumes(fields: unknown): Values {
+  const { resumes: _, ...others } = mapping(fields);
+  return others;
 }

@@ -20,13 +20,12 @@ afterAll(() => rmSync(directory, { recursive: true }));
 const POLL = { empty_on_exit: 99 };
 const LIST = { result: { from: "stdout" } };
 const ARRAY = { array: { items_from: "a" } };
-const HERE = { here: directory, artifacts: ["out"] };
 const UPLOAD = { upload: directory };
 const flow = (jobs: object): object => ({ defaults: { run: "true" }, jobs });
 
 /** The warnings that need a cluster are in `cmd/apply`, and that of an upgrade in `tests/lineage`. */
 const EXAMPLES: Record<
-  Exclude<WarningName, "missing-resumes" | "no-failover" | "no-node" | "unenforced-memory">,
+  Exclude<WarningName, "no-failover" | "no-node" | "unenforced-memory">,
   object
 > = {
   "approval-result": { jobs: { a: { approve: "Go?", result: "r.json" } } },
@@ -36,7 +35,6 @@ const EXAMPLES: Record<
   "empty-notify": { run: "true", notify: [] },
   "empty-retry": { run: "true", ...POLL, retries: 1 },
   "held-cursor": flow({ a: { ...LIST, carry: true }, b: ARRAY, c: { after: "b" } }),
-  "here-artifacts": flow({ a: HERE, b: { after: "a" } }),
   "ignored-file": { ...UPLOAD, run: "venv/bin/python" },
   "ignored-overlap": {
     cron: undefined,
@@ -49,7 +47,6 @@ const EXAMPLES: Record<
   "parameter-syntax": { parameters: [{ name: "p", default: "v" }], jobs: { a: { run: "ls $p" } } },
   "partial-input": flow({ a: POLL, b: POLL, c: { after: ["a", "b"] } }),
   "quiet-need": { needs: ["daily", "poll"], run: "true" },
-  "shared-files": flow({ a: HERE, b: HERE }),
   "skipped-range": flow({ a: LIST, b: ARRAY, c: { after: "b", run: "ls $NL_PREVIOUS_AT" } }),
   "stale-artifact": { ...UPLOAD, run: "true", artifacts: ["old.txt"] },
   "unchecked-pipe": flow({ a: { run: "pg_dump shop | gzip >shop.gz" } }),

@@ -2,7 +2,7 @@ import { err, ok, type Result } from "../lib/result.ts";
 import { DESCRIPTION_FORMAT } from "../model/job-fields/description-format.ts";
 import { type SpecError, specError } from "./jobs/spec-error.ts";
 
-/** The `description` of a flow or a schedule. An empty one is left out, so it needs no newer level. */
+/** The `description` of a flow or a schedule. An empty one is left out. */
 export function parseDescription(
   input: unknown = "",
 ): Result<{ readonly description?: string }, SpecError> {

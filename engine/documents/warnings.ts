@@ -4,7 +4,7 @@ import { mapping } from "./flows/each-job.ts";
 type Row = { readonly summary: string; readonly isLint?: true };
 
 /**
- * The warnings about a definition. Schedules store these names in `accept`, so a released one stays.
+ * The warnings about a definition. Schedules store these names in `accept`, so none is renamed.
  * ADR-0132 states which warnings may be on by default.
  */
 export const WARNINGS = {
@@ -15,20 +15,15 @@ export const WARNINGS = {
   "empty-notify": { summary: "`notify: []` leaves the default receivers on" },
   "empty-retry": { summary: "A poll's retry can find its input consumed" },
   "held-cursor": { summary: "A skipped step can hold the cursor" },
-  "here-artifacts": { summary: "A `here` step passes on files with `artifacts`" },
   "ignored-file": { summary: "The upload lacks an ignored virtual environment" },
   "ignored-overlap": { summary: "A webhook ignores `overlap`" },
   "missing-path": { summary: "A directory or program is missing or unusable" },
-  "missing-resumes": {
-    summary: "Before an upgrade from 1.4: a `here` step with `artifacts` can miss files",
-  },
   "no-failover": { summary: "A listed machine cannot take over" },
   "no-node": { summary: "No node can run a step" },
   "not-failed-alone": { summary: "`not_failed` is a step's only condition" },
   "parameter-syntax": { summary: "A use of a parameter does not get its value" },
   "partial-input": { summary: "One empty poll skips the work of another" },
   "quiet-need": { summary: "One need with empty runs skips the schedule" },
-  "shared-files": { summary: "Parallel jobs can collect each other's files" },
   "skipped-range": { summary: "`NL_PREVIOUS_AT` can pass a skipped step" },
   "stale-artifact": { summary: "The upload already contains an artifact" },
   "unchecked-pipe": { summary: "A pipe hides a failed dump or restore" },

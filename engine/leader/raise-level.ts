@@ -1,15 +1,19 @@
-import { FEATURE_LEVEL, FORMER_ADMIN_LEVEL } from "../model/feature-level.ts";
+import { FEATURE_LEVEL, FORMER_ADMIN_LEVEL, OWN_WORK_LEVEL } from "../model/feature-level.ts";
 import { isLevelHeld } from "../state/cluster/level-hold.ts";
 import type { Fact } from "../state/fact.ts";
 import type { Leadership } from "./leadership.ts";
+import { unfinishedChangedRun } from "./schedules/changed-reruns.ts";
 
 /**
  * Raises the cluster's feature level to the highest that every node supports. A node with an older
- * nl holds it back, as do a server with `--hold-level` and an unfinished rolling upgrade.
+ * nl holds it back, as do a server with `--hold-level`, an unfinished rolling upgrade, and an
+ * unfinished changed rerun of a scheduled run.
  */
 export class RaiseLevel {
   readonly #leadership: Leadership;
   #isUnderWay = false;
+  /** The rerun that the log has named. */
+  #awaited = "";
 
   constructor(leadership: Leadership) {
     this.#leadership = leadership;
@@ -31,6 +35,15 @@ export class RaiseLevel {
     this.#isUnderWay = true;
     const trustedSince = this.#leadership.options.trustedSince?.() ?? 0;
     if (isLevelHeld(view, { now: replica.clockTime(), trustedSince })) {
+      this.#pollLater();
+      return;
+    }
+    const changed = view.featureLevel < OWN_WORK_LEVEL ? unfinishedChangedRun(view) : undefined;
+    if (changed !== undefined) {
+      const { schedule, rerunId = "" } = changed;
+      if (this.#awaited !== rerunId)
+        logger.log("warn", "the feature level waits for a changed rerun", { schedule, rerunId });
+      this.#awaited = rerunId;
       this.#pollLater();
       return;
     }

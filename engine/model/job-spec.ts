@@ -59,7 +59,7 @@ export type JobSpec = {
   readonly outputs: "" | "required" | "optional";
   /** Globs of files to keep. `keepsFiles` and `keptPatterns` also cover `outputs`. */
   readonly artifacts: readonly string[];
-  /** Deprecated. With `here`: whether files that unsuccessful work has left count as the job's; absent = undeclared. */
+  /** Only in stored specs, where the rules of level 14 read it. Validation rejects it. */
   readonly resumes?: boolean | undefined;
   /** Devices of the node, such as /dev/fuse. */
   readonly devices: readonly string[];

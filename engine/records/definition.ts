@@ -97,7 +97,7 @@ const CUSTOM_PRINTERS: {
     volumes.map(({ source, target, readOnly }) => `${source}:${target}${readOnly ? ":ro" : ""}`),
   secrets: (secrets) =>
     secrets.map(({ name, variable }) => (variable === "" ? name : `${name}:${variable}`)),
-  resumes: (resumes) => resumes,
+  resumes: () => undefined,
   result: (result, { resultFormat: format }) =>
     result === STDOUT_RESULT ? withoutEmpty({ from: "stdout", format }) : result,
   notify: (notify) =>

@@ -24,42 +24,44 @@ schedules:
     keep: 7
     defaults: {here: .}
     jobs:
-      dump: {run: "echo rows >dumps/$NL_SCHEDULED_DATE.sql", artifacts: [dumps/*.sql]}
+      dump:
+        run: echo rows | tee dumps/$NL_SCHEDULED_DATE.sql >"$NL_OUTPUTS/$NL_SCHEDULED_DATE.sql"
+        outputs: required
       offsite:
         after: dump
         run: |
           setsid sleep 600 >/dev/null 2>&1 &
-          cp "$NL_INPUTS"/dump/dumps/*.sql offsite/
+          cp "$NL_INPUTS"/dump/*.sql offsite/
   # The first attempt of the second day breaks off, and its retry fetches only the missing page.
   rates:
     cron: "${CRON}"
     keep: 30d
     here: .
-    resumes: true
     retries: {count: 1, backoff: 1s}
     run: |
       for page in 1 2; do
         case $NL_SCHEDULED_DATE/$page in *-02/2) test -e failed || { touch failed; exit 1; }; esac
         test -e rates/$NL_SCHEDULED_DATE-$page || echo 1 >rates/$NL_SCHEDULED_DATE-$page
       done
-    artifacts: [rates/*]
+      cp rates/$NL_SCHEDULED_DATE-* "$NL_OUTPUTS"
+    outputs: required
   # Only the first day has rejected rows.
   validate:
     cron: "${CRON}"
     keep: 30d
     here: .
     run: |
-      rm -f rejects.csv
+      cd "$NL_OUTPUTS"
       case $NL_SCHEDULED_DATE in *-01) echo oat >rejects.csv; esac
       echo rye >clean.csv
-    artifacts: [clean.csv, rejects.csv]
+    outputs: required
   # Like a target of make, the page is up to date after the first day.
   site:
     cron: "${CRON}"
     keep: 30d
     here: .
-    run: test -e site.html || echo page >site.html
-    artifacts: [site.html]
+    run: test -e site.html || echo page | tee site.html >"$NL_OUTPUTS/site.html"
+    outputs: optional
 `;
 
 const lab = new Lab();

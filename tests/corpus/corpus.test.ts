@@ -35,12 +35,9 @@ test("at most 13 of 82 public jobs get a warning, among them the seven with a pi
 
   const jobs = [...(await warningsOf(timed)), ...(await warningsOf(await read("jobs.yaml")))];
 
-  // A deprecation is no doubt about a job, so it is counted by itself.
-  const warned = jobs.filter(([, names]) => names.some((name) => name !== "here-artifacts"));
-  const deprecated = jobs.filter(([, names]) => names.includes("here-artifacts"));
+  const warned = jobs.filter(([, names]) => names.length > 0);
   const piped = jobs.filter(([, names]) => names.includes("unchecked-pipe"));
   expect(jobs).toHaveLength(82);
   expect(warned.slice(13)).toEqual([]);
-  expect(deprecated).toHaveLength(7);
   expect(piped.map(([job]) => job.slice(0, 3)).join()).toBe("doc,k01,k09,b06,b08,b09,b10");
 });

@@ -154,8 +154,8 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
   }),
   mutant("C25", "a rerun with changes moves the cursor", {
     file: CONCLUDE,
-    find: "changedStep(view, run)",
-    replace: "undefined",
+    find: "changedSteps(view, run)",
+    replace: "[]",
   }),
   mutant("C26", "a run has no remarks", {
     file: NOTES,

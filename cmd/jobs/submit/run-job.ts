@@ -2,7 +2,7 @@ import type { Client, Job } from "../../../engine/client/client.ts";
 import { idFromKey, KEY_LENGTH_MAX } from "../../../engine/documents/jobs/id-from-key.ts";
 import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
 import { commandWarnings } from "../../../engine/documents/value-warnings.ts";
-import { type Warning, warningTexts } from "../../../engine/documents/warnings.ts";
+import { warningTexts } from "../../../engine/documents/warnings.ts";
 import { isJobId, type JobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { versioned } from "../../../engine/records/versioned.ts";
@@ -120,27 +120,13 @@ export async function completeSpec(
   const whole = await withFullIds(spec, client);
   await noteDeletedDependencies(whole, client, world);
   const timed = { command: whole.command, timeout: invocation.text("timeout") };
-  const warnings = [...sharedFiles(whole, invocation), ...commandWarnings(timed, {})];
+  const warnings = commandWarnings(timed, {});
   const accept = invocation.text("accept");
   for (const text of warningTexts(warnings, { accept })) world.err(`warning: ${text}\n`);
   if (path === null) return whole;
   const packed = orReject(validateSpec({ ...whole, upload: await uploads.pack(path) }));
   uploads.noteContents(packed, accept);
   return packed;
-}
-
-/** The fields of a job file have been checked where it was read. */
-function sharedFiles(
-  { here, artifacts, array }: JobSpec,
-  invocation: RunJob["invocation"],
-): readonly Warning[] {
-  const isParallel = array !== null && array.count > 1 && array.maxParallel !== 1;
-  const hasFlags = ["here", "artifact", "result", "array"].some((flag) => invocation.isGiven(flag));
-  if (here === "" || artifacts.length === 0 || !isParallel || !hasFlags) return [];
-  const sentence =
-    "parallel elements in one directory can collect each other's files; " +
-    "add --max-parallel 1, or read the files in the directory instead of keeping artifacts";
-  return [{ name: "shared-files", sentence }];
 }
 
 /**

@@ -2,6 +2,7 @@ import { commandLine } from "../../model/job-fields/item-rules.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { DEBUG_LABEL } from "../../model/jobs/debug-label.ts";
+import { removedField } from "../../model/jobs/removed-fields.ts";
 import { LESSER_LABEL, RESTRICTED_LABEL } from "../../model/jobs/restricted.ts";
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
 import type { Job } from "../../state/cluster-state.ts";
@@ -33,6 +34,13 @@ export function debugSpec(job: Job, spec: JobSpec, withSecrets: boolean): JobSpe
     stdin: "",
     // It prints nothing, which is no valid result.
     ...(spec.result === STDOUT_RESULT && { result: "", resultFormat: SPEC_DEFAULTS.resultFormat }),
+    // A stored job can name files in its `here` directory, which a new one cannot.
+    ...(removedField(spec) && {
+      artifacts: [],
+      result: "",
+      resultFormat: SPEC_DEFAULTS.resultFormat,
+    }),
+    resumes: undefined,
     interactive: true,
     once: true,
     held: false,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
-import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
@@ -31,7 +31,7 @@ const THREE = { array: { count: 3, maxParallel: 0, items: [], only: [] } };
 
 /** The flow `load`, then `merge`, in which `load` has exited with the codes. */
 class Pipeline extends TestCluster {
-  constructor(load: Partial<JobSpec>, codes: readonly number[], featureLevel = V1_LEVEL) {
+  constructor(load: Partial<JobSpec>, codes: readonly number[], featureLevel = FEATURE_LEVEL) {
     super({ nodes: 1, featureLevel });
     const after = [{ job: "load", when: "success" } as const];
     const jobs = [
@@ -118,12 +118,6 @@ describe("after a step is rerun alone", () => {
     expect(cluster.stored(jobs[0]?.jobId ?? MERGE).state).toBe("completed");
     expect(infoOf(cluster.state, cluster.flow(job(200))).state).toBe("completed");
     expect(lastFlow(cluster.state, cluster.flow()).id).toBe(job(200));
-  });
-
-  test("it runs again while older servers may be in the cluster", () => {
-    const jobs = repaired(STORE_LEVEL).rerunFailed(job(200));
-
-    expect(jobs.map(({ name }) => name)).toEqual(["load", "merge"]);
   });
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { V1_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { jobInputs } from "../../scheduler/inputs/job-inputs.ts";
 import { lostWork } from "../../scheduler/inputs/lost-work.ts";
@@ -31,7 +31,7 @@ const step = (name: string, after = "", change: Partial<JobSpec> = {}): JobSpec 
 const [A, B, C] = [step("a"), step("b", "a"), step("c", "b")];
 
 function failedAt(name: string, file = [A, B, C]): RerunCluster {
-  const cluster = new RerunCluster(V1_LEVEL);
+  const cluster = new RerunCluster(FEATURE_LEVEL);
   cluster.submitFile(file);
   cluster.runJobs((one) => one === `${name}/0`);
   return cluster;
@@ -128,7 +128,7 @@ test("apply rejects a partial rerun whose spec lacks an edge of its graph", () =
 
 describe("the run of a schedule", () => {
   function scheduled(times: readonly number[], fails = "") {
-    const cluster = new RerunCluster(V1_LEVEL);
+    const cluster = new RerunCluster(FEATURE_LEVEL);
     cluster.run(putNightly({ jobs: [A, B, C].map(scheduledJob) }));
     const schedule = cluster.state.records(SCHEDULE).get("nightly") ?? expect.unreachable();
     const { id: name, revision } = schedule;
@@ -188,7 +188,7 @@ describe("the run of a schedule", () => {
 });
 
 test("the join after a false condition counts as left out, and can run alone", () => {
-  const cluster = new RerunCluster(V1_LEVEL);
+  const cluster = new RerunCluster(FEATURE_LEVEL);
   const joined = ["load", "otherwise"].map((job) => ({ job, when: "not_failed" }) as const);
   cluster.submitFile([
     specWith({ name: "check", allowFailure: true }),
@@ -265,7 +265,7 @@ test.each([
   ["another item replaces no element", "q", 1],
   ["the same item replaces its element", "l", 2],
 ])("the rerun of an element with %s", (_, item, expected) => {
-  const cluster = new RerunCluster(V1_LEVEL);
+  const cluster = new RerunCluster(FEATURE_LEVEL);
   const listed = { count: 2, maxParallel: 0, itemsFrom: job(9) };
   const spec = (items: readonly string[], only: readonly number[]) =>
     encodeSpec(step("part", "", { array: { ...listed, items, only } }));
@@ -323,7 +323,7 @@ test.each([
   ["a removed TZ", shell({ PATH: "a", TZ: "x" }, "PATH"), shell({ PATH: "a" }, "PATH"), true],
   ["values that no client took", shell({ TZ: "x" }, ""), shell({}, ""), true],
 ])("only written values change a step with here: %s", (_, before, after, isChanged) => {
-  const cluster = new RerunCluster(V1_LEVEL);
+  const cluster = new RerunCluster(FEATURE_LEVEL);
   cluster.submitFile([step("load", "", before), step("check", "load")]);
   cluster.runJobs((name) => name === "check/0");
 

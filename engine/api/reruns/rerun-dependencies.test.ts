@@ -1,5 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
-import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { InputsCluster, shards } from "../../scheduler/inputs/testing/inputs-cluster.ts";
@@ -47,7 +47,7 @@ test.each([
   ["any", 1],
   ["failure", 2],
 ] as const)("after a completed run and a cancelled one, %s takes run %i", (when, expected) => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: V1_LEVEL });
+  const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
   cluster.start(1);
   cluster.finish(1, 0);
   const jobs = [{ jobId: job(2), rerunOf: job(1), spec: encodeSpec(specWith()) }];
@@ -95,11 +95,8 @@ test.each([
   expect(after.map((one) => one.job)).toEqual(expected.map((number) => job(number)));
 });
 
-test.each([
-  [STORE_LEVEL, { ok: false, error: { code: "expired" } }],
-  [V1_LEVEL, { ok: true }],
-])("a rerun needs to know whether a step deleted at level %i had files", (level, expected) => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: level });
+test("a rerun knows that a deleted step had no files", () => {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
   const jobs = [
     { name: "export", spec: specWith() },
     { name: "publish", spec: specWith({ after: [{ job: "export", when: "success" }] }) },
@@ -119,7 +116,7 @@ test.each([
 
   const plan = planRerun(cluster.state, flow, { ...request, flowId: job(2) });
 
-  expect(plan).toMatchObject(expected);
+  expect(plan).toMatchObject({ ok: true });
 });
 
 test("the repair of an array names a removed rerun that its completed elements have followed", () => {

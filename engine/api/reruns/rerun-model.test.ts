@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { SimRandom } from "../../../tests/sim/world/sim-random.ts";
 import { runsTier } from "../../../tests/support/tier.ts";
-import { V1_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { Dependency, JobSpec } from "../../model/job-spec.ts";
 import { specWith } from "../../state/testing/test-cluster.ts";
 import type { StepSelection } from "./choose-steps.ts";
@@ -138,7 +138,7 @@ function runHistory(seed: number): readonly [number, number] {
   const random = new SimRandom(seed, "reruns");
   let file: File = [];
   for (let count = 2 + random.below(6); count > 0; count--) file = withNewStep(random, file);
-  const [cluster, model] = [new RerunCluster(V1_LEVEL), new Model()];
+  const [cluster, model] = [new RerunCluster(FEATURE_LEVEL), new Model()];
   cluster.submitFile(file);
   model.record(
     file,
@@ -155,7 +155,7 @@ function runHistory(seed: number): readonly [number, number] {
       ({ name, array }) => (runs.get(name)?.length ?? 9) < (array?.count ?? 0),
     ).length;
   }
-  const fresh = new RerunCluster(V1_LEVEL);
+  const fresh = new RerunCluster(FEATURE_LEVEL);
   fresh.submitFile(file);
   fresh.runJobs();
   expect(cluster.results(file)).toEqual(fresh.results(file));

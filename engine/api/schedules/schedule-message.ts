@@ -98,7 +98,8 @@ function definitionMessage(schedule: Defined, detail: Detail): DefinitionMessage
 
 function specMessage({ spec }: ScheduledJob, detail: Detail): SpecMessage | undefined {
   if (detail === "names") return undefined;
-  const message = withoutRestriction(SpecMessage.decode(spec));
+  // `resumes` has no effect, and a client that sent it back would be rejected.
+  const message = { ...withoutRestriction(SpecMessage.decode(spec)), resumes: undefined };
   return detail === "all" ? message : specWithoutSecrets(message);
 }
 

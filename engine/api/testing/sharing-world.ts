@@ -95,7 +95,7 @@ export class SharingWorld {
         ...(i > 0 && { after: steps[i - 1] }),
         ...(step === "gate" && { approve: "Go?" }),
         ...(step === "load" && hasElements && { array: 2 }),
-        ...(isHere && { here: "/home/ann", machine: "desk", artifacts: ["*.pdf"] }),
+        ...(isHere && { here: "/home/ann", machine: "desk", outputs: "required" }),
       },
     ]);
     const parameters = [{ name: "region", default: "eu" }];

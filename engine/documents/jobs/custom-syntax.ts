@@ -69,7 +69,8 @@ export const CUSTOM_SYNTAX: { readonly [Key in CustomKey]: Syntax<JobSpec[Key]> 
   ),
   volumes: checked(texts, (volumes = []) => mapResults(volumes, parseVolume)),
   secrets: checked(texts, (secrets = []) => mapResults(secrets, parseSecret)),
-  resumes: checked(z.boolean(), (resumes) => ok(resumes)),
+  // Its row has no name, so no file can set it.
+  resumes: selfChecking(z.never(), () => ok(undefined)),
   result: selfChecking(
     z.union([
       text,

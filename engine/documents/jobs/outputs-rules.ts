@@ -4,12 +4,11 @@ import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
 export function checkOutputs(spec: JobSpec): SpecError | null {
-  const { outputs, artifacts, resumes, result, volumes } = spec;
+  const { outputs, artifacts, result, volumes } = spec;
   if (outputs === "") return null;
-  if (artifacts.length > 0 || resumes !== undefined) {
-    const field = artifacts.length > 0 ? "artifacts" : "resumes";
+  if (artifacts.length > 0) {
     return specError(
-      field,
+      "artifacts",
       "cannot be used with outputs",
       "remove it, and copy the files to $NL_OUTPUTS",
     );

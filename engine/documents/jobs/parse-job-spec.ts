@@ -20,7 +20,7 @@ import { DEPTH_MAX, TOO_DEEP } from "../document-error.ts";
 import { CUSTOM_SYNTAX } from "./custom-syntax.ts";
 import { FIELD_DESCRIPTIONS } from "./field-descriptions.ts";
 import { parseNumberField } from "./field-rules.ts";
-import { HERE_HAS_NETWORK } from "./here-rules.ts";
+import { HAS_RESUMES, HERE_HAS_NETWORK } from "./here-rules.ts";
 import { jobFileSchema } from "./job-file-schema.ts";
 import { parseResult } from "./relation-syntax.ts";
 import { notOneOf, type SpecError, specError } from "./spec-error.ts";
@@ -211,6 +211,7 @@ function unknownKey(path: readonly string[], key: string): SpecError {
     const hint = "use nl run -i, POST /v1/jobs?interactive, or stdin: TEXT";
     return specError(field, "cannot be set in a job file", hint);
   }
+  if (field === "resumes") return HAS_RESUMES;
   if (field === "env_file") {
     const hint =
       'list the variables under env or secrets, or start run with "set -a; . ./FILE" for an uploaded file';

@@ -136,7 +136,7 @@ export function parseArray(input: unknown, written: Written): Result<ArraySpec |
   return array.ok ? withItemsSource(array.value, read.value) : array;
 }
 
-/** An option at its default is left out, so that the spec needs no newer feature level. */
+/** An option at its default is left out, so that equal specs have equal bytes. */
 function withOptions(array: ArraySpec, given: Fields): Result<ArraySpec, SpecError> {
   const { items_hash: itemsHash, placeholders, all_nodes } = given;
   if (given["items_file"] !== undefined) {

@@ -20,8 +20,6 @@ const FILES: readonly Values[] = [
   { volumes: ["data:/data:ro"], secrets: ["a", "b:B"], devices: ["/dev/fuse"], gpus: "all" },
   { reserve: { licence: 2 }, require: { a: "b" }, prefer: ["c=d"], approve: "Go?" },
   { here: "/src", machine: "m", umask: "077", timeout: "1h", resources: { cpu: 0.5, pids: 128 } },
-  { here: "/src", artifacts: ["*"], resumes: true },
-  { here: "/src", artifacts: ["*"], resumes: false },
   { result: "r.json", retries: { count: 1, on_exit: [3] }, concurrency: "a" },
   { result: { from: "stdout" }, concurrency: { key: "a", overlap: "replace" } },
   {
@@ -63,7 +61,7 @@ test.each(FILES.map((file) => [file]))(
 test("the files above have every field with its own syntax", () => {
   const used = new Set(["command", ...FILES.flatMap(Object.keys)]);
   const custom = Object.values(JOB_FIELDS).flatMap((one) =>
-    one.type === "custom" ? one.name : [],
+    one.type === "custom" && "name" in one ? one.name : [],
   );
 
   expect(custom.filter((name) => !used.has(name))).toEqual([]);

@@ -2,7 +2,6 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { withContentsPatterns } from "../../model/files/artifact-paths.ts";
 import { withItemsDependency } from "../../model/job-fields/items-from.ts";
 import { COMMAND_BYTES_MAX, type JobSpec, SPEC_BYTES_MAX } from "../../model/job-spec.ts";
-import { withRelativeFiles } from "../../model/jobs/here.ts";
 import { REDACTED } from "../../model/jobs/redacted.ts";
 import { withoutRestriction } from "../../model/jobs/restricted.ts";
 import { isVariableName } from "../../model/jobs/variable-name.ts";
@@ -44,7 +43,7 @@ type Rule = (spec: JobSpec) => SpecError | null;
  * never clamped; the first error is returned.
  */
 export function validateSpec(given: JobSpec): Result<JobSpec, SpecError> {
-  const spec = withContentsPatterns(withRelativeFiles(withItemsDependency(given)));
+  const spec = withContentsPatterns(withItemsDependency(given));
   for (const rule of RULES) {
     const error = rule(spec);
     if (error !== null) return err(error);

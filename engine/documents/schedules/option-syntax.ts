@@ -34,6 +34,8 @@ const { duration } = NUMBER_SCHEMAS;
 const KEEP_RUNS_MAX = 10_000;
 
 const WARNING_NAMES = Object.keys(WARNINGS);
+const NAME_FORM = /^[a-z]{1,20}(?:-[a-z]{1,20}){1,3}$/;
+const ACCEPTED_MAX = 100;
 
 const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
   description: { schema: z.string(), parse: parseDescription },
@@ -133,9 +135,19 @@ function parseAccept(value: unknown): Parsed {
     return err(specError("accept", "must be a list of names, such as [quiet-need]", list));
   }
   const names = [...new Set(acceptedNames(value))].sort();
-  const unknown = names.find((name) => !Object.hasOwn(WARNINGS, name));
-  if (unknown === undefined) return ok(names.length === 0 ? {} : { accept: names.join() });
-  const meant = nearest(unknown, WARNING_NAMES);
-  const sentence = `no warning has the name ${JSON.stringify(unknown.slice(0, 64))}`;
-  return err(specError("accept", sentence, meant === null ? list : `did you mean ${meant}?`));
+  const error =
+    names.length > ACCEPTED_MAX
+      ? specError("accept", `has more than ${ACCEPTED_MAX} names`, list)
+      : names.map((name) => rejectName(name, list)).find(Boolean);
+  if (error) return err(error);
+  return ok(names.length === 0 ? {} : { accept: names.join() });
+}
+
+/** A name that no warning has is without effect, unless it looks like a mistake. */
+function rejectName(name: string, list: string): SpecError | null {
+  if (Object.hasOwn(WARNINGS, name)) return null;
+  const meant = nearest(name, WARNING_NAMES);
+  if (meant === null && NAME_FORM.test(name)) return null;
+  const sentence = `no warning has the name ${JSON.stringify(name.slice(0, 64))}`;
+  return specError("accept", sentence, meant === null ? list : `did you mean ${meant}?`);
 }

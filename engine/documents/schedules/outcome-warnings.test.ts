@@ -6,7 +6,6 @@ const POLL = { empty_on_exit: 99 };
 const CARRY = { carry: true, result: { from: "stdout" } };
 const LIST = { result: { from: "stdout" } };
 const ARRAY = { array: { items_from: "a" } };
-const HERE = { here: "/data", artifacts: ["out"] };
 const OUTPUTS = { here: "/data", outputs: "required" };
 const optional = (job: string): object => ({ job, when: "not_failed" });
 
@@ -25,18 +24,6 @@ function warnings(
 
 test.each<[string, object]>([
   ["a has empty_on_exit: 1,", { a: { empty_on_exit: 1 } }],
-  [
-    `remove artifacts, keep its other fields, and set {outputs: required, run: 'echo ''x'' && cp -R --parents out *.csv r.json "$NL_OUTPUTS"'}`,
-    {
-      a: { ...HERE, run: "echo 'x'", artifacts: ["out/**", "*.csv"], result: "r.json" },
-      b: { after: "a" },
-    },
-  ],
-  [
-    `remove artifacts and resumes, keep its other fields, and set {outputs: required, run: '… && cp -R --parents FILES`,
-    { a: { ...HERE, run: "x\ny", artifacts: ["**/*.csv"], resumes: true }, b: { after: "a" } },
-  ],
-  ["; change b too", { a: HERE, b: { ...HERE, after: "a" }, c: { after: "b" } }],
   ["a has empty_on_exit: 127,", { a: { empty_on_exit: 127 } }],
   ["b is skipped whenever a is", { a: POLL, b: { after: [optional("a")] } }],
   [
@@ -86,16 +73,6 @@ test.each<[string, object]>([
     "c is skipped and the run is empty",
     { a: POLL, b: POLL, c: { after: ["a", "b"] }, d: { after: "c" } },
   ],
-  ["a and b can run at the same time", { a: HERE, b: HERE }],
-  [
-    "a and c can run at the same time",
-    {
-      a: { ...HERE, artifacts: ["out/z"] },
-      b: { ...HERE, artifacts: ["our"] },
-      c: HERE,
-    },
-  ],
-  ["a and b can run at the same time", { a: HERE, b: { ...HERE, artifacts: ["./out/*.csv"] } }],
 ])("warns that %s", (text, jobs) => {
   expect(warnings({ etl: { jobs } })).toEqual([expect.stringContaining(text)]);
 });
@@ -112,9 +89,8 @@ test.each<[string, object]>([
     "a range with an optional array",
     { a: { ...LIST, run: "x $NL_PREVIOUS_AT" }, b: ARRAY, c: { after: ["a", optional("b")] } },
   ],
-  ["a step with nested patterns", { a: { ...HERE, artifacts: ["out", "out/a"] } }],
   ["parallel steps with outputs", { a: OUTPUTS, b: OUTPUTS, c: { ...CARRY, after: ["a", "b"] } }],
-  ["a cursor with the files of a last step", { a: CARRY, b: { ...HERE, after: "a" } }],
+  ["a cursor with the files of a last step", { a: CARRY, b: { ...OUTPUTS, after: "a" } }],
   ["a cursor after a step without files", { a: { here: "/data" }, b: { ...CARRY, after: "a" } }],
   ["a cursor after a step in a sandbox", { a: { artifacts: ["x"] }, b: { ...CARRY, after: "a" } }],
   ["retries with a cursor", { a: { ...POLL, ...CARRY, retries: 2 } }],
@@ -137,19 +113,19 @@ test.each<[string, object]>([
       d: { after: [{ job: "b", when: "any" }, optional("c")] },
     },
   ],
-  [
-    "steps with one concurrency key",
-    { a: { ...HERE, concurrency: "k" }, b: { ...HERE, concurrency: "k" } },
-  ],
-  ["steps with their own patterns", { a: HERE, b: { ...HERE, artifacts: ["out2"] } }],
 ])("accepts %s", (_, jobs) => {
   expect(warnings({ etl: { jobs } })).toEqual([]);
 });
 
-test("accepts steps that share a directory in turn, once their patterns are accepted", () => {
-  const jobs = { a: HERE, b: { after: "a" }, c: { ...HERE, after: "b" } };
+test("ignores a name in accept that no warning has, unless it looks like a mistake", () => {
+  const jobs = { a: { empty_on_exit: 1 } };
+  const accept = ["here-artifacts", "missing-resumes", "shared-files"];
 
-  expect(warnings({ etl: { jobs, accept: ["here-artifacts", "missing-resumes"] } })).toEqual([]);
+  expect(warnings({ etl: { jobs, accept } })).toEqual([
+    expect.stringContaining("common-exit-code"),
+  ]);
+  expect(() => warnings({ etl: { jobs, accept: ["quiet-needs"] } })).toThrow("mean quiet-need?");
+  expect(() => warnings({ etl: { jobs, accept: ["all"] } })).toThrow("no warning has the name");
 });
 
 test("warns of a quiet need among several, also of an indirect one", () => {

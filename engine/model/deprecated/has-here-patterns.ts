@@ -1,5 +1,5 @@
 import type { JobSpec } from "../job-spec.ts";
 
-/** Whether nl must infer which matches in a `here` directory the job has written (ADR-0133). */
+/** Whether a stored job had nl infer which matches in its `here` directory it wrote (ADR-0172). */
 export const hasHerePatterns = ({ here, artifacts }: JobSpec): boolean =>
   here !== "" && artifacts.length > 0;

@@ -1,6 +1,6 @@
 import { plainPath } from "../files/plain-path.ts";
 import { SPEC_DEFAULTS } from "../job-fields/spec-defaults.ts";
-import { type JobSpec, STDOUT_RESULT } from "../job-spec.ts";
+import type { JobSpec } from "../job-spec.ts";
 import type { Permissions } from "../node/permissions.ts";
 import { isProxyVariable } from "../node/proxy-variables.ts";
 import { GPUS_NEED, HOST_LABEL, type Need, type NodeLabels } from "./constraints.ts";
@@ -81,18 +81,6 @@ export function isShared(directory: string, labels: NodeLabels): boolean {
   return Object.keys(labels).some(
     (one) => one.startsWith(SHARED) && label.startsWith(one.endsWith("/") ? one : `${one}/`),
   );
-}
-
-/** Stores a path inside the job's directory as a relative one, as every reader of artifacts expects. */
-export function withRelativeFiles(spec: JobSpec): JobSpec {
-  if (spec.here === "" || spec.outputs) return spec;
-  const start = plainPath(spec.here).replace(/\/?$/, "/");
-  const relative = (path: string): string => {
-    const isInside = path.startsWith("/") && `${plainPath(path)}/`.startsWith(start);
-    return isInside ? plainPath(path).slice(start.length) || "." : path;
-  };
-  const result = spec.result === STDOUT_RESULT ? spec.result : relative(spec.result);
-  return { ...spec, artifacts: spec.artifacts.map(relative), result };
 }
 
 const LIMITS = ["cpuMillis", "memoryBytes", "pids", "timeoutMillis"] as const;

@@ -44,8 +44,8 @@ const afterHeldRerun = ({ cause, schedule }: Facts): string =>
     ? `the next run repeats its range; to start it now: nl schedule run ${schedule}`
     : `this rerun does not advance ${cause}`;
 
-export const changeToOutputs = (step: string): string =>
-  `give ${step} outputs instead of artifacts (nl help deprecated)`;
+const changeToOutputs = (step: string): string =>
+  `give ${step} outputs instead of artifacts (nl help inputs)`;
 
 const TEXTS = {
   /** `others` is the step that lists the items of `cause`, and then as for `leftOut`. */

@@ -21,34 +21,32 @@ type Definition = ReadonlyMap<
 >;
 
 /**
- * The first step that a rerun has removed, or run as other work. The schedule's own definitions are the one that
+ * The steps that a rerun has removed, or run as other work. The schedule's own definitions are the one that
  * the run started with, and the present one. What cannot be compared counts as changed.
  *
  * Example: `load` fails, and completes in a rerun with `-e TARGET=scratch`. That spec is in neither
  * definition, and nor is that of a plain rerun of the rerun. After one with `--current`, none is changed.
  */
-export function changedStep(
-  view: ClusterView,
-  run: ScheduledRun,
-  isSame = isSameWork,
-): string | undefined {
-  if (run.rerunId === undefined) return undefined;
+export function changedSteps(view: ClusterView, run: ScheduledRun): readonly string[] {
+  if (run.rerunId === undefined) return [];
   const first = flowById(view, run.runId);
   const firstIds = new Set<string>(first?.jobs.map(({ jobId }) => jobId) ?? [run.runId]);
   const present = presentDefinition(view, run);
   const isOwn = (one: Run, specs: readonly (JobSpec | undefined)[]): boolean =>
-    firstIds.has(one.id) || isRecomputation(one) || specs.some((spec) => spec && isSame(one, spec));
+    firstIds.has(one.id) ||
+    isRecomputation(one) ||
+    specs.some((spec) => spec && hasDone(one, spec));
   const flow = flowById(view, run.flowId);
   if (flow === undefined) {
     const specs = [storedSpec(view, run.runId), ...present.values().map(({ spec }) => spec)];
     const { runs } = lineageOf(view, run.rerunId).latest((one) => !isRecomputation(one));
-    return runs.every((one) => isOwn(one, specs)) ? undefined : run.schedule;
+    return runs.every((one) => isOwn(one, specs)) ? [] : [run.schedule];
   }
   const original: Definition = first ? definitionOf(view, first) : new Map();
   const definitions = [present, original].filter(({ size }) => size > 0);
   const ran = definitionOf(view, flow);
   const { steps } = flowOutcome(view, flow);
-  const changed = steps.find(({ name, settled }) => {
+  const changed = steps.filter(({ name, settled }) => {
     const own = definitions.flatMap((definition) => definition.get(name) ?? []);
     const specs = own.map(({ spec }) => spec);
     const hasOwnEdges = own.some(({ after }) => after === ran.get(name)?.after);
@@ -61,7 +59,19 @@ export function changedStep(
   const removed = (isOriginal ? definitions : [present]).map((definition) =>
     definition.keys().find((name) => !ran.has(name)),
   );
-  return changed?.name ?? (removed.includes(undefined) ? undefined : removed[0]);
+  const [lacking] = removed.includes(undefined) ? [] : removed;
+  return [...changed.map(({ name }) => name), ...(lacking === undefined ? [] : [lacking])];
+}
+
+/** Whether one job of the run, which a later rerun may have replaced, has the work of either definition. */
+export function isOwnWork(view: ClusterView, run: ScheduledRun, one: Run): boolean {
+  const firstIds = flowById(view, run.runId)?.jobs.map(({ jobId }) => jobId) ?? [run.runId];
+  if (firstIds.includes(one.id)) return true;
+  const present = presentDefinition(view, run)
+    .values()
+    .map(({ spec }) => spec);
+  const specs = [...firstIds.map((id) => storedSpec(view, id)), ...present];
+  return specs.some((spec) => spec && hasDone(one, spec));
 }
 
 function presentDefinition(view: ClusterView, run: ScheduledRun): Definition {
@@ -97,10 +107,12 @@ function storedSpec(view: ClusterView, id: string): JobSpec | undefined {
   return job && specOf(job.spec);
 }
 
+const hasDone = ({ job, isPartial }: Run, defined: JobSpec): boolean =>
+  job !== undefined && isSameWork(specOf(job.spec), defined, isPartial);
+
 /** Limits, retries and placement may differ. The graph is compared for the whole flow. */
-function isSameWork({ job, isPartial }: Run, defined: JobSpec): boolean {
-  if (job === undefined) return false;
-  const [ran, wanted] = [withoutRestriction(specOf(job.spec)), withoutRestriction(defined)];
+export function isSameWork(spec: JobSpec, defined: JobSpec, isPartial = false): boolean {
+  const [ran, wanted] = [withoutRestriction(spec), withoutRestriction(defined)];
   const hasOwnList = isPartial || (ran.array !== null && isListedAtStart(ran.array));
   return (
     (hasOwnList || `${ran.array?.only}` === `${wanted.array?.only}`) &&

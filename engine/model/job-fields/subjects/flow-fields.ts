@@ -116,7 +116,7 @@ export const FLOW_FIELDS = {
     default: false,
     level: 10,
     description:
-      "Pass the `result` of a successful run to the schedule's next run; replaces the deprecated `NL_PREVIOUS_AT` (`nl help connect-runs`)",
+      "Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`)",
   },
   emptyOnExit: {
     type: "number",

@@ -601,8 +601,8 @@ export interface BackfillScheduleResponse {
     | Backfill
     | undefined;
   /**
-   * What the range does not show: times that are "skipped", "repeated", "replaced", "stale",
-   * "carried" or "serial", and waiting runs that are "held", or "released" by another date.
+   * What the range does not show: times that are "skipped", "repeated", "replaced", "stale"
+   * or "carried", and waiting runs that are "held", or "released" by another date.
    */
   effects: RunEffect[];
 }

@@ -122,10 +122,7 @@ export interface JobSpec {
    */
   resultFormat: string;
   description: string;
-  /**
-   * Deprecated. With `here`: whether the files of unsuccessful work count as the job's. Requires
-   * feature level 12.
-   */
+  /** Only stored jobs have it. A request that sets it is rejected. */
   resumes?:
     | boolean
     | undefined;
