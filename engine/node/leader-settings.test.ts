@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { MACHINES_LEVEL } from "../model/feature-level.ts";
 import { defaultNodeConfig } from "../model/node/default-node-config.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { settingsLabels } from "../model/node/server-settings.ts";
@@ -78,12 +77,12 @@ test("a reload changes what is published", async () => {
 /** The servers n1, n2, … with these values of `keep-jobs`. */
 class Servers extends TestCluster {
   constructor(days: readonly number[], loaded = {}) {
-    super({ nodes: days.length, featureLevel: MACHINES_LEVEL, ...loaded });
+    super({ nodes: days.length, ...loaded });
     for (const [at, one] of days.entries()) this.restart(at + 1, one);
   }
 
   restart(number: number, days: number): void {
-    const info = { labels: settingsLabels(keeping(days)), featureLevel: MACHINES_LEVEL };
+    const info = { labels: settingsLabels(keeping(days)) };
     this.run({ kind: "register-node", node: nodeInfo(number, info) });
   }
 

@@ -23,7 +23,6 @@ const to = keyOf(newPem(), "restored");
 /** A saved state with one secret. */
 function saved() {
   const { state } = new TestCluster();
-  state.raiseFeatureLevel(2);
   state.table(SECRET).put({
     id: "db",
     users: ["alice"],

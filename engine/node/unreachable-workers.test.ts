@@ -5,7 +5,7 @@ import type { NodeRecord } from "../state/cluster-state.ts";
 import { UnreachableWorkers } from "./unreachable-workers.ts";
 
 const fields = { roles: ["worker"], liveness: "alive", rpcAddress: "10.0.0.9:7171" };
-const released = { ...fields, id: "w1", featureLevel: 6 } as unknown as NodeRecord;
+const worker = { ...fields, id: "w1" } as unknown as NodeRecord;
 
 type Probes = Pick<Options, "nodes" | "hasTunnel" | "isUnreachable">;
 type Options = ConstructorParameters<typeof UnreachableWorkers>[0];
@@ -22,7 +22,7 @@ function start(probes: Probes) {
     scheduled = Promise.withResolvers();
     run();
     await scheduled.promise;
-    return workers.describe(released);
+    return workers.describe(worker);
   };
   return { workers, probe };
 }
@@ -30,7 +30,7 @@ function start(probes: Probes) {
 test("a worker is reported with the remedy after two failed probes, until one succeeds", async () => {
   let isUnreachable = true;
   const { probe } = start({
-    nodes: () => [released],
+    nodes: () => [worker],
     hasTunnel: () => false,
     isUnreachable: async () => isUnreachable,
   });
@@ -40,11 +40,11 @@ test("a worker is reported with the remedy after two failed probes, until one su
   const third = await probe();
 
   expect([first, third]).toEqual([undefined, undefined]);
-  expect(second).toMatch(/^n1 cannot reach w1 at 10.0.0.9:7171, .*: upgrade nl on w1, .* or open/);
+  expect(second).toMatch(/^n1 cannot reach w1 at 10.0.0.9:7171, .*: allow connections from w1 /);
 });
 
 test("many workers without a tunnel are probed in turns, and those with one not at all", async () => {
-  const nodes = Array.from({ length: 100 }, (_, i) => ({ ...released, id: `w${i}` as NodeId }));
+  const nodes = Array.from({ length: 100 }, (_, i) => ({ ...worker, id: `w${i}` as NodeId }));
   const [connected, others] = [nodes.slice(0, 40), nodes.slice(40)];
   let dials = 0;
   const { workers, probe } = start({

@@ -49,7 +49,7 @@ export const ALERT_MUTANTS: readonly Mutant[] = [
   }),
   mutant("AL8", "an active alert begins again at every review", {
     file: DUE_ALERTS,
-    find: "health.alerts.some((one) => one.kind === kind) ? undefined : find(watched)",
+    find: "active ? newDetail(watched, active) : find(watched)",
     replace: "find(watched)",
   }),
 ];

@@ -27,8 +27,8 @@ export const BUCKET_MUTANTS: readonly Mutant[] = [
     },
     {
       file: "engine/state/blobs/object-store.ts",
-      find: " && isStillUsed(applying.state)",
-      replace: " && false",
+      find: "if (isStillUsed(applying.state))",
+      replace: "if (false)",
     },
   ),
   mutant("OS3", "a former location is given up after one search", {

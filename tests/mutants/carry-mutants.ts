@@ -131,11 +131,6 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
     find: " && has(polled, lateAt, hasEndedWell)",
     replace: "",
   }),
-  mutant("C18", "a day between two deadlines always has 24 hours", {
-    file: "engine/leader/legacy/passed-deadline.ts",
-    find: "at, from, dueAt, dueDateFrom",
-    replace: "at: from + DAY_MILLIS, from, dueAt, dueDateFrom",
-  }),
   mutant("C20", "every run with a poll is empty", {
     file: EMPTY_FLOW,
     find: "if (!steps.some(isEmptyPoll)) return false;",
@@ -164,8 +159,8 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
   }),
   mutant("C28", "a backfill receives a cursor from after its time", {
     file: "engine/state/runs/backfill-cursor.ts",
-    find: "view.featureLevel < SUCCESS_LEVEL",
-    replace: "true",
+    find: "precedingCursor(view, key, at) :",
+    replace: "earlier(view, present.valueId) :",
   }),
   mutant("C29", "an empty rerun erases a success", {
     file: CONCLUDE,

@@ -25,7 +25,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
     file: `${RUNS}/put-run.ts`,
     // The second rule keeps the last success too, unless it was held.
     find: `if (successes.some((times) => at === times.fromEnd(0))) return true;
-  if (view.featureLevel >= OUTCOMES_LEVEL && startsRange(view, run)) return true;`,
+  if (startsRange(view, run)) return true;`,
     replace: "",
   }),
   mutant("H4", "records are evicted without a note", {

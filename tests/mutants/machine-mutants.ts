@@ -20,8 +20,8 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
   }),
   mutant("MA2", "every server votes", {
     file: PLAN,
-    find: "now.featureLevel < MACHINES_LEVEL",
-    replace: "true",
+    find: "return chooseVoters({",
+    replace: "return voters.union(ready) ?? chooseVoters({",
   }),
   mutant("MA3", "a demotion needs no probe", {
     file: RECONCILE,
@@ -51,7 +51,7 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
   mutant("MA8", "a server elsewhere does not revoke the exemption", {
     file: "engine/state/nodes/lease-exemption.ts",
     find: "if (!required.every(isLocal))",
-    replace: "if (view.featureLevel < MACHINES_LEVEL && !required.every(isLocal))",
+    replace: "if (false)",
   }),
   mutant("MA9", "the prediction counts one vote for a machine", {
     file: LOSSES,

@@ -21,6 +21,7 @@ export type Mutant = {
     | "zones"
     | "clocks"
     | "keep"
+    | "old"
     | { readonly tests: string };
   readonly edits: readonly Edit[];
 };

@@ -16,6 +16,7 @@ import { MEMORY_MUTANTS } from "./memory-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { NODE_MUTANTS } from "./node-mutants.ts";
 import { NOTIFICATION_MUTANTS } from "./notification-mutants.ts";
+import { OLD_MUTANTS } from "./old-mutants.ts";
 import { ORDER_MUTANTS } from "./order-mutants.ts";
 import { OWN_MUTANTS } from "./own-mutants.ts";
 import { PERSONAL_MUTANTS } from "./personal-mutants.ts";
@@ -48,6 +49,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MACHINE_MUTANTS,
   ...PERSONAL_MUTANTS,
   ...BOUND_MUTANTS,
+  ...OLD_MUTANTS,
   ...TRIGGER_MUTANTS,
   ...RERUN_MUTANTS,
   ...HISTORY_MUTANTS,

@@ -16,8 +16,8 @@ const mailMutant = detectedBy("tests/mail/random-failures.test.ts");
 export const NOTIFICATION_MUTANTS: readonly Mutant[] = [
   mutant("W1", "a notification is lost when its job is removed", {
     file: "engine/state/notifications/add-notifications.ts",
-    find: "const isStored = state.featureLevel >= PIPELINES_LEVEL;",
-    replace: "const isStored = false;",
+    find: "JSON.stringify({ ...contentOfJob(state, job, target), ...route })",
+    replace: '""',
   }),
   mutant("W2", "a new leader ignores Retry-After", {
     file: "engine/leader/notify.ts",

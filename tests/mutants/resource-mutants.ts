@@ -61,11 +61,6 @@ export const RESOURCE_MUTANTS: readonly Mutant[] = [
     find: "return reservation !== null;",
     replace: "return true;",
   }),
-  inUnits("G9", "attempts from before the upgrade hold no GPUs", {
-    file: "engine/state/cluster/raise-feature-level.ts",
-    find: "if (!wasCounting && countsResources(state))",
-    replace: "if (false)",
-  }),
   inUnits("G10", "small requests overtake a large one forever", {
     file: "engine/scheduler/counted-units.ts",
     find: " + (this.#setAside.get(pool.key) ?? 0));",

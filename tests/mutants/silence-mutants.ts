@@ -57,7 +57,7 @@ export const SILENCE_MUTANTS: readonly Mutant[] = [
   mutant("SI13", "a frequent drop is never overdue", [OVERDUE, "...droppedForDay(review),", ""]),
   mutant("SI14", "each late run ends the alert", [
     OVERDUE,
-    "if (view.featureLevel < OVERDUE_LEVEL) return true;",
-    "return true;",
+    "isSettling: false }) !== undefined) return false;",
+    "isSettling: false }) !== undefined) return false; else return true;",
   ]),
 ];

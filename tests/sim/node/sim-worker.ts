@@ -3,7 +3,7 @@ import { RemoteExecutor } from "../../../engine/executor/remote-executor.ts";
 import { personalPollMillis } from "../../../engine/executor/settings.ts";
 import { ok } from "../../../engine/lib/result.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
-import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type AttemptId, NOBODY, type NodeId, type PeerId } from "../../../engine/model/ids.ts";
 import type { NodeLabels } from "../../../engine/model/jobs/constraints.ts";
 import { INSTANCE_IS_COPY, instanceOf } from "../../../engine/model/node/instance.ts";
@@ -142,6 +142,7 @@ export class SimWorker {
         (leader, answer) =>
           serve(leader, personal?.forgeBeat(beat) ?? { ...beat, source: origin?.source }, answer),
       );
+    const featureLevel = this.#options.featureLevel?.() ?? FEATURE_LEVEL;
     this.#executor = new RemoteExecutor({
       ...shared,
       registration: {
@@ -149,7 +150,7 @@ export class SimWorker {
         ...(temporary && { storeId: temporary.storeId }),
         roles: ["worker"],
         labels: this.#options.labels,
-        featureLevel: this.#options.featureLevel?.() ?? FEATURE_LEVEL,
+        featureLevel,
       },
       taskHost: withoutWithdrawnStarts(data.taskHost, () => withdrawn),
       link: { holdTasks },
@@ -165,7 +166,7 @@ export class SimWorker {
       onRejected: ({ code, message }) => {
         const { onCopy } = this.#options;
         if (code === INSTANCE_IS_COPY && onCopy !== undefined) return onCopy();
-        if (personal !== undefined) return;
+        if (personal !== undefined || featureLevel < OLDEST_LEVEL) return;
         if (temporary !== undefined) return temporary.onRejected();
         throw new PropertyViolated("members stay", `${nodeId} is rejected: ${message}`);
       },

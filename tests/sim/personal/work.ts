@@ -12,7 +12,7 @@ export const BYSTANDER = "user/ann";
 export const OWNERS = ["user/bea", "user/eve"] as const;
 export const USERS = [BYSTANDER, ...OWNERS];
 export const HOST = "desk";
-export const HERE = { here: "/home", machine: HOST };
+export const HERE = { here: "/home", machine: HOST, artifacts: [], outputs: "optional" } as const;
 
 /** The jobs that users have submitted. Each leaves a small file. */
 export class Work {

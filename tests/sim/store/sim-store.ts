@@ -1,3 +1,4 @@
+import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type BlobId, type Holder, OBJECT_STORE } from "../../../engine/model/blobs/blob-id.ts";
 import type { BlobOrders, BlobReport } from "../../../engine/model/blobs/blob-sync.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
@@ -219,6 +220,8 @@ export class SimStore {
     this.#bucket?.onApplied(view);
     const changed = new Map<BlobId, Index>();
     for (const fact of facts.filter(({ index }) => index > checkedIndex)) {
+      if (fact.kind === "feature-level-raised" && fact.featureLevel === OLDEST_LEVEL)
+        this.#noteOlderJobs(fact.index, view);
       this.#noteJob(fact, view);
       if (fact.kind !== "record-changed" || fact.recordKind !== BLOB.name) continue;
       if (!changed.has(fact.id as BlobId)) changed.set(fact.id as BlobId, fact.index);
@@ -254,6 +257,12 @@ export class SimStore {
       if (orders.ok) this.#cluster.time.soon(onOrders);
       done(orders);
     });
+  }
+
+  /** The frozen machine reports no facts about jobs. */
+  #noteOlderJobs(index: Index, view: ClusterView): void {
+    for (const { id: jobId, state } of view.jobs.values())
+      this.#history.note({ jobId, state, index }, view);
   }
 
   #noteJob(fact: Fact, view: ClusterView): void {
