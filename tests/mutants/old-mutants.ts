@@ -31,4 +31,9 @@ export const OLD_MUTANTS: readonly Mutant[] = [
     find: "this.#older?.walk() ?? ",
     replace: "",
   }),
+  mutant("OL5", "no snapshot follows the rise", {
+    file: "engine/replica/snapshots/snapshot-maker.ts",
+    find: "this.#hasRisen = true;",
+    replace: "",
+  }),
 ];

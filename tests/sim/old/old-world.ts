@@ -41,8 +41,12 @@ export const createOldWorld: CreateWorld = (seed, trace, limits) => {
     { featureLevel: () => (old.has(worker.nodeId) ? profile.featureLevel : FEATURE_LEVEL) },
   );
   old.add(worker.nodeId);
+  let riseIndex = Number.POSITIVE_INFINITY;
   observer.add({
     name: "old nodes",
+    onCommands: (_, { featureLevel, appliedIndex }) => {
+      if (featureLevel >= OLDEST_LEVEL) riseIndex = Math.min(riseIndex, appliedIndex);
+    },
     onTaskStarted: ({ nodeId, attemptId }) =>
       must(!old.has(nodeId), "an old node gets no work", () => `${nodeId} runs ${attemptId}`),
   });
@@ -58,6 +62,7 @@ export const createOldWorld: CreateWorld = (seed, trace, limits) => {
       startThisVersion(scene, createNemesis(fleet, new SimRandom(seed, "nemesis"), limits));
       submit(scene);
       awaitJobs(scene);
+      awaitSnapshots(scene, riseIndex);
       settleOldNodes(scene);
       return { seed, hash: observer.hash, millis: time.now, coverage: observer.coverage };
     },
@@ -175,6 +180,16 @@ function settleOldNodes(scene: Scene): void {
   client.await("liveness", () => {
     const views = fleet.servers.map(({ peerId }) => fleet.cluster.driver(peerId)?.replica.view);
     return views.every((view) => view?.featureLevel === FEATURE_LEVEL) ? "" : "no last rise";
+  });
+}
+
+/** With such a snapshot, a server needs neither the frozen machine nor the forced raise again. */
+function awaitSnapshots({ fleet, client, old }: Scene, riseIndex: number): void {
+  client.await("a snapshot follows the rise", () => {
+    const without = fleet.cluster.observer.members.find(
+      ({ nodeId, disk }) => !old.has(nodeId) && disk.durable.snapshotIndex < riseIndex,
+    );
+    return without === undefined ? "" : `${without.nodeId} has none`;
   });
 }
 
