@@ -16,8 +16,8 @@ import { seeded } from "../../tests/support/seeded.ts";
 import { mountSmallDisk } from "../../tests/support/small-disk.ts";
 import type { Result } from "../lib/result.ts";
 import { OBJECT_STORE } from "../model/blobs/blob-id.ts";
-import { FEATURE_LEVEL } from "../model/feature-level.ts";
-import type { Index, NodeId, PeerId, Term, UnixMillis } from "../model/ids.ts";
+import { OLDEST_LEVEL } from "../model/feature-level.ts";
+import type { Index, JobId, NodeId, PeerId, Term, UnixMillis } from "../model/ids.ts";
 import { newNodes } from "../node/create-cluster.ts";
 import { createRaft } from "../raft/raft.ts";
 import type { Entry } from "../raft/types.ts";
@@ -27,6 +27,8 @@ import {
   UNUSED_OBJECT_STORE,
 } from "../state/blobs/object-store.ts";
 import { encodeCommand } from "../state/command-codec.ts";
+import { encodeSpec } from "../state/jobs/spec-codec.ts";
+import { job, specWith } from "../state/testing/test-cluster.ts";
 import { decodeState } from "../state/snapshot/state-loader.ts";
 import { initDataDirectory, initJoinedDirectory, readIdentity } from "../storage/data-directory.ts";
 import { BALLAST_BYTES } from "../storage/disk/assess-disk.ts";
@@ -45,9 +47,8 @@ let root: string;
 let directory: string;
 
 /** One of three: forty entries of term 3, of which thirty are known as committed. */
-beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), "nl-recover-"));
-  directory = join(root, "n1");
+function createNode(featureLevel: number): void {
+  directory = join(root, `n1-level-${featureLevel}`);
   const members = [1, 2, 3].map((n) => ({
     nodeId: `n${n}` as NodeId,
     peerId: n as PeerId,
@@ -55,7 +56,7 @@ beforeEach(() => {
     rpcAddress: `10.0.0.${n}:7171`,
     httpAddress: `10.0.0.${n}:7181`,
   }));
-  const bootstrap = { clusterId: "dev-1", clusterName: "dev", at: NOW, members };
+  const bootstrap = { clusterId: "dev-1", clusterName: "dev", at: NOW, members, featureLevel };
   const [own] = newNodes(bootstrap);
   if (own === undefined) throw new Error("a node for each member");
   value(initDataDirectory({ ...own, directory }));
@@ -64,6 +65,11 @@ beforeEach(() => {
   const hardState = { term: TERM as Term, votedFor: 2 as PeerId, commit: 30 as Index };
   value(log.write([{ seq: 1, hardState, entries, snapshot: null, fsync: true, isRepair: false }]));
   value(log.close());
+}
+
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), "nl-recover-"));
+  createNode(OLDEST_LEVEL);
 });
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
@@ -230,10 +236,22 @@ describe("a node that is recovered", () => {
     expect(nodes.get("n3" as NodeId)?.drain?.deadlineAt).toBe((NOW + LAST) as UnixMillis);
   });
 
+  test("keeps every entry of a node below the oldest level, which the frozen machine applies", () => {
+    createNode(OLDEST_LEVEL - 1);
+    const submitted = appendSubmission();
+
+    recover();
+
+    const { state, conf, log } = value(openStoppedNode(directory, SELF));
+    log.close();
+    expect(state.featureLevel).toBe(OLDEST_LEVEL - 1);
+    expect([...state.jobs.keys()]).toEqual([submitted]);
+    expect(conf.voters).toEqual([SELF.peerId]);
+  });
+
   test("only reads the old directory of object storage, in which the others may still delete", () => {
     const location = "s3://bucket/dev-1-abc";
     const before = value(openStoppedNode(directory, SELF));
-    before.state.raiseFeatureLevel(FEATURE_LEVEL);
     before.state
       .table(OBJECT_STORE_STATE)
       .put({ ...UNUSED_OBJECT_STORE, id: OBJECT_STORE, location });
@@ -310,6 +328,17 @@ function recover(storeId = "new-store") {
 function reopened() {
   const log = new SqliteLog({ directory, expected: null, monotonicMillis: () => 0 });
   return { log, boot: value(log.boot()) };
+}
+
+function appendSubmission(): JobId {
+  const jobs = [{ jobId: job(1), spec: encodeSpec(specWith()) }];
+  const body = { kind: "submit-jobs", jobs } as const;
+  const data = encodeCommand({ level: 1, at: NOW, principal: "user/alice", body });
+  const entries = [{ ...drain(LAST + 1), data }];
+  const { log } = reopened();
+  value(log.write([{ seq: 1, hardState: null, entries, snapshot: null, fsync: true, isRepair: false }]));
+  value(log.close());
+  return job(1);
 }
 
 const drain = (index: number): Entry => ({

@@ -95,6 +95,7 @@ describe("snapshot creation", () => {
     const lab = new Lab(1);
 
     const leader = lab.grow(100);
+    lab.cluster.world.advance(1_000);
 
     const { lastIndex } = leader.replica.status().raft;
     expect(firstIndexOf(leader)).toBeGreaterThan(
