@@ -1,18 +1,18 @@
-import { FEATURE_LEVEL, FORMER_ADMIN_LEVEL, OWN_WORK_LEVEL } from "../model/feature-level.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { isLevelHeld } from "../state/cluster/level-hold.ts";
 import type { Fact } from "../state/fact.ts";
+import { awaitedWork } from "./awaited-work.ts";
 import type { Leadership } from "./leadership.ts";
-import { unfinishedChangedRun } from "./schedules/changed-reruns.ts";
 
 /**
  * Raises the cluster's feature level to the highest that every node supports. A node with an older
- * nl holds it back, as do a server with `--hold-level`, an unfinished rolling upgrade, and an
- * unfinished changed rerun of a scheduled run.
+ * nl holds it back, as do a server with `--hold-level`, an unfinished rolling upgrade, and work that
+ * needs the present level.
  */
 export class RaiseLevel {
   readonly #leadership: Leadership;
   #isUnderWay = false;
-  /** The rerun that the log has named. */
+  /** The work that the log has named. */
   #awaited = "";
 
   constructor(leadership: Leadership) {
@@ -38,24 +38,19 @@ export class RaiseLevel {
       this.#pollLater();
       return;
     }
-    const changed = view.featureLevel < OWN_WORK_LEVEL ? unfinishedChangedRun(view) : undefined;
-    if (changed !== undefined) {
-      const { schedule, rerunId = "" } = changed;
-      if (this.#awaited !== rerunId)
-        logger.log("warn", "the feature level waits for a changed rerun", { schedule, rerunId });
-      this.#awaited = rerunId;
+    const awaited = awaitedWork(view);
+    if (awaited !== null) {
+      if (awaited !== this.#awaited)
+        logger.log("warn", `the feature level cannot rise yet: ${awaited}`);
+      this.#awaited = awaited;
       this.#pollLater();
       return;
     }
     logger.log("info", "raising the feature level: every node supports it", { featureLevel });
-    const trust = featureLevel >= FORMER_ADMIN_LEVEL && { trustedSince };
-    this.#leadership.propose(
-      { kind: "raise-feature-level", featureLevel, ...trust },
-      (proposed) => {
-        if (proposed.ok) this.#isUnderWay = false;
-        else this.#pollLater();
-      },
-    );
+    this.#leadership.propose({ kind: "raise-feature-level", featureLevel }, (proposed) => {
+      if (proposed.ok) this.#isUnderWay = false;
+      else this.#pollLater();
+    });
   }
 
   #pollLater(): void {

@@ -28,8 +28,8 @@ import {
 } from "../state/blobs/object-store.ts";
 import { encodeCommand } from "../state/command-codec.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
-import { job, specWith } from "../state/testing/test-cluster.ts";
 import { decodeState } from "../state/snapshot/state-loader.ts";
+import { job, specWith } from "../state/testing/test-cluster.ts";
 import { initDataDirectory, initJoinedDirectory, readIdentity } from "../storage/data-directory.ts";
 import { BALLAST_BYTES } from "../storage/disk/assess-disk.ts";
 import { makeBallast } from "../storage/disk/ballast.ts";
@@ -336,7 +336,9 @@ function appendSubmission(): JobId {
   const data = encodeCommand({ level: 1, at: NOW, principal: "user/alice", body });
   const entries = [{ ...drain(LAST + 1), data }];
   const { log } = reopened();
-  value(log.write([{ seq: 1, hardState: null, entries, snapshot: null, fsync: true, isRepair: false }]));
+  value(
+    log.write([{ seq: 1, hardState: null, entries, snapshot: null, fsync: true, isRepair: false }]),
+  );
   value(log.close());
   return job(1);
 }

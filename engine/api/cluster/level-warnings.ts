@@ -1,4 +1,5 @@
 import type { PeerStatus } from "../../../proto/gen/nl/v1/cluster.ts";
+import { awaitedWork } from "../../leader/awaited-work.ts";
 import { isOldNode } from "../../leader/old-nodes.ts";
 import { type OldRaisePlan, planOldRaise } from "../../leader/plan-old-raise.ts";
 import { unreachable } from "../../lib/assert.ts";
@@ -50,7 +51,7 @@ function heldBackBy(context: ApiContext): string | null {
   }
   return isLevelHeld(view, validityOf(context))
     ? "an unfinished upgrade holds it back (nl help upgrades)"
-    : null;
+    : awaitedWork(view);
 }
 
 function describe(plan: OldRaisePlan): string {

@@ -212,7 +212,8 @@ export class Fleet {
     let appliedIndex: Index = disk.durable.snapshotIndex;
     const noteInstalled = (index: Index): void => {
       appliedIndex = index;
-      if (disk.written.snapshot !== null) observer.restored(peerId, { ...disk.written.snapshot, index });
+      if (disk.written.snapshot !== null)
+        observer.restored(peerId, { ...disk.written.snapshot, index });
     };
     return new SimNode({
       nodeId,

@@ -1,4 +1,3 @@
-
 /** A running server that may vote. */
 type Server = {
   readonly machine: string;
@@ -8,9 +7,7 @@ type Server = {
 
 /** How the votes of a healthy cluster differ from the manual's rules; empty if they do not. */
 export function misplacedVotes(servers: readonly Server[]): string {
-  const denied = servers.find(
-    ({ votes, isPromoted }) => !votes && isPromoted,
-  );
+  const denied = servers.find(({ votes, isPromoted }) => !votes && isPromoted);
   if (denied !== undefined) return `a server on ${denied.machine} has no vote`;
   const machines = Map.groupBy(servers, ({ machine }) => machine);
   const hasPromotion = servers.some(({ isPromoted }) => isPromoted);

@@ -41,8 +41,7 @@ export function removeServer({ fleet, client, random }: Scene): void {
 export function shrinkToTwo(scene: Scene): void {
   const { fleet, client, random, promoted } = scene;
   const sites = sitesOf(fleet.servers);
-  if (sites.length !== 3 || promoted.size > 0)
-    return;
+  if (sites.length !== 3 || promoted.size > 0) return;
   const leaving = random.pick(sites);
   for (const { nodeId } of fleet.servers.filter(({ site }) => site === leaving))
     client.write({ kind: "leave-node", nodeId, deadlineMillis: 200 });

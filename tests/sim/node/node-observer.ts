@@ -1,9 +1,9 @@
 import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
-import { sameAsRelease } from "../checkers/jobs/same-as-release.ts";
 import type { NodeId, UnixMillis } from "../../../engine/model/ids.ts";
 import type { Logger } from "../../../engine/platform/logger.ts";
 import { bootstrapBytes, bootstrapMeta } from "../bootstrap.ts";
 import { healthyNodesRunJobs } from "../broken/healthy-nodes-run-jobs.ts";
+import { sameAsRelease } from "../checkers/jobs/same-as-release.ts";
 import { jobCheckers, raftCheckers } from "../checkers.ts";
 import { Observer } from "../observer.ts";
 import type { Trace } from "../run.ts";
@@ -31,7 +31,9 @@ export function createNodeObserver(profile: NodeProfile, { seed, time, trace }: 
     ...jobCheckers(clock, observer.coverage).filter(
       ({ onSchedule }) => !((profile.schedules || profile.isAboutMachines) && onSchedule),
     ),
-    ...(featureLevel <= OLDEST_LEVEL ? [sameAsRelease(bootstrapBytes(nodeCount, featureLevel))] : []),
+    ...(featureLevel <= OLDEST_LEVEL
+      ? [sameAsRelease(bootstrapBytes(nodeCount, featureLevel))]
+      : []),
     ...(profile.hasBrokenNode ? [healthyNodesRunJobs(clock, observer.coverage)] : []),
   ]);
   return observer;

@@ -1,7 +1,7 @@
-import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type BlobId, type Holder, OBJECT_STORE } from "../../../engine/model/blobs/blob-id.ts";
 import type { BlobOrders, BlobReport } from "../../../engine/model/blobs/blob-sync.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
+import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { Index, NodeId, PeerId } from "../../../engine/model/ids.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { TaskRequest } from "../../../engine/platform/task-host.ts";
@@ -81,12 +81,7 @@ export class SimStore {
   constructor(
     cluster: SimCluster<SimNode>,
     random: SimRandom,
-    {
-      isAboutData,
-      hasBucket,
-      storeLimitsBytes,
-      isAboutMachines = false,
-    }: NodeProfile,
+    { isAboutData, hasBucket, storeLimitsBytes, isAboutMachines = false }: NodeProfile,
   ) {
     this.#cluster = cluster;
     this.#random = random;

@@ -2,10 +2,7 @@ import { assert } from "../../../../engine/lib/assert.ts";
 import { OLDEST_LEVEL } from "../../../../engine/model/feature-level.ts";
 import type { Applied } from "../../../../engine/replica/replica.ts";
 import { encodeCommand } from "../../../../engine/state/command-codec.ts";
-import {
-  type FrozenState,
-  frozenMachine,
-} from "../../../../engine/state/frozen/frozen-machine.ts";
+import { type FrozenState, frozenMachine } from "../../../../engine/state/frozen/frozen-machine.ts";
 import { type Checker, must } from "../../checker.ts";
 
 const NAME = "1.6.0 reaches the same state until the level rises above its own";
