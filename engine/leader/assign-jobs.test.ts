@@ -1,6 +1,5 @@
 import { describe, expect, test } from "bun:test";
 import { err } from "../lib/result.ts";
-import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { type JobId, NOBODY } from "../model/ids.ts";
 import type { CommandBody } from "../state/command.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
@@ -73,7 +72,7 @@ test("a plan that the log rejected is made again", () => {
 
 test("raising a quota starts the user's jobs without any other event", () => {
   const cluster = new LedCluster(3);
-  for (const nodeId of ["n1", "n2", "n3"]) cluster.register(nodeId, FEATURE_LEVEL);
+  for (const nodeId of ["n1", "n2", "n3"]) cluster.register(nodeId);
   const { replica } = cluster.leading().node;
   const run = (body: CommandBody): void => {
     replica.propose({ principal: "user/alice", body }, () => {});

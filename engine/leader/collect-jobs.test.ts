@@ -8,9 +8,9 @@ import { LEADER_DEFAULTS, type LeaderSettings } from "./settings.ts";
 
 const MINUTE = 60_000;
 
-/** Three servers at the newest level, whose jobs finish as soon as they are cancelled. */
+/** Three servers whose jobs finish as soon as they are cancelled. */
 class OldCluster extends FakeCluster {
-  constructor(settings: Partial<LeaderSettings>, featureLevel = 2) {
+  constructor(settings: Partial<LeaderSettings>) {
     super(3);
     const { clock, timers, random } = this.world;
     for (const { replica, nodeId } of this.nodes) {
@@ -29,7 +29,7 @@ class OldCluster extends FakeCluster {
     }
     this.start();
     for (const number of [1, 2, 3]) {
-      const node = nodeInfo(number, { featureLevel, roles: ["server"] });
+      const node = nodeInfo(number, { roles: ["server"] });
       this.run({ kind: "register-node", node });
     }
     this.world.advance(20);
@@ -79,7 +79,7 @@ describe("finished jobs", () => {
   });
 
   test("are deleted even behind thousands that are kept as inputs of another job", () => {
-    const cluster = new OldCluster({ jobsKeptMillis: MINUTE }, 3);
+    const cluster = new OldCluster({ jobsKeptMillis: MINUTE });
     cluster.submit(1, 2);
     cluster.end(1);
     const kept = Array.from({ length: 2_000 }, (_, i) => job(i + 10));
@@ -136,13 +136,4 @@ describe("finished jobs", () => {
     expect(cluster.known).toEqual([]);
   });
 
-  test("are kept while a member runs the first nl version, which cannot delete them", () => {
-    const cluster = new OldCluster({ jobsKeptMillis: MINUTE }, 1);
-    cluster.submit(1);
-    cluster.end(1);
-
-    cluster.world.advance(6 * MINUTE);
-
-    expect(cluster.known).toEqual([job(1)]);
-  });
 });

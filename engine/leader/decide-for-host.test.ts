@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { assert } from "../lib/assert.ts";
-import { V1_LEVEL } from "../model/feature-level.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { NOTHING_RAN } from "../model/jobs/run-facts.ts";
 import type { TaskRequest, TaskStatus } from "../platform/task-host.ts";
@@ -112,7 +111,7 @@ test("a task starts as it does on a server, and its result is kept", () => {
 
 /** The start of the only element of an array that no server has validated. */
 function elementStart(command: readonly string[], item: string): TaskRequest | undefined {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: V1_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   const array = { count: 1, maxParallel: 0, items: [item], only: [], placeholders: true };
   cluster.submit(1, { command, array });
   const element = cluster.state.element(cluster.job(1).id, 0);

@@ -1,3 +1,4 @@
+import { OLDEST_LEVEL } from "../model/feature-level.ts";
 import { describe, expect, test } from "bun:test";
 import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
@@ -231,6 +232,8 @@ describe("reports", () => {
   test("of many nodes make one entry", () => {
     const cluster = new LedCluster(3);
     const { duties, node } = cluster.leading();
+    // A new leader first records its election.
+    cluster.world.advance(100);
     const before = node.replica.view.appliedIndex;
     const indexes: number[] = [];
 
@@ -245,6 +248,8 @@ describe("reports", () => {
   test("that arrive right after a batch wait for the next one", () => {
     const cluster = new LedCluster(3);
     const { duties, node } = cluster.leading();
+    // A new leader first records its election.
+    cluster.world.advance(100);
     duties.report([reportOf(1)], () => {});
     cluster.world.advance(1);
     const before = node.replica.status().raft.lastIndex;
@@ -325,14 +330,14 @@ describe("registration", () => {
 });
 
 test("the feature level rises when the last node supports it, and not before", () => {
-  const cluster = new LedCluster(3);
+  const cluster = new LedCluster(3, OLDEST_LEVEL);
   const { view } = cluster.leading().node.replica;
   const levels = [view.featureLevel];
 
   for (const [nodeId, level] of [
     ["n1", FEATURE_LEVEL],
     ["n2", FEATURE_LEVEL],
-    ["n3", 1],
+    ["n3", OLDEST_LEVEL],
   ] as const) {
     cluster.register(nodeId, level);
     levels.push(view.featureLevel);
@@ -340,23 +345,23 @@ test("the feature level rises when the last node supports it, and not before", (
   cluster.register("n3", FEATURE_LEVEL);
   levels.push(view.featureLevel);
 
-  expect(levels).toEqual([1, 1, 1, 1, FEATURE_LEVEL]);
+  expect(levels).toEqual([...Array(4).fill(OLDEST_LEVEL), FEATURE_LEVEL]);
 });
 
 test("an unfinished upgrade holds the feature level", () => {
-  const cluster = new LedCluster(3);
+  const cluster = new LedCluster(3, OLDEST_LEVEL);
   const { replica } = cluster.leading().node;
   const commit = (body: CommandBody): void => {
     replica.propose({ principal: "user/admin", body }, () => {});
     cluster.world.advance(500);
   };
   const hold = { credentialId: "token/hold", expiresAt: 8e15 as UnixMillis };
-  for (const id of ["n1", "n2", "n3"]) cluster.register(id, FEATURE_LEVEL - 1);
+  for (const id of ["n1", "n2", "n3"]) cluster.register(id, OLDEST_LEVEL);
   commit({ kind: "add-credential", ...hold, user: LEVEL_HOLD_USER, role: "viewer", note: "" });
 
   for (const id of ["n1", "n2", "n3"]) cluster.register(id, FEATURE_LEVEL);
   const held = replica.view.featureLevel;
   commit({ kind: "revoke-credential", ...hold });
 
-  expect([held, replica.view.featureLevel]).toEqual([FEATURE_LEVEL - 1, FEATURE_LEVEL]);
+  expect([held, replica.view.featureLevel]).toEqual([OLDEST_LEVEL, FEATURE_LEVEL]);
 });

@@ -1,6 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
 import { type BlobReport, noChanges } from "../model/blobs/blob-sync.ts";
-import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { type Index, NOBODY, type NodeId } from "../model/ids.ts";
 import { LEADER_DEFAULTS } from "./settings.ts";
 import { LedCluster, registration } from "./testing/led-cluster.ts";
@@ -24,14 +23,11 @@ const idleReport = (holder: NodeId): BlobReport => ({
 /** Every worker returns from silence, and reports its store. One of them is drained. */
 function hearWorkers(count: number): { readonly scans: number; readonly idleMillis: number[] } {
   const cluster = new LedCluster(1);
-  cluster.register("n1", FEATURE_LEVEL);
+  cluster.register("n1");
   const { duties, node } = cluster.leading();
   const ids = Array.from({ length: count }, (_, at) => `w${at + 1}` as NodeId);
   for (const id of ids)
-    duties.register(
-      { ...registration(id, FEATURE_LEVEL), peerId: NOBODY, roles: ["worker"] },
-      () => {},
-    );
+    duties.register({ ...registration(id), peerId: NOBODY, roles: ["worker"] }, () => {});
   const drain = { nodeId: "w1" as NodeId, deadlineMillis: 1_000, message: "" };
   node.replica.propose({ principal: "user/a", body: { kind: "drain-node", ...drain } }, () => {});
   cluster.world.advance(LEADER_DEFAULTS.suspectMillis + 2_000);

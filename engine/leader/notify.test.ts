@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { type DeliveryError, type Message, temporaryError } from "../platform/notifier.ts";
 import { FakeCluster } from "../replica/testing/fake-cluster.ts";
@@ -22,7 +21,7 @@ class NotifyingCluster extends FakeCluster {
   readonly sent: Message[] = [];
   error: DeliveryError | null = null;
 
-  constructor(featureLevel = FEATURE_LEVEL) {
+  constructor() {
     super(3);
     const { clock, timers, random } = this.world;
     const notifier = {
@@ -51,7 +50,7 @@ class NotifyingCluster extends FakeCluster {
     for (const number of [1, 2, 3]) {
       this.run({
         kind: "register-node",
-        node: nodeInfo(number, { featureLevel, roles: ["server"] }),
+        node: nodeInfo(number, { roles: ["server"] }),
       });
     }
     this.world.advance(1_000);
@@ -122,7 +121,7 @@ test("an unavailable receiver is retried with backoff, also by the next leader",
 });
 
 test("notifications in backoff are not decoded again for each new one", () => {
-  const cluster = new NotifyingCluster(3);
+  const cluster = new NotifyingCluster();
   cluster.error = UNREACHABLE;
   cluster.end(1, [{ to: HOOK, when: "any", secret: "" }]);
   // The next spec is compared with the last one.

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { MACHINES_LEVEL } from "../model/feature-level.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { Index, NodeId, PeerId } from "../model/ids.ts";
 import type { ConfState } from "../replica/replica.ts";
 import type { NodeRecord, RaftRole } from "../state/cluster-state.ts";
@@ -13,7 +13,7 @@ const node = (id: number, seat: RaftRole, change: Partial<NodeRecord> = {}): Nod
   seat,
   storeId: `store-${id}`,
   roles: ["server"],
-  rpcAddress: "",
+  rpcAddress: `host-${id}:7171`,
   httpAddress: "",
   liveness: "alive",
   drain: null,
@@ -22,7 +22,7 @@ const node = (id: number, seat: RaftRole, change: Partial<NodeRecord> = {}): Nod
   slots: 0,
   drivers: [],
   labels: {},
-  featureLevel: 1,
+  featureLevel: FEATURE_LEVEL,
   version: "",
   registered: true,
   isTemporary: false,
@@ -52,7 +52,6 @@ function plan(
   more: {
     readonly peers?: readonly Peer[];
     readonly working?: readonly number[];
-    readonly featureLevel?: number;
     readonly silent?: readonly number[];
     readonly firstIndex?: number;
     readonly lastIndex?: number;
@@ -65,7 +64,6 @@ function plan(
   });
   const now: MembersNow = {
     self: 1 as PeerId,
-    featureLevel: more.featureLevel ?? 1,
     silent: new Set(more.silent as PeerId[] | undefined),
     conf: members,
     firstIndex: (more.firstIndex ?? 2) as Index,
@@ -148,16 +146,17 @@ describe("the next membership change", () => {
   });
 
   test("keeps a leaving node until it runs nothing or is lost (S5)", () => {
-    const leaving = [node(1, "voter"), node(2, "voter"), node(3, "leaving")];
-    const lost = [node(1, "voter"), node(2, "voter"), node(3, "leaving", { liveness: "lost" })];
-    const members = conf([1, 2, 3]);
+    const staying = [1, 2, 4].map((id) => node(id, "voter"));
+    const leaving = [...staying, node(3, "leaving")];
+    const lost = [...staying, node(3, "leaving", { liveness: "lost" })];
+    const members = conf([1, 2, 3, 4]);
 
     expect(plan(members, leaving, { working: [3] }).kind).toBe("wait");
     expect(plan(members, leaving)).toEqual(change(["remove", 3]) as MembersStep);
     expect(plan(members, lost, { working: [3], peers: [{ id: 3, active: false }] })).toEqual(
       change(["remove", 3]) as MembersStep,
     );
-    expect(plan(conf([1, 2]), leaving)).toEqual({ kind: "forget", nodeId: "n3" as NodeId });
+    expect(plan(conf([1, 2, 4]), leaving)).toEqual({ kind: "forget", nodeId: "n3" as NodeId });
   });
 
   test("replaces a member in one change", () => {
@@ -169,11 +168,11 @@ describe("the next membership change", () => {
   });
 
   test("removes no node if the rest would have no responsive majority", () => {
-    const nodes = [node(1, "voter"), node(2, "leaving"), node(3, "voter")];
-    const peers = [{ id: 3, active: false }];
+    const nodes = [node(1, "voter"), node(2, "leaving"), node(3, "voter"), node(5, "voter")];
+    const peers = [3, 5].map((id) => ({ id, active: false }));
 
-    expect(plan(conf([1, 2, 3]), nodes, { peers }).kind).toBe("wait");
-    expect(plan(conf([1, 2, 3]), [...nodes, node(4, "learner")], { peers })).toEqual(
+    expect(plan(conf([1, 2, 3, 5]), nodes, { peers }).kind).toBe("wait");
+    expect(plan(conf([1, 2, 3, 5]), [...nodes, node(4, "learner")], { peers })).toEqual(
       change(["learner", 4]) as MembersStep,
     );
   });
@@ -197,7 +196,7 @@ function planOn(
   const idsOf = (pattern: RegExp): number[] =>
     [...layout.matchAll(pattern)].map(({ index }) => index + 1);
   const members = conf(idsOf(/[A-Z]/g), idsOf(/[a-z]/g));
-  const step = plan(members, nodes, { featureLevel: MACHINES_LEVEL, ...more });
+  const step = plan(members, nodes, more);
   if (step.kind !== "change") return step.kind;
   return step.changes.map(({ op, id }) => `${op} ${id}`).join(", ");
 }
@@ -217,10 +216,6 @@ describe("votes by machine", () => {
     ["a machine keeps its present voter", "AbBC", "watch"],
   ])("%s", (_, layout, step) => {
     expect(planOn(layout)).toBe(step);
-  });
-
-  test("do not spread below their feature level", () => {
-    expect(planOn("AAABc", {}, { featureLevel: MACHINES_LEVEL - 1 })).toBe("voter 5");
   });
 
   test("ignore a machine whose server is behind, unregistered or only a learner", () => {

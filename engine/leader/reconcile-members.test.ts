@@ -1,4 +1,6 @@
 import { describe, expect, test } from "bun:test";
+import { registration } from "./testing/led-cluster.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { NodeId, PeerId } from "../model/ids.ts";
 import { FakeCluster, type FakeNode } from "../replica/testing/fake-cluster.ts";
 import type { CommandBody, JoiningNode } from "../state/command.ts";
@@ -25,6 +27,12 @@ class MembersCluster extends FakeCluster {
       createLeaderDuties({ ...options, leaderLink, settings: LEADER_DEFAULTS });
     }
     this.start();
+    for (const { nodeId } of this.nodes) this.#register(nodeId);
+  }
+
+  /** Only a server that has registered gets a vote. */
+  #register(nodeId: string): void {
+    this.run({ kind: "register-node", node: registration(nodeId) });
   }
 
   run(body: CommandBody): void {
@@ -48,10 +56,11 @@ class MembersCluster extends FakeCluster {
       rpcAddress: "127.0.0.1:7174",
       httpAddress: "127.0.0.1:7184",
       seat,
-      featureLevel: 1,
+      featureLevel: FEATURE_LEVEL,
       version: "test",
     };
     this.run({ kind: "redeem-join-token", ...token, node });
+    this.#register("n4");
   }
 
   leave(node: FakeNode): void {

@@ -10,12 +10,7 @@ import { type MembersNow, planMembers } from "./plan-members.ts";
 type Probe = { readonly what: string; readonly index: Index; readonly atMillis: number };
 
 /** The last attempt on a leaving node is awaited by polling. */
-const MEMBER_FACTS: readonly Fact["kind"][] = [
-  "node-changed",
-  "node-removed",
-  "members-changed",
-  "feature-level-raised",
-];
+const MEMBER_FACTS: readonly Fact["kind"][] = ["node-changed", "node-removed", "members-changed"];
 
 /**
  * Moves the Raft configuration towards the node table, one step at a time. A new node is first a
@@ -71,7 +66,6 @@ export class ReconcileMembers {
     const { raft } = replica.status();
     return planMembers({
       self: raft.id,
-      featureLevel: view.featureLevel,
       silent: this.#silentMembers(raft.progress),
       conf: raft.conf,
       firstIndex: raft.firstIndex,
@@ -120,7 +114,7 @@ export class ReconcileMembers {
 
   #sendProbe(what: string): void {
     this.#isUnderWay = true;
-    // Every feature level applies this entry without an effect.
+    // This entry has no effect.
     this.#leadership.propose({ kind: "report-attempts", reports: [] }, (proposed) => {
       this.#isUnderWay = false;
       const atMillis = this.#leadership.options.clock.monotonicMillis();

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { STORE_LEVEL } from "../model/feature-level.ts";
 import { type AttemptId, attemptId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { job, nodeInfo, reportOf, TestCluster } from "../state/testing/test-cluster.ts";
@@ -10,8 +9,8 @@ const resources = { cpuMillis: 100, memoryBytes: GIB, memoryMaxBytes: 64 * GIB, 
 
 /** Node 1 has 8 GiB and runs the job; node 2 has 32 GiB and no Docker. */
 function availableGib(spec: Partial<JobSpec>, lost: readonly number[] = []): number | undefined {
-  const cluster = new TestCluster({ nodes: 2, featureLevel: STORE_LEVEL });
-  const large = { memoryBytes: 32 * GIB, drivers: ["bubblewrap"], featureLevel: STORE_LEVEL };
+  const cluster = new TestCluster({ nodes: 2 });
+  const large = { memoryBytes: 32 * GIB, drivers: ["bubblewrap"] };
   cluster.run({ kind: "register-node", node: nodeInfo(2, large) });
   cluster.start(1, { resources, ...spec });
   for (const number of lost) cluster.mark(number, "lost");
@@ -37,7 +36,7 @@ test("the report of a job without memory_max gets no value, whatever its node se
 });
 
 test("a report that arrives before the leader has applied its assignment is limited too", () => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: STORE_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   cluster.start(1, { resources, tmpBytes: GIB });
   const report = reportOf(cluster.newest(1), { end: "oom-killed" });
   const available = (id: AttemptId) =>

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { AT_DESK, addPersonalWorker } from "../state/testing/personal-worker.ts";
@@ -22,10 +21,7 @@ const alert = ({ state }: TestCluster): string =>
   detailWithWorker(state, { schedule: "nightly", kind: "stuck", detail: "late" });
 
 function waitingRun(fields: Partial<JobSpec> = {}): TestSchedule {
-  const cluster = new TestSchedule(
-    { jobs: [scheduledJob({ ...AT_DESK, ...fields })] },
-    FEATURE_LEVEL,
-  );
+  const cluster = new TestSchedule({ jobs: [scheduledJob({ ...AT_DESK, ...fields })] });
   cluster.fire(1);
   return cluster;
 }
@@ -68,10 +64,10 @@ test.each([
 );
 
 test("a driver that only a personal worker has keeps no job waiting", () => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   cluster.run({
     kind: "register-node",
-    node: nodeInfo(1, { featureLevel: FEATURE_LEVEL, drivers: ["unshare"] }),
+    node: nodeInfo(1, { drivers: ["unshare"] }),
   });
   addPersonalWorker(cluster, "user/alice", { drivers: ["docker"] });
   cluster.submit(1, { driver: "docker" });

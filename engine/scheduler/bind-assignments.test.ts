@@ -1,5 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { BOUND_LEVEL } from "../model/feature-level.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { machineIdLabels } from "../model/node/machine-id.ts";
@@ -13,8 +12,8 @@ import { startProgress } from "./why-waiting.ts";
 const AT_DESK = { here: "/home", machine: "desk", driver: "plain" } as const;
 
 /** n1 and n2 share the machine `desk`, and n3 is on `spare`. All have the directory `/nfs`. */
-function clusterAt(featureLevel = BOUND_LEVEL): TestCluster {
-  const cluster = new TestCluster({ nodes: 3, featureLevel });
+function twoMachines(): TestCluster {
+  const cluster = new TestCluster({ nodes: 3 });
   ["desk", "desk", "spare"].forEach((machine, i) => {
     const labels = {
       ...machineIdLabels(machine, { account: "alice", directory: `${i}` }),
@@ -22,7 +21,7 @@ function clusterAt(featureLevel = BOUND_LEVEL): TestCluster {
       "nl.account/user/alice": "",
       "nl.shared//nfs": "",
     };
-    const own = { featureLevel, labels, drivers: ["plain"], rpcAddress: `${machine}:717${i}` };
+    const own = { labels, drivers: ["plain"], rpcAddress: `${machine}:717${i}` };
     cluster.run({ kind: "register-node", node: nodeInfo(i + 1, own) });
   });
   return cluster;
@@ -51,7 +50,7 @@ describe("an attempt", () => {
     ["its other machine has no node", { machine: "desk,gone" }],
     ["its labels rule out its other machine", { machine: "desk,spare", require: ["node=n1"] }],
   ])("is bound if %s", (_, change) => {
-    expect(assign(clusterAt(), change)).toBe(true);
+    expect(assign(twoMachines(), change)).toBe(true);
   });
 
   test.each<[string, Partial<JobSpec>]>([
@@ -61,21 +60,19 @@ describe("an attempt", () => {
     ["it has lost_after", { lostAfterMillis: 30_000 }],
     ["it has on_lost: fail", { onLost: "fail" }],
   ])("is not bound if %s", (_, change) => {
-    expect(assign(clusterAt(), change)).toBe(false);
+    expect(assign(twoMachines(), change)).toBe(false);
   });
 
   test("is not bound while its other machine is lost", () => {
-    const cluster = clusterAt();
+    const cluster = twoMachines();
     cluster.mark(3, "lost");
 
     expect(assign(cluster, { machine: "spare,desk" })).toBe(false);
   });
 
   test("is not bound if it reserves a resource, or runs on a temporary worker", () => {
-    const cluster = clusterAt();
-    const level = { featureLevel: BOUND_LEVEL };
-    for (const command of joinCommands("store", { temporary: true, ...level }))
-      cluster.run(command);
+    const cluster = twoMachines();
+    for (const command of joinCommands("store")) cluster.run(command);
     const temporary = cluster.state.nodes.values().find(({ isTemporary }) => isTemporary);
     cluster.submit(1, { ...AT_DESK, reserve: ["db"] });
     cluster.submit(2, { ...AT_DESK, machine: "cloud" });
@@ -83,17 +80,11 @@ describe("an attempt", () => {
 
     expect(bindAssignments(cluster.state, assignments)).toEqual(assignments);
   });
-
-  test("is not bound below the feature level, whatever its entry says", () => {
-    const cluster = clusterAt(BOUND_LEVEL - 1);
-
-    expect(assign(cluster, {}, { ...first(1), isBound: true })).toBe(false);
-  });
 });
 
 describe("a bound job", () => {
   test("stays on its lost node, and ends with the result of its task", () => {
-    const cluster = clusterAt();
+    const cluster = twoMachines();
     assign(cluster, {});
 
     cluster.mark(1, "lost");
@@ -105,7 +96,7 @@ describe("a bound job", () => {
   });
 
   test("names its lost node as the reason why it has not ended", () => {
-    const cluster = clusterAt();
+    const cluster = twoMachines();
     assign(cluster, {});
     cluster.report(1, { phase: "running" });
 
@@ -115,7 +106,7 @@ describe("a bound job", () => {
   });
 
   test("gets the slot of a lost attempt behind which it was queued", () => {
-    const cluster = clusterAt();
+    const cluster = twoMachines();
     assign(cluster, { machine: "desk,spare" });
     assign(cluster, {}, { ...first(2), isAhead: true });
 
@@ -125,10 +116,10 @@ describe("a bound job", () => {
   });
 
   test("fails in a restored cluster, because its task may still run", () => {
-    const cluster = clusterAt();
+    const cluster = twoMachines();
     assign(cluster, {});
     const { clusterId, clusterName } = cluster.state;
-    const members = [nodeInfo(1, { featureLevel: BOUND_LEVEL })];
+    const members = [nodeInfo(1)];
 
     const state = restoreState(cluster.state, { clusterId, clusterName, at: cluster.now, members });
 

@@ -63,7 +63,7 @@ type Outcome = Partial<Waiting> & { readonly isPlaced: boolean };
 
 /** Submits bob's jobs to a cluster of these nodes. */
 function submit(agents: readonly Agent[], ...specs: readonly Uint8Array[]): readonly Outcome[] {
-  const cluster = new TestCluster({ nodes: agents.length, featureLevel: FEATURE_LEVEL });
+  const cluster = new TestCluster({ nodes: agents.length });
   for (const [i, agent] of agents.entries()) register(cluster, i + 1, agent);
   const jobs = specs.map((spec, i) => ({ jobId: job(i + 1), spec }));
   cluster.change({ kind: "submit-jobs", jobs }, { principal: "user/bob" });

@@ -143,7 +143,7 @@ function changeFor(closest: NodeGap, gaps: readonly NodeGap[]): NodeChange {
   const { node, needs } = closest;
   const settings = settingsFor(closest);
   const flags = settingFlags(settings);
-  // Earlier clients adapt a bare command to `nl up`, but only one with a single kind of flag.
+  // The node is left out only if one kind of flag makes any node fit.
   const isForAnyNode =
     needs.length + Math.min(closest.labels.length, 1) === 1 &&
     gaps.every((gap) => gap.closed === null && settingFlags(settingsFor(gap)) === flags);

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { STORE_LEVEL } from "../model/feature-level.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { labelsOfNode } from "../model/jobs/constraints.ts";
 import { NO_PERMISSIONS } from "../model/node/permissions.ts";
@@ -15,15 +14,15 @@ import { WhyWaiting } from "./why-waiting.ts";
 const UUID = "GPU-00000000-0000-0000-0000-000000000000";
 
 class Cluster extends TestCluster {
-  constructor(gpus: readonly string[], featureLevel = STORE_LEVEL) {
-    super({ nodes: gpus.length, featureLevel });
+  constructor(gpus: readonly string[]) {
+    super({ nodes: gpus.length });
     for (const [i, ids] of gpus.entries()) this.offer(i + 1, ids);
   }
 
   offer(number: number, ids: string, machine = `machine-${number}`): void {
     const offeredGpus = { ids: ids.split(",").filter(Boolean), machine };
     const labels = labelsOfNode({ ...NO_PERMISSIONS, gpus: true, offeredGpus });
-    const capacity = { slots: 16, cpuMillis: 16_000, featureLevel: STORE_LEVEL };
+    const capacity = { slots: 16, cpuMillis: 16_000 };
     this.run({ kind: "register-node", node: nodeInfo(number, { labels, ...capacity }) });
   }
 
@@ -200,22 +199,12 @@ test("a node that lists no GPUs runs one GPU job at a time", () => {
   expect(cluster.why(2)[1]).toContain("nl agent --gpu ID");
 });
 
-test("GPUs are not counted before the upgrade, and attempts from then keep theirs", () => {
-  const cluster = new Cluster(["0,1,2"], STORE_LEVEL - 1);
-  expect(cluster.schedule(gpus(2), gpus(2))).toEqual([1, 2]);
-  expect(cluster.state.records(RESERVATION).size).toBe(0);
-
-  cluster.run({ kind: "raise-feature-level", featureLevel: STORE_LEVEL });
-
-  expect(cluster.schedule(gpus(1), gpus(1)).map((one) => cluster.ids(one))).toEqual(["2"]);
-});
-
 test("a restored cluster keeps the amounts, and nothing is held", () => {
   const cluster = new Cluster([""]);
   cluster.set("db", 1);
   cluster.start(1, reserve("db"));
 
-  const members = [nodeInfo(1, { featureLevel: STORE_LEVEL })];
+  const members = [nodeInfo(1)];
   const state = restoreState(cluster.state, {
     clusterId: "c2",
     clusterName: "",

@@ -11,7 +11,7 @@ class Shared extends TestCluster {
   #count = 0;
 
   constructor() {
-    super({ nodes: 2, featureLevel: 3 });
+    super({ nodes: 2 });
   }
 
   submitAs(

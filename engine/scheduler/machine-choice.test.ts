@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { MACHINES_LEVEL, NEXT_MACHINE_LEVEL } from "../model/feature-level.ts";
+import { MACHINES_LEVEL } from "../model/feature-level.ts";
 import { levelOfSpec } from "../model/job-fields/spec-defaults.ts";
 import type { RegisterNode } from "../state/command.ts";
 import { slotKeyOf } from "../state/jobs/attempts/assigned-ahead.ts";
@@ -110,16 +110,11 @@ describe("a job that does not start", () => {
     expect(triedNodes(machines(), { retries })).toEqual([DESK, SPARE, DESK, SPARE]);
   });
 
-  test("fails at once with once, at an earlier level, or if the other machine is lost", () => {
-    const earlier = new PlannedCluster(
-      [on("other"), on("spare"), on("desk")],
-      NEXT_MACHINE_LEVEL - 1,
-    );
+  test("fails at once with once, or if the other machine is lost", () => {
     const alone = machines();
     alone.mark(SPARE, "lost");
 
     expect(triedNodes(machines(), { once: true })).toEqual([DESK]);
-    expect(triedNodes(earlier)).toEqual([DESK]);
     expect(triedNodes(alone)).toEqual([DESK]);
   });
 

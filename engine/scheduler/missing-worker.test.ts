@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { lesser, restricted } from "../model/jobs/restricted.ts";
@@ -10,7 +9,7 @@ import { missingWorker } from "./missing-worker.ts";
 import { WhyWaiting } from "./why-waiting.ts";
 
 function waiting(fields: Partial<JobSpec>, workerOwner: string): TestCluster {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   addPersonalWorker(cluster, workerOwner);
   cluster.submit(1, { ...AT_DESK, ...fields });
   return cluster;
@@ -31,7 +30,7 @@ test.each([
 test.each([[[]], [["node=w1"]]])(
   "a worker that requires the admin role is named (%j)",
   (require) => {
-    const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
+    const cluster = new TestCluster({ nodes: 1 });
     addPersonalWorker(cluster, "user/alice", { labels: { "nl.account/user/alice": "admin" } });
 
     cluster.submit(1, restricted({ ...AT_DESK, require, labels: {} }));

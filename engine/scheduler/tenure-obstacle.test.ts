@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { V1_LEVEL } from "../model/feature-level.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { addTemporaryWorker } from "../state/testing/temporary-worker.ts";
@@ -12,8 +11,8 @@ const NONE = new Set<NodeId>();
 
 /** A server that runs no jobs, and the temporary worker w1. */
 function createCluster(timeLeftMillis?: number): TestCluster {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: V1_LEVEL });
-  const node = nodeInfo(1, { roles: ["server"], featureLevel: V1_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
+  const node = nodeInfo(1, { roles: ["server"] });
   cluster.run({ kind: "register-node", node });
   addTemporaryWorker(cluster, timeLeftMillis);
   return cluster;

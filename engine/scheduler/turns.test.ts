@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { attemptId, type JobId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import { slotKeyOf } from "../state/jobs/attempts/assigned-ahead.ts";
@@ -16,9 +15,9 @@ class Cluster extends TestCluster {
   readonly #live: JobId[] = [];
 
   constructor(...nodes: Parameters<typeof nodeInfo>[1][]) {
-    super({ nodes: nodes.length, featureLevel: FEATURE_LEVEL });
+    super({ nodes: nodes.length });
     for (const [at, change] of nodes.entries()) {
-      const info = nodeInfo(at + 1, { featureLevel: FEATURE_LEVEL, ...change });
+      const info = nodeInfo(at + 1, { ...change });
       this.run({ kind: "register-node", node: info });
     }
   }

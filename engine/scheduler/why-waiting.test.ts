@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../model/feature-level.ts";
+import { blobId } from "../state/testing/stored-data.ts";
+import { noChanges } from "../model/blobs/blob-sync.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import type { RegisterNode } from "../state/command.ts";
@@ -30,7 +31,7 @@ describe("why a job waits", () => {
     waitReason(cluster, change).of(job(number));
 
   test("an array reports that its list of items is on no node, as after a restore", () => {
-    const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
+    const cluster = new TestCluster({ nodes: 1 });
     const array = { count: 2, items: [], only: [], maxParallel: 0, itemsHash: "a".repeat(64) };
 
     cluster.submit(1, { array });
@@ -93,6 +94,9 @@ describe("why a job waits", () => {
     const cluster = clusterOf({}, {});
     cluster.start(1, { name: "build", artifacts: ["*"] }, 1);
     cluster.finish(1, 0);
+    const blobs = [{ id: blobId(1), sizeBytes: 1, content: "files" } as const];
+    const sealed = [{ attemptId: cluster.newest(1).id, blobs }];
+    cluster.run({ kind: "record-blobs", ...noChanges(node(1)), sealed });
     cluster.submit(2, { after: [{ job: job(1), when: "success" }] });
     cluster.assign(2, 2);
 
@@ -113,7 +117,7 @@ describe("why a job waits", () => {
   });
 
   test("a job with dependencies names the first unfinished one", () => {
-    const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
+    const cluster = new TestCluster({ nodes: 1 });
     const after = [1, 2, 3].map((number) => ({ job: job(number), when: "any" as const }));
     cluster.start(1, { name: "build" });
     cluster.finish(1, 0);
@@ -125,7 +129,7 @@ describe("why a job waits", () => {
   });
 
   test("a job that waits for a key names its holder", () => {
-    const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
+    const cluster = new TestCluster({ nodes: 1 });
     const keyed: Partial<JobSpec> = { concurrency: { key: "deploy", overlap: "queue" } };
     cluster.submit(1, { ...keyed, name: "release" });
     cluster.submit(2, keyed);

@@ -104,7 +104,8 @@ describe("apply", () => {
     cluster.submit(2);
     cluster.cancel(2);
 
-    const replica = createState({ ...bootstrap, members: [nodeInfo(1), nodeInfo(2)] });
+    const members = [nodeInfo(1), nodeInfo(2)];
+    const replica = createState({ ...bootstrap, members, featureLevel: FEATURE_LEVEL });
     for (const committed of cluster.entries) apply(replica, committed);
 
     expect(replica.stateHash()).toBe(cluster.state.stateHash());

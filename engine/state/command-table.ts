@@ -41,7 +41,7 @@ import { HOLD_JOB, RELEASE_JOB } from "./jobs/hold-job.ts";
 import { REMOVE_JOB } from "./jobs/remove-job.ts";
 import { SUBMIT_JOBS } from "./jobs/submit-jobs.ts";
 import { TIME_OUT_PENDING } from "./jobs/time-out-pending.ts";
-import { REVIEW_ALERTS } from "./legacy/alerts/review-alerts.ts";
+import { REVIEW_ALERTS } from "./legacy/review-alerts.ts";
 import type { LogCommand, WireCase } from "./log-command.ts";
 import { DRAIN_NODE } from "./nodes/drain-node.ts";
 import { END_EXEMPTION } from "./nodes/lease-exemption.ts";

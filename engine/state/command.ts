@@ -33,7 +33,7 @@ export type SubmittedJob = {
   readonly secrets?: readonly string[];
   /** The job that this one reruns. */
   readonly rerunOf?: JobId;
-  /** Only from `LINEAGE_LEVEL` on. Absent = `request`. */
+  /** Absent = `request`. */
   readonly rerunCause?: RerunCause;
 };
 
@@ -45,9 +45,9 @@ export type SubmittedFlow = {
   readonly jobs: readonly (SubmittedJob & { readonly name: string })[];
   /** For a partial rerun: the flow whose other steps it keeps. */
   readonly rerunOf?: string;
-  /** Every step, if some are kept. Below `V1_LEVEL` the graph is that of `rerunOf`. */
+  /** Every step, if some are kept. Without it, the graph is that of `rerunOf`. */
   readonly graph?: readonly GraphStep[];
-  /** The run of a schedule that the jobs belong to. Below `V1_LEVEL` a job inherits its own. */
+  /** The run of a schedule that the jobs belong to. Without it, a job inherits its own. */
   readonly run?: FlowRun;
   readonly isStepTrial?: boolean | undefined;
 };
@@ -126,7 +126,7 @@ export type Bootstrap = {
   readonly clusterId: string;
   readonly clusterName: string;
   readonly at: UnixMillis;
-  /** The level that all initial members support. Defaults to the first level. */
+  /** The level that all initial members support. Defaults to `OLDEST_LEVEL`. */
   readonly featureLevel?: number;
   readonly members: readonly {
     readonly nodeId: NodeId;

@@ -14,6 +14,7 @@ import { decodeState } from "../../engine/state/snapshot/state-loader.ts";
 import { encodeState } from "../../engine/state/snapshot/state-walk.ts";
 import { addPersonalWorker } from "../../engine/state/testing/personal-worker.ts";
 import { nodeInfo, TestCluster } from "../../engine/state/testing/test-cluster.ts";
+import { recordedState } from "./recorded/recorded-states.ts";
 
 export const ALICE: Caller = {
   principal: { kind: "user", name: "alice", role: "admin" },
@@ -110,9 +111,14 @@ export class ApiCluster {
   }
 
   upgrade(): void {
-    const featureLevel = FEATURE_LEVEL;
-    this.apply({ kind: "register-node", node: nodeInfo(1, { featureLevel }) });
-    this.apply({ kind: "raise-feature-level", featureLevel });
+    this.#cluster.upgrade();
+  }
+
+  /** Continues from a recorded state of an older level, after the upgrade. */
+  upgradeFrom(name: string): void {
+    this.#continueFrom(recordedState(name));
+    this.wait(this.state.appliedAt - this.now);
+    this.upgrade();
   }
 
   #continueFrom(state: TestCluster["state"]): void {

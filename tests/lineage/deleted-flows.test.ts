@@ -2,7 +2,6 @@ import { expect, test } from "bun:test";
 import { findFlow, getFlow } from "../../engine/api/flows/flows.ts";
 import { namedSpecs } from "../../engine/api/reruns/testing/rerun-cluster.ts";
 import { assert } from "../../engine/lib/assert.ts";
-import { FLOW_LIFETIME_LEVEL } from "../../engine/model/feature-level.ts";
 import { overrideLimits } from "../../engine/model/limits.ts";
 import { bindFlow } from "../../engine/state/flows/bind-flow.ts";
 import { job, specWith } from "../../engine/state/testing/test-cluster.ts";
@@ -33,23 +32,23 @@ async function read(nl: EditedCluster, flow: string) {
   return found.ok ? { flow: found.value.flow, steps: found.value.steps } : found.error;
 }
 
-test.each(["completed", "failed"])(
-  "a deleted flow that %s is read as at level 8",
-  async (state) => {
-    const [before, now] = [new EditedCluster(FLOW_LIFETIME_LEVEL - 1), new EditedCluster()];
-    for (const nl of [before, now]) {
-      deploy(nl, 101, "completed");
-      deploy(nl, 102, state);
-      removeJobsAfter(nl, STEPS.length);
-    }
+test.each(["completed", "failed"])("a deleted flow that %s keeps its outcome", async (state) => {
+  const nl = new EditedCluster();
+  deploy(nl, 101, "completed");
+  deploy(nl, 102, state);
+  const stored = await read(nl, job(102));
 
-    const expected = await read(before, job(102));
+  removeJobsAfter(nl, STEPS.length);
 
-    expect(expected).toMatchObject({ flow: { id: job(102), state } });
-    expect(await read(now, "deploy")).toEqual(expected);
-    expect(await read(now, job(102))).toEqual(expected);
-  },
-);
+  const deleted = await read(nl, job(102));
+  assert("flow" in stored && stored.flow !== undefined, "a stored flow can be read");
+  const { id, name, submittedAt } = stored.flow;
+  expect(deleted).toMatchObject({
+    flow: { id, name, submittedAt, state },
+    steps: [{ name: "build" }, { name: "undo" }],
+  });
+  expect(await read(nl, "deploy")).toEqual(deleted);
+});
 
 test("the name of a deleted flow selects no earlier flow to rerun, only a later one", () => {
   const nl = new EditedCluster();

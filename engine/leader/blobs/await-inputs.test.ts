@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { AttemptId, Index, NodeId, Term } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { NOTHING_RAN } from "../../model/jobs/run-facts.ts";
@@ -35,9 +34,8 @@ function waiting(
     run({ kind: "assign-attempts", assignments: [assignment] });
   };
   for (const number of [1, 2, 3]) {
-    run({ kind: "register-node", node: nodeInfo(number, { featureLevel: FEATURE_LEVEL }) });
+    run({ kind: "register-node", node: nodeInfo(number) });
   }
-  run({ kind: "raise-feature-level", featureLevel: FEATURE_LEVEL });
   start(1, { artifacts: ["*"], ...producer });
   const attemptId = `${job(1)}.1` as AttemptId;
   const fence = replica.view.attempt(attemptId)?.fence ?? (0 as Index);

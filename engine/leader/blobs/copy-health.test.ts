@@ -53,10 +53,9 @@ function startLeader(holders: readonly Holder[], machines = "aaa") {
   };
   for (const number of [1, 2, 3]) {
     const rpcAddress = `${machines[number - 1]}:${number}`;
-    const info = nodeInfo(number, { featureLevel: FEATURE_LEVEL, rpcAddress });
+    const info = nodeInfo(number, { rpcAddress });
     run({ kind: "register-node", node: info });
   }
-  run({ kind: "raise-feature-level", featureLevel: FEATURE_LEVEL });
   if (holders.includes(OBJECT_STORE)) {
     run({ kind: "set-object-store", state: { ...UNUSED_OBJECT_STORE, location: "s3://b/c" } });
   }

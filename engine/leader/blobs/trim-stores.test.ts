@@ -2,7 +2,6 @@ import { describe, expect, test } from "bun:test";
 import { shortageWarnings } from "../../api/blobs/shortage-warnings.ts";
 import { blobHash, OBJECT_STORE, uploadBlob } from "../../model/blobs/blob-id.ts";
 import { type BlobOrders, type BlobReport, noChanges } from "../../model/blobs/blob-sync.ts";
-import { FEATURE_LEVEL, STORE_LEVEL } from "../../model/feature-level.ts";
 import { attemptId, type Index, type UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { healthOf } from "../../state/alerts/schedule-health.ts";
@@ -23,9 +22,9 @@ const LARGE = 100 * MIB;
 const NO_SPACE = { usedBytes: 0, spareBytes: 0, lackingDiskBytes: 0 };
 
 /** Three servers that have reported that they are full. The test makes their reports. */
-function startCluster(featureLevel = FEATURE_LEVEL) {
+function startCluster() {
   const cluster = new LedCluster(3);
-  for (const number of [1, 2, 3]) cluster.register(node(number), featureLevel);
+  for (const number of [1, 2, 3]) cluster.register(node(number));
   const { duties, node: leader } = cluster.leading();
   const { view } = leader.replica;
   const run = (body: CommandBody): void => {
@@ -46,7 +45,7 @@ function startCluster(featureLevel = FEATURE_LEVEL) {
       seenIndex: 0 as Index,
       excessBytes: 0,
       isDiskLow: false,
-      space: NO_SPACE,
+      space: change.excessBytes ? { ...NO_SPACE, limitBytes: 0 } : NO_SPACE,
       ...change,
     };
     cluster
@@ -56,7 +55,7 @@ function startCluster(featureLevel = FEATURE_LEVEL) {
   };
   const sync = (number: number, change: Partial<BlobReport> = {}): BlobOrders => {
     // A silent node would become suspect.
-    cluster.register(node(number), featureLevel);
+    cluster.register(node(number));
     const received = send(number, change);
     cluster.world.advance(1_100);
     return received[0] ?? expect.unreachable();
@@ -75,7 +74,6 @@ function startCluster(featureLevel = FEATURE_LEVEL) {
   };
   const holders = (number: number) => view.records(BLOB).get(blobId(number))?.holders;
   for (const number of [1, 2, 3]) sync(number);
-  expect(view.featureLevel).toBe(featureLevel);
   return { cluster, duties, view, run, send, sync, submit, produce, holders };
 }
 
@@ -256,19 +254,6 @@ test("holds back a user for as long as needed data exceeds the limit", () => {
 
   expect(whileOver).toEqual([expect.stringContaining("n1 holds back new jobs of alice")]);
   expect(warnings()).toEqual([]);
-});
-
-test("below feature level 7, three nodes that report at once do not all drop their copy", () => {
-  const { cluster, send, sync, produce, holders } = startCluster(STORE_LEVEL);
-  sync(1, { changes: produce(1, MIB) });
-  for (const number of [2, 3]) {
-    sync(number, { changes: { ...noChanges(node(number)), added: [blobId(1)] } });
-  }
-
-  for (const number of [1, 2, 3]) send(number, { excessBytes: MIB });
-  cluster.world.advance(500);
-
-  expect(holders(1)).toHaveLength(2);
 });
 
 describe("a schedule with keep, on a node with a store of 350 MiB", () => {
@@ -454,7 +439,7 @@ test("ordinary files with two copies spread to a new machine only if it has spac
     return received[0]?.copies.map(({ id }) => id);
   };
 
-  run({ kind: "register-node", node: { ...registration("n3", FEATURE_LEVEL), rpcAddress: "b:1" } });
+  run({ kind: "register-node", node: { ...registration("n3"), rpcAddress: "b:1" } });
 
   expect(copiesWith(MIB - 1)).toEqual([]);
   expect(copiesWith(MIB)).toEqual([blobId(1)]);

@@ -1,9 +1,4 @@
 import { expect, test } from "bun:test";
-import {
-  CLOCK_ALERTS_LEVEL,
-  DIVERGED_ALERT_LEVEL,
-  EVENTS_LEVEL,
-} from "../../model/feature-level.ts";
 import type { Index, NodeId } from "../../model/ids.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { CLUSTER_EVENT } from "../../state/events/cluster-event.ts";
@@ -25,9 +20,9 @@ const RECEIVER = { kind: "set-node-receiver", to: "command", format: "", secret:
 type Problems = { isSilent?: boolean; isLow?: boolean; witnesses?: readonly string[] };
 
 /** `id` is a follower, whose problems the test sets. Notifications are never delivered. */
-function start(level = EVENTS_LEVEL) {
+function start() {
   const cluster = new LedCluster(3);
-  for (const { nodeId } of cluster.nodes) cluster.register(nodeId, level);
+  for (const { nodeId } of cluster.nodes) cluster.register(nodeId);
   const id = (cluster.leader().nodeId === "n3" ? "n2" : "n3") as NodeId;
   const view = () => cluster.leader().replica.view;
   const run = (body: CommandBody): void => {
@@ -63,7 +58,7 @@ function start(level = EVENTS_LEVEL) {
     cluster.world.advance(3_000);
     expect(cluster.leader().nodeId).not.toBe(before.nodeId);
   };
-  if (level >= EVENTS_LEVEL) run(RECEIVER);
+  run(RECEIVER);
   pass(3);
   return { cluster, id, view, run, pass, alerts, states, changeLeader };
 }
@@ -97,7 +92,7 @@ test("neither a short problem nor a short recovery is reported", () => {
 
 test("a node without a driver is failing, and neither a drain nor an outage resolves that", () => {
   const { cluster, id, run, pass, alerts } = start();
-  cluster.leading().duties.register({ ...registration(id, EVENTS_LEVEL), drivers: [] }, () => {});
+  cluster.leading().duties.register({ ...registration(id), drivers: [] }, () => {});
   pass(20);
 
   run({ kind: "drain-node", nodeId: id, deadlineMillis: 1_000, message: "" });
@@ -141,24 +136,20 @@ test("a removed receiver gets nothing more, and a new one gets what is firing, o
   expect([without, alerts()]).toEqual([[], ["low_disk firing"]]);
 });
 
-test.each([
-  ["while nothing changes", EVENTS_LEVEL, false],
-  ["below its feature level", EVENTS_LEVEL - 1, true],
-])("proposes nothing %s", (_, level, isLow) => {
-  const { view, pass } = start(level);
+test("proposes nothing while nothing changes", () => {
+  const { view, pass } = start();
   const before = view().appliedIndex;
 
-  pass(30, { isLow });
+  pass(30);
 
   expect(view().appliedIndex).toBe(before);
 });
 
 test.each([
-  ["one follower", DIVERGED_ALERT_LEVEL, false, ["diverged firing", "diverged resolved"]],
-  ["every server", DIVERGED_ALERT_LEVEL, true, ["diverged firing", "diverged resolved"]],
-  ["servers of an earlier level", DIVERGED_ALERT_LEVEL - 1, true, []],
-])("another copy that reaches %s raises at most one alert", (_, level, isAll, expected) => {
-  const { id, pass, alerts, changeLeader } = start(level);
+  ["one follower", false, ["diverged firing", "diverged resolved"]],
+  ["every server", true, ["diverged firing", "diverged resolved"]],
+])("another copy that reaches %s raises at most one alert", (_, isAll, expected) => {
+  const { id, pass, alerts, changeLeader } = start();
   const witnesses = isAll ? ["n1", "n2", "n3"] : [id];
 
   pass(20, { witnesses });
@@ -172,7 +163,7 @@ test.each([
 });
 
 test("S16: a wrong clock raises an alert, and the loss of the majority raises another", () => {
-  const { cluster, id, pass, alerts } = start(CLOCK_ALERTS_LEVEL);
+  const { cluster, id, pass, alerts } = start();
   const { aheadMillis } = cluster.network;
   const wrong = cluster.nodes.filter(({ nodeId }) => nodeId === id);
 

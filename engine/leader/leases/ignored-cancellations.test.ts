@@ -21,7 +21,7 @@ function statesAfterCancel(fields: Partial<JobSpec>, isConnected: boolean): read
   const { node, duties } = cluster.leading();
   const spec = encodeSpec(specWith({ ...AT_DESK, onLost: "wait", ...fields }));
   const commands: readonly CommandBody[] = [
-    { kind: "register-node", node: registration("n1", FEATURE_LEVEL) },
+    { kind: "register-node", node: registration("n1") },
     ...personalJoinCommands(WORKER.storeId),
     { kind: "register-node", node: WORKER },
     { kind: "submit-jobs", jobs: [{ jobId: job(1), spec }] },

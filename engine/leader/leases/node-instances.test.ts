@@ -2,7 +2,6 @@ import { describe, expect, test } from "bun:test";
 import { runsTier } from "../../../tests/support/tier.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { NOBODY, type NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { INSTANCE_IS_COPY, INSTANCE_LABEL, INSTANCE_MUST_WAIT } from "../../model/node/instance.ts";
@@ -22,22 +21,22 @@ const IDLE = { memoryUsedBytes: 0, cpuUsedMillis: 0, version: "", lowDisk: false
 class Instance {
   readonly #cluster: LedCluster;
   readonly #boot: string;
-  readonly #instance: string | undefined;
+  readonly #instance: string;
   readonly #source: string;
   #challenge: string | undefined;
 
-  constructor(cluster: LedCluster, boot: string, { isEarlier = false, source = ROUTER } = {}) {
+  constructor(cluster: LedCluster, boot: string, { source = ROUTER } = {}) {
     this.#cluster = cluster;
     this.#source = source;
     this.#boot = boot;
-    this.#instance = isEarlier ? undefined : `${boot} directory`;
+    this.#instance = `${boot} directory`;
   }
 
   register(): string {
-    const instance = this.#instance && { [INSTANCE_LABEL]: this.#instance };
+    const instance = { [INSTANCE_LABEL]: this.#instance };
     const labels = { [BOOT_LABEL]: this.#boot, ...instance };
     const worker = { peerId: NOBODY, roles: ["worker"], labels } as const;
-    const node = { ...registration(W1, FEATURE_LEVEL), ...worker };
+    const node = { ...registration(W1), ...worker };
     const origin = { source: this.#source, recorded: [RECORDED] };
     const { duties } = this.#cluster.leading();
     const answer = this.#call((done) => duties.register(node, done, origin));
@@ -126,20 +125,6 @@ describe("a copy", () => {
     second.keepRegistering();
   });
 
-  test("of an earlier version gets the only code for which it stops", () => {
-    const { cluster, first } = running();
-    const earlier = new Instance(cluster, "second", { isEarlier: true });
-
-    earlier.register();
-    first.beat();
-    first.beat();
-
-    expect([earlier.register(), earlier.register(), earlier.beat()]).toEqual([
-      "refused",
-      "refused",
-      null,
-    ]);
-  });
 
   test("that replaces a silent original ends that one's open poll without orders", () => {
     const { cluster, first, second } = running();
@@ -167,7 +152,7 @@ describe("a newcomer at the recorded address", () => {
   function upgraded(options = {}) {
     const { cluster, first } = running(options);
     for (const { nodeId } of cluster.nodes) {
-      const server = { ...registration(nodeId, FEATURE_LEVEL), roles: ["server"] } as const;
+      const server = { ...registration(nodeId), roles: ["server"] } as const;
       cluster.leading().duties.register(server, () => {});
     }
     cluster.world.advance(1_000);
@@ -213,12 +198,6 @@ describe("a newcomer at the recorded address", () => {
     },
   );
 
-  test("is the copy below the feature level of that rule", () => {
-    const { cluster, first } = running();
-
-    expect(contest(cluster, first).answer).toBe(INSTANCE_IS_COPY);
-  });
-
   test("is the copy if the registered instance calls from that address too", () => {
     const { cluster, first } = upgraded({ source: RECORDED });
 
@@ -235,18 +214,6 @@ describe("no copy:", () => {
     expect(new Instance(cluster, "first").register()).toBe("registered");
   });
 
-  test("an upgrade and its rollback register at once, and the earlier task host keeps its lease", () => {
-    const { cluster, first: earlier } = running({ isEarlier: true });
-    const upgraded = new Instance(cluster, "first");
-    submit(cluster);
-    earlier.beat();
-
-    const upgrade = [upgraded.register(), earlier.beat("task host")?.granted];
-    const rollback = [earlier.register(), upgraded.beat("task host")?.granted];
-
-    expect(upgrade).toEqual(["registered", true]);
-    expect(rollback).toEqual(["registered", true]);
-  });
 
   test("a reboot registers at once after an announced stop", () => {
     const { first, second } = running();

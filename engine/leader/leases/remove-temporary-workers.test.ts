@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
-import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
@@ -17,7 +16,7 @@ class Workers extends LedCluster {
     super(1);
     this.run({
       kind: "register-node",
-      node: { ...registration("n1", V1_LEVEL), roles: ["server"] },
+      node: { ...registration("n1"), roles: ["server"] },
     });
     this.run(...joinCommands("one"), { kind: "register-node", node: workerInfo("w1", "one") });
     this.run(...joinCommands("two", { temporary: false }));

@@ -2,7 +2,6 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { machineIdLabels } from "../../model/node/machine-id.ts";
 import { sleepFile } from "../../storage/small-files/sleep-file.ts";
 import { LEADER_DEFAULTS } from "../settings.ts";
@@ -19,7 +18,7 @@ function laptop() {
   const { nodeId, replica } = cluster.leader();
   const moveTo = (machine: string): void => {
     const labels = machine === "" ? {} : machineIdLabels(machine, { account: "", directory: "" });
-    cluster.leading().duties.register({ ...registration(nodeId, FEATURE_LEVEL), labels }, () => {});
+    cluster.leading().duties.register({ ...registration(nodeId), labels }, () => {});
     cluster.world.advance(200);
   };
   const { clock, timers } = cluster.world;

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "bun:test";
 import { err, ok } from "../../lib/result.ts";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { machineIdLabels } from "../../model/node/machine-id.ts";
@@ -17,7 +16,7 @@ function withJob(machineOf: (nodeId: string) => string, change: Partial<JobSpec>
   for (const nodeId of ["n1", "n2", "n3"]) {
     const machine = machineIdLabels(machineOf(nodeId), { account: "alice", directory: nodeId });
     const labels = { ...machine, ...(nodeId === "n2" && { chosen: "" }) };
-    cluster.leading().duties.register({ ...registration(nodeId, FEATURE_LEVEL), labels }, () => {});
+    cluster.leading().duties.register({ ...registration(nodeId), labels }, () => {});
   }
   cluster.world.advance(200);
   const spec = encodeSpec(specWith({ driver: "plain", require: ["chosen"], ...change }));
@@ -92,7 +91,7 @@ describe("on one machine", () => {
     for (const nodeId of rebooted) cluster.rebooted.add(nodeId);
     const { nodeId } = cluster.leader();
     const labels = machineIdLabels("next", { account: "alice", directory: nodeId });
-    cluster.leading().duties.register({ ...registration(nodeId, FEATURE_LEVEL), labels }, () => {});
+    cluster.leading().duties.register({ ...registration(nodeId), labels }, () => {});
 
     cluster.world.advance(32_000);
     for (const [, done] of cluster.localStops) done(ok(undefined));

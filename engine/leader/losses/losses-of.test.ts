@@ -34,7 +34,7 @@ class Fleet extends TestCluster {
   readonly #hosts: readonly string[];
 
   constructor(hosts = ["desk", "desk", "desk", "a", "b"]) {
-    super({ nodes: hosts.length, featureLevel: FEATURE_LEVEL });
+    super({ nodes: hosts.length });
     this.#hosts = hosts;
     for (const at of hosts.keys()) this.configure(at + 1, {});
   }

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "bun:test";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { healthOf } from "../../state/alerts/schedule-health.ts";
 import type { CommandBody } from "../../state/command.ts";
@@ -9,7 +8,7 @@ import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { NOTIFICATION } from "../../state/notifications/notification.ts";
 import { SCHEDULE, type Schedule, type ScheduleSpec } from "../../state/schedules/schedule.ts";
 import { blobId, MIB, StoredData } from "../../state/testing/stored-data.ts";
-import { job, node, nodeInfo, specWith } from "../../state/testing/test-cluster.ts";
+import { job, node, specWith } from "../../state/testing/test-cluster.ts";
 import { submitSteps } from "../../state/testing/test-flow.ts";
 import { putNightly } from "../../state/testing/test-schedule.ts";
 import { chooseTrimmed } from "../blobs/choose-trimmed.ts";
@@ -355,10 +354,7 @@ test("a flow that lost its jobs at level 8 is deleted after the retention period
   submitSteps(runs, job(2), { a: {} });
   empty.cancel("a");
   empty.remove("a");
-  const featureLevel = FEATURE_LEVEL;
-  for (const i of [1, 2, 3])
-    runs.run({ kind: "register-node", node: nodeInfo(i, { featureLevel }) });
-  runs.run({ kind: "raise-feature-level", featureLevel });
+  runs.upgrade();
 
   runs.kept();
   expect(runs.state.records(FLOW).size).toBe(2);

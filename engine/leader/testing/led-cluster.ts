@@ -26,8 +26,8 @@ export class LedCluster extends FakeCluster {
   /** The times at which a timer of a duty fired. */
   readonly wakeUps = new Set<number>();
 
-  constructor(size: number) {
-    super(size);
+  constructor(size: number, featureLevel = FEATURE_LEVEL) {
+    super(size, undefined, size, featureLevel);
     const { clock, random } = this.world;
     const timers: Timers = {
       soon: (callback) => this.world.timers.soon(callback),

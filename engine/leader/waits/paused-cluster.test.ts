@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { err } from "../../lib/result.ts";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { NO_ALERT_RULES } from "../../model/schedule.ts";
@@ -19,7 +18,7 @@ const NOWHERE = { require: ["gpu"] };
 
 function start() {
   const cluster = new LedCluster(3);
-  for (const number of [1, 2, 3]) cluster.register(node(number), FEATURE_LEVEL);
+  for (const number of [1, 2, 3]) cluster.register(node(number));
   cluster.world.advance(1_000);
   const { replica } = cluster.leading().node;
   const { view } = replica;
@@ -31,7 +30,7 @@ function start() {
   const wait = (seconds: number): void => {
     for (let left = seconds; left > 0; left--) {
       cluster.world.advance(940);
-      for (const number of [1, 2, 3]) cluster.register(node(number), FEATURE_LEVEL);
+      for (const number of [1, 2, 3]) cluster.register(node(number));
     }
   };
   const submit = (number: number, change: Partial<JobSpec> = {}): void => {

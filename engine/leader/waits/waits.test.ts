@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { err, ok } from "../../lib/result.ts";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { ResultReader } from "../../platform/result-reader.ts";
 import type { CommandBody } from "../../state/command.ts";
@@ -16,7 +15,7 @@ const PART: Partial<JobSpec> = {
 
 function start() {
   const cluster = new LedCluster(3);
-  for (const number of [1, 2, 3]) cluster.register(node(number), FEATURE_LEVEL);
+  for (const number of [1, 2, 3]) cluster.register(node(number));
   cluster.world.advance(1_000);
   const { replica } = cluster.leading().node;
   const propose = (body: CommandBody, principal = "user/alice") => {
@@ -102,7 +101,7 @@ test("a job that gets no node within its pending_timeout fails with what it wait
 
 test("a retry's wait for another node does not count toward its pending timeout", () => {
   const cluster = new LedCluster(3);
-  for (const number of [1, 2]) cluster.register(node(number), FEATURE_LEVEL);
+  for (const number of [1, 2]) cluster.register(node(number));
   const { node: leader, duties } = cluster.leading();
   const { view } = leader.replica;
   const propose = (body: CommandBody): void => {
@@ -117,8 +116,7 @@ test("a retry's wait for another node does not count toward its pending timeout"
   const reports = failed.map((attempt) => reportOf(attempt, { end: "exited", exitCode: 1 }));
   propose({ kind: "report-attempts", reports });
   const states = Array.from({ length: 8 }, () => {
-    for (const number of [1, 2])
-      duties.register(registration(node(number), FEATURE_LEVEL), () => {});
+    for (const number of [1, 2]) duties.register(registration(node(number)), () => {});
     cluster.world.advance(4_000);
     return view.jobs.get(job(1))?.state;
   });

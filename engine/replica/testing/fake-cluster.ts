@@ -43,8 +43,9 @@ export class FakeCluster {
     size: number,
     optionsOf: (nodeId: NodeId) => Partial<ReplicaOptions> = () => ({}),
     voters = size,
+    featureLevel = FEATURE_LEVEL,
   ) {
-    this.#bootstrap = bootstrapOf(size);
+    this.#bootstrap = { ...bootstrapOf(size), featureLevel };
     this.#optionsOf = optionsOf;
     for (const { nodeId, peerId } of this.#bootstrap.members) {
       const begin = { bootstrap: this.#bootstrap, voterCount: voters };
@@ -135,7 +136,6 @@ function bootstrapOf(size: number): Bootstrap {
     clusterName: "test",
     at,
     members,
-    featureLevel: FEATURE_LEVEL,
   };
 }
 

@@ -1,5 +1,4 @@
 import { beforeEach, expect, test } from "bun:test";
-import { STORE_LEVEL } from "../../model/feature-level.ts";
 import { attemptId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { QUEUED_PER_SLOT_MAX, slotKeyOf } from "../../state/jobs/attempts/assigned-ahead.ts";
@@ -15,7 +14,7 @@ const HEALTHY = { suspects: new Set([]), lowOnDisk: new Set([]) };
 let cluster: TestCluster;
 
 beforeEach(() => {
-  cluster = new TestCluster({ nodes: 1, featureLevel: STORE_LEVEL });
+  cluster = new TestCluster({ nodes: 1 });
   for (let number = 1; number <= SLOTS; number++) cluster.start(number);
 });
 
@@ -114,7 +113,7 @@ test("a higher priority that is queued itself still recalls the lower ones", () 
   cluster.finish(2, 0);
   cluster.run({
     kind: "register-node",
-    node: nodeInfo(1, { featureLevel: STORE_LEVEL, slots: 5 }),
+    node: nodeInfo(1, { slots: 5 }),
   });
   submit(7, 8, { priority: 100 });
   cluster.submit(9);
@@ -132,7 +131,7 @@ test("a later job leaves new slots to the queued attempts", () => {
 
   cluster.run({
     kind: "register-node",
-    node: nodeInfo(1, { featureLevel: STORE_LEVEL, slots: 8 }),
+    node: nodeInfo(1, { slots: 8 }),
   });
 
   expect(assigned(schedule(100))).toEqual([8]);

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { job, node, nodeInfo, TestCluster } from "../../state/testing/test-cluster.ts";
@@ -11,13 +10,13 @@ const DOCKER = ["docker", "unshare"];
 const PROCESS = ["bubblewrap"];
 
 function register(cluster: TestCluster, number: number, drivers: string[], slots: number): void {
-  const info = nodeInfo(number, { drivers, slots, featureLevel: FEATURE_LEVEL });
+  const info = nodeInfo(number, { drivers, slots });
   cluster.run({ kind: "register-node", node: info });
 }
 
 /** Each node has two slots. Job 1 is an array of ten. */
 function createCluster(nodes: readonly string[][], spec: Partial<JobSpec> = {}): TestCluster {
-  const cluster = new TestCluster({ nodes: nodes.length, featureLevel: FEATURE_LEVEL });
+  const cluster = new TestCluster({ nodes: nodes.length });
   for (const [at, drivers] of nodes.entries()) register(cluster, at + 1, drivers, 2);
   cluster.submit(1, { ...spec, array: { count: 10, maxParallel: 0, items: [], only: [] } });
   return cluster;

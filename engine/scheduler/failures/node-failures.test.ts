@@ -1,5 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
@@ -44,7 +43,7 @@ class World {
   #submitted = 0;
 
   constructor(nodes: number, fateOf: World["fateOf"]) {
-    this.cluster = new TestCluster({ nodes, featureLevel: FEATURE_LEVEL });
+    this.cluster = new TestCluster({ nodes });
     this.fateOf = fateOf;
   }
 

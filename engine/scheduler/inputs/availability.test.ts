@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
-import { DATA_PROGRESS_LEVEL as LEVEL } from "../../model/feature-level.ts";
 import { node, TestCluster } from "../../state/testing/test-cluster.ts";
 import { startProgress } from "../why-waiting.ts";
 import { filesAvailability } from "./availability.ts";
@@ -12,11 +11,10 @@ function reportProgress(cluster: TestCluster, from: number, detail: string): voi
 }
 
 test.each([
-  [LEVEL, 1, "sealing"],
-  [LEVEL, 2, "unrecorded"],
-  [LEVEL - 1, 1, "unrecorded"],
-])("at level %d, after progress from n%d, slow files on n1 are %s", (featureLevel, from, kind) => {
-  const cluster = new TestCluster({ nodes: 2, featureLevel });
+  [1, "sealing"],
+  [2, "unrecorded"],
+])("after progress from n%d, slow files on n1 are %s", (from, kind) => {
+  const cluster = new TestCluster({ nodes: 2 });
   const later = (): string => {
     cluster.wait(100_000);
     const situation = { view: cluster.state, now: cluster.now, suspects: NO_SUSPECTS };
@@ -32,7 +30,7 @@ test.each([
 });
 
 test("the progress of a fetch is shown only until the task appears", () => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   cluster.submit(1);
   cluster.assign(1);
 

@@ -10,7 +10,7 @@ import { lostWork } from "./lost-work.ts";
 
 /** Job 1 left an artifact on n1; job 2 depends on it and was assigned to n2. */
 function waiting(change: Partial<JobSpec> = {}): TestCluster {
-  const cluster = new TestCluster({ nodes: 2, featureLevel: 3 });
+  const cluster = new TestCluster({ nodes: 2 });
   cluster.start(1, { name: "build", artifacts: ["*"], ...change }, 1);
   cluster.finish(1, 0);
   cluster.submit(2, { after: [{ job: job(1), when: "success" }] });
@@ -67,7 +67,7 @@ test.each<ConcurrencyOverlap>(["queue", "replace", "refuse"])(
   "%s: it runs again alongside the job that waits for it and has its key",
   (overlap) => {
     const concurrency = { key: "deploy", overlap };
-    const cluster = new TestCluster({ nodes: 2, featureLevel: 3 });
+    const cluster = new TestCluster({ nodes: 2 });
     cluster.start(1, { name: "build", artifacts: ["*"], concurrency }, 1);
     cluster.finish(1, 0);
     cluster.submit(2, { after: [{ job: job(1), when: "success" }], concurrency });
@@ -87,7 +87,7 @@ test.each<ConcurrencyOverlap>(["queue", "replace", "refuse"])(
 );
 
 test("a rerun's artifacts are lost only with its own node, which triggers another rerun", () => {
-  const cluster = new TestCluster({ nodes: 3, featureLevel: 3 });
+  const cluster = new TestCluster({ nodes: 3 });
   cluster.start(1, { name: "build", artifacts: ["*"] }, 1);
   cluster.finish(1, 0);
   cluster.submit(2, { after: [{ job: job(1), when: "success" }] });
@@ -143,7 +143,7 @@ test("no rerun while the node responds, or if the spec forbids it", () => {
 });
 
 test("only the array elements that ran there are rerun, with one scan for all dependents", () => {
-  const cluster = new TestCluster({ nodes: 2, featureLevel: 3 });
+  const cluster = new TestCluster({ nodes: 2 });
   const array = { count: 3, maxParallel: 0, items: [], only: [] };
   cluster.submit(1, { name: "shards", artifacts: ["*"], array });
   for (const index of [0, 1, 2]) {

@@ -6,7 +6,6 @@ import { elementId } from "../../state/arrays/element-id.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
-import { NODE } from "../../state/nodes/node.ts";
 import { decodeState } from "../../state/snapshot/state-loader.ts";
 import { encodeState } from "../../state/snapshot/state-walk.ts";
 import { job, node, specWith } from "../../state/testing/test-cluster.ts";
@@ -57,6 +56,7 @@ describe("a removed dependency", () => {
     const cluster = new InputsCluster(level);
     cluster.produce(1, spec, [exitCode]);
     cluster.remove(job(1));
+    cluster.upgrade();
     cluster.depend("any", 1);
 
     expect(cluster.inputs()).toEqual([]);
@@ -90,12 +90,13 @@ describe("a removed dependency", () => {
   });
 
   test.each([STORE_LEVEL, FEATURE_LEVEL])(
-    "at level %i prevents the recomputation of its reader",
+    "with a tombstone of level %i, prevents the recomputation of its reader",
     (level) => {
       const cluster = new InputsCluster(level);
       cluster.produce(1, BUILD);
       cluster.produce(2, { ...BUILD, after: [{ job: job(1), when: "success" }] });
       cluster.remove(job(1));
+      cluster.upgrade();
       cluster.depend("success", 2);
       cluster.loseData();
 
@@ -108,10 +109,7 @@ describe("a removed dependency", () => {
     const cluster = new InputsCluster(STORE_LEVEL);
     for (const number of [1, 2, 3]) cluster.produce(number, number === 3 ? {} : BUILD);
     cluster.remove(job(1));
-    for (const number of [1, 2]) {
-      cluster.state.table(NODE).put({ ...cluster.node(number), featureLevel: FEATURE_LEVEL });
-    }
-    cluster.run({ kind: "raise-feature-level", featureLevel: FEATURE_LEVEL });
+    cluster.upgrade();
     cluster.remove(job(2), job(3));
 
     const loaded = decodeState(encodeState(cluster.state));
@@ -143,9 +141,10 @@ describe("an array that partial reruns have completed", () => {
     [FEATURE_LEVEL, job(2)],
     [FEATURE_LEVEL, elementId(job(1), 0)],
     [STORE_LEVEL, job(1)],
-  ])("at level %i fails the job if %s is removed", (level, id) => {
+  ])("fails the job if level %i has removed %s", (level, id) => {
     const cluster = completedInParts(level);
     cluster.remove(id);
+    cluster.upgrade();
     cluster.depend("any", 1, 2, 3);
 
     expect(cluster.inputs()).toEqual(deleted(id));

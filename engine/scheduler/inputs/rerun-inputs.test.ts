@@ -1,7 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../lib/assert.ts";
 import { blobsOf, withoutOptional } from "../../model/blobs/manifest.ts";
-import { STORE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
@@ -42,10 +41,10 @@ describe("a rerun of a rerun", () => {
     expect(usedRuns(withChain(exitCode))).toEqual([job(3)]);
   });
 
-  test("is kept for the waiting job, except at an earlier feature level", () => {
-    const clusters = [withChain(0), withChain(0, new InputsCluster(STORE_LEVEL))];
+  test("is kept for the waiting job", () => {
+    const cluster = withChain(0);
 
-    expect(clusters.map((one) => one.state.neededBy(one.job(3)))).toEqual([job(DEPENDENT), null]);
+    expect(cluster.state.neededBy(cluster.job(3))).toBe(job(DEPENDENT));
   });
 
   test("is computed again once if its files are lost, and that is awaited", () => {

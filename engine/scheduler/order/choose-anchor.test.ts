@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { ANCHOR_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { WHOLE_RUNS } from "../../state/schedules/backfill.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
@@ -13,8 +12,8 @@ const ARRAY = { count: 3, items: [], only: [], maxParallel: 0 };
 const KEY = { concurrency: { key: "db", overlap: "queue" } } as const;
 
 /** Job 1 has the only slot, and 200 more wait. */
-function busy(step: Partial<JobSpec> = {}, level = ANCHOR_LEVEL): PlannedCluster {
-  const cluster = new PlannedCluster([{ slots: 1 }], level);
+function busy(step: Partial<JobSpec> = {}): PlannedCluster {
+  const cluster = new PlannedCluster([{ slots: 1 }]);
   cluster.run(putNightly({ jobs: [scheduledJob(step)], overlap: "allow" }));
   cluster.batch("bea", [1, 201]);
   cluster.fill();
@@ -141,14 +140,6 @@ test("the elements of a scheduled array are queued last", () => {
   cluster.fire(RUN);
 
   expect(cluster.cycle(3).map(Number)).toEqual([2, 3, 4]);
-});
-
-test("an earlier feature level ignores an anchor", () => {
-  const cluster = busy({}, ANCHOR_LEVEL - 1);
-
-  cluster.fire(RUN, { anchorId: job(2) });
-
-  expect(queueOf(cluster).at(-1)).toBe(RUN);
 });
 
 test("the position outlasts the anchor's deletion, a take-over and a restore", () => {

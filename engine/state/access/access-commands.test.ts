@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { ACCESS_LEVEL } from "../../model/feature-level.ts";
+import { LIMITS } from "../../model/limits.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { CommandBody, Outcome } from "../command.ts";
 import { START, TestCluster } from "../testing/test-cluster.ts";
@@ -10,15 +10,9 @@ const HOUR = 3_600_000;
 
 type SetUser = Extract<CommandBody, { kind: "set-user" }>;
 
-/** Users and credentials require feature level 2. */
 class AccessCluster extends TestCluster {
-  constructor() {
-    super();
-    this.run({ kind: "raise-feature-level", featureLevel: 2 });
-  }
-
   as(user: string, body: CommandBody): Outcome | undefined {
-    return this.change(body, { level: 2, principal: `user/${user}` }).outcomes[0];
+    return this.change(body, { principal: `user/${user}` }).outcomes[0];
   }
 
   set(by: string, name: string, change: Partial<SetUser>): Outcome | undefined {
@@ -134,22 +128,10 @@ describe("tokens and certificates", () => {
     expect(cluster.revoke("lost")).toMatchObject({ existed: true });
   });
 
-  test("one user cannot fill the table for others, and no revocation is lost", () => {
-    const cluster = new AccessCluster();
-    cluster.give("bad", "bob");
-    cluster.revoke("bad");
 
-    for (let i = 0; i < 600; i++) cluster.give(`bob-${i}`, "bob");
-
-    expect(cluster.credentials).toHaveLength(500);
-    expect(cluster.credentials[0]).toBe("token/bad revoked");
-    expect(cluster.credentials.at(-1)).toBe("token/bob-599");
-  });
-
-  test("from the access level on, no valid credential is dropped and the table is larger", () => {
+  test("no valid credential is dropped for a new one", () => {
     const cluster = new AccessCluster();
     cluster.fill(4_000, 8);
-    cluster.run({ kind: "raise-feature-level", featureLevel: ACCESS_LEVEL });
 
     expect(cluster.give("more", "user-0")).toMatchObject({ kind: "ok" });
     expect(cluster.credentials).toHaveLength(4_001);
@@ -157,7 +139,7 @@ describe("tokens and certificates", () => {
 
   test("issued credentials leave capacity for revocations", () => {
     const cluster = new AccessCluster();
-    cluster.fill(3_999, 100);
+    cluster.fill(LIMITS.credentials - 1, 100);
 
     expect(cluster.give("last", "eve")).toMatchObject({ kind: "ok" });
     expect(cluster.give("more", "eve")).toMatchObject(rejected("too-many-credentials"));

@@ -1,5 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import { elementId } from "../arrays/element-id.ts";
 import type { CommandBody } from "../command.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
@@ -12,7 +11,7 @@ const submit: CommandBody = { kind: "submit-jobs", jobs: [{ jobId: job(1), spec 
 const TAKEN = [{ kind: "refused", rejection: { kind: "id-taken" } }];
 
 function start() {
-  const cluster = new TestCluster({ featureLevel: ACCESS_LEVEL });
+  const cluster = new TestCluster();
   const as = (name: string, body: CommandBody) =>
     cluster.change(body, { principal: `user/${name}` }).outcomes;
   return { cluster, as };

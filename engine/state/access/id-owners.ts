@@ -6,8 +6,8 @@ import { flowById } from "../flows/flow.ts";
 
 /**
  * An id is also an idempotency key, and anyone can compute the id of another user's key. So only
- * the owner may reuse an id, whatever the caller's role. The API checks this at every feature
- * level; the state machine checks it again from `ACCESS_LEVEL` on.
+ * the owner may reuse an id, whatever the caller's role. The API checks this, and apply
+ * checks it again.
  */
 export function rejectJobIds(
   view: ClusterView,

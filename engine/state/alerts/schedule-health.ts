@@ -14,7 +14,7 @@ import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { HELD_WORK } from "../legacy/alerts/held-work-field.ts";
+import { HELD_WORK } from "../legacy/held-work-field.ts";
 import type { Drop } from "../runs/scheduled-run.ts";
 import type { Schedule } from "../schedules/schedule.ts";
 import type { RecordOf } from "../store/record-fields.ts";

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { NOTIFICATION, storedContent } from "../notifications/notification.ts";
@@ -9,7 +8,7 @@ import { job, TestCluster } from "../testing/test-cluster.ts";
 import { submitSteps } from "../testing/test-flow.ts";
 
 function release(deploy: Partial<JobSpec> = {}) {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: V1_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   const flow = submitSteps(cluster, job(1), {
     build: { flowTimeoutMillis: 100 },
     deploy: { approve: "Deploy?", after: [{ job: "build", when: "success" }], ...deploy },

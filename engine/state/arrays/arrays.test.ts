@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { ArraySpec } from "../../model/job-spec.ts";
 import type { Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -10,7 +9,7 @@ import { ITEM_BUFFER } from "./item-buffer.ts";
 const HASH = "0".repeat(64);
 
 function withArray(change: Partial<ArraySpec>) {
-  const cluster = new TestCluster({ nodes: 2, featureLevel: FEATURE_LEVEL });
+  const cluster = new TestCluster({ nodes: 2 });
   const { state } = cluster;
   const array = { count: 3, maxParallel: 0, items: [], only: [], ...change };
   cluster.submit(1, { command: ["echo", "{#}:{}"], array });

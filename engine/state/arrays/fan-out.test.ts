@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { taskSpec } from "../jobs/task-spec.ts";
@@ -11,7 +10,7 @@ const PART: Partial<JobSpec> = {
 };
 
 function afterList() {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   cluster.start(1, { result: "l.json" });
   cluster.submit(2, PART);
   cluster.finish(1, 0);

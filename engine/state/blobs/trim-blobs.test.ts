@@ -1,9 +1,7 @@
 import { expect, test } from "bun:test";
-import { noChanges } from "../../model/blobs/blob-sync.ts";
-import { STORE_LEVEL } from "../../model/feature-level.ts";
 import { blobId, MIB, StoredData } from "../testing/stored-data.ts";
 import { node } from "../testing/test-cluster.ts";
-import { STORE_SHORTAGE, storeShortage } from "./store-shortage.ts";
+import { storeShortage } from "./store-shortage.ts";
 
 const NOTHING = {
   kind: "trim-blobs",
@@ -82,14 +80,4 @@ test("keeps a last copy if another blob has become redundant since the decision"
   cluster.run({ ...trim, replicatedCount: 1 });
 
   expect([whenOutdated, cluster.blob(1).holders]).toEqual([[node(1)], []]);
-});
-
-test("counts nothing below feature level 7", () => {
-  const cluster = new StoredData(STORE_LEVEL);
-  cluster.store(1, MIB);
-
-  cluster.run({ kind: "record-blobs", ...noChanges(node(1)), trimmed: [blobId(1)] });
-
-  expect(cluster.blob(1)).toMatchObject({ holders: [], isTrimmed: true });
-  expect(cluster.state.records(STORE_SHORTAGE).size).toBe(0);
 });

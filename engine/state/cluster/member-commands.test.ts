@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, PeerId, UnixMillis } from "../../model/ids.ts";
 import type { CommandBody, JoiningNode } from "../command.ts";
 import { node, nodeInfo, START, TestCluster } from "../testing/test-cluster.ts";
@@ -26,7 +27,7 @@ const redeem = (change: Partial<JoiningNode> = {}, secretHash = "right"): Comman
     rpcAddress: "10.0.0.9:7171",
     httpAddress: "10.0.0.9:7181",
     seat: "voter",
-    featureLevel: 1,
+    featureLevel: FEATURE_LEVEL,
     version: "0.1.0",
     ...change,
   },

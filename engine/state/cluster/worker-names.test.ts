@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { addTemporaryWorker, joinCommands, workerInfo } from "../testing/temporary-worker.ts";
 import { TestCluster } from "../testing/test-cluster.ts";
@@ -17,7 +16,7 @@ const join = (cluster: TestCluster, ...how: Parameters<typeof joinCommands>) =>
     .at(-1);
 
 test("temporary workers that left take no record, and their names stay unusable", () => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: V1_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   join(cluster, "permanent", { temporary: false });
   remove(cluster, "w1");
 
@@ -33,19 +32,11 @@ test("temporary workers that left take no record, and their names stay unusable"
 });
 
 test("a temporary worker with a name of its own is recorded like any removed node", () => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: V1_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   join(cluster, "named", { name: "w9" });
 
   remove(cluster, "w9");
 
   expect(join(cluster, "again", { name: "w9" })).toMatchObject(REMOVED);
   expect<string>(addTemporaryWorker(cluster)).toBe("w1");
-});
-
-test("below feature level 7, no token or node is temporary", () => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: V1_LEVEL - 1 });
-
-  const nodeId = addTemporaryWorker(cluster, 1_000);
-
-  expect(cluster.state.nodes.get(nodeId)).toMatchObject({ isTemporary: false, endsAt: 0 });
 });

@@ -23,7 +23,7 @@ type RecordEvents = {
   readonly nodes: readonly NodeObservation[];
 };
 
-/** For the alerts that a node's status does not show. Levels below 10 have none of them. */
+/** For the alerts that a node's status does not show. */
 const RESOLUTIONS: Readonly<Record<string, string>> = {
   clock: "its clock agrees with the other servers",
   clocks_disagree: "its clock no longer makes schedules wait",

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../lib/assert.ts";
-import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { ACCESS_LEVEL, FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import type { NotifyWhen } from "../../model/job-spec.ts";
 import { elementId } from "../arrays/element-id.ts";
@@ -23,7 +23,7 @@ const after = (when: NotifyWhen, ...jobs: readonly string[]) => ({
 const FINALLY = { isFinally: true };
 const NOTIFIES = { notify: [{ to: "command", when: "any", secret: "" }] } as const;
 
-function submitted(steps: TestSteps, featureLevel = PIPELINES_LEVEL) {
+function submitted(steps: TestSteps, featureLevel = FEATURE_LEVEL) {
   const cluster = new TestCluster({ nodes: 1, featureLevel });
   return { cluster, flow: submitSteps(cluster, job(1), steps) };
 }
@@ -43,10 +43,10 @@ describe("a step whose condition is not met", () => {
     expect(cluster.state.records(DEAD_LETTER).size).toBe(0);
   });
 
-  test("fails as before in a flow that was submitted below the feature level", () => {
+  test("fails in a flow that was stored without its progress", () => {
     const steps = { work: {}, alarm: after("failure", "work") };
     const { cluster, flow } = submitted(steps, ACCESS_LEVEL);
-    cluster.state.raiseFeatureLevel(PIPELINES_LEVEL);
+    cluster.upgrade();
 
     flow.finish("work", 0);
 
@@ -70,7 +70,7 @@ describe("a step whose condition is not met", () => {
   });
 
   test("fails if it needs the success of a job outside the flow", () => {
-    const cluster = new TestCluster({ nodes: 1, featureLevel: PIPELINES_LEVEL });
+    const cluster = new TestCluster({ nodes: 1 });
     cluster.start(7);
     const flow = submitSteps(cluster, job(1), { work: after("success", job(7)) });
 
@@ -107,8 +107,8 @@ describe("a finally step", () => {
 
   test("runs although newer flows have evicted its flow", () => {
     const { cluster, flow } = submitted({ work: {}, cleanup: FINALLY });
-    for (let i = 2; i < 2_003; i++) submitSteps(cluster, job(i), { other: {} });
-    expect(cluster.state.records(FLOW).has(flow.id)).toBe(false);
+    // As levels below 9 evicted it.
+    cluster.state.table(FLOW).remove(flow.id);
 
     flow.finish("work", 1);
     flow.finish("cleanup", 0);
@@ -192,7 +192,7 @@ test("a step with allow_failure notifies the flow's receiver of a timeout, not o
 });
 
 test("a flow is rejected if a job outside it has the id of a step", () => {
-  const cluster = new TestCluster({ featureLevel: PIPELINES_LEVEL });
+  const cluster = new TestCluster();
   const taken = { jobId: elementId(job(1), 0), spec: encodeSpec(specWith()) };
   cluster.run({ kind: "submit-jobs", jobs: [taken] });
   const flow = { flowId: job(1), name: "test", jobs: [{ ...taken, name: "work" }] };
@@ -204,7 +204,7 @@ test("a flow is rejected if a job outside it has the id of a step", () => {
 
 describe("a scheduled run", () => {
   function scheduled(steps: TestSteps) {
-    const cluster = new TestCluster({ nodes: 1, featureLevel: PIPELINES_LEVEL });
+    const cluster = new TestCluster({ nodes: 1 });
     const jobs = Object.entries(steps).map(([name, change]) => ({
       name,
       spec: encodeSpec(specWith({ name, ...change })),

@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { runsTier } from "../../../tests/support/tier.ts";
-import { PIPELINES_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import { type Condition, WHENS } from "../../model/job-spec.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
@@ -174,10 +173,10 @@ function compare({ model, flow, removed }: Pair): void {
   expect<string>(flow.state).toBe(model.stateOf(model.steps));
 }
 
-test.each<[number, readonly Condition[]]>([
-  [PIPELINES_LEVEL, ["success", ...WHENS]],
-  [V1_LEVEL, ["not_failed", "not_failed", "failure", ...WHENS]],
-])("at level %i, random flows follow the reference model and finish", (featureLevel, whens) => {
+test.each<[string, readonly Condition[]]>([
+  ["success", ["success", ...WHENS]],
+  ["not_failed", ["not_failed", "not_failed", "failure", ...WHENS]],
+])("random flows with many %s conditions follow the reference model and finish", (_, whens) => {
   const property = fc.property(
     randomSteps(whens),
     fc.nat(2),
@@ -193,13 +192,17 @@ test.each<[number, readonly Condition[]]>([
         const named = after.map(({ step, when }) => ({ job: step.name, when }));
         return [name, { after: named, allowFailure, isFinally, flowTimeoutMillis: 100 }];
       });
-      const cluster = new TestCluster({ nodes: 1, featureLevel });
+      const cluster = new TestCluster({ nodes: 1 });
       const flow = submitSteps(cluster, job(1), Object.fromEntries(specs));
       const pair = { model: new Model(steps), flow, removed: new Set<string>() };
       cluster.wait(100);
 
       for (const event of events) {
         act(pair, event);
+        if (pair.removed.size === steps.length) {
+          expect(flowById(cluster.state, flow.id)).toBeUndefined();
+          return;
+        }
         compare(pair);
       }
       const loaded = decodeState(encodeState(cluster.state));

@@ -52,7 +52,7 @@ const storedAfter = group<StoredAfter>({ success: positions, failure: positions,
  */
 const NOT_FAILED_OFFSET = 1 << 16;
 
-/** The usual case copies nothing, because a flow of an earlier level is hashed for each step. */
+/** The usual case copies nothing, because a flow without `isIncremental` is hashed for each step. */
 function toStored(after: Step["after"]): StoredAfter {
   if (after.not_failed.length === 0) return after;
   const shifted = after.not_failed.map((position) => position + NOT_FAILED_OFFSET);

@@ -11,7 +11,7 @@ import { encodeState } from "../snapshot/state-walk.ts";
 import { job, node, specWith, TestCluster } from "../testing/test-cluster.ts";
 import { FLOW } from "./flow.ts";
 
-const cluster = (): TestCluster => new TestCluster({ nodes: 2, featureLevel: 3 });
+const cluster = (): TestCluster => new TestCluster({ nodes: 2 });
 
 const after = (number: number, when: NotifyWhen = "success") => ({ job: job(number), when });
 
@@ -427,14 +427,6 @@ describe("dead letters", () => {
     expect(letters()).toEqual([]);
     expect(one.job(4).links?.rerunOf).toBe(job(1));
     expect(LIMITS.deadLetters).toBeGreaterThan(1_000);
-  });
-
-  test("are not recorded below their feature level", () => {
-    const one = new TestCluster({ nodes: 1, featureLevel: 2 });
-    one.start(1);
-    one.finish(1, 1);
-
-    expect(one.state.records(DEAD_LETTER).size).toBe(0);
   });
 });
 

@@ -1,7 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import fc from "fast-check";
 import { runsTier } from "../../../tests/support/tier.ts";
-import { INCREMENTAL_FLOW_LEVEL } from "../../model/feature-level.ts";
 import { WHENS } from "../../model/job-spec.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
@@ -44,9 +43,11 @@ const randomRounds = fc.array(
   { minLength: STEPS_MAX, maxLength: STEPS_MAX },
 );
 
-function play(featureLevel: number, steps: TestSteps, rounds: readonly Round[]): unknown[] {
-  const cluster = new TestCluster({ nodes: 1, featureLevel });
+function play(steps: TestSteps, rounds: readonly Round[], isIncremental?: true): unknown[] {
+  const cluster = new TestCluster({ nodes: 1 });
   const flow = submitSteps(cluster, job(1), steps);
+  expect(flow.record.isIncremental).toBe(true);
+  cluster.state.table(RUNNING_FLOW).put({ ...flow.record, isIncremental });
   const names = Object.keys(steps);
   return rounds.map(({ cancelled, exitCodes }) => {
     if (cancelled < names.length) flow.cancel(`s${cancelled}`);
@@ -62,7 +63,7 @@ function play(featureLevel: number, steps: TestSteps, rounds: readonly Round[]):
 }
 
 function startChain(length: number): { readonly cluster: TestCluster; readonly flow: TestFlow } {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: INCREMENTAL_FLOW_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   const steps = Array.from({ length }, (_, i) => [
     `s${i}`,
     { after: i === 0 ? [] : [{ job: `s${i - 1}`, when: "success" }] },
@@ -72,9 +73,9 @@ function startChain(length: number): { readonly cluster: TestCluster; readonly f
 
 test("visiting the dependents decides every step as a pass over the whole flow does", () => {
   const property = fc.property(randomSteps, randomRounds, (steps, rounds) => {
-    const whole = play(INCREMENTAL_FLOW_LEVEL - 1, steps, rounds);
+    const whole = play(steps, rounds);
 
-    expect(play(INCREMENTAL_FLOW_LEVEL, steps, rounds)).toEqual(whole);
+    expect(play(steps, rounds, true)).toEqual(whole);
   });
 
   fc.assert(property, { seed: 1, numRuns: runsTier("ci") ? 400 : 20 });

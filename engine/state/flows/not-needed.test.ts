@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { assert } from "../../lib/assert.ts";
-import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { Condition } from "../../model/job-spec.ts";
 import { job, specWith, TestCluster } from "../testing/test-cluster.ts";
 import { submitSteps, TestFlow } from "../testing/test-flow.ts";
@@ -11,7 +10,7 @@ const after = (when: Condition, ...jobs: readonly string[]) => ({
 });
 
 function branches() {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: V1_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   const flow = submitSteps(cluster, job(1), {
     left: {},
     right: {},
@@ -72,7 +71,7 @@ test("a partial rerun skips a join whose kept and new dependencies were not need
 });
 
 function ifElse() {
-  return submitSteps(new TestCluster({ nodes: 1, featureLevel: V1_LEVEL }), job(1), {
+  return submitSteps(new TestCluster({ nodes: 1 }), job(1), {
     check: { allowFailure: true },
     build: {},
     load: after("success", "check", "build"),

@@ -8,7 +8,7 @@ import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
 import { job, node, nodeInfo, specWith, TestCluster } from "../testing/test-cluster.ts";
 
-const cluster = (): TestCluster => new TestCluster({ nodes: 2, featureLevel: 3 });
+const cluster = (): TestCluster => new TestCluster({ nodes: 2 });
 
 const keyed = (overlap: ConcurrencyOverlap): Partial<JobSpec> => ({
   concurrency: { key: "deploy", overlap },
@@ -117,10 +117,14 @@ test("an array continues past element ids that other users have taken", () => {
   one.change({ kind: "submit-jobs", jobs: taken });
 
   one.submit(1, arrayOf({ count: 3, maxParallel: 1 }));
-  assignElement(one, elementId(job(1), 2));
-  endElement(one, elementId(job(1), 2));
+  for (const index of [0, 1, 2]) {
+    const { id } = one.state.element(job(1), index) ?? expect.unreachable();
+    assignElement(one, id);
+    endElement(one, id);
+  }
 
-  expect(waits(one, 1)).toEqual(["failed/elements"]);
+  expect(one.job(1).state).toBe("completed");
+  for (const { jobId } of taken) expect(one.state.jobs.get(jobId)?.state).toBe("pending");
 });
 
 test("jobs of a flow do not replace one another", () => {
@@ -192,7 +196,7 @@ describe("an array finishes", () => {
     one.submit(1, arrayOf({ count: 3, maxParallel: 1 }));
     run(one, 0);
     assignElement(one, element(1));
-    const members = [nodeInfo(1, { featureLevel: 3 })];
+    const members = [nodeInfo(1)];
     const bootstrap = { clusterId: "c2", clusterName: "test", at: one.now, members };
 
     const other = new TestCluster({ state: restoreState(one.state, bootstrap) });

@@ -5,7 +5,7 @@ import { endJob } from "../jobs/end-job.ts";
 import type { StoredJob } from "../store/state-store.ts";
 
 /**
- * Finishes a job without running it; only from `PIPELINES_LEVEL` on. Its state is `cancelled`,
+ * Finishes a job without running it. Its state is `cancelled`,
  * because released clients wait for one of the final states that they know.
  */
 export function skipStep(applying: Applying, job: StoredJob, detail: string): void {

@@ -8,7 +8,7 @@ import { job, node, specWith, TestCluster } from "../testing/test-cluster.ts";
 import { encodeSpec } from "./spec-codec.ts";
 
 const withJobs = (...numbers: readonly number[]): TestCluster => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: 2 });
+  const cluster = new TestCluster({ nodes: 1 });
   for (const number of numbers) {
     cluster.start(number);
     cluster.finish(number, number);
@@ -32,7 +32,9 @@ describe("a job that the leader collects", () => {
       rule: "room",
       removedAt: cluster.now,
     });
-    expect(facts).toMatchObject([{ kind: "job-removed", jobId: job(1), attempts: 1 }]);
+    expect(facts).toMatchObject([
+{ kind: "record-changed", recordKind: "dead-letter", id: job(1) },
+{ kind: "job-removed", jobId: job(1), attempts: 1 }]);
     expect(cluster.state.expired(job(2))).toBeUndefined();
   });
 
@@ -79,7 +81,7 @@ describe("a job that the leader collects", () => {
   });
 
   test("is still a valid list cursor within its entry, also on a loaded node", () => {
-    const cluster = new TestCluster({ nodes: 1, featureLevel: 2 });
+    const cluster = new TestCluster({ nodes: 1 });
     const spec = encodeSpec(specWith());
     const jobs = [1, 2, 3, 4, 5, 6].map((number) => ({ jobId: job(number), spec }));
     cluster.change({ kind: "submit-jobs", jobs });
@@ -138,7 +140,7 @@ test("a spec counts towards the total size while a job has it", () => {
 
 /** Submits, runs and collects short jobs, and measures the heap after each quarter. */
 function passThrough(jobCount: number, kept: number) {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: 2 });
+  const cluster = new TestCluster({ nodes: 1 });
   const spec = encodeSpec(specWith());
   const heapBytes: number[] = [];
   for (let first = 0; first < jobCount; first += BATCH) {

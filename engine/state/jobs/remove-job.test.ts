@@ -160,7 +160,7 @@ describe("a job that is removed", () => {
   });
 
   test("does not change other jobs' ordinals, which pagination relies on", () => {
-    const cluster = new TestCluster({ nodes: 1, featureLevel: 2 });
+    const cluster = new TestCluster({ nodes: 1 });
     over(cluster, 1, 2, 3, 4, 5);
     for (const number of [1, 2, 4]) cluster.state.removeJob(job(number));
 

@@ -1,10 +1,9 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { job, TestCluster } from "../testing/test-cluster.ts";
 
 const LIMIT = { pendingTimeoutMillis: 10_000 };
 
-const newCluster = () => new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
+const newCluster = () => new TestCluster({ nodes: 1 });
 
 /** The state of job 1 if the leader proposes its timeout after this long. */
 function stateAfter(cluster: TestCluster, millis: number): string {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { ACCESS_LEVEL, NEEDS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { elementId } from "../arrays/element-id.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -21,7 +21,7 @@ function failFirstStep({ allowFailure }: { readonly allowFailure: boolean }): Te
     scheduledJob({ name: "extract", allowFailure }),
     scheduledJob({ name: "load", after: [{ job: "extract", when: "success" }] }),
   ];
-  const cluster = new TestSchedule({ jobs }, V1_LEVEL);
+  const cluster = new TestSchedule({ jobs });
   cluster.fire(1);
   const jobId = elementId(job(1), 0);
   cluster.run({
@@ -67,10 +67,11 @@ describe("the environment of a scheduled job", () => {
     expect(envOf(cluster, elementId(elementId(job(1), 1), 1))).toMatchObject(expected);
   });
 
-  test("is unchanged below the feature level", () => {
+  test("is unchanged for a job that was stored without a link", () => {
     const cluster = new TestSchedule({}, ACCESS_LEVEL);
 
     cluster.fire(1);
+    cluster.upgrade();
 
     expect(envOf(cluster, job(1))).toEqual({});
   });
@@ -108,11 +109,10 @@ describe("the state of a run", () => {
   });
 
   test.each([
-    ["its owner creates again", NEEDS_LEVEL, {}, ["running"]],
-    ["another user creates again", NEEDS_LEVEL, { principal: "user/eve" }, []],
-    ["is created again at an earlier level", V1_LEVEL, {}, []],
-  ])("of a removed schedule that %s", (_, level, caller, expected) => {
-    const cluster = new TestSchedule({}, level);
+    ["its owner creates again", {}, ["running"]],
+    ["another user creates again", { principal: "user/eve" }, []],
+  ])("of a removed schedule that %s", (_, caller, expected) => {
+    const cluster = new TestSchedule();
     cluster.fire(1);
 
     cluster.run({ kind: "remove-schedule", name: "nightly", mayChangeAny: false });

@@ -8,7 +8,7 @@ type DrainNode = {
   readonly nodeId: NodeId;
   readonly deadlineMillis: number;
   readonly message: string;
-  /** These are set only from `MAINTENANCE_LEVEL` on. They apply if the node is already draining. */
+  /** These apply if the node is already draining. */
   readonly keepDeadline?: boolean | undefined;
   readonly keepMessage?: boolean | undefined;
   /** Replaces `deadlineMillis`. */

@@ -1,19 +1,24 @@
 import { describe, expect, test } from "bun:test";
-import { MACHINES_LEVEL, STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import { type Index, NOBODY } from "../../model/ids.ts";
 import { machineIdLabels } from "../../model/node/machine-id.ts";
+import { joinCommands } from "../testing/temporary-worker.ts";
 import { node, nodeInfo, TestCluster } from "../testing/test-cluster.ts";
 import { awaitsExemptionEnd, exemptionFor, mayBeExempt } from "./lease-exemption.ts";
 
+/** n4 is a worker node, and the others are servers. */
 function register(cluster: TestCluster, number: number, machine: string, account = "alice"): void {
   const labels = machineIdLabels(machine, { account, directory: `/n${number}` });
-  const worker = number > 2 && { peerId: NOBODY, roles: ["worker"] as const };
-  const info = nodeInfo(number, { featureLevel: MACHINES_LEVEL, labels, ...worker });
+  const worker = number > 3 && { peerId: NOBODY, roles: ["worker"] as const };
+  if (!worker && !cluster.state.nodes.has(node(number))) {
+    for (const one of joinCommands(`store-${number}`, { temporary: false, name: node(number) }))
+      cluster.run(one.kind === "create-join-token" ? { ...one, role: "server" } : one);
+  }
+  const info = nodeInfo(number, { labels, ...worker });
   cluster.run({ kind: "register-node", node: info });
 }
 
-function oneMachine(featureLevel = V1_LEVEL): TestCluster {
-  const cluster = new TestCluster({ nodes: 2, featureLevel });
+function oneMachine(): TestCluster {
+  const cluster = new TestCluster({ nodes: 2 });
   for (const number of [1, 2]) register(cluster, number, "laptop");
   return cluster;
 }
@@ -27,21 +32,12 @@ const loseAttempt = (cluster: TestCluster) =>
   cluster.run({ kind: "lose-attempts", nodeId: node(1), attemptIds: [cluster.newest(1).id] });
 
 describe("the exemption from the lease", () => {
-  test("begins with feature level 7", () => {
-    const cluster = oneMachine(STORE_LEVEL);
-    const before = isExempt(cluster);
-
-    cluster.run({ kind: "raise-feature-level", featureLevel: V1_LEVEL });
-
-    expect([before, isExempt(cluster)]).toEqual([false, true]);
-  });
-
   test.each([
     ["laptop", "alice", true],
     ["laptop", "bob", false],
     ["server", "alice", false],
     ["", "alice", false],
-  ])("with a new node on the machine '%s' of %s: %p", (machine, account, holds) => {
+  ])("with a new server on the machine '%s' of %s: %p", (machine, account, holds) => {
     const cluster = oneMachine();
 
     register(cluster, 3, machine, account);
@@ -100,7 +96,7 @@ describe("the exemption from the lease", () => {
 
 describe("an attempt with lost_after", () => {
   function onLostNode(): TestCluster {
-    const cluster = new TestCluster({ nodes: 2, featureLevel: V1_LEVEL });
+    const cluster = new TestCluster({ nodes: 2 });
     cluster.start(1, { lostAfterMillis: 600_000 });
     cluster.mark(1, "lost");
     return cluster;
@@ -132,30 +128,17 @@ describe("the exemption of the servers", () => {
     ["server", "alice", false],
     ["", "alice", false],
   ])("holds with a worker on '%s' of %s, which shares it: %p", (machine, account, isShared) => {
-    const cluster = oneMachine(MACHINES_LEVEL);
+    const cluster = oneMachine();
 
-    register(cluster, 3, machine, account);
+    register(cluster, 4, machine, account);
 
     expect(isExempt(cluster)).toBe(true);
-    expect(mayBeExempt(cluster.state, node(3))).toBe(isShared);
-    expect(awaitsExemptionEnd(cluster.state, node(3))).toBe(false);
-  });
-
-  test("begins with its feature level, although a worker elsewhere has a job", () => {
-    const cluster = oneMachine(MACHINES_LEVEL - 1);
-    register(cluster, 3, "server");
-    for (const number of [1, 2]) confirm(cluster, number);
-    cluster.submit(1);
-    cluster.assign(1, 3);
-    const before = isExempt(cluster);
-
-    cluster.run({ kind: "raise-feature-level", featureLevel: MACHINES_LEVEL });
-
-    expect([before, isExempt(cluster)]).toEqual([false, true]);
+    expect(mayBeExempt(cluster.state, node(4))).toBe(isShared);
+    expect(awaitsExemptionEnd(cluster.state, node(4))).toBe(false);
   });
 
   test("ends with a server elsewhere", () => {
-    const cluster = oneMachine(MACHINES_LEVEL);
+    const cluster = oneMachine();
 
     register(cluster, 2, "server");
 
@@ -163,14 +146,14 @@ describe("the exemption of the servers", () => {
   });
 
   test("remembers an exempt worker that has moved, until it enforces the lease", () => {
-    const cluster = oneMachine(MACHINES_LEVEL);
-    register(cluster, 3, "laptop");
+    const cluster = oneMachine();
+    register(cluster, 4, "laptop");
 
-    register(cluster, 3, "laptop", "bob");
-    const before = [mayBeExempt(cluster.state, node(3)), isExempt(cluster)];
-    confirm(cluster, 3);
+    register(cluster, 4, "laptop", "bob");
+    const before = [mayBeExempt(cluster.state, node(4)), isExempt(cluster)];
+    confirm(cluster, 4);
 
     expect(before).toEqual([true, false]);
-    expect([mayBeExempt(cluster.state, node(3)), isExempt(cluster)]).toEqual([false, true]);
+    expect([mayBeExempt(cluster.state, node(4)), isExempt(cluster)]).toEqual([false, true]);
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../model/feature-level.ts";
 import type { PeerId, UnixMillis } from "../../model/ids.ts";
 import { node, nodeInfo, START, TestCluster } from "../testing/test-cluster.ts";
 
@@ -61,7 +62,7 @@ describe("register-node", () => {
 
     expect(outcome).toEqual({
       kind: "refused",
-      rejection: { kind: "feature-level", featureLevel: 1 },
+      rejection: { kind: "feature-level", featureLevel: FEATURE_LEVEL },
     });
   });
 });
@@ -135,32 +136,34 @@ describe("drain-node and undrain-node", () => {
 
 describe("raise-feature-level", () => {
   test("succeeds when every node has registered the level", () => {
-    const cluster = new TestCluster({ nodes: 2 });
+    const cluster = new TestCluster({ nodes: 2, featureLevel: OLDEST_LEVEL });
     for (const number of [1, 2]) {
-      cluster.run({ kind: "register-node", node: nodeInfo(number, { featureLevel: 2 }) });
+      cluster.run({ kind: "register-node", node: nodeInfo(number) });
     }
 
-    const { facts } = cluster.change({ kind: "raise-feature-level", featureLevel: 2 });
+    const { facts } = cluster.change({ kind: "raise-feature-level", featureLevel: FEATURE_LEVEL });
 
-    expect(cluster.state.featureLevel).toBe(2);
-    expect(facts).toMatchObject([{ kind: "feature-level-raised", featureLevel: 2 }]);
+    expect(cluster.state.featureLevel).toBe(FEATURE_LEVEL);
+    expect(facts).toMatchObject([{ kind: "feature-level-raised", featureLevel: FEATURE_LEVEL }]);
   });
 
   test("is rejected while one node has not", () => {
-    const cluster = new TestCluster({ nodes: 2 });
-    cluster.run({ kind: "register-node", node: nodeInfo(1, { featureLevel: 2 }) });
+    const cluster = new TestCluster({ nodes: 2, featureLevel: OLDEST_LEVEL });
+    cluster.run({ kind: "register-node", node: nodeInfo(1) });
 
-    expect(cluster.run({ kind: "raise-feature-level", featureLevel: 2 })).toEqual({
+    expect(cluster.run({ kind: "raise-feature-level", featureLevel: FEATURE_LEVEL })).toEqual({
       kind: "refused",
-      rejection: { kind: "feature-level", featureLevel: 1 },
+      rejection: { kind: "feature-level", featureLevel: OLDEST_LEVEL },
     });
   });
 
   test("raising to the current level succeeds and changes nothing", () => {
     const cluster = new TestCluster({ nodes: 1 });
 
-    expect(cluster.run({ kind: "raise-feature-level", featureLevel: 1 })).toMatchObject({
-      existed: true,
-    });
+    expect(cluster.run({ kind: "raise-feature-level", featureLevel: FEATURE_LEVEL })).toMatchObject(
+      {
+        existed: true,
+      },
+    );
   });
 });

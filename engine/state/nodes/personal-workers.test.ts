@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { packBlob } from "../../model/blobs/blob-id.ts";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
-import { FEATURE_LEVEL, WORKER_LIMIT_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { LIMITS, overrideLimits } from "../../model/limits.ts";
 import { BLOB } from "../blobs/blob.ts";
@@ -13,7 +13,7 @@ import { joinCommands, workerInfo } from "../testing/temporary-worker.ts";
 import { job, node, nodeInfo, TestCluster } from "../testing/test-cluster.ts";
 
 const ALICE = "user/alice";
-const create = (): TestCluster => new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
+const create = (): TestCluster => new TestCluster({ nodes: 1 });
 const rejected = (kind: string) => ({ kind: "refused", rejection: { kind } });
 
 function join(cluster: TestCluster, storeId: string, principal = ALICE): Outcome | undefined {
@@ -56,19 +56,17 @@ test("the workers and tokens of a user are limited, and so are all personal work
 
 test("a cluster above the limit of workers keeps them, and still admits other nodes", () => {
   using _ = overrideLimits({ workerNodes: 1 });
-  const cluster = new TestCluster({ nodes: 1, featureLevel: WORKER_LIMIT_LEVEL - 1 });
-  const featureLevel = FEATURE_LEVEL;
+  const cluster = new TestCluster({ nodes: 1, featureLevel: OLDEST_LEVEL - 1 });
   const joinWorker = (name: string, role: "worker" | "server" = "worker") =>
-    joinCommands(name, { temporary: role === "worker", name, featureLevel })
+    joinCommands(name, { temporary: role === "worker", name })
       .map((one) => cluster.run(one.kind === "create-join-token" ? { ...one, role } : one))
       .at(-1);
   const earlier = [joinWorker("a"), joinWorker("b")];
-  cluster.run({ kind: "register-node", node: nodeInfo(1, { featureLevel }) });
-  cluster.run({ kind: "raise-feature-level", featureLevel });
+  cluster.upgrade();
 
   const added = joinWorker("c");
   const others = [
-    cluster.run({ kind: "register-node", node: workerInfo("b", "b", { featureLevel }) }),
+    cluster.run({ kind: "register-node", node: workerInfo("b", "b") }),
     joinWorker("d", "server"),
     join(cluster, "personal"),
   ];

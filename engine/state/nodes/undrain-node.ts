@@ -6,7 +6,7 @@ import type { LogCommand } from "../log-command.ts";
 type UndrainNode = {
   readonly kind: "undrain-node";
   readonly nodeId: NodeId;
-  /** The node need not be draining. Set only from `MAINTENANCE_LEVEL` on. */
+  /** The node need not be draining. */
   readonly hasFailures?: boolean | undefined;
 };
 

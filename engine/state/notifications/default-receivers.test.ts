@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { reviewSchedule } from "../../leader/schedules/due-alerts.ts";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec, Notify } from "../../model/job-spec.ts";
 import { LIMITS, overrideLimits } from "../../model/limits.ts";
 import { NO_ALERT_RULES } from "../../model/schedule.ts";
@@ -21,7 +20,7 @@ const setDefaults = (...addresses: readonly string[]) =>
   }) as const;
 
 function withDefault(spec: Partial<JobSpec> = {}): TestSchedule {
-  const cluster = new TestSchedule({ jobs: [scheduledJob(spec)] }, FEATURE_LEVEL);
+  const cluster = new TestSchedule({ jobs: [scheduledJob(spec)] });
   cluster.run(setDefaults(MAIL));
   return cluster;
 }
@@ -164,7 +163,7 @@ test("a full table evicts only an owner without schedules", () => {
 });
 
 test("a later team of the same name does not report to the receivers of a removed one", () => {
-  const cluster = new TestSchedule({}, FEATURE_LEVEL);
+  const cluster = new TestSchedule();
   cluster.run({ kind: "set-team", name: "data", members: ["alice"] });
   cluster.change(setDefaults(MAIL), { principal: "user/team:data" });
 
@@ -189,13 +188,12 @@ test("notify: none silences the failures, alerts and approvals of a schedule", (
 });
 
 test.each([
-  ["no receiver", {}, FEATURE_LEVEL, [MAIL]],
-  ["a receiver of successes", own("success"), FEATURE_LEVEL, [MAIL]],
-  ["a receiver of failures", own("failure"), FEATURE_LEVEL, ["command"]],
-  ["no receiver at level 10", {}, 10, []],
-])("a scheduled approval with %s reaches the right receivers", (_, spec, level, expected) => {
+  ["no receiver", {}, [MAIL]],
+  ["a receiver of successes", own("success"), [MAIL]],
+  ["a receiver of failures", own("failure"), ["command"]],
+])("a scheduled approval with %s reaches the right receivers", (_, spec, expected) => {
   const jobs = [scheduledJob({ ...spec, approve: "Send?" })];
-  const cluster = new TestSchedule({ jobs }, level);
+  const cluster = new TestSchedule({ jobs });
   cluster.run(setDefaults(MAIL));
 
   cluster.fire(1);

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import { LIMITS } from "../../model/limits.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
@@ -23,25 +22,19 @@ function fail(cluster: TestCluster, principal: string, numbers: readonly number[
   cluster.change({ kind: "report-attempts", reports });
 }
 
-test.each([
-  [ACCESS_LEVEL, true],
-  [ACCESS_LEVEL - 1, false],
-])(
-  "at level %d, another user's dead letter and notification survive a flood: %p",
-  (featureLevel, survives) => {
-    const cluster = new TestCluster({ nodes: 1, featureLevel });
-    fail(cluster, "user/alice", [1]);
-    const flood = Array.from({ length: LIMITS.deadLetters + 200 }, (_, i) => i + 2);
+test("another user's dead letter and notification survive a flood", () => {
+  const cluster = new TestCluster({ nodes: 1 });
+  fail(cluster, "user/alice", [1]);
+  const flood = Array.from({ length: LIMITS.deadLetters + 200 }, (_, i) => i + 2);
 
-    fail(cluster, "user/bob", flood);
+  fail(cluster, "user/bob", flood);
 
-    const [letters, notifications] = [
-      cluster.state.records(DEAD_LETTER),
-      cluster.state.records(NOTIFICATION),
-    ];
-    expect([letters.has(job(1)), notifications.has(`${job(1)}/0`)]).toEqual([survives, survives]);
-    expect(letters.has(job(flood.length + 1))).toBe(true);
-    expect(letters.size).toBeLessThanOrEqual(LIMITS.deadLetters);
-    expect(notifications.size).toBeLessThanOrEqual(LIMITS.notifications);
-  },
-);
+  const [letters, notifications] = [
+    cluster.state.records(DEAD_LETTER),
+    cluster.state.records(NOTIFICATION),
+  ];
+  expect([letters.has(job(1)), notifications.has(`${job(1)}/0`)]).toEqual([true, true]);
+  expect(letters.has(job(flood.length + 1))).toBe(true);
+  expect(letters.size).toBeLessThanOrEqual(LIMITS.deadLetters);
+  expect(notifications.size).toBeLessThanOrEqual(LIMITS.notifications);
+});

@@ -5,7 +5,7 @@ import { job, specWith, TestCluster } from "../testing/test-cluster.ts";
 import { LABEL_USAGE, USAGE } from "./usage.ts";
 
 const HOUR = 3_600_000;
-const cluster = (): TestCluster => new TestCluster({ nodes: 1, featureLevel: 3 });
+const cluster = (): TestCluster => new TestCluster({ nodes: 1 });
 const quota = (one: TestCluster, user: string, limits: { jobs?: number; running?: number }) =>
   one.run({ kind: "set-quota", user, running: 0, jobs: 0, share: 0, ...limits });
 
@@ -37,11 +37,8 @@ describe("usage", () => {
     ]);
   });
 
-  test.each([
-    [5, null, { usedCoreMillis: 0, cpuMeasuredAttempts: 0, memoryMeasuredAttempts: 0 }],
-    [6, 900, { usedCoreMillis: 900, cpuMeasuredAttempts: 1, peakMebibyteSeconds: 3_600 }],
-  ])("at feature level %d, records measured use as %p", (featureLevel, recorded, sums) => {
-    const one = new TestCluster({ nodes: 1, featureLevel });
+  test("records measured use", () => {
+    const one = new TestCluster({ nodes: 1 });
     one.start(1);
     one.start(2);
     one.wait(HOUR);
@@ -49,8 +46,8 @@ describe("usage", () => {
     one.report(1, { end: "exited", exitCode: 0, cpuTimeMillis: 900, peakMemoryBytes: 1024 ** 2 });
     one.finish(2, 0);
 
-    expect([one.newest(1).cpuTimeMillis, one.newest(2).cpuTimeMillis]).toEqual([recorded, null]);
-    expect([...one.state.records(USAGE).values()]).toMatchObject([{ attempts: 2, ...sums }]);
+    expect([one.newest(1).cpuTimeMillis, one.newest(2).cpuTimeMillis]).toEqual([900, null]);
+    expect([...one.state.records(USAGE).values()]).toMatchObject([{ attempts: 2, usedCoreMillis: 900, cpuMeasuredAttempts: 1, peakMebibyteSeconds: 3_600 }]);
   });
 
   test("is not counted twice when a lost node reports a late result", () => {

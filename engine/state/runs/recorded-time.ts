@@ -34,7 +34,7 @@ export function movedWall(
 /** The wall time that a run's jobs are given, or would be. */
 export function wallTimeOf(run: ScheduledRun): number {
   const { at, cause, wallTime } = run;
-  // Earlier feature levels store no wall time, and plan with the runtime's rules.
+  // A record from below level 10 has no wall time, and was planned with the runtime's rules.
   const isLegacy = hasStarted(run) && cause !== "manual" && cause !== "webhook";
   return wallTime ?? at + (isLegacy ? runtimeOffset : zoneOffset)(at, run.timezone || "UTC");
 }

@@ -76,7 +76,7 @@ export const historyKey = (of: Pick<RunHistory, "schedule" | "createdIndex">): H
   createdIndex: of.createdIndex,
 });
 
-/** Undefined below `RUN_RECORDS_LEVEL`, and for runs that no schedule started. */
+/** Undefined for runs that no schedule started. */
 export const historyOf = (view: ClusterView, key: HistoryKey): RunHistory | undefined =>
   view.records(RUN_HISTORY).get(historyId(key));
 

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
+import { frozenMachine } from "../frozen/frozen-machine.ts";
 import { assert } from "../../lib/assert.ts";
-import { LINEAGE_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL, LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import { LIMITS, overrideLimits } from "../../model/limits.ts";
 import { NO_ALERT_RULES } from "../../model/schedule.ts";
 import { healthOf } from "../alerts/schedule-health.ts";
@@ -62,7 +63,7 @@ describe("the record of a run", () => {
 
     cluster.rerun(job(1), 101);
     cluster.exit(101);
-    const { alerts } = healthOf(cluster.state, "nightly", cluster.now);
+    const { failedRuns } = healthOf(cluster.state, "nightly", cluster.now);
     cluster.rerun(job(1), 102);
     cluster.exit(102, 1);
 
@@ -71,7 +72,7 @@ describe("the record of a run", () => {
       runId: job(100),
       replaced: [{ runId: job(1), state: "failed" }],
     });
-    expect(alerts).toMatchObject([{ kind: "failing" }]);
+    expect(failedRuns).toEqual([minute(1)]);
     expect(cluster.state.records(DEAD_LETTER).size).toBe(0);
   });
 
@@ -108,30 +109,28 @@ describe("the record of a run", () => {
     expect(Object.values(cluster.states)).toEqual(["running", "running"]);
   });
 
-  test.each([LINEAGE_LEVEL, RUN_RECORDS_LEVEL])(
-    "is restored from a snapshot of level %d",
-    (level) => {
-      const cluster = new RecordedSchedule({}, level);
-      cluster.pass(1, 1);
-      cluster.backfill(1, 100);
-      const loader = new StateLoader();
-      loader.feed(encodeState(cluster.state));
-      loader.work(1_000);
-      const loaded = loader.loaded();
-      assert(loaded.ok, "the snapshot loads");
+  test.each([LINEAGE_LEVEL, FEATURE_LEVEL])("is restored from a snapshot of level %d", (level) => {
+    const cluster = new RecordedSchedule({}, level);
+    cluster.pass(1, 1);
+    cluster.backfill(1, 100);
+    const loader = new StateLoader();
+    loader.feed(encodeState(cluster.state));
+    loader.work(1_000);
+    const loaded = loader.loaded();
+    assert(loaded.ok, "the snapshot loads");
 
-      const restored = restoreState(loaded.value, {
-        clusterId: "c2",
-        clusterName: "test",
-        at: START,
-        members: [nodeInfo(2)],
-        featureLevel: RUN_RECORDS_LEVEL,
-      });
+    const restored = restoreState(loaded.value, {
+      clusterId: "c2",
+      clusterName: "test",
+      at: START,
+      members: [nodeInfo(2)],
+      featureLevel: FEATURE_LEVEL,
+    });
 
-      expect(lastSuccess(restored, cluster.schedule)).toMatchObject({ runId: job(100) });
-      expect(lastSuccess(restored, cluster.schedule)).toEqual(cluster.record(1));
-    },
-  );
+    cluster.upgrade();
+    expect(lastSuccess(restored, cluster.schedule)).toMatchObject({ runId: job(100) });
+    expect(lastSuccess(restored, cluster.schedule)).toEqual(cluster.record(1));
+  });
 });
 
 describe("beyond the limit, a record stays", () => {
@@ -227,12 +226,10 @@ describe("the upgrade", () => {
     cluster.pass(4, 1);
     cluster.backfill(1, 101);
     cluster.collect(2, 100, 101);
-    const before = cluster.states;
 
     cluster.upgrade();
 
     expect(cluster.states).toEqual({ 1: "unknown", 2: "completed", 3: "skipped", 4: "failed" });
-    expect(before).toEqual(cluster.states);
     expect(cluster.schedule.history).toEqual([]);
   });
 
@@ -247,24 +244,6 @@ describe("the upgrade", () => {
     expect(cluster.states).toEqual({ 1: "unknown" });
   });
 
-  test("of many runs takes several entries, between which jobs can be rerun and deleted", () => {
-    const cluster = new RecordedSchedule({}, LINEAGE_LEVEL);
-    for (let number = 1; number <= 1_100; number++) {
-      cluster.fire(number);
-      cluster.exit(number, Number(number > 1));
-    }
-    const before = cluster.states;
-
-    cluster.upgrade();
-    cluster.collect(1);
-    cluster.rerun(job(2), 2_000);
-    const during = cluster.states;
-    const entries = cluster.maintain();
-
-    expect(entries).toBeGreaterThan(1);
-    expect(during).toEqual({ ...before, 2: "running" });
-    expect(cluster.states).toEqual(during);
-  });
 
   test("waits for a job from before runs had links", () => {
     const cluster = new RecordedSchedule({}, SCHEDULE.level);
@@ -295,7 +274,7 @@ test("a success keeps its record until a running backfill has skipped it", () =>
 });
 
 test("after the upgrade, a time that an earlier one displaced from the firings may have run", () => {
-  using _ = overrideLimits({ recentFirings: 1 });
+  using _ = frozenMachine().overrideLimits({ recentFirings: 1 });
   const cluster = new RecordedSchedule({}, LINEAGE_LEVEL);
   cluster.pass(2);
   cluster.fire(1, "asked");

@@ -1,5 +1,4 @@
 import { describe, expect, spyOn, test } from "bun:test";
-import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import { restoreState } from "../snapshot/restore-state.ts";
@@ -13,7 +12,7 @@ const HOURLY = { kind: "every", everyMillis: 3_600_000 } as const;
 
 class Schedules extends TestCluster {
   constructor() {
-    super({ nodes: 1, featureLevel: V1_LEVEL });
+    super({ nodes: 1 });
   }
 
   put(name: string, change: Partial<ScheduleSpec> = {}): Outcome {

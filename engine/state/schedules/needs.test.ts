@@ -1,11 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import { undecidedInstant } from "../../calendar/planned-time.ts";
-import { V1_LEVEL } from "../../model/feature-level.ts";
 import { LIMITS } from "../../model/limits.ts";
-import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import type { Outcome } from "../command.ts";
 import { job } from "../testing/test-cluster.ts";
-import { minute, putNightly, TestSchedule } from "../testing/test-schedule.ts";
+import { firingsOf, minute, putNightly, TestSchedule } from "../testing/test-schedule.ts";
 import type { FireSchedule } from "./fire-schedule.ts";
 import { type NeededTime, SCHEDULE, type Schedule, type ScheduleSpec } from "./schedule.ts";
 
@@ -14,7 +12,7 @@ const NO_TIMES = { when: { kind: "none" } } as const;
 /** `report` needs `nightly`. Its run for minute N has the job 100 + N. */
 class Chain extends TestSchedule {
   constructor() {
-    super({}, V1_LEVEL);
+    super();
     this.put("report", { needs: ["nightly"], ...NO_TIMES });
   }
 
@@ -38,7 +36,7 @@ class Chain extends TestSchedule {
   }
 
   outcome(number: number): string | undefined {
-    return this.dependent.history.find(({ instant }) => instant === minute(number))?.outcome;
+    return firingsOf(this.state, "report").find(({ instant }) => instant === minute(number))?.outcome;
   }
 
   #fire(number: number, change: Pick<FireSchedule, "cause" | "needs">): Outcome {
@@ -71,9 +69,7 @@ describe("a run with needs", () => {
     chain.fire(1);
     chain.exit(1, 1);
     chain.due(1);
-    const [alert] = chain.state.records(SCHEDULE_HEALTH).get("report")?.alerts ?? [];
-    expect(alert?.kind).toBe("stuck");
-    expect(alert?.detail).toMatch(/is waiting for nightly of .*, which failed$/);
+    expect(chain.dependent.blocked?.[0]?.reported).toMatch(/nightly of .*, which failed$/);
     chain.fire(2);
     chain.exit(2);
     chain.due(2);

@@ -1,9 +1,8 @@
 import { describe, expect, test } from "bun:test";
-import { DEFERRAL_LEVEL, NEEDS_LEVEL } from "../../model/feature-level.ts";
 import { CATCH_UP_ALL, type Overlap } from "../../model/schedule.ts";
 import { elementId } from "../arrays/element-id.ts";
 import { job } from "../testing/test-cluster.ts";
-import { minute, putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
+import { firingsOf, minute, putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
 
 function afterFailure(overlap: Overlap): TestSchedule {
   const cluster = new TestSchedule({ overlap });
@@ -16,7 +15,7 @@ const STILL_RUNS = { kind: "refused", rejection: { kind: "schedule-still-runs" }
 
 describe("a rerun of a scheduled job", () => {
   test.each([
-    ["skip", "skipped", "pending"],
+    ["skip", "waiting", "pending"],
     ["queue", "waiting", "pending"],
     ["replace", "started", "cancelled"],
     ["allow", "started", "pending"],
@@ -26,7 +25,7 @@ describe("a rerun of a scheduled job", () => {
 
     cluster.fire(2);
 
-    expect(cluster.schedule.history.at(-1)?.outcome).toBe(outcome);
+    expect(firingsOf(cluster.state, "nightly").at(-1)?.outcome).toBe(outcome);
     expect(cluster.job(50).state).toBe(rerunState);
   });
 
@@ -59,7 +58,7 @@ describe("a rerun of a scheduled job", () => {
 
     cluster.fire(2);
 
-    expect(cluster.schedule.history.at(-1)?.outcome).toBe("started");
+    expect(firingsOf(cluster.state, "nightly").at(-1)?.outcome).toBe("started");
   });
 });
 
@@ -76,7 +75,7 @@ test.each(["skip", "replace"] as const)("missed runs are queued despite overlap 
 test.each(["skip", "replace"] as const)(
   "with overlap %s, a time that is due between two missed runs does not pass the second",
   (overlap) => {
-    const cluster = new TestSchedule({ overlap, catchUpMax: CATCH_UP_ALL }, DEFERRAL_LEVEL);
+    const cluster = new TestSchedule({ overlap, catchUpMax: CATCH_UP_ALL });
     cluster.now = minute(2.5);
     for (const number of [1, 2]) cluster.fire(number);
     cluster.exit(1);
@@ -89,7 +88,7 @@ test.each(["skip", "replace"] as const)(
 );
 
 test("a regular time waits for a run with other parameter values, so that needs can follow it", () => {
-  const cluster = new TestSchedule({ overlap: "skip" }, NEEDS_LEVEL);
+  const cluster = new TestSchedule({ overlap: "skip" });
   const { id: name, revision, jobs } = cluster.schedule;
   const times = { instant: minute(0.5), nextAt: null, missedAt: null };
   const run = { jobIds: [job(50)], flowId: job(50), jobs, mayChangeAny: false };
@@ -100,6 +99,6 @@ test("a regular time waits for a run with other parameter values, so that needs 
   cluster.fire(1, "waiting");
   cluster.fire(2);
 
-  const outcomes = cluster.schedule.history.map(({ outcome }) => outcome);
+  const outcomes = firingsOf(cluster.state, "nightly").map(({ outcome }) => outcome);
   expect(outcomes).toEqual(["started", "started", "skipped"]);
 });

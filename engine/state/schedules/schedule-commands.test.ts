@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { CLOCK_TIME_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { firingsOf } from "../testing/test-schedule.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Overlap } from "../../model/schedule.ts";
 import { FLOW } from "../flows/flow.ts";
@@ -36,7 +36,7 @@ const newSchedule = (
 });
 
 class Schedules {
-  readonly inner = new TestCluster({ nodes: 1, featureLevel: 3 });
+  readonly inner = new TestCluster({ nodes: 1 });
 
   as = (user: string, body: Parameters<TestCluster["change"]>[0]) =>
     this.inner.change(body, { principal: `user/${user}` }).outcomes[0];
@@ -70,8 +70,12 @@ class Schedules {
     this.inner.finish(number, 0);
   }
 
+  get firings(): readonly Firing[] {
+    return firingsOf(this.inner.state, "nightly");
+  }
+
   get history(): readonly (readonly [number, Firing["outcome"]])[] {
-    return this.nightly.history.map(({ instant, outcome }) => [
+    return this.firings.map(({ instant, outcome }) => [
       (instant - START) / MINUTE,
       outcome,
     ]);
@@ -267,7 +271,7 @@ describe("the rights of a schedule", () => {
     schedules.fire(1);
 
     expect(schedules.inner.state.jobs.size).toBe(0);
-    expect(schedules.nightly.history).toMatchObject([{ outcome: "refused", instant: minute(1) }]);
+    expect(schedules.firings).toMatchObject([{ outcome: "refused", instant: minute(1) }]);
   });
 
   test("are those of its last author, including access to secrets", () => {
@@ -285,23 +289,23 @@ describe("the rights of a schedule", () => {
       [1, "started"],
       [2, "refused"],
     ]);
-    expect(schedules.nightly.history[1]?.detail).toBe("secret-of-others db");
+    expect(schedules.firings[1]?.detail).toBe("secret-of-others db");
   });
 });
 
-test.each([
-  [V1_LEVEL, START],
-  [CLOCK_TIME_LEVEL, minute(-180)],
-])("at level %d, a schedule that is created while time is ahead fires after %d", (level, after) => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: level });
+test("a schedule that is created while time is ahead fires by the clock", () => {
+  const cluster = new TestCluster({ nodes: 1 });
 
   cluster.change(newSchedule("skip", { timeAheadMillis: 180 * MINUTE }));
 
-  expect(cluster.state.records(SCHEDULE).get("nightly")?.lastAt).toBeWithin(after, after + MINUTE);
+  expect(cluster.state.records(SCHEDULE).get("nightly")?.lastAt).toBeWithin(
+    minute(-180),
+    minute(-180) + MINUTE,
+  );
 });
 
 test("a schedule that takes its times from another also starts by the clocks", () => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: CLOCK_TIME_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   const first = newSchedule("skip", { timeAheadMillis: 180 * MINUTE });
   const order = { ...first.order, when: { kind: "none" }, needs: ["nightly"] } as const;
 

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { V1_LEVEL } from "../../model/feature-level.ts";
 import { runAt } from "../runs/read-runs.ts";
 import { job } from "../testing/test-cluster.ts";
 import { minute, TestSchedule } from "../testing/test-schedule.ts";
@@ -9,7 +8,7 @@ const causeAt = (cluster: TestSchedule, number: number): string | undefined =>
   runAt(cluster.state, cluster.schedule, minute(number))?.cause || undefined;
 
 test("a run has its cause, which a rerun keeps", () => {
-  const cluster = new TestSchedule({}, V1_LEVEL);
+  const cluster = new TestSchedule();
   cluster.fire(1);
   cluster.exit(1, 1);
 
@@ -20,7 +19,7 @@ test("a run has its cause, which a rerun keeps", () => {
 });
 
 test("a manual run keeps its cause while it is queued", () => {
-  const cluster = new TestSchedule({ overlap: "replace" }, V1_LEVEL);
+  const cluster = new TestSchedule({ overlap: "replace" });
   cluster.fire(1);
   cluster.assign(1);
   cluster.fire(2, "asked");
@@ -34,7 +33,7 @@ test("a manual run keeps its cause while it is queued", () => {
 });
 
 test("a run of a backfill has that cause", () => {
-  const cluster = new TestSchedule({}, V1_LEVEL);
+  const cluster = new TestSchedule();
   const { id: name, revision, when, timezone, startsAt } = cluster.schedule;
   const range = { from: minute(-1), to: minute(-1), total: 1, maxParallel: 1, rerun: false };
   const plan = { when, timezone, startsAt, backfillId: "b", ...range, ...WHOLE_RUNS };
@@ -44,12 +43,4 @@ test("a run of a backfill has that cause", () => {
   cluster.run({ kind: "advance-backfill", name, backfillId: "b", ...next });
 
   expect(causeAt(cluster, -1)).toBe("backfill");
-});
-
-test("an earlier feature level stores no cause", () => {
-  const cluster = new TestSchedule({}, V1_LEVEL - 1);
-
-  cluster.fire(1);
-
-  expect(cluster.state.jobs.get(job(1))).not.toHaveProperty("runCause");
 });

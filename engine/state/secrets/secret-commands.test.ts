@@ -3,7 +3,7 @@ import { following } from "../../model/ids.ts";
 import { mayStillUse } from "../access/owner-rights.ts";
 import type { CommandBody } from "../command.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
-import { job, specWith, TestCluster } from "../testing/test-cluster.ts";
+import { job, START, specWith, TestCluster } from "../testing/test-cluster.ts";
 import { SECRET, type Secret } from "./secret.ts";
 
 type SetSecret = Extract<CommandBody, { kind: "set-secret" }>;
@@ -18,13 +18,11 @@ const newSecret = (change: Partial<SetSecret> = {}): SetSecret => ({
   ...change,
 });
 
-/** Secrets require feature level 2. */
 function cluster() {
   const inner = new TestCluster();
-  inner.run({ kind: "raise-feature-level", featureLevel: 2 });
   return {
     as: (user: string, body: CommandBody) =>
-      inner.change(body, { level: 2, principal: `user/${user}` }).outcomes[0],
+      inner.change(body, { principal: `user/${user}` }).outcomes[0],
     secret(name = "db"): Secret {
       const secret = inner.state.records(SECRET).get(name);
       if (secret === undefined) throw new Error(`no secret ${name}`);
@@ -46,7 +44,7 @@ describe("secrets", () => {
     const named = secret();
     as("alice", newSecret({ sealed: "two" }));
 
-    expect(secret()).toEqual({ ...named, sealed: "two" });
+    expect(secret()).toEqual({ ...named, sealed: "two", earlierUpdates: [START, START] });
   });
 
   test("can be changed and removed by their owner and by administrators", () => {

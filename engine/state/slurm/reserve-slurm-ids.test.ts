@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { seeded } from "../../../tests/support/seeded.ts";
-import { OWNED_SLURM_IDS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
 import { SLURM_ID_MAX, slurmJobId, type UnixMillis } from "../../model/ids.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { restoreState } from "../snapshot/restore-state.ts";
@@ -9,8 +8,8 @@ import { LATEST_RESERVATION, SLURM_IDS } from "./slurm-ids.ts";
 
 const MINUTE_AFTER_EPOCH = Date.parse("2026-01-01T00:01:00Z") as UnixMillis;
 
-function newCluster(featureLevel: number = V1_LEVEL): TestCluster {
-  const cluster = new TestCluster({ nodes: 1, featureLevel });
+function newCluster(): TestCluster {
+  const cluster = new TestCluster({ nodes: 1 });
   cluster.now = MINUTE_AFTER_EPOCH;
   return cluster;
 }
@@ -33,7 +32,7 @@ test("a restored cluster skips the ids that were reserved after its backup", () 
   const [saved, lost] = [newCluster(), newCluster()];
   for (const cluster of [saved, lost]) reserve(cluster, 1);
   const lastLost = reserve(lost, 100_001) + 100_000;
-  const members = [nodeInfo(2, { featureLevel: V1_LEVEL })];
+  const members = [nodeInfo(2)];
   const bootstrap = { clusterId: "c2", clusterName: "test", at: saved.now, members };
   const restored = new TestCluster({ state: restoreState(saved.state, bootstrap) });
   restored.now = saved.now;
@@ -52,11 +51,11 @@ test("ids wrap around within 31 bits", () => {
 });
 
 test.each([
-  [V1_LEVEL, slurmJobId(7), 66],
-  [V1_LEVEL, job(7), 2],
-  [V1_LEVEL - 1, slurmJobId(7), 2],
-])("at level %d, the array %s with max_parallel 2 creates %d elements", (level, jobId, created) => {
-  const cluster = newCluster(level);
+  ["a Slurm id", 66, (cluster: TestCluster) => slurmJobId(reserve(cluster, 101))],
+  ["another id", 2, () => job(7)],
+])("an array with %s and max_parallel 2 creates %d elements", (_, created, newId) => {
+  const cluster = newCluster();
+  const jobId = newId(cluster);
   const spec = encodeSpec(specWith({ array: { count: 100, maxParallel: 2, items: [], only: [] } }));
 
   cluster.run({ kind: "submit-jobs", jobs: [{ jobId, spec }] });
@@ -78,7 +77,7 @@ test.each([
   ["an id that is not reserved yet", "user/alice", 100, 0, "unreserved-id"],
   ["an array that exceeds it", "user/alice", 0, 4, "unreserved-id"],
 ])("a reservation decides about %s", (_, principal, offset, elements, expected) => {
-  const cluster = newCluster(OWNED_SLURM_IDS_LEVEL);
+  const cluster = newCluster();
   const first = reserve(cluster, 4);
   reserve(cluster, 1);
 
@@ -87,7 +86,7 @@ test.each([
 
 test.each([1, 2, 3, 4, 5])("no Slurm id is used twice or by another user, seed %d", (seed) => {
   const draw = seeded(seed);
-  const cluster = newCluster(OWNED_SLURM_IDS_LEVEL);
+  const cluster = newCluster();
   const reservations: { principal: string; first: number; count: number }[] = [];
   const used: number[] = [];
 
@@ -118,7 +117,7 @@ test.each([1, 2, 3, 4, 5])("no Slurm id is used twice or by another user, seed %
 test("a step of a flow cannot have an unreserved id", () => {
   const jobs = [{ name: "a", jobId: slurmJobId(7), spec: encodeSpec(specWith({})) }];
 
-  const outcome = newCluster(OWNED_SLURM_IDS_LEVEL).run({
+  const outcome = newCluster().run({
     kind: "submit-flow",
     flow: { flowId: job(1), name: "", jobs },
     mayUseAll: false,

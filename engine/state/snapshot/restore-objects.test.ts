@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import { OBJECT_STORE, packBlob } from "../../model/blobs/blob-id.ts";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { BLOB } from "../blobs/blob.ts";
 import { objectStoreOf, UNUSED_OBJECT_STORE } from "../blobs/object-store.ts";
 import { job, node, nodeInfo, START, TestCluster } from "../testing/test-cluster.ts";
@@ -13,7 +12,7 @@ const blobOf = (number: number) => packBlob(`${number}`.repeat(64));
 
 /** Jobs 1 and 2 have left files, of which only the first are in object storage. Job 3 needs both. */
 function halfStored(): TestCluster {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   cluster.run({ kind: "set-object-store", state: { ...UNUSED_OBJECT_STORE, location } });
   for (const number of [1, 2]) {
     cluster.start(number, { artifacts: ["*"] });
@@ -74,7 +73,7 @@ function publishSetting(cluster: TestCluster, store: string): void {
   const labels = { "nl.store": store };
   cluster.run({
     kind: "register-node",
-    node: nodeInfo(1, { labels, featureLevel: FEATURE_LEVEL }),
+    node: nodeInfo(1, { labels }),
   });
 }
 

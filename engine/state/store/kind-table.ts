@@ -64,7 +64,6 @@ export class KindTable<R extends SmallRecord> {
   #forgetOldest(): void {
     const { deletion } = this.kind;
     if (typeof deletion === "string") return;
-    if (deletion.belowLevel !== undefined && this.#featureLevel() >= deletion.belowLevel) return;
     if (!isFull(deletion.newestKept, this.size - 1)) return;
     const [oldest] = this.#records.keys();
     if (oldest !== undefined) this.#delete(oldest);

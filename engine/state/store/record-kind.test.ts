@@ -1,3 +1,4 @@
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { describe, expect, test } from "bun:test";
 import { following, type Index, type PeerId, type UnixMillis } from "../../model/ids.ts";
 import { overrideLimits } from "../../model/limits.ts";
@@ -131,7 +132,7 @@ describe("a new kind of record", () => {
   });
 
   test("is copied to a restored cluster if declared so", () => {
-    const saved = stateWith(kinds);
+    const saved = stateWith(kinds, FEATURE_LEVEL);
     saved.table(NOTE).put(note);
     saved.table(DRAFT).put({ id: "a" });
     const members = [

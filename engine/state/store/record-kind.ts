@@ -11,11 +11,7 @@ export type KindIndex<R> = {
   note(before: R | null, after: R | null): void;
 };
 
-type Eviction = {
-  readonly newestKept: LimitName;
-  /** From this feature level on, only commands delete records. */
-  readonly belowLevel?: number;
-};
+type Eviction = { readonly newestKept: LimitName };
 
 /** See "A new kind of record" in CONTRIBUTING.md. */
 type Declaration<R extends SmallRecord> = {

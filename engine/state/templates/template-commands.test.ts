@@ -5,10 +5,8 @@ import { TEMPLATE } from "./template.ts";
 
 function cluster() {
   const inner = new TestCluster();
-  inner.run({ kind: "raise-feature-level", featureLevel: 3 });
   return {
-    run: (body: CommandBody) =>
-      inner.change(body, { level: 3, principal: "user/alice" }).outcomes[0],
+    run: (body: CommandBody) => inner.change(body, { principal: "user/alice" }).outcomes[0],
     versions: () => [...inner.state.records(TEMPLATE).values()].map(({ id }) => id),
   };
 }

@@ -6,7 +6,7 @@ import { neededUploads, pinnedUploads } from "./pinned-uploads.ts";
 const [SCHEDULED, TEMPLATED] = ["a".repeat(64), "b".repeat(64)];
 
 test("an upload is pinned while a schedule or template references it", () => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
+  const cluster = new TestCluster({ nodes: 1 });
   const spec = encodeSpec(specWith({ upload: SCHEDULED, volumes: [] }));
   const timing = { when: { kind: "every", everyMillis: 60_000 }, timezone: "UTC" } as const;
   const rules = { startsAt: START, overlap: "skip", catchUpMax: 1, jitterMillis: 0 } as const;
@@ -27,11 +27,12 @@ test("an upload is pinned while a schedule or template references it", () => {
   cluster.change({ kind: "remove-template", name: "make" });
 
   expect(both).toEqual([SCHEDULED, TEMPLATED]);
-  expect(pinnedUploads(cluster.state).size).toBe(0);
+  // An undo can bring the schedule back.
+  expect([...pinnedUploads(cluster.state)]).toEqual([SCHEDULED]);
 });
 
 test("the upload of a job is needed until the job has finished", () => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
+  const cluster = new TestCluster({ nodes: 1 });
   cluster.submit(1, { upload: SCHEDULED });
   const waiting = [...neededUploads(cluster.state)];
 

@@ -15,7 +15,7 @@ const [A, B, C, FIRST, SECOND] = [idOf("a"), idOf("b"), idOf("c"), idOf("1"), id
 
 /** Job 1 runs with [A, B], and a template has [A, C]. Nothing is new any more. */
 function twoUploads(): TestCluster {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: UPLOAD_LIST.level });
+  const cluster = new TestCluster({ nodes: 1 });
   const uploads = [A, B, C].map((id) => ({ id, sizeBytes: 10 }));
   cluster.run({ kind: "record-blobs", ...noChanges(node(1)), uploads });
   cluster.run({ kind: "record-upload-list", id: FIRST, archives: [A, B] });

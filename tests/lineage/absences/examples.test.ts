@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
-import { DEFERRAL_LEVEL, FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { AT_DESK } from "../../../engine/state/testing/personal-worker.ts";
 import { joinCommands, workerInfo } from "../../../engine/state/testing/temporary-worker.ts";
@@ -13,8 +13,8 @@ const NO_WORKER = { featureLevel: FEATURE_LEVEL, roles: ["server"] } as const;
 const AT_HER_DESK = { ...EVERY_INTERVAL, here: AT_DESK.here, machine: AT_DESK.machine };
 
 /** The first time has run, and the node is lost from then until just after the time `last`. */
-async function awayUntil(last: number, fields: object = {}, level = FEATURE_LEVEL) {
-  const laptop = new Laptop(level);
+async function awayUntil(last: number, fields: object = {}) {
+  const laptop = new Laptop();
   await laptop.cluster.apply("load", { ...EVERY_INTERVAL, ...fields });
   laptop.until(1.5);
   laptop.leave("lost");
@@ -142,16 +142,16 @@ test("a deferred time starts when an edit moves it to another machine", async ()
   expect(cluster.runAt("load", time(2))?.outcome).toBe("started");
 });
 
-test("a run that was waiting before the upgrade starts, and then the newest time", async () => {
-  const laptop = await awayUntil(3, {}, DEFERRAL_LEVEL - 1);
-
-  laptop.cluster.nl.upgrade();
+test("a run that was waiting before the upgrade starts, and then the newest time", () => {
+  const laptop = new Laptop(2);
+  laptop.cluster.nl.upgradeFrom("a run that waits for its node at level 11");
+  laptop.cluster.changeLeader();
   laptop.leave("lost");
   laptop.until(5.3);
 
-  expect(comeBack(laptop)).toEqual([1, 2, 5]);
+  expect(comeBack(laptop)).toEqual([2, 5]);
   laptop.cluster.settle();
-  expect(laptop.messages).toEqual(["load stuck firing", "load stuck resolved"]);
+  expect(laptop.messages).toEqual(["load stuck resolved"]);
 });
 
 test.each([
@@ -196,10 +196,9 @@ test("a job that a temporary worker could run is submitted on time", async () =>
   const laptop = await awayUntil(1);
   const { cluster } = laptop;
 
-  const level = { featureLevel: FEATURE_LEVEL };
-  for (const command of joinCommands("temporary", level)) cluster.nl.apply(command);
+  for (const command of joinCommands("temporary")) cluster.nl.apply(command);
   const nodeId = [...cluster.nl.state.nodes.keys()].at(-1) as NodeId;
-  cluster.nl.apply({ kind: "register-node", node: workerInfo(nodeId, "temporary", level) });
+  cluster.nl.apply({ kind: "register-node", node: workerInfo(nodeId, "temporary") });
   cluster.nl.apply({ kind: "mark-node", nodeId, liveness: "lost" });
   laptop.until(2.3);
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { AWAY_LEVEL, FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { HOST_LABEL } from "../../../engine/model/jobs/constraints.ts";
 import { AT_DESK } from "../../../engine/state/testing/personal-worker.ts";
@@ -14,11 +14,8 @@ function remove({ cluster: { nl } }: Laptop, nodeId: NodeId): void {
   nl.apply({ kind: "forget-node", nodeId });
 }
 
-test.each([
-  [AWAY_LEVEL - 1, ["started", "skipped", "skipped"]],
-  [AWAY_LEVEL, ["missed", "missed", "waiting"]],
-])("at level %d, the times of a removed machine are %j", async (level, expected) => {
-  const laptop = new Laptop(level);
+test("the times of a removed machine are missed, and the newest one waits", async () => {
+  const laptop = new Laptop();
   const nodeId = laptop.cluster.nl.addPersonalWorker();
   const { here, machine } = AT_DESK;
   await laptop.cluster.apply("load", { ...EVERY_INTERVAL, here, machine });
@@ -27,8 +24,11 @@ test.each([
   laptop.cluster.isAway = true;
   laptop.until(3.5);
 
-  expect(await Promise.all([1, 2, 3].map((number) => laptop.outcome(number)))).toEqual(expected);
-  if (level < AWAY_LEVEL) return;
+  expect(await Promise.all([1, 2, 3].map((number) => laptop.outcome(number)))).toEqual([
+    "missed",
+    "missed",
+    "waiting",
+  ]);
   const { waitingRuns } = await laptop.cluster.get("load");
   const remedy = expect.stringContaining("run nl worker up on that machine");
   expect(waitingRuns).toMatchObject([{ detail: "a node on desk that can run it", remedy }]);

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { DEFERRAL_LEVEL, FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
 import { runsTier } from "../../support/tier.ts";
 import {
@@ -37,9 +36,9 @@ const CATCH_UPS = [
 const TIMES_PER_HOUR = 12;
 const PROMISES = { newest, punctual, accounted, rowsOnce, messages };
 
-async function generate(seed: number, level: number): Promise<History> {
+async function generate(seed: number): Promise<History> {
   const random = new SimRandom(seed, "absences");
-  const laptop = new Laptop(level);
+  const laptop = new Laptop();
   const [catchUp, keeps] = random.pick(CATCH_UPS);
   const overlap = random.pick(["skip", "skip", "skip", "queue", "replace", "allow"]);
   const [absences, outages]: [History["absences"], Period[]] = [[], []];
@@ -148,8 +147,8 @@ function* messages({ laptop }: History): Generator<string> {
   if (!hasGap && laptop.messages.length > 0) yield "a short absence has sent a message";
 }
 
-async function violations(seed: number, level: number): Promise<readonly string[]> {
-  const history = await generate(seed, level);
+async function violations(seed: number): Promise<readonly string[]> {
+  const history = await generate(seed);
   const found: string[] = [];
   for (const [name, check] of Object.entries(PROMISES)) {
     for await (const text of check(history)) found.push(`${name}: ${text}`);
@@ -163,14 +162,5 @@ async function violations(seed: number, level: number): Promise<readonly string[
 }
 
 test(`every promise holds in ${HISTORIES} histories`, async () => {
-  for (let seed = 1; seed <= HISTORIES; seed++)
-    expect(await violations(seed, FEATURE_LEVEL)).toEqual([]);
-});
-
-test.each([
-  ["newest", 5],
-  ["punctual", 14],
-  ["accounted", 2],
-])("level 11 breaks the promise %s", async (promise, seed) => {
-  expect((await violations(seed, DEFERRAL_LEVEL - 1)).join("\n")).toContain(`${promise}: `);
+  for (let seed = 1; seed <= HISTORIES; seed++) expect(await violations(seed)).toEqual([]);
 });

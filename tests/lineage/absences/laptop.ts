@@ -1,5 +1,4 @@
 import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
-import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { HOST_LABEL } from "../../../engine/model/jobs/constraints.ts";
 import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
 import { node, nodeInfo } from "../../../engine/state/testing/test-cluster.ts";
@@ -41,10 +40,9 @@ export class Laptop {
   #leftMillis = 0;
   #absence: Absence | null = null;
 
-  constructor(level = FEATURE_LEVEL) {
+  constructor(seed = 1) {
     this.cluster = new LoadCluster({
-      seed: 1,
-      level,
+      seed,
       startAt: time(0.1),
       settings: {},
       run: (task) => this.#run(task),
@@ -101,7 +99,7 @@ export class Laptop {
 
   rename(host: string): void {
     const { nl } = this.cluster;
-    const change = { featureLevel: nl.state.featureLevel, labels: { [HOST_LABEL]: host } };
+    const change = { labels: { [HOST_LABEL]: host } };
     nl.apply({ kind: "register-node", node: nodeInfo(1, change) });
   }
 

@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { pauseSchedule } from "../../../engine/api/schedules/pause-schedule.ts";
-import { PAUSE_END_LEVEL } from "../../../engine/model/feature-level.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { suspendAll } from "../../../engine/state/snapshot/suspend-work.ts";
 import type { PauseScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
@@ -9,8 +8,8 @@ import { successOf } from "../loads/load-cluster.ts";
 import { EVERY_INTERVAL, Laptop, numberOf, time } from "./laptop.ts";
 
 /** The first time has run. */
-async function running(fields: object = {}, level?: number): Promise<Laptop> {
-  const laptop = new Laptop(level);
+async function running(fields: object = {}): Promise<Laptop> {
+  const laptop = new Laptop();
   await laptop.cluster.apply("load", { ...EVERY_INTERVAL, ...fields });
   laptop.until(1.5);
   return laptop;
@@ -125,11 +124,10 @@ test("a restore takes the end from a pause, and lists it for nl snapshot resume"
 });
 
 test.each([
-  [{ paused: true, until: time(1) }, PAUSE_END_LEVEL, "must be in the future"],
-  [{ paused: true, noCatchUp: true }, PAUSE_END_LEVEL, "no_catch_up for a resumption"],
-  [{ paused: true, until: time(9) }, PAUSE_END_LEVEL - 1, "requires feature level 14"],
-])("%j is rejected at level %d", async (fields, level, message) => {
-  const answer = await request(await running({}, level), fields);
+  [{ paused: true, until: time(1) }, "must be in the future"],
+  [{ paused: true, noCatchUp: true }, "no_catch_up for a resumption"],
+])("%j is rejected", async (fields, message) => {
+  const answer = await request(await running(), fields);
 
   expect(answer).toMatchObject({ error: { message: expect.stringContaining(message) } });
 });

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "bun:test";
 import { localDate } from "../../../engine/lib/time/local-time.ts";
-import { SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { EditedCluster } from "./edited-cluster.ts";
 
 const daily = (hours: number | string) => ({ cron: `0 ${hours} * * *` });
@@ -14,8 +13,8 @@ const daysSeen = (nl: EditedCluster, name = "load"): number[] =>
   );
 
 /** The 11th and the 12th have succeeded before the edit. */
-async function edited(before: object, after: object, level?: number): Promise<EditedCluster> {
-  const nl = new EditedCluster(level);
+async function edited(before: object, after: object): Promise<EditedCluster> {
+  const nl = new EditedCluster();
   await nl.put("load", before);
   await nl.backfill("load", day(11), { to: day(12) });
   await nl.put("load", after);
@@ -81,15 +80,6 @@ describe("after a change of times, a backfill", () => {
     expect(await nl.followRemedy("report")).toEqual(["repeated load 01T03"]);
     expect(nl.runs("report")).toEqual(["01T20 completed"]);
   });
-
-  test("goes by the instant at the previous level, and names what that does", async () => {
-    const nl = await edited(daily(16), TOKYO, SUCCESS_LEVEL - 1);
-
-    const effects = await nl.backfill("load", day(11), { to: day(13) });
-
-    expect(effects).toEqual(["repeated load 10T16", "skipped load 11T16", "skipped load 12T16"]);
-    expect(daysSeen(nl)).toEqual([11, 12, 11]);
-  });
 });
 
 test.each([{}, daily(20)])(
@@ -113,16 +103,13 @@ test.each([{}, daily(20)])(
   },
 );
 
-test.each([
-  [{ artifacts: ["orders.csv"] }, [11], ["serial load 11T02 12T02"]],
-  [{}, [11, 12], []],
-])("a parallel backfill in one directory with %j starts %j", async (fields, days, effects) => {
+test("a parallel backfill in one directory starts its runs together", async () => {
   const nl = new EditedCluster();
-  await nl.put("load", { ...daily(2), here: "/srv/sales", ...fields });
+  await nl.put("load", { ...daily(2), here: "/srv/sales" });
   nl.jobs = { load: "stay pending" };
 
-  expect(await nl.backfill("load", day(11), { to: day(12), maxParallel: 2 })).toEqual(effects);
-  expect(daysSeen(nl)).toEqual(days);
+  expect(await nl.backfill("load", day(11), { to: day(12), maxParallel: 2 })).toEqual([]);
+  expect(daysSeen(nl)).toEqual([11, 12]);
 });
 
 test("a backfill of the days before the first cursor names the one that starts without", async () => {

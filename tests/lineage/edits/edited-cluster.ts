@@ -38,13 +38,22 @@ export class EditedCluster extends ApiCluster {
   jobs: Readonly<Record<string, "fail" | "hang" | "stay pending">> = {};
   /** Every other user is an administrator. */
   submitters: readonly string[] = [];
-  readonly #leader = new Leader(this, new SimRandom(1, "leader"));
+  #leader = new Leader(this, new SimRandom(1, "leader"));
   #lastId = 0;
 
-  constructor(featureLevel?: number) {
-    super(featureLevel);
+  constructor() {
+    super();
     this.wait(Date.parse("2027-03-01T00:30Z") - this.now);
     this.onFacts = (facts) => this.#leader.onFacts(facts);
+  }
+
+  /** Continues a recorded history, and repeats none of its job ids. */
+  static upgraded(name: string): EditedCluster {
+    const nl = new EditedCluster();
+    nl.upgradeFrom(name);
+    nl.#leader = new Leader(nl, new SimRandom(2, "leader"));
+    nl.#lastId = 1_000;
+    return nl;
   }
 
   caller(name: string): Caller {

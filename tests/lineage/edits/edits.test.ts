@@ -1,6 +1,5 @@
 import { describe, expect, test } from "bun:test";
 import { stuckDetail } from "../../../engine/api/schedules/waiting-run.ts";
-import { DEFERRAL_LEVEL, EDITS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { SCHEDULE_HEALTH } from "../../../engine/state/alerts/schedule-health.ts";
 import { SCHEDULE, type Schedule } from "../../../engine/state/schedules/schedule.ts";
 import { EditedCluster } from "./edited-cluster.ts";
@@ -9,8 +8,8 @@ const daily = (hours: number | string) => ({ cron: `0 ${hours} * * *` });
 const REPORT = { ...daily(20), needs: ["load"] };
 
 /** `report` runs at 20:00, and `index` at the times of `load`. */
-async function pipeline(load: object = daily(18), level?: number): Promise<EditedCluster> {
-  const nl = new EditedCluster(level);
+async function pipeline(load: object = daily(18)): Promise<EditedCluster> {
+  const nl = new EditedCluster();
   await nl.put("load", load);
   await nl.put("report", REPORT);
   await nl.put("index", { needs: ["load"] });
@@ -18,8 +17,8 @@ async function pipeline(load: object = daily(18), level?: number): Promise<Edite
 }
 
 /** Both dependent runs of the 1st wait, and the fix is in. */
-async function afterFailure(level?: number): Promise<EditedCluster> {
-  const nl = await pipeline(daily(18), level);
+async function afterFailure(): Promise<EditedCluster> {
+  const nl = await pipeline();
   nl.jobs = { load: "fail" };
   nl.until("02T00");
   nl.jobs = {};
@@ -191,19 +190,8 @@ describe("a waiting run", () => {
     expect(effects).toContain(`held ${name} ${at}`);
   });
 
-  test("is reported as released by a rename at the previous level", async () => {
-    const nl = await afterFailure(EDITS_LEVEL - 1);
-    await nl.put("orders", daily(18));
-
-    expect(await nl.put("index", { needs: ["orders"] })).toEqual(["released index 01T18"]);
-    expect(nl.runs("index")).toEqual(["01T18 completed"]);
-  });
-
   test("keeps waiting, and says why, if the date of the needed run is unknown", async () => {
-    const nl = await afterFailure(EDITS_LEVEL - 1);
-    for (const { id } of [...nl.state.jobs.values()]) nl.apply({ kind: "remove-job", jobId: id });
-    await nl.put("load", { ...daily(8), timezone: "Asia/Tokyo" });
-    nl.upgrade();
+    const nl = EditedCluster.upgraded("a needed run of an unknown date at level 8");
 
     await nl.backfill("load", "2027-03-02");
 
@@ -276,15 +264,10 @@ describe("with overlap: skip, a run", () => {
     expect(finish(nl, name)).toEqual(["completed", "completed", "completed"]);
   });
 
-  test.each([
-    ["stay pending", "completed", DEFERRAL_LEVEL - 1],
-    ["hang", "skipped", DEFERRAL_LEVEL - 1],
-    ["stay pending", "completed", DEFERRAL_LEVEL],
-    ["hang", "completed", DEFERRAL_LEVEL],
-  ] as const)(
-    "behind jobs that %s in a pause is %s at level %d",
-    async (behaviour, outcome, level) => {
-      const nl = await pipeline(daily(18), level);
+  test.each([["stay pending"], ["hang"]] as const)(
+    "behind jobs that %s in a pause completes",
+    async (behaviour) => {
+      const nl = await pipeline();
       nl.jobs = { load: behaviour };
       nl.until("01T18");
       pause(nl, true);
@@ -293,15 +276,12 @@ describe("with overlap: skip, a run", () => {
       pause(nl, false);
       nl.work();
 
-      expect(finish(nl, "load")).toEqual(["completed", outcome]);
+      expect(finish(nl, "load")).toEqual(["completed", "completed"]);
     },
   );
 
-  test.each([
-    [DEFERRAL_LEVEL - 1, ["completed", "completed", "skipped"]],
-    [DEFERRAL_LEVEL, ["completed", "missed", "completed"]],
-  ])("behind one that hangs after a pause fills no queue at level %d", async (level, outcomes) => {
-    const nl = await pipeline(daily(18), level);
+  test("behind one that hangs after a pause fills no queue", async () => {
+    const nl = await pipeline();
     nl.jobs = { load: "hang" };
     pause(nl, true);
     nl.until("02T17");
@@ -310,7 +290,7 @@ describe("with overlap: skip, a run", () => {
     nl.work();
     nl.until("03T21");
 
-    expect(finish(nl, "load")).toEqual(outcomes);
+    expect(finish(nl, "load")).toEqual(["completed", "missed", "completed"]);
   });
 });
 

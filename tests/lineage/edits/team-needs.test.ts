@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { healthMessage } from "../../../engine/api/schedules/alerts.ts";
-import { TEAM_NEEDS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { nodeInfo } from "../../../engine/state/testing/test-cluster.ts";
 import { EditedCluster } from "./edited-cluster.ts";
 
@@ -17,12 +16,12 @@ function setMembers(nl: EditedCluster, ...members: readonly string[]): void {
 /** Without its machine, the times of `report` would be deferred. */
 function registerBox(nl: EditedCluster): void {
   const labels = { "nl.machine": "box", "nl.account/user/alice": "", "nl.account/user/bob": "" };
-  const box = nodeInfo(1, { featureLevel: nl.state.featureLevel, labels });
+  const box = nodeInfo(1, { labels });
   nl.apply({ kind: "register-node", node: box });
 }
 
-function withTeam(level?: number): EditedCluster {
-  const nl = new EditedCluster(level);
+function withTeam(): EditedCluster {
+  const nl = new EditedCluster();
   nl.submitters = ["alice", "bob", "cy", "team:data"];
   registerBox(nl);
   setMembers(nl, "alice", "bob");
@@ -175,16 +174,10 @@ test("after a plain restore, runs wait until the team exists again", async () =>
   expect(nl.runs("report")[1]).toBe("02T02 completed");
 });
 
-test("an earlier level rejects the need, and the upgrade releases a run that a take-over stranded", async () => {
-  const nl = withTeam(TEAM_NEEDS_LEVEL - 1);
-  await nl.put("build", BUILD);
-  await expect(nl.put("report", REPORT, "bob")).rejects.toThrow("feature level");
-  await nl.put("report", REPORT);
-  await nl.put("build", BUILD, "root");
-  nl.until("01T12");
+test("the upgrade releases a run that a take-over stranded", () => {
+  const nl = EditedCluster.upgraded("a run that a take-over stranded at level 10");
   const before = nl.runs("report");
 
-  nl.upgrade();
   registerBox(nl);
   nl.until("01T13");
 

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { recordedChanges } from "../../../engine/api/schedules/recorded-changes.ts";
-import { FEATURE_LEVEL, UNDO_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { nodeInfo } from "../../../engine/state/testing/test-cluster.ts";
 import { EditedCluster } from "./edited-cluster.ts";
@@ -53,11 +53,4 @@ test("an undo does not give the node's account to jobs that a lower role has def
 
   expect(withToken).toEqual(["", ""]);
   expect(obstacles(nl, "alice")).toEqual([expect.stringContaining("without the admin role"), ""]);
-});
-
-test("a cluster that records no changes does not answer that there are none", async () => {
-  const nl = new EditedCluster(UNDO_LEVEL - 1);
-  await nl.put("load", DAILY);
-
-  expect(obstacles(nl, "alice")).toBe("refused");
 });

@@ -198,13 +198,13 @@ const CURSOR: Weighted = [
   [2, duringRun(loseFiles)],
 ];
 
-/** Each action as often as its weight. A restore raises the cluster to the newest level. */
-export function actionsOf(setup: Setup, mayRestore: boolean): readonly Action[] {
+/** Each action as often as its weight. */
+export function actionsOf(setup: Setup): readonly Action[] {
   const restores: Weighted = [
     [1, restore],
     [2, duringRun(restore)],
   ];
-  const cursor = mayRestore ? [...CURSOR, ...restores] : CURSOR;
+  const cursor = [...CURSOR, ...restores];
   const moves: Weighted = setup.definition.doneBy === null ? [[6, moveAndBackfill]] : [];
   const bySource: Readonly<Record<Setup["source"], Weighted>> = {
     table: cursor,

@@ -1,9 +1,5 @@
 import { cancelWaitingRun } from "../../../engine/api/schedules/get-run.ts";
-import {
-  FEATURE_LEVEL,
-  OUTCOMES_LEVEL,
-  SUCCESS_LEVEL,
-} from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
 import { actionsOf, duringRun, passTime } from "./actions.ts";
 import { describeGraph } from "./graph.ts";
@@ -22,7 +18,6 @@ import { randomSetup } from "./setup.ts";
 import { type Invariant, World } from "./world.ts";
 
 export type HistoryOptions = {
-  readonly level?: number;
   readonly invariants?: readonly ((world: World) => Invariant)[];
   /** The indexes of the actions to leave out. */
   readonly omitted?: readonly number[];
@@ -42,17 +37,15 @@ export async function runHistory(
   seed: number,
   options: HistoryOptions = {},
 ): Promise<Failure | null> {
-  const { level = FEATURE_LEVEL, invariants = INVARIANTS, omitted = [] } = options;
+  const { invariants = INVARIANTS, omitted = [] } = options;
   const setup = randomSetup(seed);
-  const upgrades = setup.upgrades && level === FEATURE_LEVEL;
-  const world = new World(setup, upgrades ? SUCCESS_LEVEL - 1 : level);
-  const actions = actionsOf(setup, level === FEATURE_LEVEL);
+  const world = new World(setup, setup.upgrades ? OLDEST_LEVEL : FEATURE_LEVEL);
+  const actions = actionsOf(setup);
   const random = new SimRandom(seed, "actions");
   try {
-    const knowsDoneFrom = !upgrades && level >= OUTCOMES_LEVEL;
-    await world.apply(setup.source === "feed" && knowsDoneFrom ? { doneFrom: FEED_OPENING } : {});
+    await world.apply(setup.source === "feed" ? { doneFrom: FEED_OPENING } : {});
     await world.settle();
-    if (upgrades) await runAndUpgrade(world, random);
+    if (setup.upgrades) await runAndUpgrade(world, random);
     world.invariants = invariants.map((create) => create(world));
     for (let index = 0; index < ACTION_COUNT; index++) {
       if (omitted.includes(index)) continue;
@@ -68,11 +61,11 @@ export async function runHistory(
 }
 
 /** The same kind of failure, without the actions that it does not need. */
-export async function shrink(seed: number, failure: Failure, level: number): Promise<Failure> {
+export async function shrink(seed: number, failure: Failure): Promise<Failure> {
   const omitted: number[] = [];
   let smallest = failure;
   for (let index = ACTION_COUNT - 1; index >= 0; index--) {
-    const smaller = await runHistory(seed, { level, omitted: [...omitted, index] });
+    const smaller = await runHistory(seed, { omitted: [...omitted, index] });
     if (smaller?.kind !== failure.kind) continue;
     omitted.push(index);
     smallest = smaller;
@@ -80,17 +73,13 @@ export async function shrink(seed: number, failure: Failure, level: number): Pro
   return smallest;
 }
 
-/** The earlier level skips rows if a step is left out, so it only meets failures here. */
 const runAndUpgrade: Action = async (world, random) => {
-  const { rates, source, graph } = world.setup;
+  const { graph } = world.setup;
   const upgrade = async (): Promise<void> => {
     world.note("upgrade");
     world.cluster.nl.upgrade();
-    if (source === "feed") await world.apply({ doneFrom: FEED_OPENING });
-    world.rates = rates;
     await world.settle();
   };
-  world.rates = { ...CALM, fault: source === "feed" ? 0 : rates.fault };
   await passTime(world, random);
   await (graph.carries ? duringRun(upgrade)(world, random) : upgrade());
 };

@@ -54,7 +54,7 @@ export type Exit =
 
 export type ClusterOptions = {
   readonly seed: number;
-  readonly level: number;
+  readonly level?: number;
   readonly startAt: number;
   readonly settings: Partial<LeaderSettings>;
   /** A task that is `running` ends with `finishRunning`. */

@@ -6,7 +6,7 @@ import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
 import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { assert } from "../../../engine/lib/assert.ts";
-import { CARRY_LEVEL, FEATURE_LEVEL, OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { CARRIED_BYTES_MAX } from "../../../engine/model/schedules/carried-result.ts";
 import { scheduleToMessage } from "../../../engine/model/wire/schedule-message.ts";
@@ -42,15 +42,11 @@ class Poll {
   }
 
   /** Returns the kinds of the warnings. */
-  async put(
-    fields: object,
-    clientLevel = FEATURE_LEVEL,
-    owner = ALICE,
-  ): Promise<readonly string[]> {
+  async put(fields: object, owner = ALICE): Promise<readonly string[]> {
     const parsed = parseSchedule("poll", { ...POLL, ...fields });
     assert(parsed.ok, "the definition is valid");
     const schedule = scheduleToMessage(parsed.value);
-    const request = PutScheduleRequest.fromPartial({ schedule, clientLevel });
+    const request = PutScheduleRequest.fromPartial({ schedule, clientLevel: FEATURE_LEVEL });
     const put = await putSchedule(this.nl.context, owner, request);
     assert(put.ok, "the schedule is applied");
     return put.value.effects.map(({ kind }) => kind);
@@ -203,7 +199,7 @@ test("another owner of a removed name is warned once that she starts without its
   poll.run(["1"]);
   await removeSchedule(poll.nl.context, ALICE, { name: "poll" });
   const bob = { ...ALICE, principal: { kind: "user", name: "bob", role: "submitter" } } as const;
-  const put = () => poll.put({}, FEATURE_LEVEL, bob);
+  const put = () => poll.put({}, bob);
 
   expect([await put(), await put()]).toEqual([["carried"], []]);
 });
@@ -221,26 +217,6 @@ test("a value cannot be set while runs are queued, and the error says so", async
   expect(await runSchedule(nl.context, ALICE, request)).toMatchObject({
     error: { message: expect.stringContaining("has waiting runs") },
   });
-});
-
-test.each([
-  [{ done_by: "08:00" }, "01:00"],
-  [{}, undefined],
-])("after an earlier client has set alert to %j, done_from is %p", async (alert, expected) => {
-  const poll = await Poll.create({ alert: { done_by: "07:00", done_from: "01:00" } });
-
-  await poll.put({ alert }, OUTCOMES_LEVEL - 1);
-
-  expect((await poll.get()).definition?.doneFrom).toBe(expected);
-});
-
-test("an earlier client's edit keeps the deadline", async () => {
-  const plain = { carry: false, empty_on_exit: undefined };
-  const poll = await Poll.create({ ...plain, alert: { done_by: "7:00" } });
-
-  await poll.put({ ...plain, run: "other" }, CARRY_LEVEL - 1);
-
-  expect((await poll.get()).definition?.doneBy).toBe("07:00");
 });
 
 const IS_MONTH = process.env["NL_LINEAGE_YEAR"] === "1";

@@ -1,6 +1,5 @@
-import { describe, expect, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
-import { OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { ALICE } from "../api-cluster.ts";
 import { HOUR } from "../weeks/definition.ts";
 import { FRIDAYS, ZONE } from "./calendar.ts";
@@ -15,11 +14,10 @@ const FORK = { read: READ, x: { after: "read" }, y: { after: "read" } };
  * Starts at 21:10 in Paris, two days before the clocks go back. The tasks exit with `codes` in turn,
  * and then with 0. A cursor is the number of its task.
  */
-async function createLoad(level: number, fields: object, codes: readonly number[] = []) {
+async function createLoad(fields: object, codes: readonly number[] = []) {
   const [tasks, alerts]: [Task[], string[]] = [[], []];
   const cluster = new LoadCluster({
     seed: 1,
-    level,
     startAt: FRIDAYS[1] ?? 0,
     settings: {},
     listItems: () => [],
@@ -57,62 +55,60 @@ async function createLoad(level: number, fields: object, codes: readonly number[
   };
 }
 
-describe.each([SUCCESS_LEVEL, OUTCOMES_LEVEL])("at level %d", (level) => {
-  test("the cursor stays if only one of two sinks has followed a second read", async () => {
-    const { pass, rerun, cursor } = await createLoad(level, {}, [0, 0, 1]);
-    pass(1);
+test("the cursor stays if only one of two sinks has followed a second read", async () => {
+  const { pass, rerun, cursor } = await createLoad({}, [0, 0, 1]);
+  pass(1);
 
-    await rerun(1);
-    await rerun(3);
-    const before = cursor();
-    await rerun(2);
+  await rerun(1);
+  await rerun(3);
+  const before = cursor();
+  await rerun(2);
 
-    expect([before, cursor()]).toEqual([undefined, "4"]);
-  });
+  expect([before, cursor()]).toEqual([undefined, "4"]);
+});
 
-  test("a read that computes lost files again does not provide the cursor", async () => {
-    const { cluster, tasks, pass, cursor } = await createLoad(level, {});
-    cluster.jobsLeft = 2;
-    pass(1);
+test("a read that computes lost files again does not provide the cursor", async () => {
+  const { cluster, tasks, pass, cursor } = await createLoad({});
+  cluster.jobsLeft = 2;
+  pass(1);
 
-    cluster.loseFiles();
-    cluster.jobsLeft = 2;
-    pass(1);
+  cluster.loseFiles();
+  cluster.jobsLeft = 2;
+  pass(1);
 
-    expect(tasks[2]?.name).toBe("read");
-    expect([undefined, "1"]).toContain(cursor());
-  });
+  expect(tasks[2]?.name).toBe("read");
+  expect([undefined, "1"]).toContain(cursor());
+});
 
-  test("a poll that finds work in a rerun does not complete the run without its sinks", async () => {
-    const { cluster, pass, rerun, cursor } = await createLoad(level, {}, [99]);
-    pass(1);
+test("a poll that finds work in a rerun does not complete the run without its sinks", async () => {
+  const { cluster, pass, rerun, cursor } = await createLoad({}, [99]);
+  pass(1);
 
-    await rerun(1);
+  await rerun(1);
 
-    expect([cursor(), (await cluster.get("load")).lastSuccessAt]).toEqual([undefined, 0]);
-  });
+  expect([cursor(), (await cluster.get("load")).lastSuccessAt]).toEqual([undefined, 0]);
+});
 
-  test("the repair of an earlier run of the day does not end the alert done_by", async () => {
-    const fields = { cron: "0 2,4 * * *", alert: { done_by: "07:00" }, jobs: { load: {} } };
-    const { alerts, pass, rerun } = await createLoad(level, fields, [1, 1]);
-    pass(11);
+test("the repair of an earlier run of the day does not end the alert done_by", async () => {
+  const fields = { cron: "0 2,4 * * *", alert: { done_by: "07:00" }, jobs: { load: {} } };
+  const { alerts, pass, rerun } = await createLoad(fields, [1, 1]);
+  pass(11);
 
-    await rerun(1);
-    const before = [...alerts];
-    await rerun(2);
+  await rerun(1);
+  const before = [...alerts];
+  await rerun(2);
 
-    expect([before, alerts]).toEqual([["firing"], ["firing", "resolved"]]);
-  });
+  expect([before, alerts]).toEqual([["firing"], ["firing", "resolved"]]);
+});
 
-  test.each([
-    [[0, 0, 0, 1], ["firing"]],
-    [[0, 0, 1, 0], []],
-  ])("a deadline covers the 25th hour of a day (exit codes %j)", async (codes, expected) => {
-    const fields = { cron: "30 4,6 * * *", alert: { done_by: "07:00" }, jobs: { load: {} } };
-    const { alerts, pass } = await createLoad(level, fields, codes);
+test.each([
+  [[0, 0, 0, 1], ["firing"]],
+  [[0, 0, 1, 0], []],
+])("a deadline covers the 25th hour of a day (exit codes %j)", async (codes, expected) => {
+  const fields = { cron: "30 4,6 * * *", alert: { done_by: "07:00" }, jobs: { load: {} } };
+  const { alerts, pass } = await createLoad(fields, codes);
 
-    pass(36);
+  pass(36);
 
-    expect(alerts).toEqual(expected);
-  });
+  expect(alerts).toEqual(expected);
 });

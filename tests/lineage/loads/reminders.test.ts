@@ -1,17 +1,12 @@
 import { expect, test } from "bun:test";
 import { removeSchedule, runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
 import { pauseSchedule } from "../../../engine/api/schedules/pause-schedule.ts";
-import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
-import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
-import { REMINDERS_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { ScheduleAlert } from "../../../engine/model/notifications/notification-subject.ts";
-import { scheduleToMessage } from "../../../engine/model/wire/schedule-message.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
 import { runsTier } from "../../support/tier.ts";
 import { ALICE } from "../api-cluster.ts";
 import { HOUR, MINUTE } from "../weeks/definition.ts";
-import { callerNamed } from "../weeks/world.ts";
-import { LoadCluster, successOf } from "./load-cluster.ts";
+import { LoadCluster } from "./load-cluster.ts";
 
 const HISTORIES = runsTier("ci") ? 25 : 6;
 const ACTION_COUNT = 14;
@@ -39,10 +34,9 @@ class Watched {
   readonly #active = new Map<string, { readonly since: number; readonly heardAt: number }>();
   #remindedAt = 0;
 
-  constructor(seed: number, level = REMINDERS_LEVEL) {
+  constructor(seed: number) {
     this.cluster = new LoadCluster({
       seed,
-      level,
       startAt: Date.UTC(2027, 2, 1, 0, 10),
       settings: {},
       run: () => ({ exitCode: Number(this.isBroken) }),
@@ -117,11 +111,6 @@ const ACTIONS: Readonly<Record<string, (watched: Watched, random: SimRandom) => 
     watched.owner = watched.owner === "alice" ? "bob" : "alice";
     return watched.apply();
   },
-  applyWithOldClient: async ({ cluster, owner }) => {
-    const schedule = scheduleToMessage(successOf(parseSchedule("load", documentWith())));
-    const request = { schedule, dryRun: false, takeOver: false, clientLevel: REMINDERS_LEVEL - 1 };
-    successOf(await putSchedule(cluster.context, callerNamed(owner), request));
-  },
   pause: async (watched) => {
     await pauseSchedule(watched.cluster.context, ALICE, { ...NAME, paused: true });
     watched.pass(7);
@@ -168,11 +157,8 @@ test("a pause of the cluster sends no reminder", async () => {
   expect(watched.reminderCount).toBe(0);
 });
 
-test.each([
-  [REMINDERS_LEVEL, "59m", "from 1h to 400d"],
-  [REMINDERS_LEVEL - 1, "1d", "feature level"],
-])("level %d rejects remind: %s", async (level, remind, message) => {
-  const { cluster } = new Watched(1, level);
+test("remind must be at least an hour", async () => {
+  const { cluster } = new Watched(1);
 
-  await expect(cluster.apply("load", documentWith(remind))).rejects.toThrow(message);
+  await expect(cluster.apply("load", documentWith("59m"))).rejects.toThrow("from 1h to 400d");
 });

@@ -1,11 +1,10 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { FEATURE_LEVEL, SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { FRIDAYS } from "./calendar.ts";
 import { type Exit, LoadCluster, type Task } from "./load-cluster.ts";
 
-/** Schedules that work at level 10. Their runs, cursors, dependents and messages stay the same. */
+/** Common schedules, with their runs, cursors and dependents. */
 
 /** The exit codes of each step's attempts, by default 0. `items` is the list that an array finds. */
 type Events = Readonly<Record<string, readonly number[]>>;
@@ -20,13 +19,12 @@ const HOURLY = { cron: "0 * * * *", defaults: { run: "true" } };
 const POLL = { empty_on_exit: 99 };
 const CARRY = { result: "cursor.json", carry: true };
 
-/** Without `here`, which the CLI resolves, and `outputs`, which these levels lack. */
+/** Without `here`, which the CLI resolves. */
 function fromGuide(page: string, name: string): object {
   const text = readFileSync(join(import.meta.dir, `../../../cmd/help/${page}.md`), "utf8");
   const [, yaml = ""] = new RegExp(`\nschedules:\n(  ${name}:.*?)\`\`\``, "s").exec(text) ?? [];
   const json = JSON.stringify(Bun.YAML.parse(yaml));
-  const isOmitted = (key: string): boolean => key === "here" || key === "outputs";
-  return JSON.parse(json, (key, value) => (isOmitted(key) ? undefined : value))[name];
+  return JSON.parse(json, (key, value) => (key === "here" ? undefined : value))[name];
 }
 
 const EXAMPLES: Readonly<Record<string, Example>> = {
@@ -157,8 +155,7 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
   },
 };
 
-/** `log` has the tasks and notifications of each run. */
-async function runAt(level: number, { document, runs }: Example) {
+async function runExample({ document, runs }: Example) {
   const [outcomes, log]: [string[], string[]] = [[], []];
   const events = (): Events => runs[outcomes.length]?.[0] ?? {};
   const note = (text: string) => log.push(`${outcomes.length} ${text}`);
@@ -173,15 +170,11 @@ async function runAt(level: number, { document, runs }: Example) {
   };
   const cluster = new LoadCluster({
     seed: 1,
-    level,
     startAt: FRIDAYS[0] ?? 0,
     settings: {},
     run,
     listItems: () => (events()["items"] ?? [1]).map(String),
-    onMessage: (one) =>
-      note(
-        one.kind === "alert" ? `${one.alert.kind} ${one.alert.state}` : `${one.job?.name} failed`,
-      ),
+    onMessage: () => {},
   });
   await cluster.apply("main", { ...document, notify: "command" });
   await cluster.apply("dependent", { needs: ["main"], run: "true", notify: "command" });
@@ -203,25 +196,19 @@ async function runAt(level: number, { document, runs }: Example) {
     ];
     outcomes.push(parts.filter(Boolean).join(", "));
   }
-  return { outcomes, log: log.sort() };
+  return outcomes;
 }
 
-test.each(Object.entries(EXAMPLES))(
-  "%s has the same outcomes at levels 10 and 11",
-  async (_, example) => {
-    const before = await runAt(SUCCESS_LEVEL - 1, example);
-    const after = await runAt(SUCCESS_LEVEL, example);
+test.each(Object.entries(EXAMPLES))("%s has the expected outcomes", async (_, example) => {
+  const outcomes = await runExample(example);
 
-    expect(before.outcomes).toEqual(example.runs.map(([, outcome]) => outcome));
-    expect(after).toEqual(before);
-  },
-);
+  expect(outcomes).toEqual(example.runs.map(([, outcome]) => outcome));
+});
 
 test("the guide's stock loads the file of each day that passed during an outage", async () => {
   const dates: (string | undefined)[] = [];
   const cluster = new LoadCluster({
     seed: 1,
-    level: FEATURE_LEVEL,
     startAt: Date.parse("2027-03-25T12:00:00Z"),
     settings: {},
     run: ({ name, env }) => {

@@ -2,10 +2,7 @@ import { expect, test } from "bun:test";
 import { overview } from "../../../engine/api/history/overview.ts";
 import { scheduleSummaries } from "../../../engine/api/history/schedule-summaries.ts";
 import type { Sliced } from "../../../engine/api/history/slices.ts";
-import { buildMessage } from "../../../engine/leader/notification-message.ts";
-import { OUTCOMES_LEVEL, SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { hereNote } from "../../../engine/model/legacy/names-in-note.ts";
-import type { NotificationContent } from "../../../engine/state/notifications/notification.ts";
 import { runNotes } from "../../../engine/ui/view/schedule-text.ts";
 import { DAY } from "../weeks/definition.ts";
 import { CARRY, EMPTY, FAILED, POLL, ScriptedLoad, STEP } from "./scripted-load.ts";
@@ -57,15 +54,12 @@ test.each([
   });
 });
 
-test.each([
-  [OUTCOMES_LEVEL - 1, `completed; nl ${KILLED} of load`],
-  [OUTCOMES_LEVEL, "completed"],
-])("at level %d, a run with only the words of that note is %j", async (level, text) => {
-  const load = await ScriptedLoad.create(STEP, level);
+test("the words of that note alone cause no remark", async () => {
+  const load = await ScriptedLoad.create(STEP);
 
   load.passHours(1, { load: { exitCode: 0, detail } });
 
-  expect(load.text()).toBe(text);
+  expect(load.text()).toBe("completed");
 });
 
 test("later runs hide a killed process from the overview only after a day", async () => {
@@ -118,116 +112,7 @@ test("retries, the time of all attempts and killed processes outlive the jobs", 
   expect(runNotes(load.run(4))).toEqual([]);
 });
 
-const DOWNLOAD = { ...RETRIED, here: "/data", artifacts: ["*.csv"], notify: "command" };
-const RESUMED = { exitCode: 0, detail: hereNote("resumed", ["1.csv"], 1) };
-
-test("at level 11, a file of a failed attempt holds the cursor until a run has written all its files", async () => {
-  const jobs = { fetch: DOWNLOAD, write: { ...CARRY, after: "fetch" } };
-  const load = await ScriptedLoad.create({ jobs }, SUCCESS_LEVEL);
-  load.passHours(1, { write: "1" });
-
-  load.passHours(1, { fetch: [FAILED, RESUMED], write: "2" });
-  expect(load.text()).toBe("completed; cursor held: fetch kept files of a failed attempt: 1.csv");
-  expect([load.cursor, ...load.alerted]).toEqual(["1", "leftovers"]);
-
-  load.passHours(1, { fetch: [FAILED, 0], write: "3" });
-  expect([load.cursor, load.alerts()]).toEqual(["3", ""]);
-});
-
-test("at level 11, no message has a file name of a remark, which may contain another step's secret", async () => {
-  const write = { ...CARRY, after: "fetch", notify: { to: "command", when: "any" } };
-  const load = await ScriptedLoad.create({ jobs: { fetch: DOWNLOAD, write } }, SUCCESS_LEVEL);
-  const target = { to: "command", secret: "" };
-
-  load.passHours(26, { fetch: RESUMED, write: "1" });
-
-  expect([...load.alerted]).toEqual(["leftovers", "stuck"]);
-  expect(load.subjects.map(({ kind }) => kind)).toContain("job");
-  for (const subject of load.subjects) {
-    const content = { target, subject } as NotificationContent;
-    const text = JSON.stringify(buildMessage(load.cluster.nl.state, [content]));
-    expect(text).not.toContain("1.csv");
-    expect(text).toContain("nl schedule history load");
-  }
-});
-
-test("at level 11, each run that keeps a file of a failed attempt sends an alert, which only a success ends", async () => {
-  const load = await ScriptedLoad.create(DOWNLOAD, SUCCESS_LEVEL);
-
-  for (const hour of [1, 2]) {
-    load.alerted.clear();
-    load.passHours(1, { load: [FAILED, RESUMED] });
-    expect([...load.alerted]).toEqual(["leftovers"]);
-    expect(load.alerts()).toMatch(new RegExp(`0${hour}:00.* load .* 1.csv`));
-  }
-
-  load.passHours(1, { load: FAILED });
-  expect(load.alerts()).toStartWith("leftovers");
-  load.passHours(1);
-  expect(load.alerts()).toBe("");
-});
-
-const unchanged = (kind: "older" | "touched") => ({
-  exitCode: 0,
-  detail: hereNote(kind, ["1.csv"], 1),
-});
-const GATED = {
-  jobs: {
-    fetch: { ...DOWNLOAD, empty_on_exit: EMPTY },
-    gate: { ...STEP, allow_failure: true },
-    write: { ...CARRY, after: ["fetch", "gate"] },
-  },
-};
-
-test.each([
-  ["failed to fetch", { fetch: FAILED }],
-  ["failed to write", { write: FAILED }],
-  ["was held", { gate: FAILED }],
-])(
-  "at level 11, the cursor does not silently pass the files of a run that %s",
-  async (_, script) => {
-    const load = await ScriptedLoad.create(GATED, SUCCESS_LEVEL);
-    load.passHours(1, { fetch: unchanged("older"), write: "1" });
-    load.passHours(2, { fetch: unchanged("older"), ...script });
-    load.passHours(1, { fetch: EMPTY });
-    expect([...load.alerted]).toEqual([]);
-
-    load.passHours(1, { fetch: unchanged("older"), write: "2" });
-    expect(load.alerts()).toMatch(/^leftovers: .* fetch .* 1.csv; .* since \S+T02:00/);
-
-    load.passHours(1, { fetch: unchanged("older"), write: "3" });
-    expect([load.cursor, load.alerts()]).toEqual(["3", ""]);
-  },
-);
-
-test("at level 11, files that a held run has passed on raise no second alert", async () => {
-  const load = await ScriptedLoad.create(GATED, SUCCESS_LEVEL);
-  load.passHours(1, { fetch: [FAILED, RESUMED], write: "1" });
-
-  load.passHours(1, { fetch: unchanged("older"), write: "1" });
-
-  expect([load.cursor, load.alerts()]).toEqual(["1", ""]);
-});
-
-test("at level 11, a retry raises an alert for a file that the failed attempt may have moved in", async () => {
-  const jobs = { fetch: DOWNLOAD, write: { ...STEP, after: "fetch" } };
-  const load = await ScriptedLoad.create({ jobs }, SUCCESS_LEVEL);
-  load.passHours(1, { fetch: unchanged("touched") });
-  load.passHours(1, { fetch: [FAILED, unchanged("older")] });
-  expect([...load.alerted]).toEqual([]);
-
-  load.passHours(1, { fetch: [FAILED, unchanged("touched")] });
-
-  expect(load.alerts()).toMatch(/^leftovers: .* fetch .* 1.csv/);
-});
-
-test("at level 11, the retry of one element casts no doubt on the files of the others", async () => {
-  const load = await ScriptedLoad.create({ ...DOWNLOAD, array: 2 }, SUCCESS_LEVEL);
-
-  load.passHours(1, { load: [unchanged("touched"), FAILED, 0] });
-
-  expect([load.tasks.length, load.alerts()]).toEqual([3, ""]);
-});
+const DOWNLOAD = { ...RETRIED, artifacts: ["*.csv"], notify: "command" };
 
 const OPTIONAL_DUMP = { job: "dump", when: "not_failed" };
 
@@ -236,7 +121,11 @@ test.each([
   ["another step with artifacts", { report: DOWNLOAD }],
   ["a step that follows", { report: { ...DOWNLOAD, after: ["list", OPTIONAL_DUMP] }, list: STEP }],
 ])("runs that have left out their dump displace no dump from keep, with %s", async (_, others) => {
-  const jobs = { gate: GATED.jobs.gate, dump: { ...DOWNLOAD, after: "gate" }, ...others };
+  const jobs = {
+    gate: { ...STEP, allow_failure: true },
+    dump: { ...DOWNLOAD, after: "gate" },
+    ...others,
+  };
   const load = await ScriptedLoad.create({ jobs, keep: 2 });
   const stored = () =>
     [1, 2, 3, 4, 5, 6, 7].filter((hour) => !runNotes(load.run(hour)).includes("jobs deleted"));

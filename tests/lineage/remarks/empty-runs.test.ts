@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
-import { SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { backfillText } from "../../../engine/ui/view/schedule-text.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
@@ -113,17 +112,6 @@ test("an empty poll has not caught up with a failed run that took its work", asy
   expect([load.text(1, "report"), load.alerts("report")]).toEqual(["completed", ""]);
 });
 
-test("at level 11, a dependent that stops waiting for a poll without a cursor names the repair", async () => {
-  const load = await ScriptedLoad.create(INBOX, SUCCESS_LEVEL);
-  await load.cluster.apply("report", { ...STEP, needs: ["load"] });
-  load.passHours(1, { write: FAILED });
-
-  load.passHours(1);
-
-  expect(load.run(1, "report").remarks?.items[0]?.kind).toBe("failed-need");
-  expect(load.alerts("report")).toBe("");
-});
-
 test("a step of a success can be rerun after an empty rerun, which then has no remark", async () => {
   const load = await ScriptedLoad.create(INBOX);
   load.passHours(1);
@@ -157,44 +145,6 @@ test("a dependent that follows the late success of an earlier time has a remark"
 
   expect(load.text(2, "report")).toStartWith(`completed; it follows load of ${timeOfHour(1)}`);
   expect(load.text(3, "report")).toBe("completed");
-});
-
-test("at level 11, yesterday's late file does not meet today's deadline", async () => {
-  const load = await ScriptedLoad.create({ ...POLL, alert: { done_by: "01:30" } }, SUCCESS_LEVEL);
-  load.passHours(2, { load: EMPTY });
-  load.passHours(1);
-  expect(load.alerts()).toBe("");
-
-  load.passHours(23, { load: EMPTY });
-
-  expect(load.alerts()).toMatch(/^done_by: .* counts for the previous deadline/);
-});
-
-// For each day, the hours at which a file arrives, and whether its deadline is reported.
-test.each([
-  ["the evening before, from the first day", "7,10,17", "17 17 17 17 - -", "xx...x"],
-  ["the evening before, but once not at all", "7,10,17", "7,17 17 17 - 17 17 17", "....x.."],
-  ["the evening before, but once late", "7,10,17", "17 17 17 - 10 17 17", "xx..xx."],
-  ["late on several afternoons", "7,10,17", "7 7 17 17 17 -", "..xxxx"],
-  ["an hour late every day", "7,10,17", "10 10 10 10", "xxxx"],
-  ["between two rare polls", "7,17", "17 17 17 17 17 17 17 17", "xxxxxxx."],
-])("at level 11, done_by follows a file that arrives %s", async (_, hours, days, expected) => {
-  const cron = `0 ${hours} * * *`;
-  const load = await ScriptedLoad.create(
-    { ...POLL, cron, alert: { done_by: "09:00" } },
-    SUCCESS_LEVEL,
-  );
-  let reported = "";
-
-  for (const [index, day] of days.split(" ").entries()) {
-    const skipTo = (hour: number) =>
-      load.skipToHour(24 * index + hour, { load: day.split(",").includes(`${hour}`) ? 0 : EMPTY });
-    [7, 9].forEach(skipTo);
-    reported += load.alerts() === "" ? "." : "x";
-    [10, 17].forEach(skipTo);
-  }
-
-  expect(reported).toBe(expected);
 });
 
 test("done_by accepts the evening's file of a poll whose records soon expire", async () => {
@@ -242,22 +192,3 @@ test("a step that stays skipped after the rerun of its source is named until it 
   expect(load.text()).toBe("completed");
 });
 
-const DUMP = { ...STEP, artifacts: ["*.sql"] };
-const UNMATCHED = { exitCode: 0, detail: "artifacts: no files match *.sql" };
-
-test.each([
-  ["a job", DUMP, [UNMATCHED], true],
-  ["a step", { jobs: { load: DUMP, next: { ...STEP, after: "load" } } }, [UNMATCHED], true],
-  ["every element", { ...DUMP, array: 2 }, [UNMATCHED], true],
-  ["only one element", { ...DUMP, array: 2 }, [UNMATCHED, 0], false],
-  ["an empty poll", { ...DUMP, ...POLL }, [{ ...UNMATCHED, exitCode: EMPTY }], false],
-])(
-  "at level 11, whether the history names the missing artifacts of %s",
-  async (_, fields, ends, isNamed) => {
-    const load = await ScriptedLoad.create(fields, SUCCESS_LEVEL);
-
-    load.passHours(1, { load: ends });
-
-    expect(load.text().includes("load kept no files for *.sql")).toBe(isNamed);
-  },
-);

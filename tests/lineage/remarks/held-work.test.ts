@@ -3,7 +3,6 @@ import { scheduleSummaries } from "../../../engine/api/history/schedule-summarie
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
 import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
 import { removeSchedule } from "../../../engine/api/schedules/change-schedule.ts";
-import { SUCCESS_LEVEL } from "../../../engine/model/feature-level.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { backfillText } from "../../../engine/ui/view/schedule-text.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
@@ -27,7 +26,6 @@ const WITH_ARRAY = {
   fetch: { ...STEP, array: { items_from: "list" } },
   write: { ...STEP, after: ["extract", "fetch"] },
 };
-const TWO_FILES = { orders: POLL, prices: POLL, write: { ...STEP, after: ["orders", "prices"] } };
 
 /** The YAML in the remedy of the last run, as a user would copy it. */
 const remedyOf = (load: ScriptedLoad): unknown =>
@@ -106,41 +104,6 @@ test("a last poll after the load makes the run empty, until its remedy is applie
   expect(load.cursor).toBe("2");
 });
 
-test("at level 11, one of two awaited files is an empty run, which alerts unless the owner has set a period", async () => {
-  const load = await ScriptedLoad.create({ jobs: TWO_FILES }, SUCCESS_LEVEL);
-
-  load.passHours(25, { prices: EMPTY });
-  expect(load.text()).toBe(
-    "empty; write was left out: orders found work, but prices had nothing to do",
-  );
-  expect(load.alerts()).toStartWith("stuck: work has been held back");
-  await load.apply({ jobs: TWO_FILES, alert: { no_success_for: "8d" } });
-  expect(load.alerts()).toBe("");
-  await load.apply({
-    jobs: { ...TWO_FILES, write: { ...STEP, after: ["orders", remedyOf(load)] } },
-  });
-  load.passHours(1, { prices: EMPTY });
-
-  expect([load.text(), load.alerts()]).toEqual(["completed", ""]);
-});
-
-test("at level 11, a quiet need alerts while another has work, until it is removed from needs", async () => {
-  const load = await ScriptedLoad.create(STEP, SUCCESS_LEVEL);
-  await load.cluster.apply("rates", { ...HOURLY, ...POLL });
-  await load.cluster.apply("report", { ...STEP, needs: ["load", "rates"] });
-  await load.cluster.apply("quiet", { ...STEP, needs: ["rates"] });
-
-  load.passHours(25, { rates: EMPTY });
-  expect(load.alerts("report")).toMatch(
-    /^stuck: .* load waits until rates .* remove it from needs/,
-  );
-  expect(load.alerts("quiet")).toBe("");
-  await load.cluster.apply("report", { ...STEP, needs: ["load"] });
-  load.passHours(1, { rates: EMPTY });
-
-  expect(load.alerts("report")).toBe("");
-});
-
 test("a need that has not run alerts, until the dependent is run without it", async () => {
   const load = await ScriptedLoad.create(STEP);
   await load.cluster.apply("yearly", { ...STEP, cron: "0 0 1 6 *" });
@@ -154,21 +117,19 @@ test("a need that has not run alerts, until the dependent is run without it", as
 });
 
 test.each([
-  ["no change", {}, "2"],
-  ["--current", { current: true }, "2"],
-  ["-e", { env: { TARGET: "scratch" } }, undefined],
-])("after an edit, a repair with %s", async (_, how, cursor) => {
+  ["no change", {}],
+  ["--current", { current: true }],
+])("after an edit, a repair with %s", async (_, change) => {
   const load = await ScriptedLoad.create(CARRY);
   load.passHours(1, { load: FAILED });
   await load.apply({ ...CARRY, run: "fixed" });
-  const { id: jobId = "", spec } = successOf(await load.find("last")).steps[0]?.job ?? {};
-  const change = "env" in how ? { spec: { ...spec, ...how } } : how;
+  const { id: jobId = "" } = successOf(await load.find("last")).steps[0]?.job ?? {};
 
   const request = RerunJobRequest.fromPartial({ jobId, newJobId: load.cluster.newId(), ...change });
   successOf(await rerunJob(load.cluster.context, ALICE, request));
   load.settle({ load: "2" });
 
-  expect([load.cursor, load.run().isCursorHeld === true]).toEqual([cursor, cursor === undefined]);
+  expect([load.cursor, load.run().isCursorHeld === true]).toEqual(["2", false]);
 });
 
 test("a rerun before an empty array holds the cursor, and the next run releases it", async () => {

@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
-import { FORWARD_RANGE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
@@ -92,11 +91,10 @@ test.each([
   expect(await rerun(load, 1, { onlyFailed: true })).toEqual(expected);
 });
 
-const PATTERNS = { ...STEP, here: "/data", artifacts: ["*.csv"] };
+const ONCE = { ...FILES, once: true };
 
 test.each([
-  ["fetch", "artifacts", { fetch: PATTERNS }],
-  ["fetch", "artifacts", { bound: STEP, fetch: { ...PATTERNS, ...CARRY } }],
+  ["fetch", "once", { bound: STEP, fetch: { ...ONCE, ...CARRY } }],
   ["fetch", "once", { fetch: { ...FILES, once: true } }],
   ["mail", "once", { mail: { ...STEP, after: "fetch", once: true } }],
 ])("a late repair does not repeat %s, which has %s", async (step, field, changes) => {
@@ -120,7 +118,7 @@ test.each([
 
 test("a handler that has completed in a later failed run overtakes nothing", async () => {
   const report = { ...STEP, after: [{ job: "load", when: "any" }] };
-  const jobs = { extract: { ...PATTERNS, ...CARRY }, load: JOBS.load, report };
+  const jobs = { extract: { ...ONCE, ...CARRY }, load: JOBS.load, report };
   const load = await ScriptedLoad.create({ jobs });
   load.passHours(1, { extract: "1", load: FAILED });
   load.passHours(1, { extract: "2", load: FAILED });
@@ -129,7 +127,7 @@ test("a handler that has completed in a later failed run overtakes nothing", asy
 });
 
 test("the hint of a rejected repair reads the bound again, and keeps --current", async () => {
-  const fetch = { ...PATTERNS, after: "bound" };
+  const fetch = { ...ONCE, after: "bound" };
   const load = await ScriptedLoad.create({
     jobs: { bound: CARRY, fetch, load: { ...STEP, after: "fetch" } },
   });
@@ -147,7 +145,7 @@ test("the hint of a rejected repair reads the bound again, and keeps --current",
 test("the hint of a rejected repair keeps the completed elements of an array", async () => {
   const array = { ...JOBS.load, array: { count: 2 } };
   const load = await ScriptedLoad.create({
-    jobs: { extract: { ...PATTERNS, ...CARRY }, load: array },
+    jobs: { extract: { ...ONCE, ...CARRY }, load: array },
   });
   load.passHours(1, { extract: "1", load: FAILED });
   load.passHours(1, { extract: "2" });
@@ -199,23 +197,14 @@ test.each([
   expect(specs).toMatchObject([NEWER, expected]);
 });
 
-test.each([
-  [FORWARD_RANGE_LEVEL, 2],
-  [FORWARD_RANGE_LEVEL - 1, 1],
-])(
-  "at level %d, the range after a failed rerun of hour 2 starts at hour %d",
-  async (level, hour) => {
-    const load = await ScriptedLoad.create(
-      { jobs: { load: STEP, report: { ...STEP, after: "load" } } },
-      level,
-    );
-    load.passHours(2);
+test("a failed rerun does not move the range back", async () => {
+  const load = await ScriptedLoad.create({
+    jobs: { load: STEP, report: { ...STEP, after: "load" } },
+  });
+  load.passHours(2);
 
-    await rerun(load, 2, { options: { onlyStep: "report" } }, { report: FAILED });
-    load.passHours(1);
+  await rerun(load, 2, { options: { onlyStep: "report" } }, { report: FAILED });
+  load.passHours(1);
 
-    expect(Date.parse(load.tasks[0]?.env["NL_PREVIOUS_AT"] ?? "")).toBe(
-      Date.parse(timeOfHour(hour)),
-    );
-  },
-);
+  expect(Date.parse(load.tasks[0]?.env["NL_PREVIOUS_AT"] ?? "")).toBe(Date.parse(timeOfHour(2)));
+});

@@ -1,10 +1,10 @@
+import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { describe, expect, test } from "bun:test";
 import { history } from "../../../engine/api/history/job-history.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
 import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
-import { OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
-import { hereNote } from "../../../engine/model/legacy/names-in-note.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { GetHistoryRequest } from "../../../proto/gen/nl/v1/history.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
@@ -51,11 +51,12 @@ describe.each([
     ["with", CARRY],
     ["without", STEP],
   ])(`${isSameWork ? "advances" : "holds"} a run %s carry`, async (_, fields) => {
-    const load = await ScriptedLoad.create(fields);
+    const load = await ScriptedLoad.create(fields, isSameWork ? FEATURE_LEVEL : OLDEST_LEVEL);
     load.passHours(1, { load: "1" });
     load.passHours(1, { load: FAILED });
 
-    await rerunLast(load, change, { load: "2" });
+    if ("env" in change) await load.rerunAsOtherWork(change.env.TARGET, { load: "2" });
+    else await rerunLast(load, change, { load: "2" });
     load.passHours(1, { load: "3" });
 
     const hour = isSameWork ? 2 : 1;
@@ -65,10 +66,10 @@ describe.each([
 });
 
 test("held reruns of a completed time do not move NL_PREVIOUS_AT back", async () => {
-  const load = await ScriptedLoad.create(STEP);
+  const load = await ScriptedLoad.create(STEP, OLDEST_LEVEL);
   load.passHours(2);
 
-  for (const TARGET of ["a", "b"]) await rerunLast(load, { env: { TARGET } });
+  for (const TARGET of ["a", "b"]) await load.rerunAsOtherWork(TARGET);
   load.passHours(1);
 
   expect(previousAt(load)).toBe(Date.parse(timeOfHour(2)));
@@ -239,43 +240,27 @@ test("a new leader reports a deadline of its outage once, although the run has c
 });
 
 test.each([
-  ["done_by", { ...STEP, alert: { done_by: "03:30" } }, { load: FAILED }],
-  ["done_by", { ...POLL, alert: { done_by: "03:30" } }, { load: EMPTY }],
-  ["failing", { ...STEP, alert: { failing: 3 } }, { load: FAILED }],
-  [
-    "stuck",
-    {
-      jobs: {
-        read: CARRY,
-        gate: { ...STEP, allow_failure: true },
-        write: { ...STEP, after: ["read", { job: "gate", when: "success" }] },
-      },
-    },
-    { read: "1", gate: FAILED },
-  ],
+  ["done_by", "a failed job with done_by", { load: FAILED }],
+  ["done_by", "an empty poll with done_by", { load: EMPTY }],
+  ["failing", "a failing job", { load: FAILED }],
+  ["stuck", "a held cursor", { read: "1", gate: FAILED }],
 ])(
-  "%s of level 11 outlasts the rise and a new leader, and ends with its cause",
-  async (kind, fields, script) => {
-    const load = await ScriptedLoad.create({ ...fields, notify: "command" }, OUTCOMES_LEVEL - 1);
-    load.passHours(27, script);
-    const before = load.alerts();
+  "%s of level 11 for %s outlasts the rise and a new leader, and ends with its cause",
+  (kind, name, script) => {
+    const load = ScriptedLoad.upgraded(`level 11: ${name}`);
 
-    load.cluster.nl.upgrade();
     load.passHours(1, script);
     load.cluster.changeLeader();
     load.passHours(1, script);
-    expect([messagesOf(load), before.split(":")[0]]).toEqual([[`${kind} firing`], kind]);
+    expect([messagesOf(load), load.alerts().split(":")[0]]).toEqual([[], kind]);
     load.passHours(1, { read: "2" });
 
-    expect(messagesOf(load)).toEqual([`${kind} firing`, `${kind} resolved`]);
+    expect(messagesOf(load)).toEqual([`${kind} resolved`]);
   },
 );
 
 test("what is owed names no file that has held a cursor at level 11", async () => {
-  const fetch = { ...CARRY, here: "/data", artifacts: ["*.csv"] };
-  const load = await ScriptedLoad.create(fetch, OUTCOMES_LEVEL - 1);
-  const detail = hereNote("resumed", ["secret.csv"], 1);
-  load.passHours(1, { load: { exitCode: 0, carriedResult: "1", detail } });
+  const load = ScriptedLoad.upgraded("level 11: a file that holds the cursor");
 
   const request = GetScheduleRequest.fromPartial({ name: "load" });
   const { owedRuns } = successOf(await getSchedule(load.cluster.context, ALICE, request));

@@ -1,9 +1,12 @@
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
 import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
 import { getRun } from "../../../engine/api/schedules/get-run.ts";
 import { assert } from "../../../engine/lib/assert.ts";
-import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import type { JobId } from "../../../engine/model/ids.ts";
 import type { Subject } from "../../../engine/model/notifications/notification-subject.ts";
+import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
+import { specOf } from "../../../engine/state/jobs/spec-of.ts";
 import { firingText } from "../../../engine/ui/view/schedule-text.ts";
 import {
   BackfillScheduleRequest,
@@ -43,10 +46,9 @@ export class ScriptedLoad {
   #hour = 0;
   readonly cluster: LoadCluster;
 
-  private constructor(level: number) {
+  private constructor(options: { readonly seed: number; readonly level?: number }) {
     this.cluster = new LoadCluster({
-      seed: 1,
-      level,
+      ...options,
       startAt: MIDNIGHT + 1_000,
       settings: {},
       run: (task) => this.#exit(task),
@@ -59,8 +61,19 @@ export class ScriptedLoad {
   }
 
   static async create(fields: object, level = FEATURE_LEVEL): Promise<ScriptedLoad> {
-    const load = new ScriptedLoad(level);
+    const load = new ScriptedLoad({ seed: 1, level });
     await load.apply(fields);
+    return load;
+  }
+
+  /** Continues a recorded history of an older level, after the upgrade. */
+  static upgraded(name: string): ScriptedLoad {
+    // The seed of the recording would repeat its job ids.
+    const load = new ScriptedLoad({ seed: 2 });
+    const { nl } = load.cluster;
+    nl.upgradeFrom(name);
+    load.cluster.changeLeader();
+    load.#hour = Math.floor((nl.now - MIDNIGHT) / HOUR);
     return load;
   }
 
@@ -107,6 +120,17 @@ export class ScriptedLoad {
       .join();
 
   find = (date: string) => getRun(this.cluster.context, ALICE, { name: "load", date });
+
+  /** Repeats the last job with another variable, as a leader of 1.6.0 does on request. */
+  async rerunAsOtherWork(TARGET: string, script: Script = {}): Promise<void> {
+    const { nl, newId } = this.cluster;
+    const { id = "" } = successOf(await this.find("last")).steps[0]?.job ?? {};
+    const job = nl.state.jobs.get(id as JobId);
+    assert(job !== undefined, "the last run has a job");
+    const spec = encodeSpec({ ...specOf(job.spec), env: { TARGET } });
+    nl.apply({ kind: "submit-jobs", jobs: [{ jobId: newId(), spec, rerunOf: job.id }] });
+    this.settle(script);
+  }
 
   async start(fields: Partial<RunScheduleRequest>, script: Script) {
     const request = RunScheduleRequest.fromPartial({

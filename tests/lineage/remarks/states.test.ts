@@ -1,11 +1,8 @@
+import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { expect, test } from "bun:test";
-import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
 import { scheduleMessage } from "../../../engine/api/schedules/schedule-message.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { scheduleStateText } from "../../../engine/ui/view/schedule-text.ts";
-import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
-import { ALICE } from "../api-cluster.ts";
-import { successOf } from "../loads/load-cluster.ts";
 import { CARRY, ScriptedLoad, STEP } from "./scripted-load.ts";
 
 function stateOf({ cluster: { nl } }: ScriptedLoad): string {
@@ -17,18 +14,10 @@ test.each([
   ["held", CARRY],
   ["completed", STEP],
 ])("after a repair with other work, the state is %s, with that reason", async (state, fields) => {
-  const load = await ScriptedLoad.create(fields);
+  const load = await ScriptedLoad.create(fields, OLDEST_LEVEL);
   load.passHours(1, { load: 1 });
-  const { id: jobId = "", spec } = successOf(await load.find("last")).steps[0]?.job ?? {};
-  const changed = { ...spec, env: { TARGET: "scratch" } };
 
-  const request = RerunJobRequest.fromPartial({
-    jobId,
-    newJobId: load.cluster.newId(),
-    spec: changed,
-  });
-  successOf(await rerunJob(load.cluster.context, ALICE, request));
-  load.settle({ load: "2" });
+  await load.rerunAsOtherWork("scratch", { load: "2" });
 
   expect(stateOf(load)).toBe(`${state}: load did not run as the schedule defines it`);
 });

@@ -57,10 +57,10 @@ const isLost = ({ incidents }: Scenario, { at, work }: Time): boolean =>
   incidents.some((one) => isPeriod(one) && one.kind !== "dump" && isWithin(one, at));
 
 const isUnfinished = (work: Work | null): boolean =>
-  work === "partial" || work === "scratch" || work === "unpaired";
+  work === "partial" || work === "unpaired";
 
 const hasLoaded = (work: Work | null): boolean =>
-  work === "done" || work === "partial" || work === "scratch";
+  work === "done" || work === "partial";
 
 function failing({ scenario, times }: Knowledge): Verdict {
   const last = times.findLast(({ work }) => work !== null);
@@ -158,11 +158,10 @@ function heldRows({ scenario, log, times }: Knowledge): Verdict {
   const spansDay = (some: typeof held) => (some.at(-1)?.at ?? 0) - (some[0]?.at ?? 0) >= DAY;
   if (scenario.flow.cursor !== "carry" || held.length === 0) return null;
   if (!spansDay(held)) return "continues";
-  // The rerun of a time that was done holds nothing, and neither does a run without rows.
+  // A run without rows holds nothing.
   // With `no_success_for`, the user has chosen how long an input may be missing.
   const hasRows = (at: number) => log.latestOf(at).some(({ rows }) => rows.length > 0);
   const isCertain =
-    since.every(({ work }) => work !== "scratch") &&
     (scenario.alerts.noSuccessMillis === null || held.every(({ work }) => work === "partial"));
   return isCertain && spansDay(held.filter(({ at }) => hasRows(at))) ? "must" : "may";
 }

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL, OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
 import { EMPTY_CODE } from "../loads/graph.ts";
 import { type Exit, LoadCluster, type Task } from "../loads/load-cluster.ts";
 import { DAY, HOUR, MINUTE } from "../weeks/definition.ts";
@@ -43,11 +42,10 @@ function exitOf({ name, schedule, at, attemptId }: Task, tried: Set<string>): Ex
   return { exitCode: 0, ...(schedule === "orders" && { carriedResult: `"${attemptId}"` }) };
 }
 
-async function liveTwoWeeks(level: number) {
+async function liveTwoWeeks() {
   const [messages, tried] = [[] as string[], new Set<string>()];
   const cluster = new LoadCluster({
     seed: 1,
-    level,
     startAt: MONDAY + HOUR,
     settings: {},
     run: (task) => exitOf(task, tried),
@@ -73,11 +71,5 @@ async function liveTwoWeeks(level: number) {
 }
 
 test("a healthy fortnight sends no message and colours no run", async () => {
-  expect(await liveTwoWeeks(FEATURE_LEVEL)).toEqual({ messages: [], coloured: [], reports: 11 });
-});
-
-test("the rules of level 11 call the report stuck after a quiet weekend", async () => {
-  const { messages } = await liveTwoWeeks(OUTCOMES_LEVEL - 1);
-
-  expect(messages).toContain("report stuck");
+  expect(await liveTwoWeeks()).toEqual({ messages: [], coloured: [], reports: 11 });
 });

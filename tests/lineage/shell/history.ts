@@ -1,5 +1,4 @@
 import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
-import { OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { Subject } from "../../../engine/model/notifications/notification-subject.ts";
 import { node } from "../../../engine/state/testing/test-cluster.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
@@ -40,7 +39,6 @@ export class History {
   /** In the order in which they happened. */
   readonly trace: { readonly now: number; readonly text: () => string }[] = [];
   readonly #scenario: Scenario;
-  readonly #level: number;
   readonly #random: SimRandom;
   readonly #repeats: RepeatCheck;
   readonly #messageCheck: MessageCheck;
@@ -49,10 +47,9 @@ export class History {
   #checkedAt = START;
   #lastAt = 0;
 
-  constructor(scenario: Scenario, level: number) {
+  constructor(scenario: Scenario) {
     const { seed, incidents, alerts } = scenario;
     this.#scenario = scenario;
-    this.#level = level;
     this.#random = new SimRandom(seed, "elections");
     this.#electionRate = incidents.find((one) => one.kind === "elections")?.rate ?? 0;
     this.log = new WorkLog(scenario);
@@ -60,7 +57,6 @@ export class History {
     this.#messageCheck = new MessageCheck(alerts.failing);
     this.cluster = new LoadCluster({
       seed,
-      level,
       startAt: START,
       settings: { jobsKeptMillis: 30 * DAY },
       run: (task) => this.#run(task),
@@ -71,7 +67,7 @@ export class History {
 
   async run(bySh: Delivered): Promise<void> {
     const scenario = this.#scenario;
-    const documents = documentsOf(scenario, this.#level >= OUTCOMES_LEVEL);
+    const documents = documentsOf(scenario);
     for (const [name, document] of Object.entries(documents))
       await this.cluster.apply(name, document);
     this.settle();
@@ -176,7 +172,7 @@ export class History {
   #run(task: Task): Exit | "running" {
     if (task.schedule === "dump") return "running";
     const isRegular =
-      task.schedule === "load" && !this.log.fixed.has(task.at) && !task.env["TARGET"];
+      task.schedule === "load" && !this.log.fixed.has(task.at);
     // Late runs follow each other without a stop.
     if (isRegular && task.at !== this.#lastAt) this.#repeats.onEnd(this.#lastAt);
     if (isRegular) this.#lastAt = task.at;

@@ -8,28 +8,23 @@ import { BackfillScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { ALICE } from "../api-cluster.ts";
 import { type LoadCluster, successOf } from "../loads/load-cluster.ts";
 import { HOUR } from "../weeks/definition.ts";
-import { hasSink } from "./flow.ts";
 import type { RepairKind } from "./scenario.ts";
 import type { Attempt, WorkLog } from "./work-log.ts";
 
 /** Each command is followed by `settle`. */
 export type Site = { readonly cluster: LoadCluster; readonly log: WorkLog; settle(): void };
 
-/** Repairs a time if it has failed. Of a time that was done, only a step is tried with another target. */
+/** Repairs a time if it has failed. */
 export async function repair(site: Site, at: number, how: RepairKind): Promise<void> {
   const { cluster, log } = site;
   const failed = log.latestOf(at).find(({ result }) => result === "failed");
-  if (failed === undefined) {
-    const last = log.latestOf(at).findLast(({ step }) => hasSink(step));
-    if (how === "scratch" && last && log.workOf(at) === "done") await rerunStep(site, last, how);
-    return;
-  }
+  if (failed === undefined) return;
   log.fixed.add(at);
   const flow = cluster.runAt("load", at)?.flowId;
   if (how === "backfill") return backfill(site, at);
   if (!flow) return rerunStep(site, failed, how);
   if (how === "all") log.restart(at);
-  if (how === "timeout" || how === "scratch") await rerunStep(site, failed, how);
+  if (how === "timeout") await rerunStep(site, failed, how);
   const resumed = await resume(site, flow, how !== "all");
   // The rerun of the last step leaves nothing to resume.
   if (log.workOf(at) === "failed" || how === "all") successOf(resumed);
@@ -55,10 +50,7 @@ async function rerunStep(site: Site, { task }: Attempt, how: RepairKind): Promis
   const jobId = found?.array || task.jobId;
   const own = successOf(await getJob(context, ALICE, { jobId, stale: false })).job?.spec;
   assert(own !== undefined, "a job has a spec");
-  const spec = {
-    timeout: { ...own, timeoutMillis: 2 * HOUR },
-    scratch: { ...own, env: { ...own.env, TARGET: "scratch" } },
-  }[how as string];
+  const spec = how === "timeout" ? { ...own, timeoutMillis: 2 * HOUR } : undefined;
   successOf(await rerunJob(context, ALICE, { jobId, newJobId: newId(), spec, onlyFailed: false }));
   site.settle();
 }

@@ -5,8 +5,8 @@ import { canClose, jobFields, type LoadFlow, randomFlow } from "./flow.ts";
 /** A row is the time at which it arrived. `dueAt` is the deadline for which it is meant. */
 export type Row = { readonly at: number; readonly dueAt: number };
 
-/** `failed` resumes a run, `timeout` raises a step's limit, and `scratch` gives it another target. */
-export type RepairKind = "failed" | "timeout" | "scratch" | "all" | "backfill";
+/** `failed` resumes a run, and `timeout` first raises a step's limit. */
+export type RepairKind = "failed" | "timeout" | "all" | "backfill";
 
 /** `at` is a scheduled time of `load`. */
 export type Incident =
@@ -107,13 +107,13 @@ export function randomScenario(seed: number): Scenario {
 }
 
 /** The schedules as in a file, each after those that it needs. */
-export function documentsOf(scenario: Scenario, knowsDoneFrom: boolean): Record<string, object> {
+export function documentsOf(scenario: Scenario): Record<string, object> {
   const { failing, noSuccessMillis, hasDeadline, opensAtMidnight } = scenario.alerts;
   const alert = {
     ...(failing && { failing }),
     ...(noSuccessMillis !== null && { no_success_for: `${noSuccessMillis / HOUR}h` }),
     ...(hasDeadline && { done_by: `0${DEADLINE_HOUR}:00` }),
-    ...(opensAtMidnight && knowsDoneFrom && { done_from: "00:00" }),
+    ...(opensAtMidnight && { done_from: "00:00" }),
   };
   const common = { notify: "command", catch_up: scenario.catchUp };
   const hasDump = scenario.incidents.some(({ kind }) => kind === "dump");
@@ -166,7 +166,7 @@ function randomIncidents(random: SimRandom, scenario: Scenario): readonly Incide
     const faults = mayFail ? [randomFault(random, scenario.flow, at)] : [];
     if (!random.chance(mayFail ? 0.7 : faultRate / 4)) return [...closings, ...faults];
     const now = at + random.pick([0.25, 0.25, 5.5, 26.5]) * HOUR;
-    const how = random.pick<RepairKind>(["failed", "timeout", "scratch", "all", "backfill"]);
+    const how = random.pick<RepairKind>(["failed", "timeout", "failed", "all", "backfill"]);
     const isPossible = now < calmAt && !periods.some((period) => isWithin(period, now));
     return [
       ...closings,

@@ -121,9 +121,8 @@ function callsOf({ times, incidents, catchUp }: Scenario): readonly Call[] {
     const late = period.kind === "dump" ? covered.slice(0, 1) : caughtUp;
     return late.includes(at) ? { at, now: period.until, isRepair: false } : [];
   });
-  // A run with another target touches neither the sinks nor the cursor.
   const repairs = incidents.flatMap((one) =>
-    one.kind === "repair" && one.how !== "scratch" ? { ...one, isRepair: true } : [],
+    one.kind === "repair" ? { ...one, isRepair: true } : [],
   );
   return [...regular, ...repairs].sort((a, b) => a.now - b.now);
 }

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL, OUTCOMES_LEVEL } from "../../../engine/model/feature-level.ts";
 import { runsTier } from "../../support/tier.ts";
 import { compareSeeds, explain } from "./compare.ts";
 
@@ -8,14 +7,10 @@ const HISTORIES = runsTier("release") ? 2_000 : SHORT_COUNT;
 const COUNT = Math.min(HISTORIES, 500);
 const FIRST_SEEDS = Array.from({ length: HISTORIES / COUNT }, (_, index) => 1 + index * COUNT);
 
-const FORMER_FAILURES = [
-  ["a rerun with another target", 176, "no loss: a sink lacks rows"],
-  ["a rerun with a longer timeout", 20, "no repeat: finished rows are read again"],
-  ["a wait for a concurrency key", 33, "messages: load stuck ends too early"],
-  ["an outage at a deadline", 1, "messages: no load done_by"],
-] as const;
-
 test.each([
+  ["a rerun with a longer timeout reads no finished rows again", 20],
+  ["a wait for a concurrency key does not end stuck", 33],
+  ["an outage at a deadline sends done_by", 1],
   ["a failure handler that has run does not hold the cursor after a repair", 5_542],
   ["a step in finally does not hold the cursor after a repair", 19_859],
   ["a success between two failures ends the alert, and it begins again", 16_235],
@@ -28,17 +23,10 @@ test.each([
 ])("%s", (_, seed) => check(seed, 1));
 
 async function check(from: number, count: number): Promise<void> {
-  const { value: failure } = await compareSeeds({ from, count }, FEATURE_LEVEL).next();
-  expect(failure?.kind, failure && (await explain(failure, FEATURE_LEVEL))).toBeUndefined();
+  const { value: failure } = await compareSeeds({ from, count }).next();
+  expect(failure?.kind, failure && (await explain(failure))).toBeUndefined();
 }
 
 test.each(FIRST_SEEDS)(`every promise holds in ${COUNT} histories from seed %d`, (from) =>
   check(from, COUNT),
 );
-
-test.each(FORMER_FAILURES)("only level 11 breaks a promise after %s", async (_, from, kind) => {
-  const failures = await Array.fromAsync(compareSeeds({ from, count: 1 }, OUTCOMES_LEVEL - 1));
-
-  expect(failures.map((failure) => failure.kind)).toContain(kind);
-  await check(from, 1);
-});

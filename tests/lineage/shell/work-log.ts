@@ -11,16 +11,14 @@ export type Attempt = {
   readonly now: number;
   readonly rows: readonly number[];
   readonly result: "ok" | "closed" | "failed";
-  readonly isScratch: boolean;
 };
 
 /**
  * What the steps' own output shows about a scheduled time.
  * - `partial`: a step that the user requires did not run.
- * - `scratch`: a step ran with another target.
  * - `idle`: the poll found no rows. `unpaired`: it found some, but the second input was missing.
  */
-export type Work = "done" | "partial" | "scratch" | "idle" | "unpaired" | "failed";
+export type Work = "done" | "partial" | "idle" | "unpaired" | "failed";
 
 /** The user's programs as nl runs them, and what they leave in their sinks and their log. */
 export class WorkLog {
@@ -62,7 +60,6 @@ export class WorkLog {
     if (!latest.some(({ step }) => step.kind === "read")) return null;
     if (isClosed(({ kind }) => kind === "read")) return "idle";
     if (isClosed(isSecondInput)) return "unpaired";
-    if (latest.some(({ isScratch }) => isScratch)) return "scratch";
     const required = this.#scenario.flow.steps.filter(hasSink);
     return required.every((step) => this.#latest.get(at)?.has(step)) ? "done" : "partial";
   }
@@ -74,12 +71,11 @@ export class WorkLog {
     }
     const step = this.#scenario.flow.steps.find(({ name }) => name === task.env["STEP"]);
     assert(step !== undefined, "a task belongs to a step");
-    const isScratch = task.env["TARGET"] === "scratch";
     const rows = step.kind === "read" ? this.#read(task, now) : this.#input(task, step);
     const fault = this.#faultOf(task, step);
-    if (hasSink(step) && !isScratch && (fault?.hasWritten ?? true)) this.#append(step.name, rows);
+    if (hasSink(step) && (fault?.hasWritten ?? true)) this.#append(step.name, rows);
     const result = fault ? "failed" : this.#resultOf(task, step, rows);
-    const attempt = { step, task, now, rows, result, isScratch } as const;
+    const attempt = { step, task, now, rows, result } as const;
     this.attempts.push(attempt);
     this.#latest.set(task.at, (this.#latest.get(task.at) ?? new Map()).set(step, attempt));
     this.#files.set(task.attemptId, rows);

@@ -211,7 +211,7 @@ const repair: Choice = (random, _, { sortedRuns, name }) => {
     run: async (world) => {
       const run = sameRun(world, chosen);
       const isIdle = world.nl.state.counts.pending === 0;
-      const isWhole = world.hasRecords && !run.mayBeUnknown && run.jobs.every(world.isStored);
+      const isWhole = run.jobs.every(world.isStored);
       const code = await rerunByDate(world, run, onlyFailed);
       if (isWhole && isIdle) world.expect("the rerun of a stored run", code, "ok");
       return code;
@@ -341,14 +341,13 @@ const restart: Choice = (random, { isPaused }) => {
   return {
     text: how,
     run: (world) => {
-      if (how === "restore" && !world.hasRecords) world.upgrade(how);
-      else world.nl[how]();
+      world.nl[how]();
       world.changeLeader();
     },
   };
 };
 
-export const UPGRADE: Action = { text: "upgrade", run: (world) => world.upgrade() };
+export const UPGRADE: Action = { text: "upgrade", run: (world) => world.nl.upgrade() };
 
 /** Each choice, with its weight. */
 export const CHOICES: readonly (readonly [number, Choice])[] = [

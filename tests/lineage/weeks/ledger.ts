@@ -20,12 +20,6 @@ export type SeenRun = {
   readonly definition: Definition;
   /** In submission order. */
   readonly jobs: SeenJob[];
-  /** A part of it was deleted before the cluster kept records. */
-  mayBeUnknown: boolean;
-  /** The backfill that started it. */
-  readonly backfillId: string | undefined;
-  /** See `leavesNoTrace`. */
-  hasNoTrace?: boolean;
   /** Its record does not return if a failed rerun makes it the last success again. */
   hasLostRecord?: boolean;
 };
@@ -40,7 +34,7 @@ type SeenChange = {
 /** Everything that has happened to one schedule. Unlike nl, it forgets nothing. */
 export class Ledger {
   definition: Definition;
-  /** The edits, removals and returns since the upgrade, oldest first. */
+  /** The edits, removals and returns, oldest first. */
   readonly changes: SeenChange[] = [];
   /** Every zone that it has had. */
   readonly zones = new Set<Zone>();
@@ -61,8 +55,6 @@ export class Ledger {
   readonly owed = new Set<number>();
   /** The times of requested manual runs, which may still be queued. */
   readonly requested = new Set<number>();
-  /** The times that a cluster without records released into the queue, by its own rules. */
-  readonly releasedEarlier = new Set<number>();
 
   constructor(definition: Definition) {
     this.definition = definition;

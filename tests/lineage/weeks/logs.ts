@@ -7,7 +7,6 @@ import type { World } from "./world.ts";
 
 /** `nl logs NAME --all --attempt all` selects the ledger's stored jobs, oldest first, under their dates. */
 export async function compareLogs(world: World): Promise<void> {
-  if (!world.hasRecords) return;
   for (const ledger of world.live) {
     const found = await jobsOfSchedule(clientOf(world, ledger), { schedule: ledger.name }, 0);
     const seen = [...world.jobs.values()]
@@ -21,7 +20,7 @@ export async function compareLogs(world: World): Promise<void> {
     for (const [at, job] of seen.entries()) {
       const { id, run } = job;
       const latest = ledger.runs.get(run.at);
-      if (run.mayBeUnknown || latest?.mayBeUnknown || !run.jobs.every(world.isStored)) continue;
+      if (!run.jobs.every(world.isStored)) continue;
       const name = found[at]?.name ?? "";
       world.expect(
         "the label in the logs",

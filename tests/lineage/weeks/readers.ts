@@ -35,7 +35,6 @@ export async function compareHistories(world: World): Promise<Answers> {
     const { history, alerts, missedRuns } = result.value.schedule;
     const read = { ...result.value, history };
     for (const entry of history) {
-      if (ledger.runs.get(entry.instant)?.hasNoTrace) continue;
       compareEntry(world, ledger, entry);
       const { outcome, state, cause, timezone, version, failedStep } = entry;
       answers.set(`${name} ${entry.instant}`, [
@@ -69,12 +68,10 @@ function compareEntry(world: World, ledger: Ledger, entry: ScheduleFiring): void
   if (ledger.owed.delete(instant))
     expect("a time runs or waits", ["started", "waiting"].includes(outcome), true);
   if (run === undefined) {
-    if (!mayHaveBeenBackfilled(world, ledger, entry)) compareUnstarted(expect, entry);
+    compareUnstarted(expect, entry);
     return;
   }
-  if (run.mayBeUnknown && state === "unknown") return;
   expect("the outcome", state ?? outcome, outcomeOf(run));
-  if (run.mayBeUnknown) return;
   const written = `${run.definition.steps} ${run.definition.version}`;
   if (entry.version)
     expect("the version", world.versions.getOrInsert(entry.version, written), written);
@@ -83,16 +80,6 @@ function compareEntry(world: World, ledger: Ledger, entry: ScheduleFiring): void
     expect("the jobs are stored", !entry.isExpired, isWhole);
   compareDetails(expect, entry, run);
 }
-
-/** A cluster without records does not know which times the deleted runs of a backfill had. */
-const mayHaveBeenBackfilled = (
-  { recordsSince }: World,
-  { runs }: Ledger,
-  entry: ScheduleFiring,
-): boolean =>
-  entry.state === "unknown" &&
-  entry.instant <= recordsSince &&
-  runs.values().some((run) => run.cause === "backfill" && run.mayBeUnknown);
 
 function compareUnstarted(expect: Expect, { outcome, detail }: ScheduleFiring): void {
   expect("a time has started", outcome === "started", false);
@@ -116,9 +103,9 @@ function compareKept(world: World, ledger: Ledger, { history, incompleteUntil = 
   const listed = new Set(history.map(({ instant }) => instant));
   const oldestKept = history.at(-LIMITS.runRecords)?.instant ?? 0;
   const { lastSuccess, name } = ledger;
-  for (const run of ledger.runs.values().filter((one) => !listed.has(one.at) && !one.hasNoTrace)) {
-    const { at, jobs, mayBeUnknown } = run;
-    const isKept = !mayBeUnknown && !run.hasLostRecord && (at > oldestKept || run === lastSuccess);
+  for (const run of ledger.runs.values().filter((one) => !listed.has(one.at))) {
+    const { at, jobs } = run;
+    const isKept = !run.hasLostRecord && (at > oldestKept || run === lastSuccess);
     world.expect("a record is lost", isKept || jobs.some(world.isStored) ? [name, at] : [], []);
     run.hasLostRecord = true;
     world.expect("a record is missing without a note", at > incompleteUntil ? [name, at] : [], []);
@@ -131,7 +118,7 @@ function compareDue(
   ledger: Ledger,
   { history, incompleteUntil = 0, schedule }: Read,
 ): void {
-  const since = Math.max(incompleteUntil, world.recordsSince, ledger.createdAt);
+  const since = Math.max(incompleteUntil, ledger.createdAt);
   for (const at of ledger.due
     .keys()
     .filter((one) => one > since && one <= (schedule?.lastAt ?? 0))) {
@@ -150,7 +137,6 @@ function compareWaiting(world: World, ledger: Ledger, { waitingRuns, schedule }:
     const run = needed.runs.get(needed.neededTime(instant));
     const isReady =
       hasCompleted(run) &&
-      !run?.mayBeUnknown &&
       !run?.hasLostRecord &&
       ledger.due.get(instant) === needed;
     if (/no success on record|unknown|older than/.test(detail)) world.hasActedOnExpired = true;
@@ -161,17 +147,17 @@ function compareWaiting(world: World, ledger: Ledger, { waitingRuns, schedule }:
 function compareFlows(world: World): void {
   const { state } = world.nl;
   const flows = new Map(allFlows(state).map((flow) => [flow.id, flow]));
-  for (const { id, links, submittedAt } of state.jobs.values()) {
-    if (submittedAt < world.recordsSince || !links?.flow) continue;
+  for (const { id, links } of state.jobs.values()) {
+    if (!links?.flow) continue;
     world.expect("a job has outlived its flow", flows.has(links.flow) ? "" : id, "");
   }
-  for (const { id, jobs, submittedAt } of flows.values()) {
+  for (const { id, jobs } of flows.values()) {
     const isUsed = jobs.some(
       ({ jobId }) => state.jobs.has(jobId) || world.jobs.get(jobId)?.run.jobs.some(world.isStored),
     );
     world.expect(
       "a flow has outlived its jobs",
-      isUsed || submittedAt < world.recordsSince ? "" : id,
+      isUsed ? "" : id,
       "",
     );
   }
@@ -180,7 +166,7 @@ function compareFlows(world: World): void {
 function compareDeadLetters(world: World): void {
   for (const id of world.nl.state.records(DEAD_LETTER).keys()) {
     const run = world.jobs.get(id)?.run;
-    const isRepaired = run && !run.mayBeUnknown && hasCompleted(run.ledger.runs.get(run.at));
+    const isRepaired = run && hasCompleted(run.ledger.runs.get(run.at));
     world.expect("a repaired run has a dead letter", isRepaired ? id : "", "");
   }
 }
@@ -188,7 +174,6 @@ function compareDeadLetters(world: World): void {
 /** `--date`, and what a backfill of that date would skip. */
 export async function compareDate(world: World, run: SeenRun): Promise<void> {
   const { ledger, date, at, jobs } = run;
-  if (run.mayBeUnknown) return;
   await compareBackfill(world, run);
   const request = GetRunRequest.fromPartial({ name: ledger.name, date });
   const found = await getRun(world.nl.context, ALICE, request);
@@ -212,11 +197,11 @@ function isAboutOtherTime(
 }
 
 async function compareBackfill(world: World, { ledger, date }: SeenRun): Promise<void> {
-  const { name, runs } = ledger;
+  const { name } = ledger;
   const request = BackfillScheduleRequest.fromPartial({ name, from: date, to: date, dryRun: true });
   const plan = await backfillSchedule(world.nl.context, ALICE, request);
   for (const time of plan.ok ? plan.value.times : []) {
-    if (time.isBeforeRecords || time.isUnknown || runs.get(time.at)?.hasNoTrace) continue;
+    if (time.isBeforeRecords || time.isUnknown) continue;
     const effects = plan.ok ? plan.value.effects : [];
     const named = effects.filter(({ instants }) => instants.includes(time.at));
     const expected = isSkipped(

@@ -1,5 +1,4 @@
 import { LIMITS } from "../../../engine/model/limits.ts";
-import { BACKFILL } from "../../../engine/state/schedules/backfill.ts";
 import { DAY, dateIn } from "./definition.ts";
 import { hasCompleted, type Ledger, outcomeOf, type SeenJob, type SeenRun } from "./ledger.ts";
 import type { World } from "./world.ts";
@@ -10,7 +9,6 @@ import type { World } from "./world.ts";
 export function hasData(needed: Ledger | undefined, at: number): boolean {
   if (needed === undefined) return false;
   const time = needed.neededTime(at);
-  if (needed.runs.get(time)?.hasNoTrace) return true;
   const date = needed.runs.get(time)?.date ?? dateIn(time, needed.definition.zone);
   return needed.sortedRuns.some(
     (run) =>
@@ -26,38 +24,19 @@ export function hasLaterData(needed: Ledger | undefined, at: number, nextAt: num
   return needed.sortedRuns.some((run) => hasCompleted(run) && time < run.at && run.at < until);
 }
 
-/**
- * Whether a cluster without records has nothing left of the result of a backfill's run. Only its
- * jobs, and the range and counts of the schedule's latest backfill, connect it with its time.
- */
-export function leavesNoTrace({ nl, runs, isStored }: World, run: SeenRun): boolean {
-  const { ledger, backfillId, jobs, definition } = run;
-  if (backfillId === undefined || jobs.some(isStored)) return false;
-  const latest = nl.state.records(BACKFILL).get(ledger.name);
-  if (latest?.backfillId !== backfillId) return true;
-  // The counts leave out later reruns.
-  if (latest.failed === 0 && jobs.length > definition.steps.length && !hasCompleted(run))
-    return true;
-  // A job does not name its backfill, so that of an earlier one fits the counts in its place.
-  return runs
-    .values()
-    .filter((one) => one.ledger === ledger && latest.from <= one.at && one.at <= latest.to)
-    .filter((one) => one.cause === "backfill" && one.backfillId !== backfillId)
-    .some((one) => one.jobs.some(isStored));
-}
 
 /** Whether retention may delete this job for its age. */
-export function mayExpire({ nl, setup, recordsSince }: World, { run, endedAt }: SeenJob): boolean {
+export function mayExpire({ nl, setup }: World, { run, endedAt }: SeenJob): boolean {
   const { jobsKeptMillis = LIMITS.jobsKeptMillis, keepsLastRuns = true } = setup.settings;
   const { ledger } = run;
   const age = nl.now - endedAt;
   if (ledger.removedAt !== null) {
-    const isUndoable = ledger.removedAt > recordsSince && nl.now - ledger.removedAt < DAY;
+    const isUndoable = nl.now - ledger.removedAt < DAY;
     return age >= jobsKeptMillis && !isUndoable;
   }
   const { keepRuns, keepMillis = jobsKeptMillis } = ledger.definition.keep;
   if (keepRuns === undefined && age < keepMillis) return false;
-  if (ledger.runs.get(run.at) !== run || run.mayBeUnknown) return true;
+  if (ledger.runs.get(run.at) !== run) return true;
   const newer = ledger.sortedRuns.filter((one) => one.at > run.at && outcomeOf(one) !== "running");
   if (keepsLastRuns && run === ledger.lastSuccess) return false;
   return newer.length >= (keepRuns ?? (keepsLastRuns ? 3 : 0));

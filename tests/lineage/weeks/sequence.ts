@@ -1,3 +1,4 @@
+import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type LimitName, type Limits, overrideLimits } from "../../../engine/model/limits.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
@@ -21,7 +22,6 @@ import { type Setup, World } from "./world.ts";
 type Step = { readonly action: Action; readonly code: string; readonly answers: Answers };
 
 const ACTIONS = 12;
-const LEVEL_WITHOUT_RECORDS = 8;
 
 /** What the users of a history do. A new action gets a new mix, so that known seeds keep their histories. */
 type Mix = {
@@ -61,7 +61,7 @@ export async function runSequence(seed: number, mix = USUAL): Promise<ReadonlySe
   const random = new SimRandom(seed, "weeks");
   const setup: Setup = {
     seed,
-    featureLevel: random.chance(0.25) ? LEVEL_WITHOUT_RECORDS : FEATURE_LEVEL,
+    featureLevel: random.chance(0.25) ? OLDEST_LEVEL : FEATURE_LEVEL,
     failureRate: random.pick([0.1, 0.3, 0.5]),
     settings: random.chance(0.5)
       ? { jobsKeptMillis: 2 * DAY, keepsLastRuns: random.chance(0.4) }
@@ -69,8 +69,7 @@ export async function runSequence(seed: number, mix = USUAL): Promise<ReadonlySe
   };
   using _ = overrideLimits(SMALL_QUEUES);
   const { steps, reached } = await traced(new World(setup), (world) => explore(world, random, mix));
-  // Without records, the limits do change what happens.
-  if (setup.featureLevel === FEATURE_LEVEL && seed % 2 === 0) {
+  if (seed % 2 === 0) {
     await traced(
       new World({
         ...setup,
@@ -106,12 +105,12 @@ async function explore(world: World, random: SimRandom, mix: Mix) {
   let comparable = 0;
   while (steps.length < ACTIONS) {
     const action =
-      !world.hasRecords && steps.length === upgradeAt ? UPGRADE : choose(world, random, mix);
+      !world.isUpgraded && steps.length === upgradeAt ? UPGRADE : choose(world, random, mix);
     if (action === null) continue;
     steps.push(await perform(world, action));
     if (!world.hasActedOnExpired) comparable = steps.length;
     const runs = world.live.flatMap(({ sortedRuns }) => sortedRuns);
-    if (world.hasRecords && runs.length > 0) await compareDate(world, random.pick(runs));
+    if (runs.length > 0) await compareDate(world, random.pick(runs));
   }
   await compareLogs(world);
   const reached = new Set(limits.reached);
@@ -151,5 +150,5 @@ async function perform(world: World, action: Action): Promise<Step> {
   const next = nl.now - (nl.now % MINUTE) + MINUTE;
   world.passUntil(next - MINUTE / 2);
   nl.wait(next - nl.now);
-  return { action, code, answers: world.hasRecords ? await compareHistories(world) : new Map() };
+  return { action, code, answers: await compareHistories(world) };
 }

@@ -4,21 +4,15 @@ import type { LeaderSettings } from "../../../engine/leader/settings.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
-import {
-  FEATURE_LEVEL,
-  LATER_NEED_LEVEL,
-  RUN_RECORDS_LEVEL,
-} from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
 import type { Job } from "../../../engine/state/cluster-state.ts";
 import type { CommandBody } from "../../../engine/state/command.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
-import { flowById } from "../../../engine/state/flows/flow.ts";
 import { isJobFinished } from "../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
 import { taskSpec } from "../../../engine/state/jobs/task-spec.ts";
-import { BACKFILL } from "../../../engine/state/schedules/backfill.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { job, node, reportOf } from "../../../engine/state/testing/test-cluster.ts";
 import { PutScheduleRequest, type ScheduleDefinition } from "../../../proto/gen/nl/v1/schedules.ts";
@@ -28,7 +22,7 @@ import { Mismatch } from "../world.ts";
 import { type Definition, definitionMessage, nextTime } from "./definition.ts";
 import { Leader } from "./leader.ts";
 import { Ledger, type SeenJob, type SeenRun } from "./ledger.ts";
-import { hasData, hasLaterData, isRegularAndBusy, leavesNoTrace, mayExpire } from "./rules.ts";
+import { hasData, hasLaterData, isRegularAndBusy, mayExpire } from "./rules.ts";
 
 export type Setup = {
   readonly seed: number;
@@ -76,8 +70,6 @@ export class World {
   /** nl has reported that a record has expired, and has done something else for that reason. */
   hasActedOnExpired = false;
   hasDeletedForCapacity = false;
-  /** The last time at which the cluster kept no records. */
-  recordsSince = 0;
   removals = 0;
   /** The cluster's default timeout, or 0. */
   defaultMillis = 0;
@@ -97,8 +89,8 @@ export class World {
   newId = (): JobId => job(++this.#lastId);
   isStored = ({ id }: SeenJob): boolean => this.nl.state.jobs.has(id);
 
-  get hasRecords(): boolean {
-    return this.nl.state.featureLevel >= RUN_RECORDS_LEVEL;
+  get isUpgraded(): boolean {
+    return this.nl.state.featureLevel === FEATURE_LEVEL;
   }
 
   get live(): readonly Ledger[] {
@@ -120,7 +112,7 @@ export class World {
     const definition = {
       ...file,
       ...(defaultMillis && { defaultMillis }),
-      ...((!this.hasRecords || this.setup.ignoresKeep) && { keep: {} }),
+      ...(this.setup.ignoresKeep && { keep: {} }),
     };
     const { owner } = definition;
     const request = {
@@ -157,7 +149,7 @@ export class World {
   }
 
   noteChange(ledger: Ledger, before: Definition | null, changesPause = false): void {
-    if (this.hasRecords) ledger.changes.push({ before, wasPaused: ledger.isPaused, changesPause });
+    ledger.changes.push({ before, wasPaused: ledger.isPaused, changesPause });
     ledger.wasMoved = false;
   }
 
@@ -170,8 +162,7 @@ export class World {
     // An earlier schedule returns if the later ones have left no records.
     const own = owned.findLast((one) => one === known || !this.#mayHaveExpired(one));
     if (own !== owned.at(-1)) this.hasActedOnExpired = true;
-    if (this.hasRecords)
-      this.expect("the runs that return", known?.createdIndex, own?.createdIndex);
+    this.expect("the runs that return", known?.createdIndex, own?.createdIndex);
     const ledger = known ?? new Ledger(definition);
     if (known === undefined) this.ledgers.push(ledger);
     else this.noteChange(ledger, null);
@@ -179,30 +170,12 @@ export class World {
   }
 
   #mayHaveExpired({ removedAt, sortedRuns }: Ledger): boolean {
-    if (
-      sortedRuns.every(({ mayBeUnknown }) => mayBeUnknown) ||
-      (removedAt ?? 0) <= this.recordsSince
-    )
-      return true;
+    if (sortedRuns.length === 0) return true;
     if (sortedRuns.some(({ jobs }) => jobs.some(this.isStored))) return false;
     return (
       this.removals > LIMITS.removedSchedules ||
       this.nl.now - (removedAt ?? 0) >= LIMITS.removedScheduleMillis
     );
-  }
-
-  /** A restore also raises the level. */
-  upgrade(how: "upgrade" | "restore" = "upgrade"): void {
-    for (const run of this.runs.values()) run.hasNoTrace = leavesNoTrace(this, run);
-    // Without records, a removed schedule belongs to the owner of its latest stored job.
-    for (const ledger of this.ledgers.filter(({ removedAt }) => removedAt !== null)) {
-      const last = ledger.sortedRuns.findLast(({ jobs }) => jobs.some(this.isStored));
-      if (last) ledger.definition = { ...ledger.definition, owner: last.definition.owner };
-    }
-    for (const { id, waiting } of this.nl.state.records(SCHEDULE).values()) {
-      for (const at of waiting) this.ledger(id)?.releasedEarlier.add(at);
-    }
-    this.nl[how]();
   }
 
   changeLeader(): void {
@@ -226,7 +199,7 @@ export class World {
   #noteDue(ledger: Ledger, at: number, isOutage: boolean): void {
     const { needs, overlap } = ledger.definition;
     ledger.due.set(at, this.ledger(needs));
-    if (isOutage || this.isPaused || ledger.isPaused || !this.hasRecords) return;
+    if (isOutage || this.isPaused || ledger.isPaused) return;
     const isQueued = this.nl.state.records(SCHEDULE).get(ledger.name)?.waiting.length;
     if (needs !== null || overlap === "replace" || isQueued) return;
     if (!ledger.runs.values().some(isRegularAndBusy)) ledger.owed.add(at);
@@ -272,18 +245,7 @@ export class World {
       if (changed) this.#noteJob(changed);
       if (fact.kind === "job-removed") this.#noteDeletion(fact.jobId, body);
     }
-    if (!this.hasRecords) this.#noteEvictedFlows();
     this.#leader.onFacts(facts);
-  }
-
-  /** A cluster without records evicts flows whose jobs are stored. */
-  #noteEvictedFlows(): void {
-    const { state, now } = this.nl;
-    this.recordsSince = now;
-    for (const { id, run } of this.jobs.values()) {
-      const flow = state.jobs.get(id)?.links?.flow;
-      if (flow && flowById(state, flow) === undefined) run.mayBeUnknown = true;
-    }
   }
 
   #noteDeletion(id: JobId, body: CommandBody): void {
@@ -292,8 +254,7 @@ export class World {
     const rule = body.kind === "collect-jobs" ? body.rule : "request";
     this.trace.push(`    ${id} deleted (${rule})`);
     this.hasDeletedForCapacity ||= rule === "room";
-    if (!this.hasRecords) seen.run.mayBeUnknown = true;
-    else if (rule === "age") this.expect("a job expires", true, mayExpire(this, seen));
+    if (rule === "age") this.expect("a job expires", true, mayExpire(this, seen));
   }
 
   #noteJob(job: Job): void {
@@ -314,26 +275,21 @@ export class World {
     if (ledger === undefined) return undefined;
     const date = taskSpec(this.nl.state, job, specOf(job.spec)).env["NL_SCHEDULED_DATE"] ?? "";
     const { definition } = ledger;
-    const backfill = this.nl.state.records(BACKFILL).get(schedule);
     const run = {
       ledger,
       at,
       date,
       cause: job.runCause ?? "",
       definition,
-      backfillId: job.runCause === "backfill" ? backfill?.backfillId : undefined,
       jobs: [],
-      mayBeUnknown: false,
     };
     this.trace.push(`  ${schedule} starts ${new Date(at).toISOString()} (${run.cause})`);
-    const isChecked = this.hasRecords && !ledger.releasedEarlier.has(at);
-    if (isChecked && run.cause === "needs" && definition.needs !== null) {
-      const mayFollow = this.nl.state.featureLevel >= LATER_NEED_LEVEL;
+    if (run.cause === "needs" && definition.needs !== null) {
       const nextAt = nextTime(definition, at);
       const needed = [ledger.due.get(at), this.ledger(definition.needs)];
       this.expect(
         "a dependent run has its data",
-        needed.some((one) => hasData(one, at) || (mayFollow && hasLaterData(one, at, nextAt))),
+        needed.some((one) => hasData(one, at) || hasLaterData(one, at, nextAt)),
         true,
       );
     }

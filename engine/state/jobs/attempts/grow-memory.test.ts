@@ -1,5 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { STORE_LEVEL } from "../../../model/feature-level.ts";
 import type { JobId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import type { AttemptReport } from "../../command.ts";
@@ -14,7 +13,7 @@ const growing = (maxMib: number, change: Partial<JobSpec> = {}): Partial<JobSpec
   ...change,
 });
 
-const newCluster = () => new TestCluster({ nodes: 2, featureLevel: STORE_LEVEL });
+const newCluster = () => new TestCluster({ nodes: 2 });
 
 /** Ends every attempt of the job in the same way, and returns the memory of each in MiB. */
 function sizesUntilFinished(cluster: TestCluster, ending: Partial<AttemptReport>): number[] {

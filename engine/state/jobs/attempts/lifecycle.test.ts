@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
+import { RECORD_KINDS } from "../../store/record-kinds.ts";
 import { runsTier } from "../../../../tests/support/tier.ts";
 import type { Attempt, Job, JobState } from "../../cluster-state.ts";
-import { NODE } from "../../nodes/node.ts";
 import { byQueuePosition, ordinalOf } from "../../store/pending-queue.ts";
 import { StateStore } from "../../store/state-store.ts";
 import { clusterWith, type Step, steps, take, wantedJobs } from "../../testing/random-steps.ts";
@@ -123,7 +123,9 @@ function rebuiltHash({ state }: TestCluster): string {
     appliedIndex: state.appliedIndex,
     appliedAt: state.appliedAt,
   });
-  for (const record of [...state.nodes.values()].toReversed()) rebuilt.table(NODE).put(record);
+  for (const kind of RECORD_KINDS) {
+    for (const record of [...state.records(kind).values()].toReversed()) rebuilt.table(kind).put(record);
+  }
   for (const one of [...state.jobs.values()].toReversed()) {
     rebuilt.addJob(one);
     for (const attempt of state.attemptsOf(one.id).toReversed()) rebuilt.putAttempt(attempt);

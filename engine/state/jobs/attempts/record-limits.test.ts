@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { ENFORCEMENT_LEVEL } from "../../../model/feature-level.ts";
 import { SPEC_DEFAULTS } from "../../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import { limitLabels } from "../../../model/node/limit-enforcement.ts";
@@ -9,16 +8,13 @@ const MIB = 1024 * 1024;
 const SMALL = { resources: { ...SPEC_DEFAULTS.resources, memoryBytes: 64 * MIB } };
 
 /** Only Docker enforces limits on the node. */
-function ended(
-  spec: Partial<JobSpec>,
-  { driver = "plain", peak = 300, level = ENFORCEMENT_LEVEL },
-) {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: level });
+function ended(spec: Partial<JobSpec>, { driver = "plain", peak = 300 }) {
+  const cluster = new TestCluster({ nodes: 1 });
   const labels = limitLabels([
     { name: "docker", usable: true, limits: ["memory"] },
     { name: "plain", usable: false, limits: [] },
   ]);
-  cluster.run({ kind: "register-node", node: nodeInfo(1, { labels, featureLevel: level }) });
+  cluster.run({ kind: "register-node", node: nodeInfo(1, { labels }) });
   cluster.start(1, spec);
   cluster.report(1, { end: "exited", exitCode: 0, driver, peakMemoryBytes: peak * MIB });
   expect(cluster.job(1).state).toBe("completed");
@@ -39,9 +35,8 @@ test("there is no note within the limit, or if the kernel enforces it", () => {
   expect(ended(SMALL, { driver: "docker" })).toEqual(["memory=kernel", ""]);
 });
 
-test("nothing is recorded for a default, an unreported driver or an earlier level", () => {
+test("nothing is recorded for a default or an unreported driver", () => {
   expect(ended({}, {})).toEqual([undefined, ""]);
   expect(ended(SMALL, { driver: "unshare" })).toEqual([undefined, ""]);
   expect(ended({ here: "/srv" }, {})).toEqual([undefined, ""]);
-  expect(ended(SMALL, { level: ENFORCEMENT_LEVEL - 1 })).toEqual([undefined, ""]);
 });

@@ -28,19 +28,16 @@ describe("report-attempts: the attempt lifecycle", () => {
     expect(cluster.newest(1)).toMatchObject({ state: "running", driver: "docker" });
   });
 
-  test.each([
-    [2, "stale-ignored" as const, "pulling"],
-    [3, "attempt-changed" as const, "pulling 40 %"],
-  ])("start progress at level %d: %s", (featureLevel, second, last) => {
-    const cluster = new TestCluster({ nodes: 1, featureLevel });
+  test("records new start progress, and ignores repeated progress", () => {
+    const cluster = new TestCluster({ nodes: 1 });
     cluster.submit(1);
     cluster.assign(1);
     const reported = ["pulling", "pulling 40 %", "pulling 40 %"].map((detail) =>
       cluster.report(1, { phase: "starting", detail }).facts.map(({ kind }) => kind),
     );
 
-    expect(reported).toEqual([["attempt-changed"], [second], ["stale-ignored"]]);
-    expect(cluster.newest(1).detail).toBe(last);
+    expect(reported).toEqual([["attempt-changed"], ["attempt-changed"], ["stale-ignored"]]);
+    expect(cluster.newest(1).detail).toBe("pulling 40 %");
   });
 
   test("exit code 0 completes the job and keeps what was measured", () => {
@@ -179,26 +176,23 @@ describe("report-attempts: retries", () => {
     });
 
     expect(delays[0]).toBe(delays[1] ?? -1);
-    expect(delays[0]).toBeGreaterThan(0);
-    expect(delays[0]).toBeLessThanOrEqual(5_000);
+    expect(delays[0]).toBeWithin(5_000, 5_500);
   });
 
   test("the delay doubles up to its maximum", () => {
     const cluster = new TestCluster({ nodes: 1 });
     const policy = retries({ count: 40, backoffMillis: 1_000, maxBackoffMillis: 8_000 });
     cluster.start(1, { retries: policy });
-    let longest = 0;
 
     for (let failure = 1; failure <= 40; failure++) {
       cluster.finish(1, 1);
       const delay = (cluster.job(1).run?.notBefore ?? cluster.now) - cluster.now;
-      expect(delay).toBeLessThanOrEqual(Math.min(8_000, 1_000 * 2 ** (failure - 1)));
-      longest = Math.max(longest, delay);
+      const backoff = 1_000 * 2 ** (failure - 1);
+      expect(delay).toBeWithin(Math.min(8_000, backoff), Math.min(8_001, 1.1 * backoff));
       cluster.wait(8_000);
       cluster.assign(1);
     }
 
-    expect(longest).toBeGreaterThan(4_000);
   });
 
   test("a job in backoff is ready when replicated time reaches its due time", () => {
@@ -273,7 +267,6 @@ describe("report-attempts: failures not caused by the program", () => {
   test.each([
     ["agent-fault", "agent-fault"],
     ["lease-lost", "node-lost"],
-    ["drained", "drain"],
     ["cancelled", "agent-fault"],
   ] as const)("%s is charged to the system's budget and runs again (%s)", (end, cause) => {
     const cluster = new TestCluster({ nodes: 1 });
@@ -288,12 +281,12 @@ describe("report-attempts: failures not caused by the program", () => {
     });
   });
 
-  test("S10: from level 2 on, drains are never charged to the job", () => {
-    const cluster = new TestCluster({ nodes: 1, featureLevel: 2 });
+  test("S10: drains are never charged to the job", () => {
+    const cluster = new TestCluster({ nodes: 1 });
     cluster.start(1);
 
     for (let drain = 1; drain <= 5; drain++) {
-      cluster.report(1, { end: "drained" });
+      cluster.report(1, { end: "drained", startedAt: cluster.now });
       expect(cluster.job(1)).toMatchObject({
         state: "pending",
         run: { losses: 0, cause: "drain" },
@@ -311,7 +304,7 @@ describe("report-attempts: failures not caused by the program", () => {
       expect(cluster.job(1).state).toBe("pending");
       cluster.assign(1);
     }
-    cluster.report(1, { end: "drained" });
+    cluster.report(1, { end: "agent-fault" });
 
     expect(cluster.job(1)).toMatchObject({
       state: "failed",
@@ -347,11 +340,10 @@ describe("report-attempts: failures not caused by the program", () => {
   });
 
   test.each([
-    [6, "fail", { state: "pending" }],
-    [7, "fail", { state: "failed", reason: "node-lost" }],
-    [7, "rerun", { state: "pending", run: { losses: 0 } }],
-  ] as const)("a shutdown at level %d with on_lost %s: %j", (featureLevel, onLost, job) => {
-    const cluster = new TestCluster({ nodes: 1, featureLevel });
+    ["fail", { state: "failed", reason: "node-lost" }],
+    ["rerun", { state: "pending", run: { losses: 0 } }],
+  ] as const)("a shutdown with on_lost %s: %j", (onLost, job) => {
+    const cluster = new TestCluster({ nodes: 1 });
     cluster.start(1, { onLost });
 
     cluster.report(1, { end: "drained", exitCode: 0, detail: "the node was shut down" });
@@ -361,21 +353,17 @@ describe("report-attempts: failures not caused by the program", () => {
 });
 
 describe("report-attempts: declined", () => {
-  test.each([
-    [2, "failed", "once"],
-    [3, "pending", "once"],
-    [3, "pending", "rerun"],
-  ] as const)(
-    "from level 3 on, an attempt that never started is not charged: %d %s",
-    (featureLevel, state, kind) => {
-      const cluster = new TestCluster({ nodes: 1, featureLevel });
+  test.each([["once"], ["rerun"]] as const)(
+    "an attempt that never started is not charged: %s",
+    (kind) => {
+      const cluster = new TestCluster({ nodes: 1 });
       cluster.submit(1, { once: kind === "once" });
       cluster.assign(1);
 
       cluster.report(1, { end: "drained" });
 
-      const uncharged = { state, run: { losses: 0, cause: "declined" } };
-      expect(cluster.job(1)).toMatchObject(state === "pending" ? uncharged : { state });
+      const uncharged = { state: "pending", run: { losses: 0, cause: "declined" } };
+      expect(cluster.job(1)).toMatchObject(uncharged);
     },
   );
 

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { ACCESS_LEVEL } from "../../../model/feature-level.ts";
 import { SPEC_DEFAULTS } from "../../../model/job-fields/spec-defaults.ts";
 import type { RetryPolicy } from "../../../model/job-spec.ts";
 import type { AttemptEnd } from "../../../model/jobs/run-facts.ts";
@@ -8,7 +7,7 @@ import { TestCluster } from "../../testing/test-cluster.ts";
 type End = { readonly end: AttemptEnd; readonly exitCode?: number; readonly signal?: string };
 
 function afterFailure(change: Partial<RetryPolicy>, end: End, number = 1) {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: ACCESS_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   cluster.start(number, { retries: { ...SPEC_DEFAULTS.retries, count: 1, ...change } });
   cluster.report(number, { phase: "exited", exitCode: null, ...end });
   const { state, run } = cluster.job(number);
@@ -43,16 +42,13 @@ test.each<[End, number]>([
   expect(states).toEqual(["pending", "failed", "failed", "pending"]);
 });
 
-test.each([
-  [8, "pending"],
-  [9, "failed"],
-] as const)("at level %d, a job whose artifacts exceed a limit is %s", (featureLevel, state) => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel });
+test("a job whose artifacts exceed a limit is not retried", () => {
+  const cluster = new TestCluster({ nodes: 1 });
   cluster.start(1, { retries: { ...SPEC_DEFAULTS.retries, count: 1 } });
   const detail =
     "the command exited with 0, but its artifacts exceed a limit; artifacts: 1 skipped";
 
   cluster.report(1, { phase: "exited", end: "exited", exitCode: 1, detail });
 
-  expect(cluster.job(1).state).toBe(state);
+  expect(cluster.job(1).state).toBe("failed");
 });

@@ -2,7 +2,7 @@ import type { AttemptId } from "../../../model/ids.ts";
 import type { RetryPolicy } from "../../../model/job-spec.ts";
 import { fractionOf } from "../../snapshot/record-hash.ts";
 
-/** How many attempts a job may lose to node failures, drains and agent faults before it fails. */
+/** How many attempts a job may lose to node failures and agent faults before it fails. */
 export const LOSSES_MAX = 3;
 
 const DECLINE_BASE_MILLIS = 1_000;
@@ -11,7 +11,7 @@ const DECLINE_MAX_MILLIS = 60_000;
 /** The maximum extra delay, as a fraction, so that jobs that failed together retry apart. */
 const JITTER = 0.1;
 
-/** `failures` counts this one. Below level 4 a start failure or a signal has no exit code to match. */
+/** `failures` counts this one. */
 export function mayRetry(policy: RetryPolicy, failures: number, exitCode: number | null): boolean {
   if (failures > policy.count) return false;
   if (exitCode === null) return policy.onExit.length === 0;

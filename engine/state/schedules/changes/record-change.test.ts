@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import { uploadBlob } from "../../../model/blobs/blob-id.ts";
 import { noChanges } from "../../../model/blobs/blob-sync.ts";
-import { UNDO_LEVEL } from "../../../model/feature-level.ts";
 import { LIMITS, overrideLimits } from "../../../model/limits.ts";
 import { BLOB } from "../../blobs/blob.ts";
 import { encodeSpec } from "../../jobs/spec-codec.ts";
@@ -14,8 +13,8 @@ import { SCHEDULE_CHANGE } from "./schedule-change.ts";
 const DAY_MILLIS = 86_400_000;
 
 class Cluster extends TestCluster {
-  constructor(featureLevel = UNDO_LEVEL) {
-    super({ nodes: 1, featureLevel });
+  constructor() {
+    super({ nodes: 1 });
   }
 
   put(name: string, fields: Partial<ScheduleSpec> = {}, user = "alice"): void {
@@ -44,19 +43,9 @@ test("a pause, a project and inherited times are no changes", () => {
 
   cluster.put("first", { timezone: "Asia/Tokyo" });
   cluster.run({ kind: "pause-schedule", name: "heir", paused: true, mayChangeAny: false });
-  cluster.run({ ...putNightly(heir), name: "heir", paused: false, project: "shop" });
+  cluster.run({ ...putNightly(heir), name: "heir", project: "shop" });
 
   expect(cluster.changes).toEqual(["first 1 changed"]);
-});
-
-test("an earlier level records nothing", () => {
-  const cluster = new Cluster(UNDO_LEVEL - 1);
-  cluster.put("a");
-
-  cluster.put("a", { catchUpMax: 2 });
-  cluster.remove("a");
-
-  expect(cluster.changes).toEqual([]);
 });
 
 test("a schedule without runs keeps its changes until its history expires", () => {

@@ -1,5 +1,5 @@
-import type { UnixMillis } from "../../../model/ids.ts";
-import { flag, group, number, text } from "../../store/record-fields.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { flag, group, number, text } from "../store/record-fields.ts";
 
 /** `since` and `at` are the end and the time of the first run that held it. The others are of the last. */
 type HeldWork = {

@@ -1,8 +1,14 @@
-import { PIPELINES_LEVEL } from "../../../model/feature-level.ts";
-import type { Applying } from "../../applying.ts";
-import type { Outcome } from "../../command.ts";
-import { type LogCommand, summarize } from "../../log-command.ts";
-import type { PassedDeadline } from "./deadline-alert.ts";
+import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
+import { type LogCommand, summarize } from "../log-command.ts";
+
+type PassedDeadline = {
+  readonly name: string;
+  readonly at: number;
+  readonly from: number;
+  readonly dueAt: number;
+  readonly workFrom: number;
+  readonly dueDateFrom?: number | undefined;
+};
 
 type ReviewAlerts = {
   readonly kind: "review-alerts";
@@ -10,6 +16,7 @@ type ReviewAlerts = {
   readonly deadlines?: readonly PassedDeadline[];
 };
 
+/** Leaders proposed it below level 12. It can follow the rise in a log, and then has no effect. */
 export const REVIEW_ALERTS: LogCommand<ReviewAlerts, "reviewAlerts"> = {
   kind: "review-alerts",
   level: PIPELINES_LEVEL,
@@ -20,10 +27,5 @@ export const REVIEW_ALERTS: LogCommand<ReviewAlerts, "reviewAlerts"> = {
     ...(deadlines.length > 0 && { deadlines }),
   }),
   describe: ({ names }) => `review the alerts of schedules ${summarize(names, String)}`,
-  apply: applyReviewAlerts,
+  apply: (applying) => applying.done(true),
 };
-
-function applyReviewAlerts(applying: Applying): Outcome {
-  // The level has risen since it was proposed.
-  return applying.done(true);
-}
