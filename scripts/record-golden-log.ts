@@ -1,16 +1,6 @@
 import { err, ok, type Result } from "../engine/lib/result.ts";
-import {
-  CARRY_LEVEL,
-  FLOWS_LEVEL,
-  LINEAGE_LEVEL,
-  OUTCOMES_LEVEL,
-  OVERDUE_LEVEL,
-  SUCCESS_LEVEL,
-  TEAMS_LEVEL,
-  V1_LEVEL,
-} from "../engine/model/feature-level.ts";
+import { FLOWS_LEVEL, OUTCOMES_LEVEL, OVERDUE_LEVEL } from "../engine/model/feature-level.ts";
 import type { CommandBody } from "../engine/state/command.ts";
-import { declarationOf } from "../engine/state/command-table.ts";
 import { encodeState } from "../engine/state/snapshot/state-walk.ts";
 import { TestCluster } from "../engine/state/testing/test-cluster.ts";
 import { LAST_RELEASE } from "../tests/cluster/harness/old-build.ts";
@@ -21,19 +11,7 @@ import {
   type GoldenLog,
   goldenLogPath,
 } from "../tests/golden/logs/golden-log.ts";
-import { CLUSTER_GENERATORS } from "../tests/golden/logs/random-cluster-commands.ts";
-import { type Generator, JOB_GENERATORS } from "../tests/golden/logs/random-job-commands.ts";
-import { LEVEL_8_GENERATORS } from "../tests/golden/logs/random-level-8-commands.ts";
-import { LEVEL_9_GENERATORS } from "../tests/golden/logs/random-level-9-commands.ts";
-import { LEVEL_10_GENERATORS, userFor } from "../tests/golden/logs/random-level-10-commands.ts";
-import { LEVEL_11_GENERATORS } from "../tests/golden/logs/random-level-11-commands.ts";
-import { LEVEL_12_GENERATORS } from "../tests/golden/logs/random-level-12-commands.ts";
-import { LEVEL_14_GENERATORS } from "../tests/golden/logs/random-level-14-commands.ts";
-import { PIPELINE_GENERATORS } from "../tests/golden/logs/random-pipeline-commands.ts";
-import { STORE_GENERATORS } from "../tests/golden/logs/random-store-commands.ts";
-import { TEAM_GENERATORS } from "../tests/golden/logs/random-team-commands.ts";
-import { V1_CLUSTER_GENERATORS } from "../tests/golden/logs/random-v1-cluster-commands.ts";
-import { V1_JOB_GENERATORS } from "../tests/golden/logs/random-v1-job-commands.ts";
+import { userFor } from "../tests/golden/logs/random-level-10-commands.ts";
 import { LEVEL_11_NODES } from "../tests/golden/logs/scenarios/level-11-nodes.ts";
 import { LEVEL_11_RUNS } from "../tests/golden/logs/scenarios/level-11-runs.ts";
 import { LEVEL_11_SCHEDULES } from "../tests/golden/logs/scenarios/level-11-schedules.ts";
@@ -54,6 +32,7 @@ import {
   type Rise,
   resetNodes,
 } from "../tests/golden/logs/scenarios/scenario.ts";
+import { randomCommand } from "../tests/golden/logs/random-command.ts";
 import { SimRandom } from "../tests/sim/world/sim-random.ts";
 import { reject } from "./command-line.ts";
 
@@ -77,17 +56,6 @@ if (!Number.isInteger(featureLevel)) reject("usage: record-golden-log.ts LEVEL")
 const path = goldenLogPath(featureLevel);
 if (featureLevel <= LAST_RELEASE.featureLevel) reject("a released level is never recorded again");
 
-/** By their first level: some use new fields of earlier commands, which a command's level hides. */
-const generators = [
-  { level: 1, rows: [JOB_GENERATORS, CLUSTER_GENERATORS, PIPELINE_GENERATORS, STORE_GENERATORS] },
-  { level: V1_LEVEL, rows: [V1_JOB_GENERATORS, V1_CLUSTER_GENERATORS] },
-  { level: LINEAGE_LEVEL, rows: [LEVEL_8_GENERATORS] },
-  { level: TEAMS_LEVEL, rows: [TEAM_GENERATORS, LEVEL_9_GENERATORS] },
-  { level: CARRY_LEVEL, rows: [LEVEL_10_GENERATORS] },
-  { level: SUCCESS_LEVEL, rows: [LEVEL_11_GENERATORS] },
-  { level: OUTCOMES_LEVEL, rows: [LEVEL_12_GENERATORS] },
-  { level: OVERDUE_LEVEL, rows: [LEVEL_14_GENERATORS] },
-].map(({ level, rows }) => ({ level, weighted: rows.flat().flatMap(repeatByWeight) }));
 const scenarios = [
   resetNodes,
   ...LEVEL_11_RUNS,
@@ -115,10 +83,6 @@ for (let seed = featureLevel; seed < featureLevel + SEEDS_MAX; seed++) {
   console.log(`seed ${seed} does not reach: ${log.error.join(", ")}`);
 }
 reject("extend the generators or scenarios in tests/golden/logs");
-
-function repeatByWeight([weight, generator]: readonly [number, Generator]): readonly Generator[] {
-  return Array.from({ length: weight }, () => generator);
-}
 
 /** Fails with the cases that the log lacks. */
 function recordLog(random: SimRandom): Result<GoldenLog, readonly string[]> {
@@ -159,17 +123,6 @@ function sendRandom({ random, cluster, send }: Recorder): void {
   const body = randomCommand(random, cluster);
   send(body, userFor(random, body));
   cluster.wait(random.pick([0, 100, 3_000, 20_000]));
-}
-
-function randomCommand(random: SimRandom, cluster: TestCluster): CommandBody {
-  const { state } = cluster;
-  const usable = generators.flatMap(({ level, weighted }) =>
-    level <= state.featureLevel ? weighted : [],
-  );
-  for (;;) {
-    const body = random.pick(usable)(random, cluster);
-    if (body !== null && declarationOf(body).level <= state.featureLevel) return body;
-  }
 }
 
 function upgrade({ cluster, send }: Recorder, level: number): void {
