@@ -9,8 +9,8 @@ const request = (jobId: string): Buffer => cancel.requestSerialize({ jobId });
 const cancelled = (jobId: string): Buffer =>
   cancel.responseSerialize({ jobId, state: "cancelled", index: 1 });
 
-/** A node that cancels every job except "gone". An older node does not support batches. */
-function node(isOlder: boolean) {
+/** A node that cancels every job except "gone". */
+function node() {
   const calls: string[] = [];
   async function send<Res>(rpc: Rpc<never, Res>, bytes: Buffer): Promise<BatchedResult<Res>> {
     calls.push(rpc.path);
@@ -18,7 +18,6 @@ function node(isOlder: boolean) {
       const { jobId } = cancel.requestDeserialize(bytes);
       return { ok: true, value: rpc.responseDeserialize(cancelled(jobId)) };
     }
-    if (isOlder) return { ok: false, told: false, error: nlError("refused", "unknown call") };
     const answers = ManyRequest.decode(bytes).requests.map((one) => {
       const { jobId } = cancel.requestDeserialize(Buffer.from(one));
       return jobId === "gone"
@@ -32,7 +31,7 @@ function node(isOlder: boolean) {
 }
 
 test("batches the calls of one turn and returns a result for each", async () => {
-  const [together, { calls, to }] = [new CallsTogether(), node(false)];
+  const [together, { calls, to }] = [new CallsTogether(), node()];
 
   const answers = await Promise.all(
     ["a", "gone", "b"].map((id) => together.try(cancel, request(id), to)),
@@ -46,14 +45,10 @@ test("batches the calls of one turn and returns a result for each", async () => 
   expect(calls).toEqual([CallsService.many.path]);
 });
 
-test("does not batch a single call, or calls to an older node", async () => {
-  const [alone, older, together] = [node(false), node(true), new CallsTogether()];
+test("does not batch a single call", async () => {
+  const alone = node();
 
-  await together.try(cancel, request("a"), alone.to);
-  const call = (id: string) => together.try(cancel, request(id), { ...older.to, address: "n2" });
-  const answers = [...(await Promise.all([call("a"), call("b")])), await call("c")];
+  await new CallsTogether().try(cancel, request("a"), alone.to);
 
   expect(alone.calls).toEqual([cancel.path]);
-  expect(answers.map((answer) => answer.ok && answer.value.jobId)).toEqual(["a", "b", "c"]);
-  expect(older.calls).toEqual([CallsService.many.path, cancel.path, cancel.path, cancel.path]);
 });

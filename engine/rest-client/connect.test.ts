@@ -132,12 +132,12 @@ test("an artifact that always breaks off at the same byte fails", async () => {
   await expect(impatient.artifact("abcd", "f")).rejects.toMatchObject({ code: "unreachable" });
 });
 
-test("flow parameters that are too long for a query are sent in the body", async () => {
+test("flow parameters are not sent in the query, whose length proxies limit", async () => {
   responses = [json({ id: "abcd" }), json({ id: "abcd" })];
 
   for (const ids of ["1", "1".repeat(5_000)]) await nl.submitFlow({}, { parameters: { ids } });
 
-  expect(requests.slice(-2)).toEqual(["/v1/flows?ids=1", "/v1/flows"]);
+  expect(requests.slice(-2)).toEqual(["/v1/flows", "/v1/flows"]);
 });
 
 test("the result of an array is the list that the server returns", async () => {

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from "bun:test";
-import { FEATURE_LEVEL, PERSONAL_LEVEL } from "../model/feature-level.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
 import type { Command } from "../state/command.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
@@ -65,7 +65,7 @@ describe("metrics", () => {
     });
 
   test("shows used next to reserved, and no series for what is unknown", async () => {
-    cluster = new TestCluster({ nodes: 1, featureLevel: 6 });
+    cluster = new TestCluster({ nodes: 1 });
     cluster.start(1);
     cluster.wait(4_000);
     const used = { cpuTimeMillis: 1_500, peakMemoryBytes: 4_096, finishedAt: cluster.now };
@@ -227,7 +227,7 @@ describe("metrics", () => {
   });
 
   test("report the used slots of a personal worker, but not the free ones that it claims", async () => {
-    cluster = new TestCluster({ nodes: 1, featureLevel: PERSONAL_LEVEL });
+    cluster = new TestCluster({ nodes: 1 });
     addPersonalWorker(cluster, "user/bea");
 
     const text = await metrics.text();
@@ -237,7 +237,7 @@ describe("metrics", () => {
   });
 
   test("count no job as runnable that only its owner's personal worker can run", async () => {
-    cluster = new TestCluster({ nodes: 1, featureLevel: PERSONAL_LEVEL });
+    cluster = new TestCluster({ nodes: 1 });
     for (const number of [1, 2]) cluster.submit(number, AT_DESK);
     addPersonalWorker(cluster, cluster.state.jobs.get(job(1))?.principal ?? "");
     cluster.submit(3, { ...AT_DESK, machine: "another" });

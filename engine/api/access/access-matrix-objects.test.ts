@@ -3,7 +3,6 @@ import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import { runsTier } from "../../../tests/support/tier.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
-import { ACCESS_LEVEL, FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { NO_NOTIFICATIONS } from "../../model/notifications/notification-settings.ts";
 import { POLICIES } from "../../model/operations.ts";
 import { ROLES, type Role } from "../../security/identity.ts";
@@ -92,33 +91,20 @@ test("every text field that a user without the admin role can send has a row, or
   expect(rows.filter((field) => !all.includes(field))).toEqual([]);
 });
 
-const LEVELS = runsTier("ci") ? [ACCESS_LEVEL - 1, FEATURE_LEVEL] : [FEATURE_LEVEL];
 /** For a submitter, the owner of an object decides the most. */
 const STANDINGS: (Role | "disabled")[] = runsTier("ci") ? [...ROLES, "disabled"] : ["submitter"];
 
-describe.each(LEVELS)("at feature level %d", (holdLevel) => {
+describe("the objects that a request names", () => {
   let cluster: LiveCluster;
   let root: GrpcClient;
 
   beforeAll(async () => {
     const notifications = { ...NO_NOTIFICATIONS, command: "true" };
-    cluster = await LiveCluster.start(1, { node: { holdLevel, notifications } });
+    cluster = await LiveCluster.start(1, { node: { notifications } });
     root = await cluster.client({ user: "root" });
     await cluster.leader(root);
   });
   afterAll(() => cluster.stop());
-
-  // Below its level, a field is rejected before any access check.
-  const rows = ROWS.filter(
-    ({ rpc, field }) =>
-      holdLevel === FEATURE_LEVEL ||
-      !(
-        /^options\.|\.triggers\.|items_(from|hash)$/.test(field) ||
-        /(Approve|Reject|Debug)Job$|CancelWaitingRun$|GetRun$|UploadList$|DefaultReceivers$/.test(
-          rpc.path,
-        )
-      ),
-  );
 
   const objectsOf = async (user: string, role: Role) =>
     new Objects(user, await cluster.client({ user, role }), root);
@@ -128,12 +114,12 @@ describe.each(LEVELS)("at feature level %d", (holdLevel) => {
     const user = `${standing}-${target}`;
     const mine = await objectsOf(user, "admin");
     const named = target === "own" ? mine : await objectsOf(`victim-of-${standing}`, "submitter");
-    const requests = await Promise.all(rows.map((row) => row.request(named, mine)));
+    const requests = await Promise.all(ROWS.map((row) => row.request(named, mine)));
     const channel = await openChannel(cluster, user);
     const change = standing === "disabled" ? { role: "", disabled: true } : { role: standing };
     value(await root.setUser({ name: user, ...change }));
     const answers = await Promise.all(
-      rows.map(async (row, i) => ({
+      ROWS.map(async (row, i) => ({
         row,
         ...(await decisionOn(channel, row.rpc, requests[i] ?? {})),
       })),

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { USER_LIMITS } from "../../model/users/user-limits.ts";
 import { startIssuer } from "../../../tests/contracts/loopback-issuer.ts";
 import { connect, type GrpcClient } from "../../client/grpc-client.ts";
 import type { UnixMillis } from "../../model/ids.ts";
@@ -27,7 +28,7 @@ let leaderWeb: string;
 
 beforeAll(async () => {
   const oidc = { ...ISSUER_DEFAULTS, url: issuer.url, audience: "nl" };
-  cluster = await LiveCluster.start(2, { node: { holdLevel: 3, issuers: [oidc] } });
+  cluster = await LiveCluster.start(2, { node: { issuers: [oidc] } });
   addresses = [(await cluster.follower()).address];
   admin = await cluster.client({ addresses, user: "root" });
   web = value(await admin.getStatus()).webAddress;
@@ -240,10 +241,14 @@ test("logout ends that session on every server, and nothing else", async () => {
 });
 
 test("a user at the limit loses no listed credential, and blocks nobody", async () => {
+  using limits = new DisposableStack();
+  const usual = { ...USER_LIMITS };
+  limits.defer(() => void Object.assign(USER_LIMITS, usual));
+  Object.assign(USER_LIMITS, { credentials: 100 });
   const vera = await issued("vera", "viewer");
   const made: string[] = [vera.id];
   // Concurrently: none of a batch has been applied when the next one is checked.
-  for (let batch = 0; batch < 6; batch++) {
+  for (let batch = 0; batch < 2; batch++) {
     const answers = await Promise.all(Array.from({ length: 100 }, () => tokenOf(vera.client)));
     made.push(...answers.flatMap((answer) => (answer.ok ? [`token/${answer.value.tokenId}`] : [])));
   }
@@ -253,7 +258,7 @@ test("a user at the limit loses no listed credential, and blocks nobody", async 
   made.push(`certificate/${value(await renew(vera.client)).serial}`);
   made.push((await issued("vera", "viewer")).id);
 
-  const limit = 440;
+  const limit = 100;
   const message = expect.stringContaining(`vera has reached the limit of ${limit} `);
   expect(rejected).toMatchObject({ error: { message } });
   const { credentials } = value(await vera.client.listCredentials());
@@ -262,15 +267,4 @@ test("a user at the limit loses no listed credential, and blocks nobody", async 
   // `made` can be shorter, because a call that timed out and was retried has created two tokens.
   expect(credentials.length).toBe(limit + 2);
   expect(await tokenOf(admin)).toMatchObject({ ok: true });
-});
-
-test("a name that older servers cannot parse is rejected until they are upgraded", async () => {
-  const name = "ann@corp.example";
-  const token = bearer(await issuer.tokenOf({ preferred_username: name }));
-
-  const set = await admin.setUser({ name, role: "viewer", disabled: false });
-  const response = await rest("/v1/whoami", token);
-
-  const sentence = expect.stringContaining("requires feature level 6");
-  expect([set, response]).toMatchObject([{ error: { message: sentence } }, { detail: sentence }]);
 });

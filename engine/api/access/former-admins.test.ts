@@ -1,7 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { PutScheduleRequest, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
-import { FORMER_ADMIN_LEVEL } from "../../model/feature-level.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import type { Role } from "../../security/identity.ts";
 import { credentialOf } from "../../security/presented-credential.ts";
@@ -24,8 +23,8 @@ class Office {
   readonly cluster: AccessCluster;
   #number = 0;
 
-  constructor(level?: number) {
-    this.cluster = new AccessCluster(level);
+  constructor() {
+    this.cluster = new AccessCluster();
     const secret = { name: "db", sealed: "x", sealedBy: "ca", users: [], mayChangeAny: true };
     this.cluster.machine.change({ kind: "set-secret", ...secret }, { principal: "user/cy" });
   }
@@ -83,17 +82,10 @@ class Office {
     await this.certificate("dan", "viewer");
     this.cluster.changeLeader();
   }
-
-  raise(): void {
-    const { machine } = this.cluster;
-    const featureLevel = FORMER_ADMIN_LEVEL;
-    machine.run({ kind: "register-node", node: { ...nodeInfo(1), featureLevel } });
-    machine.run({ kind: "raise-feature-level", featureLevel });
-  }
 }
 
-async function withBea(level?: number) {
-  const office = new Office(level);
+async function withBea() {
+  const office = new Office();
   const founder = await office.certificate("ann");
   const bea = await office.certificate("bea");
   await office.store(bea);
@@ -187,23 +179,10 @@ describe("an owner without a record", () => {
   ])("if %s owns the servers, runs %p after a revocation", async (owner, expected) => {
     const { office, bea } = await withBea();
     const labels = { "nl.owner": `user/${owner}` };
-    const node = { ...nodeInfo(1), featureLevel: FORMER_ADMIN_LEVEL, labels };
+    const node = { ...nodeInfo(1), labels };
     office.cluster.machine.run({ kind: "register-node", node });
 
     await office.revoke(bea);
-
-    expect(await office.running()).toEqual(expected);
-  });
-
-  test.each([
-    [true, OWN],
-    [false, BOTH],
-  ])("after an earlier revocation (%p), runs %p once the level has risen", async (is, expected) => {
-    const { office, bea } = await withBea(FORMER_ADMIN_LEVEL - 1);
-    await office.revoke(is ? bea : await office.token(bea, 30 * DAY));
-    expect(await office.running()).toEqual(BOTH);
-
-    office.raise();
 
     expect(await office.running()).toEqual(expected);
   });

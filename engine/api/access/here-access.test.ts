@@ -28,13 +28,12 @@ const LABELS = {
   "nl.account/user/root": "admin",
 };
 
-function cluster(featureLevel = 5) {
+function cluster() {
   const fake = new FakeNode();
   const { context, peerId } = fake;
   const { nodeId } = context;
-  const node = nodeInfo(1, { nodeId, peerId, labels: LABELS, featureLevel });
+  const node = nodeInfo(1, { nodeId, peerId, labels: LABELS });
   fake.apply({ kind: "register-node", node });
-  fake.apply({ kind: "raise-feature-level", featureLevel });
   const as = (name: string, role: Role) => ({
     ...fake.caller,
     principal: { kind: "user", name, role } as const,
@@ -60,10 +59,6 @@ test.each<[string, Partial<JobSpec>, boolean]>([
   expect(firstLack(requirements.needs, LABELS, requirements.principal) === null).toBe(fits);
   // Otherwise users with the same spec would share one demand.
   expect(requirements.principal).toBe(`user/${user}`);
-});
-
-test("here is rejected below its feature level", async () => {
-  expect(await cluster(4).submit("alice", "admin")).toMatchObject({ error: { code: "refused" } });
 });
 
 test.each<[string, string, Role, boolean]>([

@@ -28,14 +28,13 @@ const PLAIN = specWith({ name: "a", driver: "plain", labels: { team: "x" } });
 const CACHE = [{ source: "cache", target: "/c", readOnly: false }];
 
 /** One node that alice owns. She calls with credentials of different roles. */
-function machine(featureLevel = 3) {
+function machine() {
   const fake = new FakeNode();
   const { context } = fake;
   const labels = { "nl.owner": "user/alice", "nl.plain": "user/alice", "nl.volume/cache": "" };
   const { nodeId } = context;
-  const node = { nodeId, peerId: fake.peerId, labels, drivers: ["plain"], featureLevel };
+  const node = { nodeId, peerId: fake.peerId, labels, drivers: ["plain"] };
   fake.apply({ kind: "register-node", node: nodeInfo(1, node) });
-  fake.apply({ kind: "raise-feature-level", featureLevel });
   const { view } = context.replica;
   const as = (role: Role) => ({
     ...fake.caller,

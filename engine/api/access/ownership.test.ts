@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { GrpcClient } from "../../client/grpc-client.ts";
-import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
@@ -71,9 +70,9 @@ async function running(client: GrpcClient, spec: JobSpec = specOf("hold")) {
   return { jobId, attemptId, tasks };
 }
 
-describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) => {
+describe("ownership", () => {
   beforeAll(async () => {
-    cluster = await LiveCluster.start(1, { node: { holdLevel: level } });
+    cluster = await LiveCluster.start(1);
     root = await cluster.client({ user: "root" });
     await cluster.leader(root);
   });
@@ -208,9 +207,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
 
       value(await root.removeUser(bob.name));
 
-      if (level < ACCESS_LEVEL)
-        expect((await fetchSchedule(bob.name))?.definition?.paused).toBe(true);
-      else expect((await bob.client.runSchedule(bob.name, newJobId())).ok).toBe(false);
+      expect((await bob.client.runSchedule(bob.name, newJobId())).ok).toBe(false);
     });
 
     test("fails in a dry run, and when it is run, if its secret does not exist", async () => {
@@ -271,9 +268,10 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
       const { state } = value(await alice.client.waitJob(jobId, timeoutSignal()));
 
       const element = await alice.client.getJob(`${jobId}/1`);
-      expect([state, element.ok && element.value.job?.principal]).toEqual(
-        level < ACCESS_LEVEL ? ["failed", false] : ["completed", alice.principal],
-      );
+      expect([state, element.ok && element.value.job?.principal]).toEqual([
+        "completed",
+        alice.principal,
+      ]);
     });
   });
 

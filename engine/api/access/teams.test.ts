@@ -3,7 +3,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
-import { TEAMS_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { ISSUER_DEFAULTS } from "../../model/node/issuer-settings.ts";
 import { createKeyRequest } from "../../security/certificates/certificates.ts";
@@ -130,16 +129,13 @@ test("a browser chooses a team and returns, and logging out ends the team's toke
 
 const ISSUER = { ...ISSUER_DEFAULTS, url: "http://127.0.0.1:1", audience: "nl", prefix: "team" };
 
-test.each([
-  [`feature level ${TEAMS_LEVEL}`, { holdLevel: TEAMS_LEVEL - 1 }],
-  ["the prefix team", { issuers: [ISSUER] }],
-])("a team is rejected because of %s", async (reason, node) => {
-  const other = await LiveCluster.start(1, { node });
+test("a team is rejected if an issuer has the prefix team", async () => {
+  const other = await LiveCluster.start(1, { node: { issuers: [ISSUER] } });
 
   const set = await (await other.client()).call(AccessService.setTeam, { name: "a", members: [] });
   await other.stop();
 
-  expect(set).toMatchObject(failure(reason));
+  expect(set).toMatchObject(failure("the prefix team"));
 });
 
 // Last, because it stops the node to flush the audit log.

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { ClusterService, GetStatusRequest } from "../../../proto/gen/nl/v1/cluster.ts";
 import { ForwardRequest } from "../../../proto/gen/nl/v1/forward.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
@@ -22,7 +23,7 @@ const NODE = {
   rpcAddress: "10.0.0.9:7171",
   httpAddress: "10.0.0.9:7181",
   learner: false,
-  featureLevel: 1,
+  featureLevel: FEATURE_LEVEL,
   version: "test",
 };
 
@@ -92,15 +93,6 @@ describe("joining", () => {
 
     expect(before).toBe("");
     expect(await storeOfNewcomer()).toBe(NODE.storeId);
-  });
-
-  test("is not offered to a worker while a server may be too old to support workers", async () => {
-    const fake = await start();
-    const options = { role: "worker", lifetimeMillis: 0, uses: 0 };
-
-    const made = await fake.settle(createJoinToken(fake.context, fake.caller, options));
-
-    expect(made).toMatchObject({ ok: false, error: { code: "refused" } });
   });
 
   test("is offered at the addresses of live members", async () => {

@@ -1,13 +1,11 @@
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
-import { overrideLimits } from "../../model/limits.ts";
 import { job, TestCluster } from "../../state/testing/test-cluster.ts";
 import { submitSteps } from "../../state/testing/test-flow.ts";
 import { flowPage } from "./list-flows.ts";
 
 /** Only the oldest flow is still running. */
-function clusterWith(count: number, featureLevel: number): TestCluster {
-  const cluster = new TestCluster({ nodes: 1, featureLevel });
+function clusterWith(count: number): TestCluster {
+  const cluster = new TestCluster({ nodes: 1 });
   submitSteps(cluster, job(1), { a: {} });
   for (let i = 2; i <= count; i++) submitSteps(cluster, job(i), { a: {} }).cancel("a");
   return cluster;
@@ -22,7 +20,7 @@ function list({ state }: TestCluster, cursor?: string) {
 }
 
 test("lists each flow once in pages, and an old running flow without a cursor too", () => {
-  const cluster = clusterWith(2_003, FEATURE_LEVEL);
+  const cluster = clusterWith(2_003);
 
   const first = list(cluster, "");
   const second = list(cluster, first.next);
@@ -31,10 +29,4 @@ test("lists each flow once in pages, and an old running flow without a cursor to
   expect(first.slices).toBeGreaterThan(1);
   expect(second).toMatchObject({ ids: [job(3), job(2), job(1)], next: undefined });
   expect(list(cluster).ids).toEqual([...first.ids, job(1)]);
-});
-
-test("lists a running flow that level 8 has evicted", () => {
-  using _ = overrideLimits({ flows: 2 });
-
-  expect(list(clusterWith(4, 8)).ids).toEqual([job(4), job(3), job(1)]);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
-import { STORE_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { AttemptReport } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
@@ -29,7 +29,7 @@ function whole<T>(work: Sliced<T>): T {
   }
 }
 
-const newCluster = () => new TestCluster({ nodes: 2, featureLevel: STORE_LEVEL });
+const newCluster = () => new TestCluster({ nodes: 2 });
 
 type Try = Partial<AttemptReport> & { wait?: number; seconds: number; node?: number };
 
@@ -281,7 +281,7 @@ describe("the timeline", () => {
 });
 
 test("the overview lists failed, running, overdue and long-waiting jobs, and late schedules", () => {
-  const cluster = new TestSchedule({}, STORE_LEVEL);
+  const cluster = new TestSchedule();
   run(cluster, { name: "old" }, { seconds: 1, exitCode: 1 });
   cluster.wait(1_000);
   const since = cluster.now;
@@ -328,7 +328,7 @@ test("a schedule that has just inherited its times is not late before the first 
 });
 
 test("the runs of a schedule have the state and duration of each step", () => {
-  const cluster = new TestSchedule({}, STORE_LEVEL);
+  const cluster = new TestSchedule();
   cluster.wait(60_000);
   cluster.fire(1);
   cluster.wait(60_000);

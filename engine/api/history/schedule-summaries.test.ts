@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { CARRY_LEVEL } from "../../model/feature-level.ts";
 import { RecordedSchedule } from "../../state/testing/recorded-schedule.ts";
 import { job, node } from "../../state/testing/test-cluster.ts";
 import { minute, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
@@ -148,7 +147,7 @@ test("a run is late if it has not started, waits for a node, or takes unusually 
 
 const EMPTY = 99;
 const polling = (): RecordedSchedule =>
-  new RecordedSchedule({ jobs: [scheduledJob({ emptyOnExit: EMPTY })] }, CARRY_LEVEL);
+  new RecordedSchedule({ jobs: [scheduledJob({ emptyOnExit: EMPTY })] });
 
 /** Runs the job of one time, which takes no time. */
 function instantRun(cluster: RecordedSchedule, number: number, exitCode: number): void {

@@ -11,7 +11,7 @@ import { periodTimeline } from "./timeline.ts";
 const JOBS = 2 * SLICE_RECORDS + 500;
 
 function filled(): TestCluster {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: 5 });
+  const cluster = new TestCluster({ nodes: 1 });
   const spec = encodeSpec(specWith());
   for (let first = 1; first <= JOBS; first += 500) {
     const jobs = Array.from({ length: 500 }, (_, i) => ({ jobId: job(first + i), spec }));

@@ -4,7 +4,7 @@ import { job, node, TestCluster } from "../../state/testing/test-cluster.ts";
 import { rerunSpec } from "./rerun-job.ts";
 
 test("a running array reruns failed elements; a finished one all that did not complete", () => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
+  const cluster = new TestCluster({ nodes: 1 });
   cluster.submit(1, { array: { count: 5, maxParallel: 3, items: [], only: [] } });
   for (const [index, exitCode] of [0, 1].entries()) {
     const jobId = elementId(job(1), index);

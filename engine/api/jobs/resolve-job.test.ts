@@ -3,7 +3,7 @@ import { job, TestCluster } from "../../state/testing/test-cluster.ts";
 import { resolveJob } from "./resolve-job.ts";
 
 test("an element that is not created yet is distinguished from one that does not exist", () => {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
+  const cluster = new TestCluster({ nodes: 1 });
   cluster.submit(1, { array: { count: 5, maxParallel: 1, items: [], only: [] } });
   const found = (index: number) => {
     const element = resolveJob(cluster.state, `${job(1)}/${index}`);

@@ -15,8 +15,6 @@ type Scene = {
   readonly own?: DeliveryError;
   readonly answers?: Readonly<Record<string, Answer>>;
   readonly down?: readonly number[];
-  /** The host with version 1.4.0. */
-  readonly old?: string;
 };
 
 const HOSTS = ["desk", "desk", "a", "a", "b"];
@@ -31,11 +29,10 @@ const CALLER = {
 };
 
 /** The leader is n1. */
-async function send({ own, answers = {}, down = [], old }: Scene) {
+async function send({ own, answers = {}, down = [] }: Scene) {
   const cluster = new TestCluster({ nodes: HOSTS.length });
   for (const [at, host] of HOSTS.entries()) {
-    const published = host === old ? { "nl.settings/keep-jobs-millis": "1" } : LABELS;
-    const info = { labels: { "nl.host": host, ...published }, rpcAddress: `${host}:${at}` };
+    const info = { labels: { "nl.host": host, ...LABELS }, rpcAddress: `${host}:${at}` };
     cluster.run({ kind: "register-node", node: nodeInfo(at + 1, info) });
   }
   const called: string[] = [];
@@ -97,12 +94,12 @@ test("a failure that all servers share names none of them", async () => {
   expect(result).toMatchObject({ error: { message: "status 404" } });
 });
 
-test("a machine that is down, or has an earlier version, is reported as untested", async () => {
-  const { called, result } = await send({ down: [3, 4], old: "b" });
+test("a machine that is down is reported as untested", async () => {
+  const { called, result } = await send({ down: [3, 4, 5] });
 
   expect(called).toEqual([]);
   expect(result.ok && result.value.others).toEqual([
     { nodeId: "n3", untested: "it is down" },
-    { nodeId: "n5", untested: "it runs an older nl" },
+    { nodeId: "n5", untested: "it is down" },
   ]);
 });

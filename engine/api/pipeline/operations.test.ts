@@ -76,13 +76,6 @@ describe("admission of a spec", () => {
     expect(admit(0).ok).toBe(true);
     expect(admit(2 * SPEC_BYTES_MAX)).toMatchObject({ ok: false, error: { code: "too_large" } });
   });
-
-  test("a field that not every member supports is rejected, not dropped", () => {
-    const newer = encodeSpec({ ...specOf("true"), network: "bridge" });
-
-    expect(admitSpec(newer, 1)).toMatchObject({ ok: false, error: { code: "refused" } });
-    expect(value(admitSpec(newer, 2)).canonical).toEqual(newer);
-  });
 });
 
 test("a stale read reports its true age, or unknown, even on a partitioned leader", async () => {

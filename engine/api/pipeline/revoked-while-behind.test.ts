@@ -14,8 +14,7 @@ const DEMOTE: CommandBody = { kind: "set-user", name: "alice", role: "viewer", d
 
 function follower(): FakeNode {
   const node = new FakeNode({ size: 3, follows: true });
-  for (const member of node.cluster.nodes) node.register(member, 2);
-  node.apply({ kind: "raise-feature-level", featureLevel: 2 });
+  for (const member of node.cluster.nodes) node.register(member);
   node.cluster.world.advance(500);
   return node;
 }

@@ -36,23 +36,3 @@ test("the leader raises an alert, which the status and the schedule list both sh
   expect(changed.fields).toEqual(["alert.no_success_for"]);
   while (value(await client.getStatus()).alerts.length > 0) await Bun.sleep(20);
 });
-
-test("alert rules are rejected below feature level 5", async () => {
-  cluster = await LiveCluster.start(1, { node: { holdLevel: 4 } });
-  await cluster.leader();
-  const client = await cluster.client();
-
-  const put = await client.putSchedule(LATE, false);
-
-  expect(put.ok ? "" : put.error.message).toContain("feature level 5");
-});
-
-test("the rule failing is rejected below feature level 7", async () => {
-  cluster = await LiveCluster.start(1, { node: { holdLevel: 6 } });
-  await cluster.leader();
-  const client = await cluster.client();
-
-  const put = await client.putSchedule(yearly({ alert: { failing: true } }), false);
-
-  expect(put.ok ? "" : put.error.message).toContain("feature level 7");
-});

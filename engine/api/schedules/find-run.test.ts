@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { ok } from "../../lib/result.ts";
-import { LINEAGE_LEVEL, RUN_RECORDS_LEVEL } from "../../model/feature-level.ts";
 import { overrideLimits } from "../../model/limits.ts";
 import { RecordedSchedule } from "../../state/testing/recorded-schedule.ts";
 import { minute, putNightly } from "../../state/testing/test-schedule.ts";
@@ -17,20 +16,17 @@ const failure = (code: string, text: string) => ({
   error: { code, message: expect.stringContaining(text) },
 });
 
-test.each([LINEAGE_LEVEL, RUN_RECORDS_LEVEL])(
-  "at level %d, a date selects the run that was given it, also after a change of zone",
-  (level) => {
-    const cluster = new RecordedSchedule({ overlap: "allow" }, level);
-    for (const number of [1, 2]) cluster.fire(day(number));
+test("a date selects the run that was given it, also after a change of zone", () => {
+  const cluster = new RecordedSchedule({ overlap: "allow" });
+  for (const number of [1, 2]) cluster.fire(day(number));
 
-    cluster.run(putNightly({ timezone: "America/New_York" }));
+  cluster.run(putNightly({ timezone: "America/New_York" }));
 
-    expect(find(cluster, "1980-01-01")).toEqual(ok(minute(day(1))));
-    expect(find(cluster, "1979-12-31 19:16")).toEqual(ok(minute(day(1))));
-    expect(find(cluster, "1979-12-31")).toMatchObject(failure("not_found", "no stored run"));
-    expect(dateOfRun(cluster.state, cluster.schedule, minute(day(2)))).toBe("1980-01-02");
-  },
-);
+  expect(find(cluster, "1980-01-01")).toEqual(ok(minute(day(1))));
+  expect(find(cluster, "1979-12-31 19:16")).toEqual(ok(minute(day(1))));
+  expect(find(cluster, "1979-12-31")).toMatchObject(failure("not_found", "no stored run"));
+  expect(dateOfRun(cluster.state, cluster.schedule, minute(day(2)))).toBe("1980-01-02");
+});
 
 test("a run without jobs reports its result, and no other run takes its date", () => {
   using _ = overrideLimits({ runRecords: 3 });

@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import fc from "fast-check";
-import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { Client } from "../../client/client.ts";
 import { parseSpecDocument } from "../../documents/jobs/spec-document.ts";
 import { readSchedule } from "../../documents/schedules/read-schedule.ts";
@@ -8,7 +7,6 @@ import { assert } from "../../lib/assert.ts";
 import { toYaml } from "../../lib/text/to-yaml.ts";
 import type { SCHEDULE_FIELDS } from "../../model/schedules/schedule-fields.ts";
 import { changedOptions, OPTION_ROWS } from "../../model/schedules/schedule-options.ts";
-import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import { scheduleRecord } from "../../records/schedule-record.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 
@@ -115,20 +113,6 @@ test("the export of any combination of fields changes nothing when it is applied
   await fc.assert(fc.asyncProperty(files, check), { numRuns: 40, seed: 1 });
 
   expect(exported).toEqual(new Set(Object.keys(EXAMPLES)));
-});
-
-test("a list in cron needs a cluster in which every leader can read it", async () => {
-  const held = await LiveCluster.start(1, { node: { holdLevel: 9 } });
-  await held.leader();
-  const schedule = scheduleToMessage(
-    await read("list", { ...BASE, cron: ["@yearly", "@monthly"] }),
-  );
-
-  const request = { schedule, dryRun: false, takeOver: false };
-  const reply = await (await held.client()).call(SchedulesService.putSchedule, request);
-  await held.stop();
-
-  expect(reply).toMatchObject({ error: { message: expect.stringContaining("a list in cron") } });
 });
 
 test("the examples set every option", async () => {

@@ -15,22 +15,21 @@ function longHistory(): TestSchedule {
 
 const ALL = { limit: 1_000, before: Number.POSITIVE_INFINITY };
 
-test("lists every run that started or was skipped, although the record keeps only 20", () => {
+test("lists every run that started or was skipped", () => {
   const { state, schedule } = longHistory();
 
   const history = scheduleHistory(state, schedule, ALL);
 
-  expect(schedule.history).toHaveLength(20);
   expect(history.map(({ outcome }) => outcome)).toEqual(
     Array(30).fill(["started", "skipped"]).flat(),
   );
 });
 
-test("returns the page before a time, and drops a run when its jobs are deleted", () => {
+test("returns the page before a time, also with a run whose jobs are deleted", () => {
   const cluster = longHistory();
 
   cluster.collect(3);
 
   const page = scheduleHistory(cluster.state, cluster.schedule, { limit: 3, before: minute(6) });
-  expect(page.map(({ instant }) => instant)).toEqual([2, 4, 5].map(minute));
+  expect(page.map(({ instant }) => instant)).toEqual([3, 4, 5].map(minute));
 });

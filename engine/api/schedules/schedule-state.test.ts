@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { CARRY_LEVEL } from "../../model/feature-level.ts";
 import { RecordedSchedule } from "../../state/testing/recorded-schedule.ts";
 import { job, node } from "../../state/testing/test-cluster.ts";
 import { scheduledJob } from "../../state/testing/test-schedule.ts";
@@ -20,7 +19,7 @@ function raiseAlert(cluster: RecordedSchedule): void {
 }
 
 test("each state hides those after it", () => {
-  const cluster = new RecordedSchedule({}, CARRY_LEVEL);
+  const cluster = new RecordedSchedule();
   const changes = [
     () => {},
     () => cluster.pass(1),
@@ -103,7 +102,7 @@ test("a cancelled run does not end a failure", () => {
 });
 
 test("an empty run ends a failure", () => {
-  const cluster = new RecordedSchedule({ jobs: [scheduledJob({ emptyOnExit: 99 })] }, CARRY_LEVEL);
+  const cluster = new RecordedSchedule({ jobs: [scheduledJob({ emptyOnExit: 99 })] });
   cluster.pass(1, 1);
 
   cluster.pass(2, 99);

@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { PutScheduleRequest, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
-import { FEATURE_LEVEL, SHARING_LEVEL } from "../../model/feature-level.ts";
 import { labelsOfNode } from "../../model/jobs/constraints.ts";
 import { NO_PERMISSIONS } from "../../model/node/permissions.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
@@ -42,33 +41,25 @@ test.each([
   expect(taken.ok || taken.error.code).toBe(may || "forbidden");
 });
 
-test.each<[string, number, readonly string[]]>([
-  ["user/bea", FEATURE_LEVEL, ["volume cache is", "volume state is", "if volume absent"]],
-  [
-    "user/bea",
-    SHARING_LEVEL - 1,
-    ["volume cache is", "volume state is", "if volume common", "if volume absent"],
-  ],
-  ["user/ann", FEATURE_LEVEL, []],
-])(
-  "with the owner %s and a node of level %d, ann's volumes get the warnings %j",
-  (principal, featureLevel, expected) => {
-    const state = new TestCluster({ nodes: 1 });
-    const offered = {
-      volumes: { cache: "/a", state: "/b", common: "/c" },
-      perUserVolumes: ["cache", "state"],
-    };
-    const labels = labelsOfNode({ ...NO_PERMISSIONS, ...offered });
-    state.run({ kind: "register-node", node: nodeInfo(1, { labels, featureLevel }) });
-    const jobs = ["cache", "state", "cache", "common", "absent", "/data"].map((source, i) => ({
-      name: `step${i}`,
-      spec: encodeSpec(specWith({ volumes: [{ source, target: "/v", readOnly: false }] })),
-      secrets: [],
-    }));
-    const before = { id: "load", principal: "user/ann", jobs };
+test.each<[string, readonly string[]]>([
+  ["user/bea", ["volume cache is", "volume state is", "if volume absent"]],
+  ["user/ann", []],
+])("with the owner %s, ann's volumes get the warnings %j", (principal, expected) => {
+  const state = new TestCluster({ nodes: 1 });
+  const offered = {
+    volumes: { cache: "/a", state: "/b", common: "/c" },
+    perUserVolumes: ["cache", "state"],
+  };
+  const labels = labelsOfNode({ ...NO_PERMISSIONS, ...offered });
+  state.run({ kind: "register-node", node: nodeInfo(1, { labels }) });
+  const jobs = ["cache", "state", "cache", "common", "absent", "/data"].map((source, i) => ({
+    name: `step${i}`,
+    spec: encodeSpec(specWith({ volumes: [{ source, target: "/v", readOnly: false }] })),
+    secrets: [],
+  }));
+  const before = { id: "load", principal: "user/ann", jobs };
 
-    const effects = ownerEffects(state.state, { ...before, principal }, before);
+  const effects = ownerEffects(state.state, { ...before, principal }, before);
 
-    expect(effects.map(({ message }) => message.split(" ", 3).join(" "))).toEqual([...expected]);
-  },
-);
+  expect(effects.map(({ message }) => message.split(" ", 3).join(" "))).toEqual([...expected]);
+});

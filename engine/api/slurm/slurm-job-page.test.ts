@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { ListSlurmJobsRequest, type SlurmJob } from "../../../proto/gen/nl/v1/slurm.ts";
-import { V1_LEVEL } from "../../model/feature-level.ts";
 import { type JobId, slurmJobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
@@ -12,7 +11,7 @@ const withArray = (count: number, items: readonly string[] = []): Partial<JobSpe
 });
 
 function clusterWith(specs: Readonly<Record<number, Partial<JobSpec>>>): TestCluster {
-  const cluster = new TestCluster({ nodes: 1, featureLevel: V1_LEVEL });
+  const cluster = new TestCluster({ nodes: 1 });
   const jobs = Object.entries(specs).map(([id, change]) => ({
     jobId: slurmJobId(Number(id)),
     spec: encodeSpec(specWith(change)),

@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import { uploadBlob } from "../../model/blobs/blob-id.ts";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
-import { DIVIDED_UPLOADS_LEVEL } from "../../model/feature-level.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { planUpload, putUploadList } from "./upload-lists.ts";
 
@@ -9,10 +8,9 @@ const HASH = "a".repeat(64);
 const PLAN = { totalBytes: 10, matchesDefinitions: true, matchesJobs: false, wholeHash: "" };
 
 /** A server to which the caller has sent the archive. */
-function serverAt(featureLevel: number, unpackedBytes = 10) {
+function serverAt(unpackedBytes = 10) {
   const node = new FakeNode();
-  node.register(node.cluster.leader(), featureLevel);
-  node.apply({ kind: "raise-feature-level", featureLevel });
+  node.register(node.cluster.leader());
   const uploads = {
     ...node.context.uploads,
     limitBytes: 10,
@@ -25,15 +23,8 @@ function serverAt(featureLevel: number, unpackedBytes = 10) {
   return { node, plan: () => node.settle(plan()), put: () => node.settle(put()) };
 }
 
-test("nothing is divided while the cluster may have an earlier node", async () => {
-  const { plan, put } = serverAt(DIVIDED_UPLOADS_LEVEL - 1);
-
-  expect(await plan()).toMatchObject({ value: { mayDivide: false } });
-  expect(await put()).toMatchObject({ error: { code: "refused" } });
-});
-
 test("a list is not accepted while an archive that was sent again is recorded as lost", async () => {
-  const { node, put } = serverAt(DIVIDED_UPLOADS_LEVEL);
+  const { node, put } = serverAt();
   const report = { kind: "record-blobs", ...noChanges(node.context.nodeId) } as const;
   const uploads = [{ id: uploadBlob(HASH), sizeBytes: 10 }];
   node.apply({ ...report, uploads });
@@ -47,7 +38,7 @@ test("a list is not accepted while an archive that was sent again is recorded as
 });
 
 test("a list is not accepted if its archives unpack to more than the limit", async () => {
-  const { node, put } = serverAt(DIVIDED_UPLOADS_LEVEL, 11);
+  const { node, put } = serverAt(11);
   const uploads = [{ id: uploadBlob(HASH), sizeBytes: 1 }];
   node.apply({ kind: "record-blobs", ...noChanges(node.context.nodeId), uploads });
 
