@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test } from "bun:test";
+import { healthOf } from "../state/alerts/schedule-health.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
 import type { Command } from "../state/command.ts";
@@ -126,7 +127,8 @@ describe("metrics", () => {
     cluster.run({ kind: "hold-job", jobId: job(3) });
 
     const inBackoff = await metrics.text();
-    cluster.wait(5_000);
+    // The backoff has up to a tenth of jitter.
+    cluster.wait(5_500);
 
     expect(inBackoff).toContain('nl_jobs{state="pending"} 3\n');
     expect(inBackoff).toContain("nl_jobs_runnable 1\n");
@@ -141,6 +143,12 @@ describe("metrics", () => {
     nightly.exit(1);
     nightly.wait(1);
     for (const number of [2, 3, 4]) nightly.fire(number);
+    const { state, schedule, now } = nightly;
+    const { reviewedIndex = 0 } = healthOf(state, "nightly", now);
+    const changes = [{ kind: "stuck", state: "firing", detail: "", jobId: "" }] as const;
+    const review = { name: "nightly", revision: schedule.revision, reviewedIndex, changes };
+    const reviews = [{ ...review, deadline: undefined }];
+    nightly.run({ kind: "set-alerts", reviews, seenIndex: state.appliedIndex });
 
     await metrics.text();
     const text = await metrics.text();

@@ -273,7 +273,7 @@ test("a member may keep a step whose job was deleted, but not repeat it", async 
 test("a restricted run loses its restriction only for the steps that an administrator applied", async () => {
   const { world, job, define, rerunFlow } = await finishedRun({}, true, "submitter");
   await define({ version: 1 });
-  const spec = specToMessage({ ...specOf(job.spec), labels: {}, command: ["other"] });
+  const spec = specToMessage({ ...specOf(job.spec), labels: {}, timeoutMillis: 60_000 });
   const changed = { jobId: job.id, newJobId: world.newId(), spec };
 
   value(await world.cluster.call(world.as("ann"), JobsService.rerunJob, changed));

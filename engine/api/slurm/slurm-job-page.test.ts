@@ -12,6 +12,13 @@ const withArray = (count: number, items: readonly string[] = []): Partial<JobSpe
 
 function clusterWith(specs: Readonly<Record<number, Partial<JobSpec>>>): TestCluster {
   const cluster = new TestCluster({ nodes: 1 });
+  let next = 1;
+  for (const [key, { array }] of Object.entries(specs)) {
+    const [id, count] = [Number(key), (array?.count ?? 0) + 1];
+    if (id > next) cluster.change({ kind: "reserve-slurm-ids", count: id - next });
+    cluster.change({ kind: "reserve-slurm-ids", count });
+    next = id + count;
+  }
   const jobs = Object.entries(specs).map(([id, change]) => ({
     jobId: slurmJobId(Number(id)),
     spec: encodeSpec(specWith(change)),
@@ -48,8 +55,15 @@ test("selects an element by its index or its own id", () => {
   expect([byId(10, 5), byId(13, 0), byId(99)].flatMap((one) => listed(cluster, one))).toEqual([]);
 });
 
-test("an array that was submitted under a chosen id does not hide a job", () => {
-  expect(listed(clusterWith({ 10: withArray(5), 12: {} }), byId(12))).toEqual(["12 0_0 pending"]);
+test("an array that an old release stored under a chosen id does not hide a job", () => {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: 7 });
+  const jobs = [
+    { jobId: slurmJobId(12), spec: encodeSpec(specWith()) },
+    { jobId: slurmJobId(10), spec: encodeSpec(specWith(withArray(5))) },
+  ];
+  cluster.change({ kind: "submit-jobs", jobs });
+
+  expect(listed(cluster, byId(12))).toEqual(["12 0_0 pending"]);
 });
 
 test("lists each element of a large array once, and those never created as cancelled", () => {
