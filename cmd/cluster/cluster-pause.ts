@@ -1,4 +1,4 @@
-import type { Client, Job } from "../../engine/client/client.ts";
+import type { Client } from "../../engine/client/client.ts";
 import { counted, fit } from "../../engine/ui/view/format.ts";
 import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
@@ -9,7 +9,6 @@ import { EXIT_INTERRUPTED, EXIT_NOT_MET } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
-import { jobPages } from "../jobs/select/job-pages.ts";
 
 const POLL_MILLIS = 500;
 const NAMED_JOBS_MAX = 5;
@@ -72,14 +71,11 @@ async function waitUntilIdle(client: Client, limit: WaitLimit, world: World): Pr
   return world.interrupted.aborted ? EXIT_INTERRUPTED : EXIT_NOT_MET;
 }
 
+/** Best effort, so that the wait also works before an upgrade, when the cluster lists no jobs. */
 async function activeJobNames(client: Client): Promise<readonly string[]> {
-  const active: Job[] = [];
-  const selection = { states: ["assigned", "running"], withElements: true };
-  for await (const { jobs } of jobPages(client, selection)) {
-    active.push(...jobs.filter(({ elements }) => elements === undefined));
-    if (active.length >= NAMED_JOBS_MAX) break;
-  }
-  return active
+  const listed = await client.listJobs({ states: ["assigned", "running"], withElements: true });
+  return (listed.ok ? listed.value.jobs : [])
+    .filter(({ elements }) => elements === undefined)
     .slice(0, NAMED_JOBS_MAX)
     .map((job) => `${job.id} (${fit(jobDisplayName(job), NAME_CELLS_MAX).trimEnd()})`);
 }

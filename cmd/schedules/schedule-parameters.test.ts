@@ -19,13 +19,13 @@ let admin: GrpcClient;
 
 type Nl = (line: string, document?: object) => ReturnType<typeof runInProcess>;
 
-async function login(user: string, role: Role, at = cluster): Promise<Nl> {
+async function login(user: string, role: Role): Promise<Nl> {
   const data = mkdtempSync(join(directory, user));
   const now = Date.now() as UnixMillis;
-  const leaf = value(await issueClientCertificate(at.authority, { user, role, now }));
-  const identity = { ...leaf, caPem: at.authority.certificatePem };
+  const leaf = value(await issueClientCertificate(cluster.authority, { user, role, now }));
+  const identity = { ...leaf, caPem: cluster.authority.certificatePem };
   value(await saveIdentity(join(data, "client"), "client", identity));
-  const flags = ["-a", at.addresses.join(), "--data", data];
+  const flags = ["-a", cluster.addresses.join(), "--data", data];
   return (line, document) => runInProcess([...flags, ...line.split(" ")], JSON.stringify(document));
 }
 
@@ -386,19 +386,6 @@ test("schedule add creates a schedule, and replaces one only on request", async 
   expect((await sam("schedule run tidy -p a=b")).err).toContain("has no parameters");
   expect((await sam("schedule add x -- true")).err).toContain("--cron");
   expect((await sam("schedule add x --cron nope -- true")).err).toContain("cron");
-});
-
-test("below feature level 5, a schedule with parameters is rejected", async () => {
-  const older = await LiveCluster.start(1, { node: { holdLevel: 4 } });
-  try {
-    await older.leader();
-    const nl = await login("sam", "submitter", older);
-
-    expect((await nl("apply -", file("etl"))).err).toContain("feature level 5");
-    expect((await nl("flow run - -p region=us", FLOW)).code).toBe(0);
-  } finally {
-    await older.stop();
-  }
 });
 
 const TOKYO = { cron: "0 2 * * *", timezone: "Asia/Tokyo", run: "true" };

@@ -71,7 +71,7 @@ async function trySend(
   const queue = new StepQueue(
     "bytes" in content ? streamSteps(content.bytes()) : directorySteps(content, base),
   );
-  const mayOverlap = (): boolean => isFast(transfer);
+  const mayOverlap = (): boolean => taken.mayPipeline === true && isFast(transfer);
   async function* requests() {
     let end = 0;
     do {
@@ -80,7 +80,8 @@ async function trySend(
       const chunk = { offset, isPipelined: offset > taken.offset, ...chunkOf(steps, base) };
       const sentBytes = steps.reduce((sum, { data }) => sum + data.length, 0);
       const next = steps.reduce((sum, step) => sum + lengthOf(step), offset);
-      end = next;
+      // The node allows that only for an upload of several chunks. Otherwise its offset decides.
+      if (taken.mayPipeline) end = next;
       yield async () => {
         const sentAt = performance.now();
         const answer = await put(sending, chunk);

@@ -151,7 +151,10 @@ test("an upload that was interrupted continues where it ended", async () => {
   expect(sentBytes()).toBe(lstatSync(at("uploads", `${hash}.tar`)).size);
 });
 
-test("an upload keeps several chunks in flight, and repeats one that was not taken", async () => {
+test.each([
+  ["several chunks in flight, and repeats one that was not taken", true],
+  ["one chunk in flight unless the node allows more", false],
+])("an upload keeps %s", async (_, mayPipeline) => {
   write("big", "0123456789abcdef".repeat(500_000));
   using _clock = spyOn(performance, "now").mockReturnValue(0);
   const { client } = node();
@@ -164,13 +167,13 @@ test("an upload keeps several chunks in flight, and repeats one that was not tak
       isIgnored ? { ...chunk, data: Buffer.alloc(0), offset: 0 } : chunk,
     );
     open -= 1;
-    return taken;
+    return taken.ok ? { ...taken, value: { ...taken.value, mayPipeline } } : taken;
   };
 
   const hash = await upload({ putUpload }, at("source"));
 
   expect(readdirSync(at("uploads"))).toEqual([`${hash}.tar`]);
-  expect([openMax > 1, queries]).toEqual([true, 1]);
+  expect([openMax > 1, queries]).toEqual([mayPipeline, 1]);
 });
 
 test("an upload that does not match its hash is not stored", async () => {

@@ -1,4 +1,5 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
+import * as removedFields from "../../model/jobs/removed-fields.ts";
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { FlowsService, RerunOptions } from "../../../proto/gen/nl/v1/flows.ts";
 import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
@@ -102,7 +103,9 @@ test.each([
   const world = new SharingWorld(1);
   const { cluster } = world;
   await world.setMembers(["bea"]);
-  await world.define({ ...SHARED, isHere: true });
+  // Only the runs that 1.6.0 has stored have such names.
+  using _asIn160 = spyOn(removedFields, "removedField").mockReturnValue(null);
+  await world.define({ ...SHARED, isHere: true, hasPatterns: true });
   const backfill = { ...DAY, backfillId: world.newId() };
   value(await cluster.call(world.as("ann"), SchedulesService.backfillSchedule, backfill));
   world.advanceBackfill();

@@ -32,6 +32,8 @@ export type Definition = {
   readonly version: number;
   readonly steps: readonly string[];
   readonly isHere: boolean;
+  /** With `isHere`: the steps have patterns, which only a stored schedule can have. */
+  readonly hasPatterns?: boolean;
   readonly isArray: boolean;
   readonly team: string | undefined;
 };
@@ -87,6 +89,7 @@ export class SharingWorld {
 
   async define(definition: Definition, role: Role = "admin"): Promise<void> {
     const { owner, version, steps, isHere, isArray: hasElements, team } = definition;
+    const files = definition.hasPatterns ? { artifacts: ["*.pdf"] } : { outputs: "required" };
     const jobs = steps.map((step, i) => [
       step,
       {
@@ -95,7 +98,7 @@ export class SharingWorld {
         ...(i > 0 && { after: steps[i - 1] }),
         ...(step === "gate" && { approve: "Go?" }),
         ...(step === "load" && hasElements && { array: 2 }),
-        ...(isHere && { here: "/home/ann", machine: "desk", outputs: "required" }),
+        ...(isHere && { here: "/home/ann", machine: "desk", ...files }),
       },
     ]);
     const parameters = [{ name: "region", default: "eu" }];

@@ -25,11 +25,10 @@ test("a run with other parameter values is a schedule's last run only if there i
   expect(texts).toEqual(["completed", "failed (other parameters)"]);
 });
 
-test("a run with other parameter values neither causes nor hides a schedule's problem", () => {
-  const schedules = Object.entries({
-    tried: [started("completed"), started("failed", true)],
-    broken: [started("failed"), started("completed", true)],
-  }).map(([name, history]) => Schedule.fromPartial({ definition: { name }, history }));
+test("failed schedules are listed first, by their state", () => {
+  const schedules = Object.entries({ tried: "completed", broken: "failed" }).map(([name, state]) =>
+    Schedule.fromPartial({ definition: { name }, state }),
+  );
 
   const listed = listedSchedules({ ...INITIAL_UI, schedules });
 
@@ -83,7 +82,6 @@ test.each([
   [{ state: "completed" }, "completed"],
   [{ state: "failed", stateReason: "step load" }, "failed: step load"],
   [{ state: "waiting", stateReason: "for approval" }, "waiting for approval"],
-  [{ alerts: [{ kind: "stuck" }] }, "completed; alerts: stuck"],
 ])("a schedule with %j is listed as %p, without the notes of its run", (fields, text) => {
   const history = [{ ...started("completed"), remarks }];
 

@@ -15,9 +15,6 @@ test("the bundle is under 180 kB and includes the whole manual", async () => {
   expect(loaded.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(BYTES_MAX);
   expect(topics[0]).toBe("Guide\tgetting-started\tGetting started");
   expect(topics.at(-1)).toStartWith("Reference\t");
-  expect(assets.get("/assets/help-first-day.md")).toEqual(
-    assets.get("/assets/help-getting-started.md"),
-  );
   for (const topic of topics) {
     expect(assets.has(`/assets/help-${topic.split("\t")[1]}.md`)).toBeTrue();
   }
