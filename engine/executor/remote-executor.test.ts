@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from "bun:test";
 import { err, ok } from "../lib/result.ts";
 import { nlError } from "../model/error-code.ts";
+import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { type AttemptId, type JobId, NOBODY, type NodeId } from "../model/ids.ts";
 import { SPEC_DEFAULTS } from "../model/job-fields/spec-defaults.ts";
 import type { HostLink } from "../platform/host-link.ts";
@@ -67,7 +68,7 @@ function agent(): RemoteExecutor {
       labels: {},
       rpcAddress: "127.0.0.1:7271",
       httpAddress: "",
-      featureLevel: 3,
+      featureLevel: FEATURE_LEVEL,
       version: "test",
       cpuMillis: 4_000,
       memoryBytes: 4 * 1024 ** 3,

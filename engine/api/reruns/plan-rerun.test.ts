@@ -296,11 +296,14 @@ describe("an array that keeps its items", () => {
     return value(cluster.plan({ onlyFailed: true, ...request })).steps.map(({ reason }) => reason);
   }
 
-  test.each([
-    ["b", "elements that did not complete; keeps the items of an earlier run of a"],
-    ["c", "keeps the items of an earlier run of a"],
-  ])("is marked if its list has run again and %s failed", (failing, reason) => {
-    expect(reasons(failing, true)[1]).toBe(reason);
+  test("is marked if its list has run again, and only a later step runs", () => {
+    const request = { onlyFailed: false, onlyStep: "c" };
+
+    expect(reasons("c", true, request)[1]).toBe("keeps the items of an earlier run of a");
+  });
+
+  test.each(["b", "c"])("runs again if its list has, and %s failed", (failing) => {
+    expect(reasons(failing, true)[1]).toBe("a has run again since");
   });
 
   test("is not marked if its list is current, or is read again", () => {

@@ -1,6 +1,4 @@
 import { expect, test } from "bun:test";
-import { HERE_FILES_LEVEL } from "../../model/feature-level.ts";
-import { levelOfSpec } from "../../model/job-fields/spec-defaults.ts";
 import { parseJobSpec } from "./parse-job-spec.ts";
 
 const parse = (fields: object) => parseJobSpec({ run: "true", ...fields });
@@ -20,21 +18,6 @@ test.each([
   expect(parse({ reserve })).toMatchObject({
     error: { message: expect.stringContaining(message) },
   });
-});
-
-test("GPUs in a job with here need the feature level that counts them", () => {
-  const parsed = parse({ here: "/srv", gpus: "1" });
-
-  expect(parsed.ok && levelOfSpec(parsed.value)).toBe(6);
-});
-
-test("a job with here needs a newer level only if it uses its inputs", () => {
-  const levels = ["true", "cat $NL_INPUTS/a/rows.csv"].map((run) => {
-    const parsed = parse({ here: "/srv", after: ["aaaaaaaaaaaa"], run });
-    return parsed.ok && levelOfSpec(parsed.value) >= HERE_FILES_LEVEL;
-  });
-
-  expect(levels).toEqual([false, true]);
 });
 
 test.each([[["desk", "spare"]], ["desk,spare"]])("machine accepts %j", (machine) => {

@@ -9,8 +9,8 @@ export const assignedGpus = ({ gpus, env }: JobSpec): readonly string[] =>
   gpus === "" ? [] : (env[GPU_IDS_VARIABLE]?.split(",") ?? []);
 
 /**
- * Checks the assignment against the node's GPUs, which may have changed since. Until the cluster's
- * feature level allows counting, there is no assignment, and the job gets the first ones.
+ * Checks the assignment against the node's GPUs, which may have changed since. A stored attempt
+ * can lack an assignment, and then gets the first ones.
  */
 export function withOwnGpus(spec: JobSpec, { ids }: NodeGpus): Result<JobSpec, string> {
   if (spec.gpus === "") return ok(spec);
