@@ -147,7 +147,7 @@ function scheduleFields(entry: CrontabEntry, settings: Settings): Fields {
 
 /** An empty MAILTO turns cron's mail off. */
 function notifyField({ written: { MAILTO }, mail }: Settings): Fields {
-  if (MAILTO === "" && mail.hasNone) return { notify: TO_NONE };
+  if (MAILTO === "") return { notify: TO_NONE };
   const receivers = mailReceivers(MAILTO ?? "", mail.domains);
   const notify = receivers.map((to) => ({ to, output: EXCERPT_LINES_MAX }));
   return notify.length === 0 ? {} : { notify };

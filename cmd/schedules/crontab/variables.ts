@@ -11,11 +11,9 @@ export type Settings = {
 export type MailSupport = {
   /** The domains that the cluster can send email to. */
   readonly domains: readonly string[];
-  /** False if the cluster's feature level is too low for `notify: none`. */
-  readonly hasNone: boolean;
 };
 
-export const UNKNOWN_MAIL: MailSupport = { domains: [], hasNone: true };
+export const UNKNOWN_MAIL: MailSupport = { domains: [] };
 
 export type Variable = { readonly name: string; readonly value: string };
 

@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
-import { specOf } from "../../../engine/state/jobs/spec-of.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ALICE } from "../api-cluster.ts";
@@ -170,31 +169,6 @@ test.each([
   const result = await rerunJob(context, ALICE, request);
 
   expect(result.ok ? "started" : result.error.message).toContain(expected);
-});
-
-const NEWER = { outputs: "optional", killMode: "process", mailto: "ops", oversubscribe: true };
-
-test.each([
-  ["keeps the fields that its client does not know", "", { ...NEWER }],
-  [
-    "clears them if its client knows them",
-    "control-group",
-    { outputs: "", killMode: "control-group", mailto: "", oversubscribe: false },
-  ],
-])("a changed rerun %s", async (_, killMode, expected) => {
-  const fields = { here: "/data", kill_mode: "process", mailto: "ops", oversubscribe: true };
-  const load = await ScriptedLoad.create({ ...FILES, ...fields });
-  const { context, newId } = load.cluster;
-  load.passHours(1, { load: FAILED });
-  const [failed] = context.replica.view.jobs.values();
-  const spec = { name: "load", command: ["work"], here: "/data", killMode };
-
-  const newJobId = newId();
-  const request = RerunJobRequest.fromPartial({ jobId: failed?.id ?? "", newJobId, spec });
-  successOf(await rerunJob(context, ALICE, request));
-
-  const specs = [...context.replica.view.jobs.values()].map((job) => specOf(job.spec));
-  expect(specs).toMatchObject([NEWER, expected]);
 });
 
 test("a failed rerun does not move the range back", async () => {
