@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import { ExchangeRequest } from "../../../proto/gen/nl/v1/programs.ts";
 import { PutScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
-import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isRestricted } from "../../model/jobs/restricted.ts";
@@ -169,7 +168,7 @@ test("a submitter's schedule that was stored without the mark is restricted, too
 });
 
 test("only a caller that may start a schedule changes the times that it inherits", async () => {
-  const { fake, context, as } = machine(V1_LEVEL);
+  const { fake, context, as } = machine();
   const put = (caller: Caller, name: string, spec: JobSpec, fields: object) => {
     const schedule = { name, jobs: [{ name, spec: specToMessage(spec) }], ...fields };
     return fake.settle(putSchedule(context, caller, PutScheduleRequest.fromPartial({ schedule })));
