@@ -1,8 +1,11 @@
 import { InvariantError, unreachable } from "../lib/assert.ts";
 import { err } from "../lib/result.ts";
+import { OLDEST_LEVEL } from "../model/feature-level.ts";
 import { following, type UnixMillis } from "../model/ids.ts";
 import type { ProposeResult, Raft } from "../raft/types.ts";
+import type { CommandBody } from "../state/command.ts";
 import { encodeCommand } from "../state/command-codec.ts";
+import { declarationOf } from "../state/command-table.ts";
 import type { Proposal } from "./proposals.ts";
 import type { ProposeFailure } from "./replica.ts";
 import type { Waiters } from "./waiters.ts";
@@ -69,12 +72,20 @@ function encodeAll(
   const encoded: Encoded[] = [];
   for (const proposal of proposals) {
     const { principal, by, body } = proposal;
+    if (!isSupported(body, level)) {
+      proposal.done(err({ kind: "dropped" }));
+      continue;
+    }
     const data = encodeCommand({ level, at, principal, by, body });
     if (data.byteLength > ENTRY_BYTES_MAX) proposal.done(err({ kind: "too-large" }));
     else encoded.push({ proposal, data });
   }
   return encoded;
 }
+
+/** Proposers check the level first. If one does not, its entry would stop servers at every start. */
+const isSupported = (body: CommandBody, level: number): boolean =>
+  body.kind === "force-feature-level" ? level < OLDEST_LEVEL : declarationOf(body).level <= level;
 
 function toProposeFailure(result: ProposeResult & { readonly ok: false }): ProposeFailure {
   switch (result.reason) {

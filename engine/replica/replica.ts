@@ -83,7 +83,7 @@ export type ProposeFailure =
   | { readonly kind: "too-large" }
   /** Had no effect: leadership is being transferred. Retry on the new leader. */
   | { readonly kind: "transferring"; readonly leader: PeerId }
-  /** Overwritten by a later leader's entry: had no effect. */
+  /** Had no effect: a later leader's entry overwrote it, or the feature level lacks its command. */
   | { readonly kind: "dropped" }
   /** The outcome is unknown: the entry may still commit. */
   | { readonly kind: "indefinite" }
