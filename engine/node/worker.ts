@@ -191,8 +191,8 @@ const createDeparture = ({ directory, config }: WorkerParts, { clock }: Platform
   isTemporaryWorker(directory) ? new Departure(clock, config) : undefined;
 
 /**
- * The port only serves other workers and older servers, so the node also runs without it. A personal
- * worker opens none.
+ * Servers call through tunnels, so the port only serves other workers, and the node also runs
+ * without it. A personal worker opens none.
  */
 async function serve(
   server: GrpcServer,

@@ -8,7 +8,7 @@ type ForceFeatureLevel = {
 
 /**
  * Raises an older cluster to `OLDEST_LEVEL` without its absent nodes (ADR-0170). It is a kind of its
- * own, so that an older server stops at it instead of ignoring a field and diverging.
+ * own, so that an old release stops at it instead of ignoring a field and diverging.
  *
  * Unlike other commands, it is proposed below its level. The frozen machine applies it there.
  */
