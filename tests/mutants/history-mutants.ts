@@ -24,7 +24,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
   mutant("H3", "the last success is evicted", {
     file: `${RUNS}/put-run.ts`,
     // The second rule keeps the last success too, unless it was held.
-    find: `if (successes.some((times) => at === times.fromEnd(0))) return true;
+    find: `if ([completed, succeeded].some((times) => at === times.fromEnd(0))) return true;
   if (startsRange(view, run)) return true;`,
     replace: "",
   }),
