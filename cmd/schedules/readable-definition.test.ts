@@ -15,12 +15,12 @@ function exported(fields: object): string {
 }
 
 test("an export keeps the patterns of a stored step, and omits what has no effect", () => {
-  const text = exported({ accept: "here-artifacts,quiet-need" });
+  const text = exported({ accept: "former-warning,quiet-need" });
 
   expect(text).toContain('"artifacts":["*.csv"]');
   expect(text).toContain('"accept":["quiet-need"]');
   expect(text).not.toContain("resumes");
-  expect(exported({ accept: "missing-resumes" })).not.toContain("accept");
+  expect(exported({ accept: "former-warning" })).not.toContain("accept");
 });
 
 test("an export omits resumes from the text of a schedule with parameters", () => {

@@ -18,6 +18,7 @@ const DETECTORS: Readonly<Record<string, string>> = {
   C15: "remarks/outcomes",
   C17: "loads/rare-histories",
   C18: "loads/rare-histories",
+  C25: "remarks/changed-reruns",
   C26: "remarks/held-work",
   C30: "remarks/empty-runs",
   C32: "loads/polls",
