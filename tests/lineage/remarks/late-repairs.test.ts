@@ -90,10 +90,11 @@ test.each([
   expect(await rerun(load, 1, { onlyFailed: true })).toEqual(expected);
 });
 
-const ONCE = { ...FILES, once: true };
+const PATTERNS = { ...STEP, artifacts: ["*.csv"] };
 
 test.each([
-  ["fetch", "once", { bound: STEP, fetch: { ...ONCE, ...CARRY } }],
+  ["fetch", "artifacts", { fetch: PATTERNS }],
+  ["fetch", "artifacts", { bound: STEP, fetch: { ...PATTERNS, ...CARRY } }],
   ["fetch", "once", { fetch: { ...FILES, once: true } }],
   ["mail", "once", { mail: { ...STEP, after: "fetch", once: true } }],
 ])("a late repair does not repeat %s, which has %s", async (step, field, changes) => {
@@ -117,7 +118,7 @@ test.each([
 
 test("a handler that has completed in a later failed run overtakes nothing", async () => {
   const report = { ...STEP, after: [{ job: "load", when: "any" }] };
-  const jobs = { extract: { ...ONCE, ...CARRY }, load: JOBS.load, report };
+  const jobs = { extract: { ...PATTERNS, ...CARRY }, load: JOBS.load, report };
   const load = await ScriptedLoad.create({ jobs });
   load.passHours(1, { extract: "1", load: FAILED });
   load.passHours(1, { extract: "2", load: FAILED });
@@ -126,7 +127,7 @@ test("a handler that has completed in a later failed run overtakes nothing", asy
 });
 
 test("the hint of a rejected repair reads the bound again, and keeps --current", async () => {
-  const fetch = { ...ONCE, after: "bound" };
+  const fetch = { ...PATTERNS, after: "bound" };
   const load = await ScriptedLoad.create({
     jobs: { bound: CARRY, fetch, load: { ...STEP, after: "fetch" } },
   });
@@ -144,7 +145,7 @@ test("the hint of a rejected repair reads the bound again, and keeps --current",
 test("the hint of a rejected repair keeps the completed elements of an array", async () => {
   const array = { ...JOBS.load, array: { count: 2 } };
   const load = await ScriptedLoad.create({
-    jobs: { extract: { ...ONCE, ...CARRY }, load: array },
+    jobs: { extract: { ...PATTERNS, ...CARRY }, load: array },
   });
   load.passHours(1, { extract: "1", load: FAILED });
   load.passHours(1, { extract: "2" });

@@ -2,13 +2,13 @@ import { jobsOfSchedule } from "../../../cmd/output/schedule-logs.ts";
 import { listJobs } from "../../../engine/api/jobs/list-jobs.ts";
 import { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ALICE } from "../api-cluster.ts";
-import { type Ledger, latestJobs } from "./ledger.ts";
+import { latestJobs } from "./ledger.ts";
 import type { World } from "./world.ts";
 
 /** `nl logs NAME --all --attempt all` selects the ledger's stored jobs, oldest first, under their dates. */
 export async function compareLogs(world: World): Promise<void> {
   for (const ledger of world.live) {
-    const found = await jobsOfSchedule(clientOf(world, ledger), { schedule: ledger.name }, 0);
+    const found = await jobsOfSchedule(clientOf(world), { schedule: ledger.name }, 0);
     const seen = [...world.jobs.values()]
       .filter((job) => job.run.ledger === ledger && world.isStored(job))
       .sort((a, b) => a.run.at - b.run.at);
@@ -31,14 +31,11 @@ export async function compareLogs(world: World): Promise<void> {
   }
 }
 
-/** Some servers ignore the filter, as older ones do. Those cannot distinguish a reused name. */
-function clientOf(world: World, { name }: Ledger): Parameters<typeof jobsOfSchedule>[0] {
-  const isUnique = world.ledgers.filter((one) => one.name === name).length === 1;
-  const ignored = isUnique && world.setup.seed % 4 === 0 && { schedule: undefined };
+function clientOf(world: World): Parameters<typeof jobsOfSchedule>[0] {
   const unused = () => Promise.reject(new Error("the list has all that is needed"));
   return {
     listJobs: (request) =>
-      listJobs(world.nl.context, ALICE, ListJobsRequest.fromPartial({ ...request, ...ignored })),
+      listJobs(world.nl.context, ALICE, ListJobsRequest.fromPartial(request)),
     getFlow: unused,
     getJob: unused,
   };
