@@ -306,7 +306,7 @@ async function playHistory(seed: number): Promise<readonly string[]> {
 const BATCH_SEEDS = runsTier("release") ? 30 : runsTier("ci") ? 10 : 2;
 const FIRST_SEEDS = Array.from(
   { length: runsTier("release") ? 10 : 1 },
-  (_, batch) => 1 + batch * BATCH_SEEDS,
+  (_, batch) => 3 + batch * BATCH_SEEDS,
 );
 
 test.each(FIRST_SEEDS)(
