@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { USER_LIMITS } from "../../model/users/user-limits.ts";
 import { startIssuer } from "../../../tests/contracts/loopback-issuer.ts";
 import { connect, type GrpcClient } from "../../client/grpc-client.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { ISSUER_DEFAULTS } from "../../model/node/issuer-settings.ts";
+import { USER_LIMITS } from "../../model/users/user-limits.ts";
 import {
   createKeyRequest,
   issueClientCertificate,

@@ -1,5 +1,4 @@
 import { describe, expect, spyOn, test } from "bun:test";
-import * as removedFields from "../../model/jobs/removed-fields.ts";
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { FlowsService, RerunOptions } from "../../../proto/gen/nl/v1/flows.ts";
 import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
@@ -10,6 +9,7 @@ import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { EMPTY_REPORT, NO_FILES } from "../../model/files/file-report.ts";
+import * as removedFields from "../../model/jobs/removed-fields.ts";
 import { isRestricted } from "../../model/jobs/restricted.ts";
 import { hereNote } from "../../model/legacy/names-in-note.ts";
 import { HIDDEN_NAME } from "../../model/notes/private-names.ts";

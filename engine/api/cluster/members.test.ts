@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { ClusterService, GetStatusRequest } from "../../../proto/gen/nl/v1/cluster.ts";
 import { ForwardRequest } from "../../../proto/gen/nl/v1/forward.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import { createAuthority } from "../../security/certificates/certificates.ts";
 import { hashJoinSecret, parseJoinToken } from "../../security/tokens/join-token.ts";
