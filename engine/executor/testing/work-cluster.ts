@@ -1,4 +1,3 @@
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { createLeaderDuties, type LeaderDuties } from "../../leader/leader-duties.ts";
 import { LEADER_DEFAULTS } from "../../leader/settings.ts";
 import { err } from "../../lib/result.ts";
