@@ -7,7 +7,7 @@ import type { Leadership } from "./leadership.ts";
 import { ignoredCancellations } from "./leases/ignored-cancellations.ts";
 import type { RemoveTemporaryWorkers } from "./leases/remove-temporary-workers.ts";
 import { StoppedAttempts } from "./leases/stopped-attempts.ts";
-import { isOldNode } from "./old-nodes.ts";
+import { isOldNode } from "../state/nodes/old-nodes.ts";
 
 type Heard = {
   atMillis: number;

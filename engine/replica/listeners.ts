@@ -1,3 +1,4 @@
+import { OLDEST_LEVEL } from "../model/feature-level.ts";
 import type { Term } from "../model/ids.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import type { ConfState } from "../raft/types.ts";
@@ -23,6 +24,8 @@ export class Listeners {
   }
 
   restored(view: ClusterView): void {
+    // Listeners would take the jobs that an older level's view omits for deleted.
+    if (view.featureLevel < OLDEST_LEVEL) return;
     for (const listener of this.#all) listener.onRestored?.(view);
   }
 

@@ -2,6 +2,7 @@ import { NOBODY, type PeerId } from "../model/ids.ts";
 import type { SnapshotLink } from "../platform/snapshot-link.ts";
 import type { PeerAddress, Transport } from "../platform/transport.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
+import type { Fact } from "../state/fact.ts";
 
 /**
  * The other servers in the replicated table, ordered by ID. Includes servers not yet in the Raft
@@ -16,6 +17,9 @@ function peersOf(view: ClusterView, self: PeerId): readonly PeerAddress[] {
   }
   return peers.sort((left, right) => left.peerId - right.peerId);
 }
+
+export const changesPeers = ({ kind }: Fact): boolean =>
+  kind === "node-changed" || kind === "node-removed";
 
 type Links = { readonly transport: Transport; readonly snapshotLink: SnapshotLink };
 

@@ -7,7 +7,7 @@ const mutant = (id: string, what: string, edit: Edit): Mutant => ({
   edits: [edit],
 });
 
-const PLAN = "engine/leader/plan-old-raise.ts";
+const PLAN = "engine/state/cluster/plan-old-raise.ts";
 
 /** Bugs in the rise of a cluster from below the oldest level. */
 export const OLD_MUTANTS: readonly Mutant[] = [
@@ -22,7 +22,7 @@ export const OLD_MUTANTS: readonly Mutant[] = [
     replace: "if (false)",
   }),
   mutant("OL3", "an old node gets work", {
-    file: "engine/leader/old-nodes.ts",
+    file: "engine/state/nodes/old-nodes.ts",
     find: "registered && featureLevel < OLDEST_LEVEL",
     replace: "false",
   }),

@@ -1,7 +1,7 @@
 import type { PeerStatus } from "../../../proto/gen/nl/v1/cluster.ts";
-import { awaitedWork } from "../../leader/awaited-work.ts";
-import { isOldNode } from "../../leader/old-nodes.ts";
-import { type OldRaisePlan, planOldRaise } from "../../leader/plan-old-raise.ts";
+import { awaitedWork } from "../../state/cluster/awaited-work.ts";
+import { isOldNode } from "../../state/nodes/old-nodes.ts";
+import { type OldRaisePlan, planOldRaise } from "../../state/cluster/plan-old-raise.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";

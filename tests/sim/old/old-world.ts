@@ -131,8 +131,8 @@ function startThisVersion(scene: Scene, nemesis: Nemesis): void {
   fleet.installedLevel = FEATURE_LEVEL;
   for (const node of random.chance(0.5) ? [...others, worker] : others) upgrade(scene, node);
   if (runsOldFirst) mustStayClosed(scene, last);
-  const isGone = random.chance(0.5);
-  if (isGone) cluster.retire(last.peerId);
+  const neverReturns = random.chance(0.5);
+  if (neverReturns) cluster.retire(last.peerId);
   else upgrade(scene, last);
 
   const { crashes } = coverage;

@@ -1,11 +1,10 @@
-import { OLDEST_LEVEL } from "../model/feature-level.ts";
-import { NOBODY, type NodeId, type PeerId } from "../model/ids.ts";
-import type { ConfState } from "../raft/types.ts";
-import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
+import { OLDEST_LEVEL } from "../../model/feature-level.ts";
+import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
+import type { ClusterView, NodeRecord } from "../cluster-state.ts";
 
 export type OldCluster = {
   readonly view: Pick<ClusterView, "commonNodes">;
-  readonly conf: Pick<ConfState, "voters" | "votersOutgoing">;
+  readonly conf: Readonly<Record<"voters" | "votersOutgoing", readonly PeerId[]>>;
   /** The servers that do not respond to the leader. */
   readonly down: ReadonlySet<NodeId>;
   /** The nl version of this process. */

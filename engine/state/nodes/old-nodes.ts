@@ -1,8 +1,8 @@
-import { type NlError, nlError } from "../model/error-code.ts";
-import { OLDEST_LEVEL } from "../model/feature-level.ts";
-import type { NodeId } from "../model/ids.ts";
-import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
-import type { RegisterNode } from "../state/command.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { OLDEST_LEVEL } from "../../model/feature-level.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { ClusterView, NodeRecord } from "../cluster-state.ts";
+import type { RegisterNode } from "../command.ts";
 
 /**
  * A node can be below `OLDEST_LEVEL` if it missed a forced raise, or is a personal worker. It gets no

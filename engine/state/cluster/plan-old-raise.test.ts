@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { NOBODY, type NodeId, type PeerId } from "../model/ids.ts";
-import type { NodeRecord } from "../state/cluster-state.ts";
+import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
+import type { NodeRecord } from "../cluster-state.ts";
 import { planOldRaise } from "./plan-old-raise.ts";
 
 const RUNS = {
