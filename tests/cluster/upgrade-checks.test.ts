@@ -84,7 +84,9 @@ describe("a cluster of 1.6.0 with a removed feature", () => {
     async (line) => {
       const before = readSetup(pair.now);
 
-      const { code, stderr } = await pair.now.nl(line.split(" "), { env: { ...pair.withSsh, ...HELD } });
+      const { code, stderr } = await pair.now.nl(line.split(" "), {
+        env: { ...pair.withSsh, ...HELD },
+      });
 
       expect(stderr).toMatch(SCHEDULE_LINE);
       expect(stderr).toContain(`job ${pendingId} is pending`);

@@ -22,7 +22,9 @@ function createHome(programs: Readonly<Record<string, string>>) {
 test("the shell of a host reports the old task hosts of a node", async () => {
   const env = createHome({ id: "echo 1000" });
   const node = join(env.HOME, 'a "node"');
-  const running = ["tasks", "tasks-120001", "tasks-13", "other/tasks-9"].map((name) => join(node, name));
+  const running = ["tasks", "tasks-120001", "tasks-13", "other/tasks-9"].map((name) =>
+    join(node, name),
+  );
   await using host = Bun.spawn(["sh", "-c", "echo; read -r _", ...running], { stdin: "pipe" });
   await host.stdout.values().next();
 

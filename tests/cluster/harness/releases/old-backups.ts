@@ -1,6 +1,7 @@
 import { expect } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { value } from "../../../../engine/api/testing/live-cluster.ts";
 import type { GrpcClient } from "../../../../engine/client/grpc-client.ts";
 import { LocalCluster } from "../local-cluster.ts";
@@ -20,12 +21,10 @@ export async function saveBackups(
   const { old, lab, release } = cluster;
   const level = release.featureLevel;
   const caKey = level >= SECRETS_LEVEL ? ["--ca-key", join(old.root, "n1/certs/ca-key.pem")] : [];
-  const passphrase = ["--passphrase-file", lab.path("passphrase")];
-  writeFileSync(lab.path("passphrase"), "a long enough passphrase\n");
   const backups = [
     { name: "snapshot", save: [], restore: caKey },
     ...(level >= COMPLETE_BACKUPS_LEVEL
-      ? [{ name: "complete", save: passphrase, restore: passphrase }]
+      ? [{ name: "complete", ...(await keyFlags(cluster)) }]
       : []),
   ];
   const read = async (client: GrpcClient) => ({
@@ -49,6 +48,15 @@ export async function saveBackups(
       await output(restored, ["down"]);
     }
   };
+}
+
+/** A passphrase costs seconds of CPU time, so only the first release with one uses it. */
+async function keyFlags({ lab, release }: OldCluster) {
+  const [path, identity] = [lab.path("backup-key"), await generateX25519Identity()];
+  writeFileSync(path, `${identity}\n`);
+  return release.featureLevel === COMPLETE_BACKUPS_LEVEL
+    ? { save: ["--passphrase-file", path], restore: ["--passphrase-file", path] }
+    : { save: ["--recipient", await identityToRecipient(identity)], restore: ["--identity", path] };
 }
 
 const readJobs = (client: GrpcClient, ids: readonly string[]) =>

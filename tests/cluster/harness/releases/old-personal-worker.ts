@@ -39,10 +39,12 @@ export class OldPersonalWorker {
     return worker;
   }
 
-  /** Her client and her worker are still those of the release, so only 1.6.0 can run a job. */
+  /** Her client and her worker are still those of the release. One before 1.6.0 is rejected. */
   async expectUnchanged(serverId: string): Promise<void> {
+    expect(await listWorkers(this.#cluster)).toEqual([this.#nodeId]);
+    if (!this.#cluster.isLast) return;
     await this.#expectWorker(this.#cluster.oldProgram);
-    if (this.#cluster.isLast) await this.#expectToRun(this.#cluster.old, serverId);
+    await this.#expectToRun(this.#cluster.old, serverId);
   }
 
   /** The worker stays the same member, so it needs no new consent. */

@@ -74,7 +74,8 @@ export class OldStandby {
     const { commitIndex } = value(await cluster.client.getStatus());
     await until(`${NAME} is in sync at level ${featureLevel}`, async () => {
       const status = await cluster.status(NAME, this.#address);
-      return status?.featureLevel === featureLevel && status.appliedIndex >= commitIndex;
+      if (status === null) throw new Error(await Bun.file(cluster.lab.path(`${NAME}.log`)).text());
+      return status.featureLevel === featureLevel && status.appliedIndex >= commitIndex;
     });
   }
 }
