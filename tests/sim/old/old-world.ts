@@ -178,8 +178,10 @@ function settleOldNodes(scene: Scene): void {
     else client.write({ kind: "leave-node", nodeId, deadlineMillis: 200 });
   }
   client.await("liveness", () => {
-    const views = fleet.servers.map(({ peerId }) => fleet.cluster.driver(peerId)?.replica.view);
-    return views.every((view) => view?.featureLevel === FEATURE_LEVEL) ? "" : "no last rise";
+    const hasRisen = fleet.servers
+      .map(({ peerId }) => fleet.cluster.driver(peerId))
+      .every((node) => node?.isStarted && node.replica.view.featureLevel === FEATURE_LEVEL);
+    return hasRisen ? "" : "no last rise";
   });
 }
 
