@@ -60,9 +60,17 @@ export async function mailOutput(ended: Ended, mailer?: Mailer): Promise<string>
   return notMailed(`sendmail had not read it ${slow}`);
 }
 
+/** The start of a mail, and then the command that sends it. Empty if the job gets no mail. */
+export function mailWords(spec: JobSpec, account: Pick<TaskAccount, "name">): readonly string[] {
+  const sendmail = spec.mailto === "" ? null : findSendmail();
+  return sendmail === null ? [] : [headersOf(spec, account), sendmail, ...sendmailArguments(spec)];
+}
+
 /** Cron's own path comes first. */
+const findSendmail = (): string | null => Bun.which("/usr/sbin/sendmail") ?? Bun.which("sendmail");
+
 const machineMailer = ({ wasStopped }: Ended): Mailer => ({
-  sendmail: Bun.which("/usr/sbin/sendmail") ?? Bun.which("sendmail"),
+  sendmail: findSendmail(),
   limitMillis: wasStopped ? STOPPED_LIMIT_MILLIS : LIMIT_MILLIS,
 });
 
@@ -78,11 +86,11 @@ function sendmailArguments({ mailto, env }: JobSpec): readonly string[] {
 const addressesOf = (mailto: string): readonly string[] => mailto.split(/[ ,]+/);
 
 async function* messageOf(
-  headers: readonly string[],
+  headers: string,
   output: TaskOutput,
   onEnd: () => void,
 ): AsyncGenerator<Uint8Array> {
-  yield Buffer.from(`${headers.map(headerLine).join("")}\n`);
+  yield Buffer.from(headers);
   const { signal } = new AbortController();
   const request = { offset: 0, tailBytes: 0, follow: false, holds: false, signal };
   for await (const { skippedBytes, data } of output.read(request)) {
@@ -92,10 +100,10 @@ async function* messageOf(
   onEnd();
 }
 
-function headersOf({ mailto, env, command }: JobSpec, account: TaskAccount): readonly string[] {
+function headersOf({ mailto, env, command }: JobSpec, account: Pick<TaskAccount, "name">): string {
   const [host] = hostname().split(".");
   const isShellLine = command.length === 3 && /^-e?c$/.test(command[1] ?? "");
-  return [
+  const headers = [
     `From: ${env["MAILFROM"] || "root"} (Cron Daemon)`,
     `To: ${addressesOf(mailto).join(",")}`,
     `Subject: Cron <${account.name}@${host}> ${isShellLine ? command[2] : command.join(" ")}`,
@@ -104,6 +112,7 @@ function headersOf({ mailto, env, command }: JobSpec, account: TaskAccount): rea
     `Content-Transfer-Encoding: ${env["CONTENT_TRANSFER_ENCODING"] || "8bit"}`,
     "Auto-Submitted: auto-generated",
   ];
+  return `${headers.map(headerLine).join("")}\n`;
 }
 
 /** A line break in the user's text would begin another header. */

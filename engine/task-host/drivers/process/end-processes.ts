@@ -63,6 +63,6 @@ async function leaveRunning(ending: Ending, background: Background): Promise<voi
   await wait.runWithoutSignals(background);
   // The output then ends by itself, and nothing of it may be cut off.
   if (background.processes().length === 0) return;
-  const isReleased = await releaseSurvivors(background.processes, output.readers);
+  const isReleased = await releaseSurvivors(background.processes, output.readers, launch);
   if (!isReleased) launch.onNote?.(NOT_RELEASED);
 }
