@@ -276,7 +276,7 @@ describe("the timeline", () => {
     const cluster = retried();
     const request = ListJobsRequest.fromPartial({ ...filter, activeAt: START + second * 1_000 });
 
-    expect(jobMatcher(cluster.state, request)(cluster.job(1))).toBe(isListed);
+    expect(jobMatcher(cluster.state, request, () => true)(cluster.job(1))).toBe(isListed);
   });
 });
 

@@ -2,6 +2,7 @@ import type { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
 import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
+import type { JobId } from "../../model/ids.ts";
 import {
   ANY_STATE,
   isScheduleState,
@@ -13,7 +14,7 @@ import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { findFlow } from "../flows/flows.ts";
 import { jobSummaryMessage } from "../jobs/job-message.ts";
-import { redactJob, valuesSince } from "../jobs/redact-job.ts";
+import { maySeeValues, redactJob, valuesSince } from "../jobs/redact-job.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
 import type { RequestOf, ResponseOf } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -67,15 +68,30 @@ export const getTimeline: Report<"getTimeline"> = function* ({ caller, view, now
     if (!flow.ok) return flow;
     const whole = yield* flowTimeline(view, flow.value, now);
     const period = periodOf(request.since || whole.since, request.until || whole.until);
-    return period.ok ? ok({ ...whole, ...period.value }) : period;
+    return period.ok ? ok(redactItems({ caller, view }, { ...whole, ...period.value })) : period;
   }
   const until = Math.min(request.until || now, now);
   const [oldest] = view.jobs.values();
   const first = oldest !== undefined && oldest.submittedAt < until ? oldest.submittedAt : 0;
   const period = periodOf(request.since || Math.max(until - DAY_MILLIS, first), until);
   if (!period.ok) return period;
-  return ok(yield* periodTimeline(view, { ...request, ...period.value, now }));
+  const timeline = yield* periodTimeline(view, { ...request, ...period.value, now });
+  return ok(redactItems({ caller, view }, timeline));
 };
+
+function redactItems(
+  { caller, view }: Pick<Reading, "caller" | "view">,
+  timeline: ResponseOf<"getTimeline">,
+): ResponseOf<"getTimeline"> {
+  const rows = timeline.rows.map((row) => {
+    if (row.slowest === undefined) return row;
+    const job = view.jobs.get(row.slowest.jobId as JobId);
+    return job && maySeeValues(caller, job)
+      ? row
+      : { ...row, slowest: { ...row.slowest, item: "" } };
+  });
+  return { ...timeline, rows };
+}
 
 export const getOverview: Report<"getOverview"> = function* (reading, request) {
   const { view, now } = reading;

@@ -25,7 +25,9 @@ test.each([
   const filter = parseFilter(text);
   assert(filter.ok, "the filter is valid");
 
-  const found = [...cluster.state.jobs.values()].filter(searchTest(cluster.state, filter.value));
+  const found = [...cluster.state.jobs.values()].filter(
+    searchTest(cluster.state, filter.value, () => true),
+  );
 
   expect(found.map(({ id, links }) => (links?.array ? "element" : String(Number(id))))).toEqual([
     expected,

@@ -22,9 +22,10 @@ type Test = (job: Job) => boolean;
 
 /**
  * Builds a predicate from the request's filters, except the earliest time, which ends the scan. It
- * avoids decoding whole specs, which would stall the node.
+ * avoids decoding whole specs, which would stall the node. A command matches only where the caller
+ * `maySee` it, because a filter could spell it out.
  */
-export function jobMatcher(view: ClusterView, request: ListJobsRequest): Test {
+export function jobMatcher(view: ClusterView, request: ListJobsRequest, maySee: Test): Test {
   const { name, labels, submittedBefore, command, activeAt } = request;
   const isLatest = request.latestRuns === true && activeAt === undefined;
   const tests = stateTests(view, isLatest ? { ...request, states: [] } : request);
@@ -37,7 +38,8 @@ export function jobMatcher(view: ClusterView, request: ListJobsRequest): Test {
   if (request.schedule) tests.push(scheduleTest(view, request.schedule));
   if (name !== "") tests.push(nameTest(name));
   if (submittedBefore > 0) tests.push(({ submittedAt }) => submittedAt < submittedBefore);
-  if (command !== "") tests.push(({ spec }) => commandLine(spec.bytes).includes(command));
+  if (command !== "")
+    tests.push((job) => commandLine(job.spec.bytes).includes(command) && maySee(job));
   for (const label of labels) tests.push(labelTest(label));
   if (isLatest) tests.push(latestRunFilter(view, request));
   if (request.deadLetters && request.withElements) tests.push((job) => awaitsRerun(view, job));
@@ -94,7 +96,7 @@ function awaitsRerun(view: ClusterView, job: Job): boolean {
 }
 
 /** Matches what `nl top` shows of a job. */
-export function searchTest(view: ClusterView, filter: JobFilter | null): Test {
+export function searchTest(view: ClusterView, filter: JobFilter | null, maySee: Test): Test {
   if (filter === null) return () => true;
   const hasLabels = [filter, ...filter.excluded].some(({ labels }) => labels.length > 0);
   return (job) => {
@@ -102,7 +104,13 @@ export function searchTest(view: ClusterView, filter: JobFilter | null): Test {
     const fields = hasLabels ? wireFields(spec.bytes, SPEC_FIELD.labels) : [];
     const entries = fields.map((bytes) => LabelMessage.decode(bytes));
     const labels = Object.fromEntries(entries.map(({ key, value }) => [key, value]));
-    const row = { id, principal, labels, nodeId: run?.nodeId ?? "", ...rowFacts(view, job) };
+    const row = {
+      id,
+      principal,
+      labels,
+      nodeId: run?.nodeId ?? "",
+      ...rowFacts(view, job, maySee),
+    };
     // A search finds a job by any part of its ID. The interfaces narrow the result.
     return matches(filter, row, (word) => id.includes(word));
   };
@@ -111,11 +119,13 @@ export function searchTest(view: ClusterView, filter: JobFilter | null): Test {
 function rowFacts(
   view: ClusterView,
   job: Job,
+  maySee: Test,
 ): Pick<Filterable, "name" | "origin" | "state" | "hasFailedElements"> {
-  const name = jobName(job) || commandLine(job.spec.bytes);
+  const name = jobName(job) || (maySee(job) ? commandLine(job.spec.bytes) : "");
   if (isElement(job)) {
     const { arrayIndex, arrayItem = "", schedule = "", state } = jobSummaryMessage(job, view);
-    return { name: `${name}/${arrayIndex} ${arrayItem}`, origin: schedule, state };
+    const item = maySee(job) ? arrayItem : "";
+    return { name: `${name}/${arrayIndex} ${item}`, origin: schedule, state };
   }
   const merged = isRerun(job) ? mergedProgress(ownRuns(view, job), job) : {};
   const { state = job.state, elements = job.links?.elements } = merged;

@@ -61,6 +61,22 @@ export function withoutSecrets(message: JobMessage): JobMessage {
   };
 }
 
+/** A command often has a password, and items are data. */
+export function withoutCommand({ arrayItem: _, ...message }: JobMessage): JobMessage {
+  return { ...message, spec: message.spec && specWithoutCommand(message.spec) };
+}
+
+export function specWithoutCommand(spec: SpecMessage): SpecMessage {
+  const hidden = (words: readonly string[]): string[] => (words.length === 0 ? [] : [REDACTED]);
+  const array = spec.array && {
+    ...spec.array,
+    items: spec.array.items.map(() => REDACTED),
+    // A short list could be guessed from its hash.
+    ...(spec.array.itemsHash && { itemsHash: REDACTED }),
+  };
+  return { ...spec, command: hidden(spec.command), entrypoint: hidden(spec.entrypoint), array };
+}
+
 /** A detail may quote the job's output and files. */
 export function withoutQuotes<Message extends { detail: string }>(message: Message): Message {
   const detail = withoutFileNames(redactDetail(message.detail));

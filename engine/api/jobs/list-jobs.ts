@@ -16,7 +16,7 @@ import { usedBy } from "../usage/used-by.ts";
 import { jobMatcher, searchTest } from "./job-matcher.ts";
 import { jobListMessage, jobSummaryMessage } from "./job-message.ts";
 import { keptBy } from "./kept-by.ts";
-import { redactJob } from "./redact-job.ts";
+import { maySeeValues, redactJob } from "./redact-job.ts";
 import { whyWaiting } from "./why-waiting.ts";
 
 const PAGE_DEFAULT = 100;
@@ -42,7 +42,9 @@ export const listJobs: Handler<"listJobs"> = async (context, caller, request) =>
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const { view, ageMillis } = reading.value;
-  const [isSelected, isFound] = [jobMatcher(view, request), searchTest(view, search.value)];
+  const maySee = (job: Job): boolean => maySeeValues(caller, job);
+  const isSelected = jobMatcher(view, request, maySee);
+  const isFound = searchTest(view, search.value, maySee);
   const matches = (job: Job): boolean => isSelected(job) && isFound(job);
   const page = collect(chosen(view, request, cursor.value), matches, request);
   const isAll = cursor.value === null && page.nextCursor === "";

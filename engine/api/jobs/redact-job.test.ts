@@ -57,7 +57,14 @@ test.each([true, false])("a watch, which users share, has no paths (%#)", async 
   const { view } = (await failedWithHint()).context.replica;
   const all = { jobs: true, nodes: false, events: false, jobId: null, array: null };
   const runs = new WatchedRuns(view, { ...all, wholeArrays: false, latestRuns: true });
-  const source = { view, contacts: new Map(), runs, waitingFor: () => "", isDetailed };
+  const source = {
+    view,
+    contacts: new Map(),
+    runs,
+    waitingFor: () => "",
+    isDetailed,
+    maySee: () => true,
+  };
 
   const rows = JSON.stringify([...view.jobs.values()].map((job) => jobRow(source, job)));
 

@@ -8,10 +8,11 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { type Caller, mayUse, mayUseByRole } from "../pipeline/caller.ts";
 import { driverNotes } from "./driver-notes.ts";
-import { jobSummaryMessage, withoutSecrets } from "./job-message.ts";
+import { jobSummaryMessage, withoutCommand, withoutSecrets } from "./job-message.ts";
 
 /**
- * Environment values, payloads and webhook URLs are visible to callers that may read the output.
+ * Commands, items, environment values, payloads and webhook URLs are visible to callers that may read
+ * the output.
  */
 export const maySeeValues = (caller: Caller, object: Owned): boolean =>
   mayUse(caller, JobsService.readOutput.path, object);
@@ -22,13 +23,15 @@ export function valuesSince(caller: Caller, schedule: Schedule): number {
   return maySeeValues(caller, schedule) ? (schedule.ownedSince ?? 0) : Number.POSITIVE_INFINITY;
 }
 
-/** The job as the caller may see it: with the names of its files, or without its secrets. */
+/** The job as the caller may see it: with the names of its files, or without its secrets and command. */
 export const redactJob = (
   { caller, view }: { readonly caller: Caller; readonly view: ClusterView },
   job: Job,
   message: JobMessage,
 ): JobMessage =>
-  maySeeValues(caller, job) ? withFileNames(view, job, message) : withoutSecrets(message);
+  maySeeValues(caller, job)
+    ? withFileNames(view, job, message)
+    : withoutCommand(withoutSecrets(message));
 
 function withFileNames(view: ClusterView, job: Job, message: JobMessage): JobMessage {
   if (message.attempts.length === 0 && !message.detail.includes(HIDDEN_NAME)) return message;

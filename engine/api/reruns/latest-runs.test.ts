@@ -74,7 +74,7 @@ class Pipeline extends TestCluster {
   latest(selection: Partial<ListJobsRequest>): readonly JobId[] {
     const request = ListJobsRequest.fromPartial({ ...selection, latestRuns: true });
     return [...this.state.newestFirst()]
-      .filter(jobMatcher(this.state, request))
+      .filter(jobMatcher(this.state, request, () => true))
       .map(({ id }) => id);
   }
 }
@@ -235,7 +235,7 @@ describe("tables and timelines", () => {
     const filter = { ...ROWS, wholeArrays: false, array: job(1) };
     const revision = lastRevisionAt(view.appliedIndex);
     const runs = new WatchedRuns(view, filter);
-    const source = { view, runs, contacts: new Map(), isDetailed: false, waitingFor: () => "" };
+    const source = { view, runs, contacts: new Map(), isDetailed: false, waitingFor: () => "", maySee: () => true };
 
     const { kind } = new SnapshotWalk({ view, filter, finishedLimit: 0, revision }).next(
       source,

@@ -16,7 +16,7 @@ import { BACKFILL } from "../../state/schedules/backfill.ts";
 import { declaredTiming } from "../../state/schedules/needs-graph.ts";
 import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.ts";
 import type { Schedule, ScheduledJob, ScheduleSpec } from "../../state/schedules/schedule.ts";
-import { specWithoutSecrets } from "../jobs/job-message.ts";
+import { specWithoutCommand, specWithoutSecrets } from "../jobs/job-message.ts";
 import { withoutDefault } from "../templates/template-values.ts";
 import { healthMessage } from "./alerts.ts";
 import { scheduleHistory } from "./schedule-history.ts";
@@ -100,7 +100,7 @@ function specMessage({ spec }: ScheduledJob, detail: Detail): SpecMessage | unde
   if (detail === "names") return undefined;
   // `resumes` has no effect, and a client that sent it back would be rejected.
   const message = { ...withoutRestriction(SpecMessage.decode(spec)), resumes: undefined };
-  return detail === "all" ? message : specWithoutSecrets(message);
+  return detail === "all" ? message : specWithoutCommand(specWithoutSecrets(message));
 }
 
 export function backfillMessage(view: ClusterView, name: string): BackfillMessage | undefined {

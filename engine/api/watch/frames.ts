@@ -6,6 +6,7 @@ import type { Fact } from "../../state/fact.ts";
 import {
   jobMessage,
   jobSummaryMessage,
+  withoutCommand,
   withoutQuotes,
   withoutSecrets,
 } from "../jobs/job-message.ts";
@@ -43,10 +44,17 @@ export type RowSource = {
   /** True if rows include attempts and the full spec, except values restricted to some readers. */
   readonly isDetailed: boolean;
   readonly waitingFor: (jobId: JobId) => string;
+  /** Whether the readers may see the command and the items of a job. */
+  readonly maySee: (job: Job) => boolean;
   readonly sent?: SentStatuses;
 };
 
 export function jobRow(source: RowSource, job: Job): WatchDelta["jobs"][number] {
+  const row = rowWithCommand(source, job);
+  return source.maySee(job) ? row : withoutCommand(row);
+}
+
+function rowWithCommand(source: RowSource, job: Job): WatchDelta["jobs"][number] {
   if (!source.isDetailed) {
     return withoutQuotes({
       ...jobSummaryMessage(job, source.view),

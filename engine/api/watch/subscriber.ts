@@ -1,5 +1,6 @@
 import type { NlError } from "../../model/error-code.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import type { Caller } from "../pipeline/caller.ts";
 import { deltaFrames, type RowSource, SharedFrame } from "./frames.ts";
 import { PendingChanges, type WatchFilter } from "./pending-changes.ts";
 import type { Revision } from "./revision.ts";
@@ -14,6 +15,7 @@ export interface WatchSink {
 }
 
 export type Subscription = {
+  readonly caller: Caller;
   readonly filter: WatchFilter;
   readonly wantsStatus: boolean;
   readonly finishedLimit: number;
@@ -24,6 +26,7 @@ const BACKLOG_MAX = 10_000;
 
 /** One reader: first a snapshot or the changes since its revision, then deltas as it takes them. */
 export class Subscriber {
+  readonly caller: Caller;
   readonly filter: WatchFilter;
   readonly wantsStatus: boolean;
   readonly #sink: WatchSink;
@@ -35,6 +38,7 @@ export class Subscriber {
   #blockedAtMillis: number | null = null;
 
   constructor(options: Subscription & { readonly sink: WatchSink }) {
+    this.caller = options.caller;
     this.filter = options.filter;
     this.wantsStatus = options.wantsStatus;
     this.#finishedLimit = options.finishedLimit;

@@ -64,6 +64,8 @@ class Reader {
   }
 }
 
+const CALLER = new FakeNode().caller;
+
 function start(): { readonly node: FakeNode; readonly hub: WatchHub } {
   const node = new FakeNode();
   const hub = new WatchHub(node.context);
@@ -83,7 +85,10 @@ function watch(
   const reader = new Reader();
   reader.isSlow = options.isSlow ?? false;
   const { filter = ALL, wantsStatus = false, since = null } = options;
-  const begun = hub.subscribe({ filter, wantsStatus, finishedLimit: 0, since }, reader);
+  const begun = hub.subscribe(
+    { caller: CALLER, filter, wantsStatus, finishedLimit: 0, since },
+    reader,
+  );
   if (!begun.ok) throw new Error(begun.error.message);
   reader.session = begun.value;
   return reader;
@@ -262,7 +267,13 @@ describe("a watch", () => {
   test("is rejected beyond a thousand readers, until one of them leaves", () => {
     const { hub } = start();
     const readers = Array.from({ length: 1_000 }, () => watch(hub));
-    const request = { filter: ALL, wantsStatus: false, finishedLimit: 0, since: null };
+    const request = {
+      caller: CALLER,
+      filter: ALL,
+      wantsStatus: false,
+      finishedLimit: 0,
+      since: null,
+    };
 
     const rejected = hub.subscribe(request, new Reader());
     readers[0]?.session?.close();
@@ -365,7 +376,10 @@ describe("a change of status that is not in the log", () => {
     };
     const open = (since: Revision | null = null): Reader => {
       const reader = new Reader();
-      hub.subscribe({ filter: ALL, wantsStatus: false, finishedLimit: 0, since }, reader);
+      hub.subscribe(
+        { caller: CALLER, filter: ALL, wantsStatus: false, finishedLimit: 0, since },
+        reader,
+      );
       return reader;
     };
     return { world: node.cluster.world, setDisk, open };

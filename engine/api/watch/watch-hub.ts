@@ -1,3 +1,4 @@
+import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
 import { addToSet, removeFromSet } from "../../lib/collections/set-map.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
@@ -6,8 +7,10 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
 import { statusMessage } from "../cluster/status.ts";
 import { changedJobId } from "../jobs/job-changes.ts";
+import { maySeeValues } from "../jobs/redact-job.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
 import { nodeMessages } from "../nodes/node-message.ts";
+import { reauthorize } from "../pipeline/admit-caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining } from "../pipeline/errors.ts";
 import { type Change, ChangeRing } from "./change-ring.ts";
@@ -40,7 +43,7 @@ export type WatchSession = {
   readonly close: () => void;
 };
 
-/** Readers with the same filter: each frame is built and encoded once for all of them. */
+/** Readers with the same filter and rights: each frame is built and encoded once for all of them. */
 type Group = {
   readonly filter: WatchFilter;
   readonly subscribers: Set<Subscriber>;
@@ -154,8 +157,9 @@ export class WatchHub {
   /** One set of frames for every reader that keeps up; the others keep what they missed. */
   #flush(group: Group): void {
     group.isFlushDue = false;
-    if (group.window.revision === null) return;
-    const source = this.#source(group.filter);
+    const [first] = group.subscribers;
+    if (group.window.revision === null || first === undefined) return;
+    const source = this.#source(first);
     const frames = deltaFrames(source, group.window);
     const now = this.#now();
     for (const subscriber of group.subscribers) {
@@ -190,13 +194,19 @@ export class WatchHub {
   }
 
   #pump(subscriber: Subscriber): void {
-    const source = this.#source(subscriber.filter);
+    const source = this.#source(subscriber);
     subscriber.pump(source, { now: this.#now(), revision: this.#ring.newest });
   }
 
   #join(subscriber: Subscriber): Group {
-    const { filter } = subscriber;
-    const key = Object.values(filter).join(".");
+    const { filter, caller } = subscriber;
+    const rights = [
+      caller.principal,
+      caller.person,
+      caller.credential?.role,
+      caller.credential?.maxRole,
+    ];
+    const key = JSON.stringify([Object.values(filter), filter.jobs && rights]);
     let group = this.#groups.get(key);
     if (group === undefined) {
       const subscribers = new Set<Subscriber>();
@@ -299,7 +309,9 @@ export class WatchHub {
     return new SharedFrame({ $case: "status", value: statusMessage(this.#context) });
   }
 
-  #source(filter: WatchFilter): RowSource {
+  #source({ filter, caller }: Subscriber): RowSource {
+    // A watch stays open for days, also if its user gets another role.
+    const current = reauthorize(this.#context, caller, WatchService.watch.path);
     const { replica, digests } = this.#context;
     const why = whyWaiting(this.#context);
     return {
@@ -308,6 +320,7 @@ export class WatchHub {
       sent: this.#sent,
       runs: new WatchedRuns(replica.view, filter),
       isDetailed: filter.jobId !== null,
+      maySee: (job) => current.ok && maySeeValues(current.value, job),
       // Omits the queue position, which changes even when the job does not.
       waitingFor: (jobId) => why.of(jobId)?.words ?? "",
     };

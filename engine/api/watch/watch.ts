@@ -42,7 +42,7 @@ export async function watch(
     latestRuns: request.latestRuns === true && !hasNewerRun(context, array.value),
   };
   return context.hub.subscribe(
-    { filter, wantsStatus: status, finishedLimit, since: since.value },
+    { caller, filter, wantsStatus: status, finishedLimit, since: since.value },
     sink,
   );
 }
