@@ -62,7 +62,7 @@ export const status = command({
         ...capacityNotes(nodes, down),
         ...nodeNotes(others, world.now()),
         ...lossNotes(losses, world),
-        ...crontabNotes(world.env),
+        ...crontabNotes(world),
       ];
       printNotes({ found, nodes, down, notes, here, world });
       world.err(problems.map((note) => `${note}\n`).join(""));

@@ -30,6 +30,8 @@ export type Adoption = {
   readonly measurement: Measurement;
   /** By the name of the schedule. */
   readonly lines: Readonly<Record<string, AppliedLine>>;
+  /** When a synchronization has removed each of these schedules, for `nl status`. */
+  readonly removed?: Readonly<Record<string, number>>;
 };
 
 /** A crontab belongs to one machine, and several machines may share a home directory. */

@@ -7,16 +7,19 @@ import { rejection } from "../jobs/submit/spec-values.ts";
 import type { Fields } from "../schedules/crontab/read-crontab.ts";
 import { type Adoption, type AppliedLine, crontabProject } from "./adoption.ts";
 import { type ClusterSchedules, leftSchedules, readSchedules } from "./crontab-schedules.ts";
-import { type CrontabText, commentedPrefixes } from "./crontab-text.ts";
+import type { CrontabText } from "./crontab-text.ts";
 import { type EntryLine, entryLines } from "./entry-lines.ts";
 import { nameLines } from "./line-names.ts";
 import { mergeEdit } from "./merge-edit.ts";
+import { commentedPrefixes } from "./prefix.ts";
 import { startFields } from "./start-script.ts";
+import { alarmName } from "./stopped-sync.ts";
 
 export type Applied = {
   readonly lines: Adoption["lines"];
   /** By the name of the schedule: why its line was not applied. */
   readonly problems: ReadonlyMap<string, string>;
+  readonly removed: readonly string[];
   /** Why a schedule without a line still exists. */
   readonly unremoved: ReadonlyMap<string, string>;
   /** The schedules that were missing although their lines had been applied. */
@@ -48,7 +51,8 @@ export async function applyLines(text: CrontabText, applying: Applying): Promise
   const problems = new Map<string, string>();
   const recreated: string[] = [];
   const unremoved = new Map<string, string>();
-  for (const name of leftSchedules(stored, kept)) {
+  const left = leftSchedules(stored, kept);
+  for (const name of left) {
     const problem = await problemOf(async () => orFail(await client.removeSchedule(name)));
     if (problem !== null) unremoved.set(name, problem);
   }
@@ -56,7 +60,7 @@ export async function applyLines(text: CrontabText, applying: Applying): Promise
     const before = Object.hasOwn(adoption.lines, name) ? adoption.lines[name] : undefined;
     const keep = ({ fields, updatedAt }: Version): unknown =>
       lines.set(name, { prefix: line.prefix ?? "", text: line.text, fields, updatedAt });
-    if (before !== undefined) keep(before);
+    if (before !== undefined && !line.mayRunInCron) keep(before);
     const problem = await problemOf(async () => {
       const after = lineFields(line, { name, directory });
       keep(await putLine(client, name, { before, after, stored }));
@@ -65,10 +69,16 @@ export async function applyLines(text: CrontabText, applying: Applying): Promise
     if (problem !== null) problems.set(name, problem);
   }
   const dependents = dependentsOf(new Set(resting.map(([name]) => name)), stored);
+  // An earlier call may have been cut off after a removal.
+  const removed = [...new Set([...left, ...Object.keys(adoption.lines)])].filter(
+    (name) =>
+      !(kept.has(name) || unremoved.has(name) || stored.foreign.has(name) || name === alarmName()),
+  );
   // They come last, so that an edited copy is matched with its own schedule.
   return {
     lines: Object.fromEntries([...lines, ...resting]),
     problems,
+    removed,
     unremoved,
     recreated,
     dependents,
@@ -92,7 +102,9 @@ function lineFields(
 ): Fields {
   const fields = line.translate();
   if (!fields.ok) throw nlFailure("invalid_spec", fields.error);
-  return { ...fields.value, ...startFields(directory, name) };
+  // Many lines exit with 1 whenever all is well, such as those that end in `grep -v`.
+  const alert = !line.isOld && { alert: { failing: true } };
+  return { ...fields.value, ...startFields(directory, name), ...alert };
 }
 
 /** Whether the cluster has given no answer, so that the request may succeed later. */

@@ -3,36 +3,17 @@ import { runTool } from "../cli/process/run-tool.ts";
 import type { World } from "../cli/world.ts";
 import { ADOPT_CRON_MARK, cronWord, readCronLines } from "../dev-cluster/at-boot/cron-line.ts";
 import { readLine } from "../schedules/crontab/read-line.ts";
+import { prefixOf, withoutPrefix } from "./prefix.ts";
 
 /** The lines of a crontab, with one character for each byte. */
 export type CrontabText = readonly string[];
 
-const PREFIX = /^([ \t]*)#nl:([\w.-]+)[ \t]/;
-/** A comment sign precedes the prefix. */
-const COMMENTED_PREFIX = /^([ \t]*#[ \t#]*)#nl:([\w.-]+)[ \t]/;
-
 const PROBE_MARK = "# temporary line of nl crontab adopt";
-const EXPLANATION =
+/** It is part of the sync's line, because tools move and respell lines that are comments. */
+const EXPLANATION = "# nl runs the lines with NL_LINE (nl help replace-cron)";
+/** 1.6.0 has added this line. */
+const OLD_EXPLANATION =
   "# Lines that start with #nl: run in nl. Edit them as usual. To undo: nl crontab release";
-
-const SETS_RECIPIENT = /^\s*MAILTO\s*=[\s"']*[^\s"']/;
-
-/** The name in a line's `#nl:NAME `, or null. */
-export const prefixOf = (line: string): string | null => PREFIX.exec(line)?.[2] ?? null;
-
-export const withPrefix = (name: string, line: string): string => `#nl:${name} ${line}`;
-
-export const withoutPrefix = (line: string): string => line.replace(PREFIX, "$1");
-
-/** The names in the prefixes of lines that are commented out. */
-export const commentedPrefixes = (text: CrontabText): readonly string[] =>
-  text.flatMap((line) => {
-    const isComment = withoutPrefix(line).trimStart().startsWith("#");
-    return (isComment && (prefixOf(line) ?? COMMENTED_PREFIX.exec(line)?.[2])) || [];
-  });
-
-export const withoutCommentedPrefix = (line: string): string =>
-  line.replace(COMMENTED_PREFIX, "$1");
 
 /**
  * An installer does not recognize its line behind a prefix, and adds it again. That counts as removing
@@ -73,14 +54,13 @@ export const withProbe = (text: CrontabText, command: string): CrontabText => [
 
 /** Removes the lines that `nl crontab adopt` adds, except the `@reboot` line. */
 export const withoutAddedLines = (text: CrontabText): CrontabText =>
-  withoutProbe(text).filter((line) => line !== EXPLANATION && !line.endsWith(ADOPT_CRON_MARK));
+  withoutProbe(text).filter((line) => line !== OLD_EXPLANATION && !line.endsWith(ADOPT_CRON_MARK));
 
-/** It follows the first `MAILTO`, so that its reports reach a mailbox that is read. */
-export function withSyncLine(text: CrontabText, command: readonly string[]): CrontabText {
-  const line = `* * * * * ${command.map(cronWord).join(" ")} ${ADOPT_CRON_MARK}`;
-  const at = text.findIndex((one) => SETS_RECIPIENT.test(one)) + 1;
-  return text.toSpliced(at, 0, EXPLANATION, line);
-}
+/** It comes first, outside any block that a tool rewrites. */
+export const withSyncLine = (text: CrontabText, command: readonly string[]): CrontabText => [
+  `* * * * * ${command.map(cronWord).join(" ")} ${EXPLANATION} ${ADOPT_CRON_MARK}`,
+  ...text,
+];
 
 export const readInstalled = (env: World["env"]): CrontabText =>
   withoutReplacedLines(readAllLines(env));

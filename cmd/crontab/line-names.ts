@@ -1,4 +1,4 @@
-import { scheduleName } from "../schedules/crontab/schedule-name.ts";
+import { programName } from "../schedules/crontab/schedule-name.ts";
 import type { Adoption } from "./adoption.ts";
 import type { EntryLine } from "./entry-lines.ts";
 
@@ -9,7 +9,7 @@ export type NamedLines = ReadonlyMap<string, EntryLine>;
  * Finds the present line of each applied one. Copies share a prefix, so an unchanged text comes
  * first, and then the order.
  *
- * Example: `#nl:a x` and `#nl:a y` are the schedules `a` and `a-2`. If the first line is deleted,
+ * Example: two lines with the prefix `a` are the schedules `a` and `a-2`. If the first is deleted,
  * `a` has no line, although the crontab still has its prefix.
  */
 export function matchLines(lines: readonly EntryLine[], applied: Adoption["lines"]): NamedLines {
@@ -51,13 +51,28 @@ export function nameLines(
   return named;
 }
 
-/** Names lines that have no prefix yet. */
-export function newNames(lines: readonly EntryLine[], taken: Iterable<string>): NamedLines {
+/** Names lines that have no prefix. One that has only lost it gets its schedule back, if that remains. */
+export function newNames(
+  lines: readonly EntryLine[],
+  applied: Adoption["lines"],
+  taken: Iterable<string>,
+): NamedLines {
   const used = Object.fromEntries([...taken].map((name) => [name, true]));
+  const take = (name: string | undefined): string | undefined => {
+    if (name !== undefined) used[name] = true;
+    return name;
+  };
+  const former = lines.map(({ text }) =>
+    take(
+      Object.keys(applied).find(
+        (name) => applied[name]?.text === text && !Object.hasOwn(used, name),
+      ),
+    ),
+  );
   return new Map(
-    lines.map((line) => {
-      const name = scheduleName(line.command, used);
-      used[name] = true;
+    lines.map((line, at) => {
+      const name = former[at] ?? programName(line.command, used);
+      take(name);
       return [name, line];
     }),
   );

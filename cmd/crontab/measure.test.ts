@@ -27,3 +27,23 @@ test("each write of the crontab has a second of its own, so that Debian's cron s
   expect(seconds).toHaveLength(3);
   expect(seconds).toEqual([...new Set(seconds)]);
 });
+
+test("systemd-cron is rejected, although it reads backslashes as cronie does", async () => {
+  const tools = join(directory, "systemd");
+  writeBootTools(tools, join(directory, "units"));
+  const script = await Bun.file(join(tools, "crontab")).text();
+  writeFileSync(
+    join(tools, "crontab"),
+    script.replace("env -i", "$& TRIGGER_UNIT=cron-ann-0.timer"),
+  );
+  const env = { HOME: directory, PATH: `${tools}:/usr/bin:/bin` };
+  const world = { env, now: Date.now, interrupted: new AbortController().signal };
+
+  const measured = measureCron({
+    client: {} as Client,
+    directory,
+    world: world as unknown as World,
+  });
+
+  await expect(measured).rejects.toThrow("this cron is systemd-cron");
+});

@@ -34,6 +34,8 @@ const CRON_LIMIT_MILLIS = 90_000;
 const USUAL_TRIAL_MILLIS = 3_000;
 const TRIAL_LIMIT_MILLIS = 30_000;
 
+const SYSTEMD_CRON = "/lib/systemd/system-generators/systemd-crontab-generator";
+
 const NEEDS_NODE =
   "this machine needs nl up, or nl worker up, in your account (nl help personal-workers)";
 
@@ -58,8 +60,13 @@ export async function measureCron({ directory, world }: Measuring): Promise<Meas
     throw nlFailure("wrong_state", message, hint);
   }
   const cron = takeResult(result);
-  if (cron.escapes === ESCAPES.debian || cron.escapes === ESCAPES.cronie) return cron;
-  const message = "this cron reads % and backslashes unlike Debian's cron and cronie";
+  // Before version 251, systemd does not name the timer that has started a unit.
+  const isSystemd = "TRIGGER_UNIT" in cron.variables || existsSync(SYSTEMD_CRON);
+  const isKnown = cron.escapes === ESCAPES.debian || cron.escapes === ESCAPES.cronie;
+  if (isKnown && !isSystemd) return cron;
+  const message = isSystemd
+    ? "no line was moved, because this cron is systemd-cron, which gives some lines other times than nl would"
+    : "this cron reads % and backslashes unlike Debian's cron and cronie";
   throw nlFailure("refused", message, "convert the lines with nl schedule import --here");
 }
 

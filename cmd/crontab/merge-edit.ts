@@ -38,7 +38,12 @@ export function mergeEdit(
     after: mapping(edit.after["env"]),
   });
   const merged = { ...(!("command" in own) && { run }), ...own, env };
-  return { ...withEdit(settings, partOf(edit, true)), jobs: { ...mapping(jobs), [name]: merged } };
+  // A line gets its alert only once, and that adds to those that were set in nl.
+  const added = edit.before["alert"] === undefined ? mapping(after["alert"]) : {};
+  const alert = { ...added, ...mapping(settings["alert"]) };
+  const { alert: __, ...edited } = withEdit(settings, partOf(edit, true));
+  const hasAlert = Object.keys(alert).length > 0;
+  return { ...edited, ...(hasAlert && { alert }), jobs: { ...mapping(jobs), [name]: merged } };
 }
 
 function partOf({ before, after }: Edit, isOfSchedule: boolean): Edit {

@@ -13,13 +13,14 @@ import {
   install,
   readInstalled,
   withoutAddedLines,
-  withPrefix,
   withSyncLine,
 } from "./crontab-text.ts";
+import type { EntryLine } from "./entry-lines.ts";
 import type { NamedLines } from "./line-names.ts";
 import type { Measuring } from "./measure.ts";
 import { planMove } from "./plan-move.ts";
-import { markSynced, saveStartScript } from "./start-script.ts";
+import { withoutPrefix, withPrefix } from "./prefix.ts";
+import { markAttempted, markSynced, saveStartScript } from "./start-script.ts";
 
 export type Moving = Measuring & {
   /** The crontab to which the user has agreed. */
@@ -48,29 +49,37 @@ export const syncCommand = (cluster: ClusterFlags, env: World["env"]): readonly 
  */
 export async function moveLines(adoption: Adoption, moving: Moving): Promise<Moved> {
   const { client, directory, world, steps } = moving;
-  const text = readUnchanged(moving);
+  const written = readUnchanged(moving);
   const { foreign } = await readSchedules(client);
-  const plan = planMove(text, { ...adoption, foreign });
+  const plan = planMove(written, { ...adoption, foreign });
+  // Cron would reject the whole crontab for an invalid line.
+  const old = [...plan.adopted.values()].filter((line) => line.isOld && line.translate().ok);
+  const text = withPrefixes(
+    written,
+    old.map((line) => [line.prefix, line]),
+  );
   saveStartScript(directory, adoption.measurement, world.env);
   saveAdoption(directory, adoption);
+  // A schedule can become due before the crontab has the sync's line, and must raise no alarm.
+  markAttempted(directory);
   const { lines, problems } = await steps.step(
     "creating the schedules",
     () => applyLines(withPrefixes(text, plan.moving), { client, directory, adoption }),
     () => null,
   );
   saveAdoption(directory, { ...adoption, lines });
-  await awaitBetweenStarts(plan.moving.values(), steps, world);
-  if (!Bun.deepEquals(readUnchanged(moving), text)) throw changedMeanwhile();
-  const accepted = new Map([...plan.moving].filter(([name]) => !problems.has(name)));
-  const moved = withSyncLine(withPrefixes(text, accepted), moving.sync);
-  install(moved, world.env);
+  await awaitBetweenStarts([...plan.moving.values(), ...plan.returning.values()], steps, world);
+  if (!Bun.deepEquals(readUnchanged(moving), written)) throw changedMeanwhile();
+  const accepted = [...plan.moving].filter(([name]) => !problems.has(name));
+  const returned = [...plan.returning.values()].map((line) => [null, line] as const);
+  install(withSyncLine(withPrefixes(text, [...accepted, ...returned]), moving.sync), world.env);
   markSynced(directory, lines);
   const rowsOf = (named: NamedLines): readonly ListedLine[] =>
     [...named].flatMap(([name, { text }]) => {
       const remark = problems.get(name);
       return remark === undefined ? [] : { text, remark };
     });
-  const count = Object.keys(lines).length;
+  const count = Object.keys(lines).filter((name) => !plan.returning.has(name)).length;
   const expected = new Set(moving.staying.map((line) => line.text));
   const rejected = [
     ...plan.staying.filter((line) => !expected.has(line.text)),
@@ -94,10 +103,15 @@ const changedMeanwhile = (): Error =>
     "repeat this command",
   );
 
-function withPrefixes(text: CrontabText, lines: NamedLines): CrontabText {
+/** Replaces the prefixes of these lines. A null name removes it. */
+function withPrefixes(
+  text: CrontabText,
+  lines: Iterable<readonly [string | null, EntryLine]>,
+): CrontabText {
   const names = new Map([...lines].map(([name, { at }]) => [at, name]));
   return text.map((line, at) => {
     const name = names.get(at);
-    return name === undefined ? line : withPrefix(name, line);
+    if (name === undefined) return line;
+    return name === null ? withoutPrefix(line) : withPrefix(name, withoutPrefix(line));
   });
 }

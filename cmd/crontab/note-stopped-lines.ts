@@ -3,7 +3,7 @@ import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { readCronLines } from "../dev-cluster/at-boot/cron-line.ts";
 import { adoptionDirectory, readAdoption } from "./adoption.ts";
-import { prefixOf } from "./crontab-text.ts";
+import { prefixOf } from "./prefix.ts";
 
 /**
  * Names the adopted lines that the local cluster or node in `runner` runs. `when` completes

@@ -19,13 +19,11 @@ import {
   type CrontabText,
   decoded,
   install,
-  prefixOf,
   readInstalled,
   withoutAddedLines,
-  withoutCommentedPrefix,
-  withoutPrefix,
 } from "./crontab-text.ts";
 import { entryLines, type Surroundings, UNMEASURED } from "./entry-lines.ts";
+import { hasOldPrefix, prefixOf, withoutPrefix } from "./prefix.ts";
 
 export const release = command({
   name: "release",
@@ -69,14 +67,13 @@ async function runRelease(context: CommandContext): Promise<void> {
 }
 
 const released = (text: CrontabText): CrontabText =>
-  withoutAddedLines(text).map((line) =>
-    isReleased(line) ? withoutPrefix(line) : withoutCommentedPrefix(line),
-  );
+  withoutAddedLines(text).map((line) => (staysComment(line) ? line : withoutPrefix(line)));
 
-/** Other text has never run, and would be a syntax error or a new variable for cron. */
-const isReleased = (line: string): boolean =>
-  prefixOf(line) !== null &&
-  ["entry", "comment"].includes(readLine(withoutPrefix(line), false).kind);
+/** Such text has never run, and would be a syntax error or a new variable for cron. */
+const staysComment = (line: string): boolean =>
+  hasOldPrefix(line) && readLine(withoutPrefix(line), false).kind !== "entry";
+
+const isReleased = (line: string): boolean => prefixOf(line) !== null && !staysComment(line);
 
 async function tryReadSchedules(
   cluster: ClusterFlags,
@@ -100,7 +97,6 @@ function preview(
     name: prefixOf(line) ?? "",
     text: decoded(withoutPrefix(line)),
   });
-  const unreadable = text.filter((line) => prefixOf(line) !== null && !isReleased(line));
   listLines(
     "These lines lose their prefix, and run in cron:",
     text.filter(isReleased).map(rowOf),
@@ -108,7 +104,7 @@ function preview(
   );
   listLines(
     "These lines are no cron entries, so they stay comments:",
-    unreadable.map(rowOf),
+    text.filter(staysComment).map(rowOf),
     world,
   );
   const schedules = [...(stored?.own.values() ?? [])];

@@ -1,5 +1,6 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
+import { succeeds } from "../../engine/lib/result.ts";
 import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { shellWord } from "../cli/program-name.ts";
@@ -7,11 +8,12 @@ import type { World } from "../cli/world.ts";
 import type { Fields } from "../schedules/crontab/read-crontab.ts";
 import { type Adoption, saveFile } from "./adoption.ts";
 import { isolatedCommand, programPath, toolPath } from "./cluster-flags.ts";
-import { withPrefix } from "./crontab-text.ts";
+import { SHELLS, withOldPrefix, withPrefix } from "./prefix.ts";
 import type { Measurement } from "./probe.ts";
 
 /** For this long, the former version of an edited line runs in its stead, so that no time is lost. */
 const EDIT_DELAY_MINUTES_MAX = 2;
+export const EDIT_DELAY_MILLIS_MAX = EDIT_DELAY_MINUTES_MAX * 60_000;
 
 const scriptPath = (directory: string): string => join(directory, "start");
 const syncedPath = (directory: string): string => join(directory, "synced");
@@ -36,7 +38,9 @@ export function saveStartScript(directory: string, cron: Measurement, env: World
   PATH=${shellWord(toolPath(env))}; export LC_ALL=C
   { find ${synced} -mmin -${EDIT_DELAY_MINUTES_MAX} 2>/dev/null | grep -q . ||
     [ ! -e ${shellWord(programPath(env))} ]; } &&
-    [ "$(crontab -l 2>/dev/null | sed "s/^/$1 /" | grep -xFf ${synced} | cut -d: -f1)" = "$1 #nl" ] ||
+    lines=$(crontab -l 2>/dev/null | sed "s/^/$1 /") &&
+    ! printf '%s\\n' "$lines" | grep -E '^[^#=*]*SHELL[^=]*=' | grep -qvE '/${SHELLS}[" ]*$' &&
+    [ "$(printf '%s\\n' "$lines" | grep -xFf ${synced} | sed 's/.*NL_LINE=.*/once/')" = once ] ||
     exec ${check} "$1"
 ) </dev/null || exit
 shift
@@ -59,19 +63,22 @@ export function withSurroundings({ limits, niceness }: Measurement, env: World["
 
 /** Lists the lines that need no further check. Of equal lines, only `nl crontab check` can count how many remain. */
 export function markSynced(directory: string, lines: Adoption["lines"]): void {
-  const byText = Map.groupBy(Object.entries(lines), ([, { prefix, text }]) =>
-    withPrefix(prefix, text),
-  );
-  // The row without the prefix is a second match if an installer adds the line again.
-  const rows = [...byText].flatMap(([text, [first, copy]]) =>
-    first === undefined || copy !== undefined
-      ? []
-      : [text, first[1].text].map((one) => `${first[0]} ${one}\n`),
-  );
+  const byText = Map.groupBy(Object.entries(lines), ([, { prefix, text }]) => `${prefix} ${text}`);
+  const rows = [...byText.values()].flatMap(([first, copy]) => {
+    if (first === undefined || copy !== undefined) return [];
+    const [name, { prefix, text }] = first;
+    // The row without a prefix is a second match if an installer adds the line again.
+    const forms = [withPrefix(prefix, text), withOldPrefix(prefix, text), text];
+    return forms.map((one) => `${name} ${one}\n`);
+  });
   replaceFile(syncedPath(directory), rows.join(""));
 }
 
-export function isRecentlySynced(directory: string, now: number): boolean {
-  const syncedAt = statSync(syncedPath(directory), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  return now - syncedAt < EDIT_DELAY_MINUTES_MAX * 60_000;
+/** Records that a synchronization has started. The directory may be missing, or its disk full. */
+export const markAttempted = (directory: string): boolean =>
+  succeeds(() => replaceFile(join(directory, "attempted"), ""));
+
+export function isRecent(directory: string, mark: "synced" | "attempted", now: number): boolean {
+  const markedAt = statSync(join(directory, mark), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  return now - markedAt < EDIT_DELAY_MILLIS_MAX;
 }

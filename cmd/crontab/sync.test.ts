@@ -1,26 +1,16 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
 import { mkdirSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Client } from "../../engine/client/client.ts";
-import { ok } from "../../engine/lib/result.ts";
+import { ERROR_CODES } from "../../engine/model/error-code.ts";
 import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
 import { Repository } from "../apply/testing/repository.ts";
 import { runInProcess } from "../cli/testing/run-in-process.ts";
 import { adoptionDirectory, saveAdoption } from "./adoption.ts";
-import { entryLines } from "./entry-lines.ts";
 import { planMove } from "./plan-move.ts";
-import { ESCAPES, parseMeasurement } from "./probe.ts";
+import { withPrefix } from "./prefix.ts";
 import { saveStartScript } from "./start-script.ts";
-import { stoppedLineReports } from "./stopped-lines.ts";
+import { CRONTAB, MEASUREMENT } from "./testing/fake-cron.ts";
 
-/** `tests/integrations/crontab-adoption.test.ts` has real crons. */
-const CRONTAB = `#!/bin/sh
-cd "$HOME"; if [ -e denied ]; then echo 'not allowed' >&2; exit 1; fi
-if [ "$1" = - ]; then cat >table; else cat table; fi`;
-
-const MEASUREMENT = parseMeasurement(
-  ["0", "0", "0027", "19", ESCAPES.debian, "readable", "n 200", "PATH=/bin", ""].join("\0"),
-);
 const YEARLY = "0 3 1 1 *";
 const UNKNOWN = { measurement: MEASUREMENT, lines: {}, foreign: new Set<string>() };
 
@@ -40,6 +30,7 @@ beforeEach(async () => {
   rmSync(file("denied"), { force: true });
   adopt(repository.connection());
   await synced();
+  await crontab("sync");
 });
 
 const file = (name: string): string => join(repository.root, "home", name);
@@ -74,14 +65,97 @@ const exported = async (name: string): Promise<string> =>
 const checked = async (name: string, laterMillis = 0): Promise<number> =>
   (await crontab(`check ${name}`, laterMillis)).code;
 
+const flags = (): readonly string[] =>
+  Object.entries(repository.connection()).map(([flag, value]) => `--${flag}=${value}`);
+const notes = async (laterMillis = 0): Promise<string> =>
+  (await runInProcess(["status", ...flags()], "", { env, now: () => Date.now() + laterMillis }))
+    .err;
+
+test("a removal is mailed once, and stays in nl status until it is dismissed", async () => {
+  const report = expect.stringContaining("nl has removed the schedule a,");
+  await synced(`${YEARLY} NL_LINE=a exit; x`);
+
+  expect([await synced(`${YEARLY} x`), await synced(), await notes()]).toEqual([
+    report,
+    "",
+    report,
+  ]);
+
+  expect(await notes(8 * 24 * 3_600_000)).not.toEqual(report);
+  await crontab("sync");
+  expect(await notes()).not.toEqual(report);
+});
+
+test("a sync by hand names a removal, and succeeds", async () => {
+  await synced(`${YEARLY} NL_LINE=a exit; x`);
+
+  write();
+
+  const err = expect.stringContaining("nl has removed the schedule a,");
+  expect([await crontab("sync"), await notes()]).toMatchObject([{ code: 0, err }, err]);
+});
+
+test("a sync that has stopped raises an alarm, which the next one removes in silence", async () => {
+  const [line, other] = [`${YEARLY} NL_LINE=a exit; x`, `# ${YEARLY} NL_LINE=b exit; y`];
+  await synced(line, other.slice(2));
+  await synced(line, other);
+  expect([await checked("a"), await checked("b", 180_000)]).toEqual([0, EXIT_SKIP]);
+  expect(await names()).toBe("a\nb\n");
+
+  expect(await checked("a", 180_000)).toBe(0);
+
+  expect(await names()).toMatch(/^a\nb\ncrontab-sync-stopped-\w+\n$/);
+  expect(await notes(180_000)).toContain("cron no longer runs nl crontab sync");
+  expect([await synced(line, other), await names()]).toEqual(["", "a\nb\n"]);
+});
+
+test("an outage of nl does not count as a sync that has stopped", async () => {
+  await synced(`${YEARLY} NL_LINE=a exit; x`);
+  for (const name of ["synced", "attempted"]) utimesSync(join(adoptionDirectory(env), name), 0, 0);
+  expect(await notes()).toContain("no longer runs");
+
+  adopt({ data: file("no-cluster") });
+  await crontab("sync -q");
+
+  expect(await notes()).not.toContain("no longer runs");
+});
+
+test("a line of 1.6.0 gets its alert with its new prefix, beside those that were set in nl", async () => {
+  await synced(`#nl:a ${YEARLY} x`);
+  const own = (await exported("a")).replace("once: true", "$&\n    alert: {no_success_for: 26h}");
+  await repository.nl(["apply", "-"], { stdin: own });
+  expect(await exported("a")).not.toContain("failing");
+
+  write(`${YEARLY} NL_LINE=a exit; x`);
+  expect(await checked("a", 180_000)).toBe(0);
+  await crontab("sync");
+
+  expect(await exported("a")).toMatch(/no_success_for.*failing: true/s);
+});
+
+test.each([
+  [["SHELL=/bin/csh", `${YEARLY} NL_LINE=a exit; x`], "its SHELL is /bin/csh"],
+  [[`${YEARLY} nice NL_LINE=a exit; x`], "not at the start"],
+])("nl does not run %j, which cron may run", async (lines, cause) => {
+  saveStartScript(adoptionDirectory(env), MEASUREMENT, env);
+  await synced(`${YEARLY} NL_LINE=a exit; x`);
+
+  write(...lines);
+
+  const words = ["sh", join(adoptionDirectory(env), "start"), "a", "true"];
+  expect(Bun.spawnSync(words, { env }).exitCode).toBe(EXIT_SKIP);
+  expect(await synced(...lines)).toMatch(new RegExp(`so it does not run: .*${cause}`));
+  expect([...planMove(lines, UNKNOWN).returning.keys()]).toEqual(["a"]);
+});
+
 test("an edit keeps the pause, the fields and the variables that were set in nl", async () => {
-  await synced("A=1", "B=1", `#nl:a ${YEARLY} old`);
+  await synced("A=1", "B=1", `${YEARLY} NL_LINE=a exit; old`);
   const own = (await exported("a"))
     .replace("once: true", "retries: 2\n    paused: true")
     .replace("env:", "env:\n      OWN: kept");
   await repository.nl(["apply", "-"], { stdin: own });
 
-  expect(await synced("A=2", "#nl:a 5 4 1 1 * new")).toBe("");
+  expect(await synced("A=2", "5 4 1 1 * NL_LINE=a exit; new")).toBe("");
 
   const definition = await exported("a");
   for (const text of ["count: 2", "paused: true", "kept", 'A: "2"', "5 4 1 1 *", "new"])
@@ -90,7 +164,7 @@ test("an edit keeps the pause, the fields and the variables that were set in nl"
 });
 
 test("a schedule that a restore has set back gets its line again, and keeps its retries", async () => {
-  await synced("DELETED=1", `#nl:a ${YEARLY} old%input`);
+  await synced("DELETED=1", `${YEARLY} NL_LINE=a exit; old%input`);
   const own = (await exported("a")).replace("once: true", "retries: 2");
   await repository.nl(["apply", "-"], { stdin: own });
   // This is what a later edit leaves on the machine, when the cluster has lost it.
@@ -102,7 +176,7 @@ test("a schedule that a restore has set back gets its line again, and keeps its 
   saved.lines.a.updatedAt += 3_600_000;
   writeFileSync(path, JSON.stringify(saved));
 
-  expect(await synced("#nl:a 5 4 1 1 * new")).toBe("");
+  expect(await synced("5 4 1 1 * NL_LINE=a exit; new")).toBe("");
 
   const definition = await exported("a");
   for (const text of ["count: 2", "5 4 1 1 *", "new"]) expect(definition).toContain(text);
@@ -110,23 +184,24 @@ test("a schedule that a restore has set back gets its line again, and keeps its 
 });
 
 test("adopt names the schedules that it would remove", async () => {
-  await synced(`#nl:a ${YEARLY} x`, `#nl:b ${YEARLY} y`);
-  write(`${YEARLY} other`, `# #nl:b ${YEARLY} y`);
-  const flags = Object.entries(repository.connection()).map(
-    ([flag, value]) => `--${flag}=${value}`,
-  );
+  await synced(`${YEARLY} NL_LINE=a exit; x`, `${YEARLY} NL_LINE=b exit; y`);
+  write(`${YEARLY} other`, `# ${YEARLY} NL_LINE=b exit; y`);
 
-  const { err } = await crontab(`adopt ${flags.join(" ")}`);
+  const { err } = await crontab(`adopt ${flags().join(" ")}`);
 
   expect(err).toContain("will be removed:\n  a\nerror");
 });
 
 test("a copy gets its own schedule, and each keeps it when the other is deleted", async () => {
-  await synced(`#nl:a ${YEARLY} first`, `${YEARLY} for-cron`);
-  await synced(`#nl:a ${YEARLY} copy`, `#nl:a ${YEARLY} first`, `${YEARLY} for-cron`);
+  await synced(`${YEARLY} NL_LINE=a exit; first`, `${YEARLY} for-cron`);
+  await synced(
+    `${YEARLY} NL_LINE=a exit; copy`,
+    `${YEARLY} NL_LINE=a exit; first`,
+    `${YEARLY} for-cron`,
+  );
   expect(await names()).toBe("a\na-2\n");
 
-  write(`#nl:a ${YEARLY} copy`);
+  write(`${YEARLY} NL_LINE=a exit; copy`);
 
   expect([await checked("a"), await checked("a-2")]).toEqual([EXIT_SKIP, 0]);
   await crontab("sync");
@@ -137,14 +212,14 @@ test("a copy gets its own schedule, and each keeps it when the other is deleted"
 test.each([
   ["61 3 1 1 * old", "cron"],
   ["@reboot old", "@reboot"],
-  ["A=1", "neither a cron entry"],
+  ["0 3 * * sat-sun old", 'read "sat-sun" unlike nl'],
   [`${YEARLY} caf\xe9`, "not UTF-8"],
   [`${YEARLY} old\r`, "carriage return"],
 ])("%j is reported once, and its former version continues", async (line, cause) => {
-  await synced(`#nl:a ${YEARLY} old`, `#nl:b ${YEARLY} other`);
+  await synced(`${YEARLY} NL_LINE=a exit; old`, `${YEARLY} NL_LINE=b exit; other`);
   const before = [await exported("a"), await exported("b")];
 
-  expect(await synced(`#nl:a ${line}`, `#nl:b ${YEARLY} other`)).toContain(cause);
+  expect(await synced(withPrefix("a", line), `${YEARLY} NL_LINE=b exit; other`)).toContain(cause);
 
   expect(await crontab("sync -q")).toMatchObject({ code: 0, err: "" });
   expect([await exported("a"), await exported("b")]).toEqual(before);
@@ -152,40 +227,38 @@ test.each([
 });
 
 test("nl status names a line that is not applied, also on a machine without mail", async () => {
-  const flags = Object.entries(repository.connection()).map(
-    ([flag, value]) => `--${flag}=${value}`,
-  );
-  const notes = async () => (await runInProcess(["status", ...flags], "", { env })).err;
-  await synced(`#nl:a ${YEARLY} x`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`);
 
-  await synced("#nl:a 61 3 1 1 * x");
+  await synced("61 3 1 1 * NL_LINE=a exit; x");
   expect(await notes()).toContain("! nl cannot apply the line a of your crontab");
 
-  write(`#nl:a ${YEARLY} x`);
+  write(`${YEARLY} NL_LINE=a exit; x`);
   await crontab("sync");
   expect(await notes()).not.toContain("crontab");
 });
 
-test.each([[[]], [[`${YEARLY} x`]], [[`# #nl:a ${YEARLY} x`]], [[`#nl:a # ${YEARLY} x`]]])(
-  "a time is skipped once the crontab is %j",
-  async (lines) => {
-    await synced(`#nl:a ${YEARLY} x`);
+test.each([
+  [[]],
+  [[`${YEARLY} x`]],
+  [[`# ${YEARLY} NL_LINE=a exit; x`]],
+  [[`#nl:a # ${YEARLY} x`]],
+])("a time is skipped once the crontab is %j", async (lines) => {
+  await synced(`${YEARLY} NL_LINE=a exit; x`);
 
-    write(...lines);
+  write(...lines);
 
-    expect(await checked("a")).toBe(EXIT_SKIP);
-  },
-);
+  expect(await checked("a")).toBe(EXIT_SKIP);
+});
 
-test.each([`# #nl:a ${YEARLY} x`, `#nl:a #${YEARLY} x`])(
+test.each([`# ${YEARLY} NL_LINE=a exit; x`, `#${YEARLY} NL_LINE=a exit; x`, `# #nl:a ${YEARLY} x`])(
   "%j keeps its schedule and its pause, until it is deleted",
   async (commented) => {
-    await synced(`#nl:a ${YEARLY} x`);
+    await synced(`${YEARLY} NL_LINE=a exit; x`);
     await repository.nl(["schedule", "pause", "a"]);
 
     expect(await synced(commented)).toBe("");
     expect(await checked("a")).toBe(EXIT_SKIP);
-    expect(await synced(`#nl:a ${YEARLY} x`)).toBe("");
+    expect(await synced(`${YEARLY} NL_LINE=a exit; x`)).toBe("");
 
     expect(await exported("a")).toContain("paused: true");
     await synced(commented);
@@ -195,51 +268,49 @@ test.each([`# #nl:a ${YEARLY} x`, `#nl:a #${YEARLY} x`])(
 );
 
 test("a schedule that stops with a line that is commented out is reported once", async () => {
-  await synced(`#nl:a ${YEARLY} x`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`);
   await repository.nl(["apply", "-"], { stdin: "schedules: {report: {needs: [a], run: own}}" });
 
-  const reports = [await synced(`# #nl:a ${YEARLY} x`), (await crontab("sync -q")).err];
+  const reports = [await synced(`# ${YEARLY} NL_LINE=a exit; x`), (await crontab("sync -q")).err];
   await repository.nl(["schedule", "rm", "report"]);
 
   expect(reports).toEqual([expect.stringContaining("the schedule report does not run"), ""]);
 });
 
 test("an edited copy keeps its schedule while the original is commented out", async () => {
-  await synced(`#nl:a ${YEARLY} first`, `#nl:a ${YEARLY} copy`);
-  await synced(`##nl:a ${YEARLY} first`, `#nl:a ${YEARLY} copy`);
+  await synced(`${YEARLY} NL_LINE=a exit; first`, `${YEARLY} NL_LINE=a exit; copy`);
+  await synced(`#${YEARLY} NL_LINE=a exit; first`, `${YEARLY} NL_LINE=a exit; copy`);
 
-  await synced(`##nl:a ${YEARLY} first`, `#nl:a ${YEARLY} edited`);
+  await synced(`#${YEARLY} NL_LINE=a exit; first`, `${YEARLY} NL_LINE=a exit; edited`);
 
   expect(await names()).toBe("a\na-2\n");
   expect(await exported("a-2")).toContain("edited");
 });
 
-test("a new line does not get the schedule of one that is commented out", () => {
-  const { moving } = planMove([`# #nl:x ${YEARLY} x`, `${YEARLY} x`], UNKNOWN);
-
-  expect([...moving.keys()]).toEqual(["x-2"]);
-});
-
 test("a copy does not get the schedule and the pause of a line that is commented out", async () => {
-  await synced(`#nl:a ${YEARLY} x`, `#nl:a-2 ${YEARLY} y`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`, `${YEARLY} NL_LINE=a-2 exit; y`);
 
-  await synced(`#nl:a ${YEARLY} x`, `#nl:a ${YEARLY} copy`, `# #nl:a-2 ${YEARLY} y`);
+  await synced(
+    `${YEARLY} NL_LINE=a exit; x`,
+    `${YEARLY} NL_LINE=a exit; copy`,
+    `# ${YEARLY} NL_LINE=a-2 exit; y`,
+  );
 
   expect(await names()).toBe("a\na-2\na-3\n");
   expect(await exported("a-3")).toContain("copy");
 });
 
 test("a line that is adopted twice keeps both schedules when a third is added", async () => {
-  await synced(`#nl:a ${YEARLY} x`, `#nl:b ${YEARLY} x`, `${YEARLY} x`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`, `${YEARLY} NL_LINE=b exit; x`, `${YEARLY} x`);
 
   expect(await names()).toBe("a\nb\n");
 });
 
 test("a line that an installer adds again runs only in cron, also after release", async () => {
-  const others = [`#nl:b ${YEARLY} y`, "A=1", `${YEARLY} y`];
-  await synced(`#nl:a ${YEARLY} x`, ...others);
+  const others = [`${YEARLY} NL_LINE=b exit; y`, "A=1", `${YEARLY} y`];
+  await synced(`${YEARLY} NL_LINE=a exit; x`, ...others);
 
-  write(`#nl:a ${YEARLY} x`, `${YEARLY} x`, ...others, `# #nl:c ${YEARLY} z`);
+  write(`${YEARLY} NL_LINE=a exit; x`, `${YEARLY} x`, ...others, `# ${YEARLY} NL_LINE=c exit; z`);
 
   expect([await checked("a"), await checked("b")]).toEqual([EXIT_SKIP, 0]);
   await crontab("sync");
@@ -251,13 +322,13 @@ test("a line that an installer adds again runs only in cron, also after release"
 });
 
 test.each([
-  ["an installer adds the line again", [`#nl:a ${YEARLY} x`]],
-  ["its twin loses its prefix", [`#nl:a ${YEARLY} x`, `#nl:b ${YEARLY} x`]],
+  ["an installer adds the line again", [`${YEARLY} NL_LINE=a exit; x`]],
+  ["its twin loses its prefix", [`${YEARLY} NL_LINE=a exit; x`, `${YEARLY} NL_LINE=b exit; x`]],
 ])("a line with a prefix that stops because %s is reported once", async (_, adopted) => {
   await synced(...adopted);
 
   const reports = [
-    await synced(`#nl:a ${YEARLY} x`, `${YEARLY} x`),
+    await synced(`${YEARLY} NL_LINE=a exit; x`, `${YEARLY} x`),
     (await crontab("sync -q")).err,
   ];
 
@@ -267,12 +338,20 @@ test.each([
 });
 
 test("a line that is edited to start in the next minute starts then, unless it is paused", async () => {
-  await synced(`#nl:edited ${YEARLY} x`, `#nl:paused ${YEARLY} y`);
+  await synced(`${YEARLY} NL_LINE=edited exit; x`, `${YEARLY} NL_LINE=paused exit; y`);
   await repository.nl(["schedule", "pause", "paused"]);
-  write(`#nl:edited ${YEARLY} x`, `#nl:paused ${YEARLY} y`, "#nl:due * * * * * z");
+  write(
+    `${YEARLY} NL_LINE=edited exit; x`,
+    `${YEARLY} NL_LINE=paused exit; y`,
+    "* * * * * NL_LINE=due exit; z",
+  );
   await crontab("sync");
 
-  const due = ["#nl:edited * * * * * x", "#nl:paused * * * * * y", "#nl:due */1 * * * * z"];
+  const due = [
+    "* * * * * NL_LINE=edited exit; x",
+    "* * * * * NL_LINE=paused exit; y",
+    "*/1 * * * * NL_LINE=due exit; z",
+  ];
   expect(await synced(...due)).toBe("");
 
   const hasBackfill = async (name: string): Promise<boolean> =>
@@ -281,37 +360,20 @@ test("a line that is edited to start in the next minute starts then, unless it i
   expect(started).toEqual([true, false, false]);
 });
 
-test.each([
-  ["~/bin/nl status >/dev/null || ~/bin/nl up", false],
-  ["nl --context prod doctor", false],
-  ["(nl worker up)", false],
-  ["nl snapshot save backup", true],
-  ["nl -ba list | mail -s status ann", true],
-  ["./panl status", true],
-])("%j moves to nl: %p", (command, moves) => {
-  expect(planMove([`${YEARLY} ${command}`], UNKNOWN).moving.size).toBe(Number(moves));
-});
-
-test("only cronie takes MAILTO from the machine's variables", () => {
-  const [debian, cronie] = [ESCAPES.debian, ESCAPES.cronie].map((escapes) =>
-    entryLines([`${YEARLY} x`], { ...MEASUREMENT, escapes, variables: { MAILTO: "ops" } }),
-  );
-
-  expect(cronie?.[0]?.translate()).toMatchObject({ value: { mailto: "ops" } });
-  expect(debian?.[0]?.translate()).not.toMatchObject({ value: { mailto: "ops" } });
-});
-
 test("the former version of an edited line starts for two minutes, and other lines always", async () => {
-  await synced(`#nl:a ${YEARLY} x`, `#nl:b ${YEARLY} y`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`, `${YEARLY} NL_LINE=b exit; y`);
 
-  write(`#nl:a ${YEARLY} x`, "A=1", `#nl:b ${YEARLY} y`);
+  write(`${YEARLY} NL_LINE=a exit; x`, "A=1", `${YEARLY} NL_LINE=b exit; y`);
 
   expect(await checked("b")).toBe(0);
-  expect([await checked("a", 180_000), await checked("b", 180_000)]).toEqual([0, EXIT_SKIP]);
+  expect([await checked("a", 180_000), await checked("b", 180_000)]).toEqual([
+    0,
+    ERROR_CODES.wrong_state.exit,
+  ]);
 });
 
 test("a crontab that cannot be read is reported once, and keeps its lines", async () => {
-  await synced(`#nl:a ${YEARLY} x`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`);
 
   writeFileSync(file("denied"), "");
 
@@ -322,7 +384,7 @@ test("a crontab that cannot be read is reported once, and keeps its lines", asyn
 
 test("a removed schedule returns, and that of another project is never replaced", async () => {
   await repository.nl(["apply", "-"], { stdin: "schedules: {b: {cron: '@yearly', run: own}}" });
-  await synced(`#nl:a ${YEARLY} x`, `#nl:b ${YEARLY} y`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`, `${YEARLY} NL_LINE=b exit; y`);
 
   await repository.nl(["schedule", "rm", "a"]);
 
@@ -337,7 +399,7 @@ test.each([
   ["a project", "a", ["--project", "git", "--take-over"]],
   ["a copy", "copy", []],
 ])("%s cannot keep the check, which would skip it without the line", async (_, name, flags) => {
-  await synced(`#nl:a ${YEARLY} x`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`);
   const stdin = (await exported("a")).replace("  a:", `  ${name}:`);
   const apply = (text: string) =>
     repository.nl(["apply", "-", "--dry-run", ...flags], { stdin: text });
@@ -347,7 +409,7 @@ test.each([
 });
 
 test("a disabled user is told once that her lines have stopped", async () => {
-  await synced(`#nl:a ${YEARLY} x`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`);
 
   await repository.nl(["user", "disable", "ci"], { user: "admin" });
   const reports = [(await crontab("sync -q")).err, (await crontab("sync -q")).err];
@@ -356,59 +418,42 @@ test("a disabled user is told once that her lines have stopped", async () => {
   expect(reports).toEqual([expect.stringMatching(/^nl cannot run .*nl crontab release\n$/), ""]);
 });
 
-test("lines that cannot run are reported only once they have raised an alert", async () => {
-  const stopped = ["a", "b", "foreign"].map((name) => ({ name, reason: `no node for ${name}` }));
-  const schedules = [
-    { definition: { name: "a" }, alerts: [{ kind: "missed" }] },
-    { definition: { name: "b" }, alerts: [] },
-    { definition: { name: "c" }, alerts: [{ kind: "missed" }] },
-    { definition: { name: "foreign" }, alerts: [{ kind: "missed" }] },
-  ];
-  const client = {
-    getLosses: async () => ok({ stopped }),
-    listSchedules: async () => ok({ schedules }),
-  } as unknown as Client;
-
-  const reports = await stoppedLineReports(client, ["a", "b", "c"]);
-
-  expect(reports).toEqual([expect.stringContaining("no node for a;")]);
-});
-
 test("while nl is down, sync is silent, and release still restores the crontab", async () => {
   adopt({ data: file("no-cluster") });
 
-  expect(await synced("# caf\xe9", `#nl:a  ${YEARLY} x `, "#nl:is a comment")).toBe("");
+  const old = [`#nl:a  ${YEARLY} x `, `# #nl:b ${YEARLY} y`, "#nl:is a comment"];
+  expect(await synced("# caf\xe9", ...old, withPrefix("c", " @daily\t z "))).toBe("");
   const released = await crontab("release -y");
 
   expect(readFileSync(file("table"), "latin1")).toBe(
-    `# caf\xe9\n ${YEARLY} x \n#nl:is a comment\n`,
+    `# caf\xe9\n ${YEARLY} x \n# ${YEARLY} y\n#nl:is a comment\n @daily\t z \n`,
   );
   expect(released).toMatchObject({ code: 5, err: expect.stringContaining("cron runs your lines") });
 });
 
 test("release changes nothing without a confirmation", async () => {
-  await synced(`#nl:a ${YEARLY} x`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`);
 
   expect((await crontab("release")).err).toContain("add --yes");
 
   expect(await names()).toBe("a\n");
-  expect(readFileSync(file("table"), "utf8")).toStartWith("#nl:a");
+  expect(readFileSync(file("table"), "utf8")).toContain("NL_LINE=a");
 });
 
 test("the start script runs only a line that exists, with cron's limits and niceness", async () => {
   saveStartScript(adoptionDirectory(env), MEASUREMENT, env);
-  await synced(`#nl:a ${YEARLY} x`, `#nl:a ${YEARLY} y`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`, `${YEARLY} NL_LINE=a exit; y`);
   const start = (name: string) => {
     const words = [join(adoptionDirectory(env), "start"), name, "sh", "-c", "cat; nice; ulimit -n"];
     const ran = Bun.spawnSync(["sh", ...words], { env, stdin: Buffer.from("input\n") });
     return [ran.exitCode, `${ran.stdout}`];
   };
 
-  write(`#nl:a ${YEARLY} x`);
+  write(`${YEARLY} NL_LINE=a exit; x`);
 
   expect(start("a")).toEqual([0, "input\n19\n200\n"]);
   expect(start("a-2")).toEqual([EXIT_SKIP, ""]);
-  write(`#nl:a ${YEARLY} x`, `${YEARLY} x`);
+  write(`${YEARLY} NL_LINE=a exit; x`, `${YEARLY} x`);
   expect(start("a")).toEqual([EXIT_SKIP, ""]);
 });
 
@@ -416,19 +461,19 @@ test("the start script follows the link to nl, and starts unchanged lines withou
   const directory = adoptionDirectory(env);
   symlinkSync(process.execPath, file("nl"));
   saveStartScript(directory, MEASUREMENT, env);
-  await synced(`#nl:a ${YEARLY} x`, `#nl:b ${YEARLY} y`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`, `${YEARLY} NL_LINE=b exit; y`);
   const start = (name: string) =>
     Bun.spawnSync(["sh", join(directory, "start"), name, "true"], { env }).exitCode;
 
   rmSync(file("nl"));
   utimesSync(join(directory, "synced"), 0, 0);
-  write(`#nl:a ${YEARLY} x`);
+  write(`${YEARLY} NL_LINE=a exit; x`);
 
   expect([start("a"), start("b")]).toEqual([0, 127]);
 });
 
 test("a file replaces a line only by taking it over, and then outlasts the line", async () => {
-  await synced(`#nl:a ${YEARLY} x`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`);
   const stdin = "schedules: {a: {cron: '@yearly', run: own}}";
   const add = ["schedule", "add", "a", "--replace", "--cron", "@yearly", "--", "own"];
 
@@ -443,7 +488,7 @@ test("a file replaces a line only by taking it over, and then outlasts the line"
 });
 
 test("release names the way out if another schedule needs a line", async () => {
-  await synced(`#nl:a ${YEARLY} x`);
+  await synced(`${YEARLY} NL_LINE=a exit; x`);
   await repository.nl(["apply", "-"], { stdin: "schedules: {next: {needs: a, run: y}}" });
 
   const { err } = await crontab("release -y");

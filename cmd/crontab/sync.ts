@@ -11,11 +11,15 @@ import { adoptionDirectory, readAdoption, saveAdoption } from "./adoption.ts";
 import { type Applied, applyLines, isOutage } from "./apply-lines.ts";
 import { waitUntil } from "./between-starts.ts";
 import { asInCron, clusterFlags, namesCluster, requireSameCluster } from "./cluster-flags.ts";
-import { prefixOf, readAllLines, replacedPrefixes, withoutReplacedLines } from "./crontab-text.ts";
-import { readReports, saveReports } from "./open-reports.ts";
+import { readAllLines, replacedPrefixes, withoutReplacedLines } from "./crontab-text.ts";
+import { readReports, recentRemovals, removalReport, saveReports } from "./open-reports.ts";
+import { prefixOf } from "./prefix.ts";
 import { startDueLines } from "./start-due-lines.ts";
-import { markSynced } from "./start-script.ts";
+import { markAttempted, markSynced } from "./start-script.ts";
 import { stoppedLineReports, stoppedReport } from "./stopped-lines.ts";
+
+/** A removal is no problem of the command, so it does not change the exit code. */
+type Syncing = CommandContext & { readonly onRemoved: (name: string) => void };
 
 export const sync = command({
   name: "sync",
@@ -26,7 +30,12 @@ export const sync = command({
   run(invocation, world): Promise<number> {
     const directory = adoptionDirectory(world.env);
     const isQuiet = invocation.isSet("quiet");
-    const context = { invocation, world: isQuiet ? { ...world, err: () => {} } : world };
+    const context = {
+      invocation,
+      world: isQuiet ? { ...world, err: () => {} } : world,
+      onRemoved: (name: string) => world.err(`${removalReport(name)}\n`),
+    };
+    if (isQuiet) markAttempted(directory);
     return withRootLock(directory, context.world, async () => {
       const reports = await (isQuiet ? syncQuietly : synchronize)(directory, context);
       if (!isQuiet) saveReports(directory, reports);
@@ -41,7 +50,7 @@ export const sync = command({
 const AFTER_START_MILLIS = 3_000;
 
 /** Never writes the crontab, so it cannot lose an edit. Returns what the user should know. */
-async function synchronize(directory: string, context: CommandContext): Promise<readonly string[]> {
+async function synchronize(directory: string, context: Syncing): Promise<readonly string[]> {
   const { invocation, world } = context;
   await waitUntil(() => world.now() % 60_000 >= AFTER_START_MILLIS, world);
   const written = readAllLines(world.env);
@@ -49,16 +58,19 @@ async function synchronize(directory: string, context: CommandContext): Promise<
   const adoption = readAdoption(directory);
   if (adoption === null) {
     if (invocation.isSet("quiet") && text.every((line) => prefixOf(line) === null)) return [];
-    const message = `nl has not adopted your crontab on ${hostname()}, so no line with #nl: runs there`;
+    const message = `nl has not adopted your crontab on ${hostname()}, so no line with a prefix runs there`;
     throw nlFailure("wrong_state", message, "run nl crontab adopt, or nl crontab release");
   }
   if (namesCluster(invocation)) requireSameCluster(adoption.cluster, clusterFlags(context));
   return withScheduleClient(asInCron(adoption.cluster, context), async (client) => {
     const applied = await applyLines(text, { client, directory, adoption });
     const { lines } = applied;
-    // Their order counts too.
-    const isSaved = JSON.stringify(lines) === JSON.stringify(adoption.lines);
-    if (!isSaved) saveAdoption(directory, { ...adoption, lines });
+    const earlier = invocation.isSet("quiet") ? recentRemovals(adoption, world.now()) : [];
+    const removed = [...earlier, ...applied.removed.map((name) => [name, world.now()] as const)];
+    const next = { ...adoption, lines, removed: Object.fromEntries(removed) };
+    // The order of the lines counts too.
+    if (JSON.stringify(next) !== JSON.stringify(adoption)) saveAdoption(directory, next);
+    for (const name of applied.removed) context.onRemoved(name);
     markSynced(directory, lines);
     // Only when cron starts this are the edits from before this minute.
     const edit = { before: adoption.lines, after: lines, now: world.now() };
@@ -103,7 +115,7 @@ function reportsOf({
 }
 
 /** Cron mails each output. This returns a report only once, and nothing while nl is down. */
-async function syncQuietly(directory: string, context: CommandContext): Promise<readonly string[]> {
+async function syncQuietly(directory: string, context: Syncing): Promise<readonly string[]> {
   const earlier = readReports(directory);
   const reports = await synchronize(directory, context).catch((cause: unknown) => {
     const error = fsFailure(cause)?.error ?? asFailure(cause).error;

@@ -22,6 +22,7 @@ import { type MachineNode, machineNodes, NODE_DIR_ARG } from "../nodes/machine-n
 import { isForPeople, outputFormat, printRecord } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { findBoot, findCluster } from "./check-cluster.ts";
+import { findOldLines } from "./check-crontab.ts";
 import { findDrivers, hasSandbox } from "./check-drivers.ts";
 import { findMissingGroups } from "./check-groups.ts";
 import { findAddresses, findLosses, lossTable } from "./check-losses.ts";
@@ -118,6 +119,7 @@ async function checkMachine(context: CommandContext): Promise<number> {
       findTimeZones(installedRules().version, cluster.ok ? cluster.value.status : null),
       findLocalZone(world.env["TZ"]),
       ...findBoot(context),
+      ...findOldLines(world.env),
     ];
     const code = report(findings, context, losses);
     const file = invocation.text("bundle");

@@ -84,6 +84,12 @@ export const TOOLS = {
     packages: ["logrotate", "libpopt0"],
   },
   gpg: debian("gpg-agent", "gpg", "gpg-agent"),
+  whenever: debian("whenever", "ruby-whenever"),
+  "crontab-libraries": python(
+    "django-admin",
+    ...["python-crontab==3.4.0", "django-crontab==0.7.1", "django==5.2.20"],
+  ),
+  ansible: python("ansible", "ansible-core==2.19.15"),
   postfix: {
     program: "usr/lib/postfix/sbin/master",
     from: "unpacked",

@@ -30,7 +30,16 @@ export function scheduleName(command: string, taken: object): string {
     const name = joinName([program, ...words.slice(0, count)]);
     if (!Object.hasOwn(taken, name)) return name;
   }
-  const name = joinName([program, ...words.slice(0, first)]);
+  return numbered(joinName([program, ...words.slice(0, first)]), taken);
+}
+
+/** The program alone, or else with a number. Every user sees a name, and an argument can be a password. */
+export function programName(command: string, taken: object): string {
+  const name = joinName(commandWords(command).slice(0, 1));
+  return Object.hasOwn(taken, name) ? numbered(name, taken) : name;
+}
+
+function numbered(name: string, taken: object): string {
   let number = 2;
   while (Object.hasOwn(taken, `${name}-${number}`)) number += 1;
   return `${name}-${number}`;

@@ -235,7 +235,14 @@ describe("tables and timelines", () => {
     const filter = { ...ROWS, wholeArrays: false, array: job(1) };
     const revision = lastRevisionAt(view.appliedIndex);
     const runs = new WatchedRuns(view, filter);
-    const source = { view, runs, contacts: new Map(), isDetailed: false, waitingFor: () => "", maySee: () => true };
+    const source = {
+      view,
+      runs,
+      contacts: new Map(),
+      isDetailed: false,
+      waitingFor: () => "",
+      maySee: () => true,
+    };
 
     const { kind } = new SnapshotWalk({ view, filter, finishedLimit: 0, revision }).next(
       source,

@@ -12,9 +12,9 @@ export async function adoptCrontab(r: Runner): Promise<void> {
   await crontab().write(LINE);
   await r.nl("crontab adopt -y", "nl runs 1 line", options);
   await crontab().write((await crontab().text()).replace("echo nightly", "echo edited"));
-  await r.nl("crontab check echo-nightly", /^$/, options);
+  await r.nl("crontab check echo", /^$/, options);
   await r.nl("crontab sync", "match your crontab", options);
-  await r.nl("schedule run echo-nightly --follow", "| edited");
+  await r.nl("schedule run echo --follow", "| edited");
   await r.nl("crontab release -y", "removed 1 schedule", options);
   expect(await crontab().text()).toMatch(/^0 3 29 2 \* echo edited\n@reboot [^\n]*\n$/);
 }

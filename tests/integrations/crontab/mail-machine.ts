@@ -7,7 +7,20 @@ import { type Outcome, runNl } from "../../cluster/harness/run-nl.ts";
 import { until } from "../../cluster/harness/until.ts";
 import { ENVIRONMENTS, toolPath } from "../../support/requirements.ts";
 
-export type Variant = { readonly cron: "Debian's cron" | "cronie"; readonly user: "ann" | "root" };
+export const CRONS = ["Debian's cron", "cronie"] as const;
+
+export const MACHINE_NEEDS = [
+  "root",
+  "ip",
+  "crontab",
+  "cronie",
+  "exim",
+  "logrotate",
+  "ssh",
+  "sshd",
+] as const;
+
+export type Variant = { readonly cron: (typeof CRONS)[number]; readonly user: "ann" | "root" };
 
 type Mail = { readonly to: string; readonly subject: string; readonly text: string };
 

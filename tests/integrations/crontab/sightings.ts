@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
+import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import type { MailMachine } from "./mail-machine.ts";
 
 /** One run of a line, or one mail. `by` is empty for a mail. */
@@ -39,7 +40,7 @@ export async function readSightings(machine: MailMachine): Promise<Sightings> {
 }
 
 export const hasRun = (machine: MailMachine, name: string, minute: number): boolean =>
-  new RegExp(`^${minute} `, "m").test(readFileSync(machine.path("home/seen", name), "utf8"));
+  new RegExp(`^${minute} `, "m").test(tryReadFile(machine.path("home/seen", name)) ?? "");
 
 /** The mail that no line of a test has printed. */
 export const otherMail = async (machine: MailMachine): Promise<readonly string[]> =>
