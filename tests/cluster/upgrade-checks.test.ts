@@ -106,7 +106,7 @@ describe("a cluster of 1.6.0 with a removed feature", () => {
     expect(forced.stderr).not.toContain("feature level");
     expect(isAlive(pid)).toBe(false);
     expect(await readLoad(now)).toEqual(stored);
-    expect(await output(now, ["schedule", "export"])).toContain("*.csv");
+    expect(await output(now, ["schedule", "export", "load"])).toContain("*.csv");
     const id = (await output(now, ["submit", "--", "echo", "under the new nl"])).trim();
     await output(now, ["wait", id]);
 
