@@ -14,7 +14,11 @@ export function readableDefinition(
   verb: "export" | "edit",
 ): Result<Values, NlError> {
   const definition = schedule && scheduleRecord(schedule).definition;
-  if (definition && !hasHiddenValue(definition)) return ok(withoutIdleFields(definition));
+  if (definition && !hasHiddenValue(definition)) {
+    // A file cannot state the end of a pause, so applying it later would pause for ever.
+    const { paused: _, ...withoutPause } = definition;
+    return ok(withoutIdleFields(schedule.pausedUntil === undefined ? definition : withoutPause));
+  }
   const message = `schedule ${name} has values that are hidden from you, so it cannot be ${verb}ed`;
   return failWith("forbidden", message, `${verb} it as its owner, or as an administrator`);
 }

@@ -165,3 +165,20 @@ test("--all prints every schedule that the user may read, in documents that can 
   expect(partly.err).toContain("schedule all0 has values that are hidden from you");
   expect(partly.out).toContain("tidy:");
 });
+
+test.each([
+  ["export", ["--until", "1h"], false],
+  ["get", ["--until", "1h"], false],
+  ["export", [], true],
+])("applying the %s of a pause with %j pauses again: %p", async (verb, end, isPaused) => {
+  const name = `pause-${verb}-${end.length}`;
+  await add(name, ["--cron", "@yearly"]);
+  await repository.nl(["schedule", "pause", name, ...end]);
+  const { out } = await repository.nl(["schedule", verb, name, "-o", "json"]);
+  await repository.nl(["schedule", "resume", name]);
+
+  const { code } = await apply(verb === "get" ? `{"schedules": {"${name}": ${out}}}` : out);
+
+  const schedule = await repository.nl(["schedule", "get", name, "-o", "json"]);
+  expect([code, JSON.parse(schedule.out).paused]).toEqual([0, isPaused]);
+});

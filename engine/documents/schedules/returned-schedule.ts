@@ -33,7 +33,9 @@ export function returnedScheduleFile(record: Values): Result<ScheduleFile, SpecE
   const parsed = parseSettings(record);
   if (!parsed.ok) return parsed;
   const settings = parsed.value;
-  const { source, paused } = settings;
+  const { source } = settings;
+  // A file cannot state the end of a pause, so applying it later would pause for ever.
+  const paused = record["pausedUntil"] === undefined ? settings.paused : undefined;
   const error = rejectRendered(record, settings);
   if (error !== null) return err(error);
   const derived = scheduleDefinition(settings);
