@@ -9,8 +9,8 @@ import { canStoreResult } from "../../state/runs/carry.ts";
 import { runForJob } from "../../state/runs/read-runs.ts";
 import { historyKey, historyOf } from "../../state/runs/run-history.ts";
 import { type Choice, chooseSteps, type StepSelection, type WantedStep } from "./choose-steps.ts";
-import { earlierSteps } from "./earlier-steps.ts";
-import { olderInputs, unrepeatableStep } from "./rerun-errors.ts";
+import { type EarlierStep, earlierSteps } from "./earlier-steps.ts";
+import { olderInputs, olderRows, unrepeatableStep } from "./rerun-errors.ts";
 
 type Chosen = ReadonlyMap<string, Choice>;
 
@@ -30,6 +30,7 @@ type Repair = {
  *
  * The files of `artifacts` may be the only copy, as after emptying a queue, and a step with `once` must
  * not run twice. Either choice could then lose data, so the user has to make it.
+ * So it is after a `carry` step without files, which may have left its rows anywhere, or loaded them.
  */
 export function chooseRepair(
   view: ClusterView,
@@ -52,8 +53,12 @@ export function chooseRepair(
   const step = steps
     .filter(({ name }) => chosen.has(name) && !usual.has(name))
     .find(({ definition }) => definition?.once || definition?.artifacts.length);
-  if (step === undefined) return ok(chosen);
   const starts = firstSteps(steps, usual);
+  if (step === undefined) {
+    const carrier = carrierWithoutFiles(earlierSteps(view, flow), names);
+    if (carrier === undefined || chosen.has(carrier)) return ok(chosen);
+    return err(olderRows(flow, carrier, { starts: starts.map(({ name }) => name), isCurrent }));
+  }
   // `nl rerun` rejects a step that would receive older `outputs`.
   const hasOutputs = steps.some(({ name, definition }) => stale.has(name) && definition?.outputs);
   const arrays = (hasOutputs ? [] : starts).flatMap(({ name, definition, earlier }) =>
@@ -75,7 +80,24 @@ export function rejectOlderInputs(view: ClusterView, job: Job): NlError | null {
   const older = steps.find(
     (one) => needed.has(one.name) && one.status === "completed" && one.definition?.outputs,
   );
-  return flow && older ? olderInputs(flow, name, older.name) : null;
+  if (flow && older) return olderInputs(flow, name, older.name);
+  const carrier = carrierWithoutFiles(steps, new Set([name]));
+  return flow && carrier ? olderRows(flow, carrier, { starts: [name], isCurrent: false }) : null;
+}
+
+/** The completed `carry` step that these steps follow, if no step from it to them passes files. */
+function carrierWithoutFiles(
+  steps: readonly EarlierStep[],
+  names: ReadonlySet<string>,
+): string | undefined {
+  const reached = new Set(steps.filter(({ name }) => names.has(name)));
+  // Iterating over a set also visits what is added meanwhile.
+  for (const { name, status, definition, after } of reached) {
+    if (!names.has(name) && definition && keepsFiles(definition)) continue;
+    if (status === "completed" && definition?.carry) return name;
+    for (const step of steps) if (after.some(({ job }) => job === step.name)) reached.add(step);
+  }
+  return undefined;
 }
 
 /**

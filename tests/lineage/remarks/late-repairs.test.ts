@@ -67,6 +67,25 @@ test.each([
   },
 );
 
+test("a late repair is rejected after a carry step that passes no files", async () => {
+  const load = await ScriptedLoad.create({
+    jobs: { extract: CARRY, clean: JOBS.load, load: { ...STEP, after: "clean" } },
+  });
+  const { context, newId } = load.cluster;
+  load.passHours(1, { extract: "1", load: FAILED });
+  load.passHours(1, { extract: "2" });
+  const failed = context.replica.view.jobs.values().find(({ state }) => state === "failed");
+  const command = `nl flow rerun ${load.run(1).flowId}`;
+  const hint = `to read them again: ${command} --failed --from-step extract; to continue without that step: ${command} --from-step load`;
+
+  const request = RerunJobRequest.fromPartial({ jobId: failed?.id ?? "", newJobId: newId() });
+  expect(await rerunJob(context, ALICE, request)).toMatchObject({ error: { hint } });
+  expect(await submit(load, 1, { onlyFailed: true })).toMatchObject({ error: { hint } });
+
+  const again = { onlyFailed: true, options: { fromSteps: ["extract"] } };
+  expect(await rerun(load, 1, again)).toEqual(["clean", "extract", "load"]);
+});
+
 test("a repair repeats the step that read the bound of its files", async () => {
   const load = await ScriptedLoad.create({
     jobs: { bound: CARRY, fetch: { ...FILES, after: "bound" }, load: { ...STEP, after: "fetch" } },
