@@ -19,8 +19,8 @@ export const ALERT_MUTANTS: readonly Mutant[] = [
   }),
   mutant("AL2", "every schedule is stuck", {
     file: DUE_ALERTS,
-    find: "stuckTime(watched)?.detail",
-    replace: '"stuck"',
+    find: "const detail = unrunnableDetail(watched.schedule);",
+    replace: 'const detail: string | undefined = "stuck";',
   }),
   mutant("AL3", "every deadline alerts", {
     file: DEADLINE,
@@ -49,7 +49,7 @@ export const ALERT_MUTANTS: readonly Mutant[] = [
   }),
   mutant("AL8", "an active alert begins again at every review", {
     file: DUE_ALERTS,
-    find: "active ? newDetail(watched, active) : find(watched)",
+    find: "health.alerts.some((one) => one.kind === kind) ? undefined : find(watched)",
     replace: "find(watched)",
   }),
 ];

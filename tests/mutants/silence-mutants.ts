@@ -3,6 +3,7 @@ import type { Mutant } from "./mutant.ts";
 const DUE_ALERTS = "engine/leader/schedules/due-alerts.ts";
 const WAITING = "engine/state/alerts/waiting-times.ts";
 const DROPPED = "engine/state/alerts/dropped-times.ts";
+const STUCK = "engine/leader/schedules/stuck-alert.ts";
 const OVERDUE = "engine/state/alerts/overdue-times.ts";
 
 const mutant = (
@@ -23,14 +24,22 @@ export const SILENCE_MUTANTS: readonly Mutant[] = [
     "changes.push(...beginnings(watched, late));",
     "",
   ]),
-  mutant("SI2", "every schedule is stuck", [DUE_ALERTS, "stuckTime(watched)?.detail", '"stuck"']),
-  mutant("SI3", "a failed need has a day", [WAITING, 'owed.need === "broken"', "false"]),
+  mutant("SI2", "every schedule is stuck", [
+    DUE_ALERTS,
+    "const detail = unrunnableDetail(watched.schedule);",
+    'const detail: string | undefined = "stuck";',
+  ]),
+  mutant("SI3", "a failed need has a day", [WAITING, "owed.isBroken || isLong", "isLong"]),
   mutant("SI4", "a wait for a node has a day", [WAITING, "millis >= HOUR_MILLIS &&", "false &&"]),
-  mutant("SI5", "a need in progress has only a day", [WAITING, 'owed.need !== "busy"', "true"]),
-  mutant("SI6", "a turn has only a day", [
+  mutant("SI5", "a need in progress is never late", [
     WAITING,
-    "return isLong && isNextDue(review, at);",
-    "return isLong;",
+    "owed.isBroken || isLong",
+    "owed.isBroken",
+  ]),
+  mutant("SI6", "a turn is never late", [
+    WAITING,
+    'if (kind !== "node") return isLong;',
+    'if (kind !== "node") return false;',
   ]),
   mutant("SI7", "a queued time is never overdue", [
     OVERDUE,
@@ -42,7 +51,7 @@ export const SILENCE_MUTANTS: readonly Mutant[] = [
     "...overdueUndecided(review),",
     "",
   ]),
-  mutant("SI9", "a rare drop has a day", [DROPPED, "distance > HOUR_MILLIS ||", ""]),
+  mutant("SI9", "a rare drop has a day", [DROPPED, "!isFrequent(review, at) ||", ""]),
   mutant("SI10", "a second replaced run has a day", [
     DROPPED,
     'drop === "replaced" && followsReplacedRun',
@@ -57,7 +66,9 @@ export const SILENCE_MUTANTS: readonly Mutant[] = [
   mutant("SI13", "a frequent drop is never overdue", [OVERDUE, "...droppedForDay(review),", ""]),
   mutant("SI14", "each late run ends the alert", [
     OVERDUE,
-    "isSettling: false }) !== undefined) return false;",
-    "isSettling: false }) !== undefined) return false; else return true;",
+    "isSettling: false }).length > 0) return false;",
+    "isSettling: false }).length > 0) return false; else return true;",
   ]),
+  mutant("SI15", "a message stands for all later times", [STUCK, "movedAt > one.sentAt", "false"]),
+  mutant("SI16", "a run never hangs", [WAITING, "millis >= HANG_MILLIS &&", "false &&"]),
 ];

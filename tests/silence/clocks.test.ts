@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import { LoadCluster } from "../lineage/loads/load-cluster.ts";
+import { CARRY } from "../lineage/remarks/scripted-load.ts";
 import { DAY, HOUR, MINUTE, START } from "./scenario.ts";
 
 /** An hourly load on a machine whose clock is set to one time after another, also back. */
@@ -8,17 +9,20 @@ async function hourlyLoad(fields: object = { cron: "0 * * * *" }, createdHour = 
   const hourOf = (at: number) => (at - START) / HOUR;
   /** The hours of `NL_PREVIOUS_AT` and of the run. */
   const ranges: number[][] = [];
+  /** The carried results, each of which is the hour of its run. */
+  const received: string[] = [];
   const load = { exitCode: 0, clockAt: START + createdHour * HOUR };
   const cluster = new LoadCluster({
     seed: 1,
     level: FEATURE_LEVEL,
     startAt: load.clockAt,
     settings: {},
-    run({ at, env }) {
+    run({ at, env, carry }) {
       ranges.push(
         [Date.parse(env["NL_PREVIOUS_AT"] ?? "") || START, at].map(hourOf).map(Math.round),
       );
-      return { exitCode: load.exitCode };
+      received.push(env["NL_PREVIOUS_RESULT"] ?? "");
+      return { exitCode: load.exitCode, ...(carry && { carriedResult: `${hourOf(at)}` }) };
     },
     listItems: () => [],
     onMessage: () => {},
@@ -32,7 +36,7 @@ async function hourlyLoad(fields: object = { cron: "0 * * * *" }, createdHour = 
       cluster.settle();
     }
   };
-  return { cluster, load, ranges, setClock };
+  return { cluster, load, ranges, received, setClock };
 }
 
 test("after a correction, each time runs once, and the ranges leave no gap", async () => {
@@ -93,4 +97,29 @@ test("a clock that is years behind starts nothing, and raises stuck after a day"
   expect(cluster.status("load").alerts).toMatchObject([
     { kind: "stuck", detail: expect.stringContaining("clocks were set back") },
   ]);
+});
+
+test.each([
+  ["at the next time", "0 * * * *", [1, 4, 5, 1.5, 2, 3], ["", "1", "4", "1", "2"]],
+  ["when its own time is skipped", "0 1,4,9 * * *", [1, 4, 1.5, 4, 9], ["", "1", "1"]],
+  ["unless the clock was behind", "0 * * * *", [1, 2, 3, 1.5, 3.5, 4], ["", "1", "2", "3"]],
+])("the cursor of an early run is taken back %s", async (_, cron, hours, expected) => {
+  const { received, setClock } = await hourlyLoad({ ...CARRY, cron });
+
+  setClock(...hours);
+
+  expect(received).toEqual(expected);
+});
+
+test("a time that is missed after a resumption under a wrong clock is not paused", async () => {
+  const { cluster, setClock } = await hourlyLoad({ cron: "0 12 * * *", catch_up: "none" });
+  const pause = (paused: boolean) =>
+    cluster.nl.apply({ kind: "pause-schedule", name: "load", paused, mayChangeAny: true });
+  pause(true);
+  setClock(20, 1);
+  pause(false);
+
+  setClock(2, 14);
+
+  expect(cluster.status("load").alerts).toMatchObject([{ kind: "missed" }]);
 });

@@ -41,8 +41,9 @@ export function deadlineOf(scenario: Scenario, plan: Plan, time: DueTime, since 
 
 /** `no_success_for` counts from the next time if its period would end before that. */
 function graceEnd({ noSuccessHours }: Plan, { next, isFrequent }: DueTime, since: number): number {
+  if (!isFrequent) return since + DAY;
   if (noSuccessHours) return Math.max(next, since) + Math.max(DAY, noSuccessHours * HOUR) + HOUR;
-  return isFrequent ? since + DAY + HOUR : Math.max(next, since + DAY);
+  return since + DAY + HOUR;
 }
 
 function isHolidayOfNeed({ plans }: Scenario, { need }: Plan, at: number): boolean {

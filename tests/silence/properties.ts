@@ -1,4 +1,6 @@
+import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import { type DueTime, deadlineOf, dueTimes, isPaused, SLACK } from "./due-times.ts";
+import { namedTimes } from "./named-times.ts";
 import {
   DAY,
   dateOf,
@@ -25,9 +27,16 @@ type Case = Trace & {
   readonly times: readonly DueTime[];
 };
 
-const PROPERTIES = [resultOrMessage, quietIfHealthy, alternating, onlyOnce, asExpected];
+const PROPERTIES = [
+  resultOrMessage,
+  noSilentHang,
+  quietIfHealthy,
+  alternating,
+  onlyOnce,
+  asExpected,
+];
 
-export async function liveThrough(scenario: Scenario, level: number): Promise<Trace> {
+export async function liveThrough(scenario: Scenario, level = FEATURE_LEVEL): Promise<Site> {
   const site = new Site(scenario, level);
   await site.define();
   site.live(stopsOf(scenario));
@@ -49,7 +58,10 @@ export function stopsOf(scenario: Scenario): readonly number[] {
   );
   const deadlines = plans.flatMap((plan) => [
     ...dueTimes(scenario, plan).map((time) => deadlineOf(scenario, plan, time)),
-    ...(typeof plan.expects === "number" ? [plan.expects + SLACK] : []),
+    ...expectedAlerts(plan).map((at) => at + SLACK),
+    ...dueTimes(scenario, plan).flatMap((time) =>
+      plan.overlap === "allow" && plan.work(time.at).millis > HANG ? hangsAt(time) + SLACK : [],
+    ),
   ]);
   // The leader must have seen some waits for a minute.
   const watched = deadlines.filter((at) =>
@@ -76,13 +88,20 @@ export function violations(scenario: Scenario, trace: Trace): readonly Finding[]
   });
 }
 
+const expectedAlerts = ({ expects = "silence" }: Plan): readonly number[] =>
+  expects === "silence" ? [] : [expects].flat();
+
+/** With `overlap: allow`, a run holds up no later time, so its own duration must raise the alert. */
+const HANG = 3 * DAY;
+const hangsAt = ({ at, next }: DueTime): number => Math.max(at + HANG, next);
+
 const hasFinished = ({ exitCode }: Line): boolean => exitCode !== undefined;
 const alertsOf = (messages: readonly Message[]) =>
   messages.filter(({ kind }) => kind !== "failure");
 
 /** Properties 1 and 2. Any later result stands for a frequent time. */
 function* resultOrMessage(known: Case): Generator<Finding> {
-  const { scenario, plan, lines, messages } = known;
+  const { scenario, plan, lines } = known;
   for (const time of known.times) {
     const own = lines.filter(({ at }) => at === time.at);
     const deadline = deadlineOf(scenario, plan, time);
@@ -95,12 +114,24 @@ function* resultOrMessage(known: Case): Generator<Finding> {
     const wasReplaced = (line: Line): boolean =>
       line.endedAt <= deadline &&
       !scenario.disturbances.some(({ from }) => Math.abs(from - line.endedAt) < MINUTE);
-    const mayBeReplaced = time.isFrequent || plan.noSuccessHours !== undefined;
     const isMadeUp = (line: Line): boolean =>
-      mayBeReplaced && hasFinished(line) && time.at < line.endedAt && line.endedAt <= deadline;
+      time.isFrequent && hasFinished(line) && time.at < line.endedAt && line.endedAt <= deadline;
     if (own.some(isUnderWay) || lines.some(isMadeUp)) continue;
-    if (!wasAlerting(messages, earliestOf(scenario, time.at), deadline))
+    if (!wasReported(known, time, deadline))
       yield { kind: "miss", text: `no result and no message for ${timeText(time.at)}` };
+  }
+}
+
+/** The last part of property 1, for the runs that nothing has disturbed. */
+function* noSilentHang(known: Case): Generator<Finding> {
+  const { scenario, plan, lines } = known;
+  if (plan.overlap !== "allow" || scenario.disturbances.length > 0) return;
+  for (const time of known.times) {
+    const deadline = hangsAt(time) + SLACK;
+    const hangs = ({ at, startedAt, endedAt }: Line): boolean =>
+      at === time.at && startedAt < at + MINUTE && endedAt > deadline;
+    if (deadline < scenario.end && lines.some(hangs) && !wasReported(known, time, deadline))
+      yield { kind: "miss", text: `no message for the hang of ${timeText(time.at)}` };
   }
 }
 
@@ -109,11 +140,18 @@ const earliestOf = ({ disturbances }: Scenario, at: number): number =>
   disturbances.find(({ from, until, millis }) => millis && from <= at && at <= until + millis)
     ?.from ?? at;
 
-const wasAlerting = (messages: readonly Message[], from: number, until: number): boolean =>
-  alertsOf(messages).some(({ kind, isEnd, receivedAt }, i, all) => {
-    const end = all.slice(i + 1).find((one) => one.kind === kind);
-    return !isEnd && receivedAt <= until && (end?.receivedAt ?? Infinity) >= from;
+/** An active alert excuses only the times that its messages have named, or else frequent ones. */
+function wasReported(known: Case, { at, isFrequent }: DueTime, deadline: number): boolean {
+  const from = earliestOf(known.scenario, at);
+  return alertsOf(known.messages).some((message, i, all) => {
+    const { kind, isEnd, receivedAt } = message;
+    const end = all.slice(i + 1).find((one) => one.kind === kind && one.isEnd);
+    if (isEnd || receivedAt > deadline || (end?.receivedAt ?? Infinity) < from) return false;
+    if (kind === "no_success_for") return isFrequent;
+    const named = namedTimes(message, known);
+    return named !== null && named.first <= at && from < named.until;
   });
+}
 
 /** Property 3. It also holds for the part of a history that precedes its first trouble. */
 function* quietIfHealthy({ scenario, plan, times, lines, messages }: Case): Generator<Finding> {
@@ -158,14 +196,31 @@ function hasLostOtherTime({ disturbances }: Scenario, plan: Plan, now: number): 
   });
 }
 
-/** The first half of property 4. */
-function* alternating({ messages }: Case): Generator<Finding> {
-  const active = new Set<string>();
-  for (const message of alertsOf(messages)) {
-    if (active.delete(message.kind) !== message.isEnd)
+/** The first half of property 4. `stuck` is sent again only for a time that it has not named. */
+function* alternating(known: Case): Generator<Finding> {
+  const active = new Map<string, readonly Message[]>();
+  for (const message of alertsOf(known.messages)) {
+    const { kind, isEnd } = message;
+    const earlier = active.get(kind) ?? [];
+    const isNews = (one: Message) => kind === "stuck" && namesOtherTime(known, one, message);
+    if (isEnd ? earlier.length === 0 : !earlier.every(isNews))
       yield { kind: "false alarm", text: `out of turn, ${textOf(message)}` };
-    if (!message.isEnd) active.add(message.kind);
+    active.set(kind, isEnd ? [] : [...earlier, message]);
   }
+}
+
+/** A wait for a need holds up no other time, so it neither stands for another trouble nor the reverse. */
+function namesOtherTime(known: Case, earlier: Message, later: Message): boolean {
+  const awaitsNeed = ({ text }: Message) => text.includes(`is waiting for ${known.plan.need}`);
+  const before = namedTimes(earlier, known, true);
+  const first = namedTimes(later, known)?.first;
+  if (first === undefined) return false;
+  if (before === null || awaitsNeed(earlier) !== awaitsNeed(later)) return true;
+  const hasRunSince = known.lines.some(
+    ({ at, startedAt }) =>
+      at === first && before.until <= startedAt && startedAt < later.receivedAt,
+  );
+  return first < before.first || before.until <= first || hasRunSince;
 }
 
 /** Property 5. An attempt that was interrupted starts again, as the same job. */
@@ -176,14 +231,15 @@ function* onlyOnce({ lines }: Case): Generator<Finding> {
   }
 }
 
-/** The second half of property 4, and the graces, for a story with one known trouble or none. */
-function* asExpected({ plan: { expects }, messages }: Case): Generator<Finding> {
-  if (expects === undefined) return;
-  const [first, second] = alertsOf(messages).filter(({ isEnd }) => !isEnd);
-  const needless = expects === "silence" ? first : second;
+/** The second half of property 4, and the graces, for a story whose troubles are known. */
+function* asExpected({ plan, messages }: Case): Generator<Finding> {
+  if (plan.expects === undefined) return;
+  const sent = alertsOf(messages).filter(({ isEnd }) => !isEnd);
+  const expected = expectedAlerts(plan);
+  const needless = sent[expected.length];
   if (needless) yield { kind: "false alarm", text: textOf(needless) };
-  if (expects !== "silence" && (first?.receivedAt ?? Infinity) > expects + SLACK)
-    yield { kind: "miss", text: `no alert by ${timeText(expects)}` };
+  const missing = expected.find((at, i) => (sent[i]?.receivedAt ?? Infinity) > at + SLACK);
+  if (missing) yield { kind: "miss", text: `no alert by ${timeText(missing)}` };
 }
 
 export const textOf = ({ kind, isEnd, receivedAt, text }: Message): string =>

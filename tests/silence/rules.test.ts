@@ -111,8 +111,8 @@ test("a waiting run that a user cancels skips its dependents without an alert", 
 });
 
 test.each([
-  ["0 2 * * 1", 2 + 6 * 24, false],
-  ["0 2 * * 1", 2 + 7 * 24, true],
+  ["0 2 * * 1", 25, false],
+  ["0 2 * * 1", 26, true],
   ["0 2,3 * * *", 25, false],
   ["0 2,3 * * *", 26, true],
 ])("with %j, a run that awaits approval is stuck at hour %d: %p", async (cron, hour, isStuck) => {
@@ -175,4 +175,60 @@ test("no_success_for counts the nights between the working days of a poll", asyn
   for (const hour of [12, 31, 36, 46]) load.skipToHour(hour, { load: EMPTY });
 
   expect(load.alerts()).toStartWith("no_success_for");
+});
+
+test("moving a time later does not make it due on a day that has had its run", async () => {
+  const fields = { ...STEP, alert: { no_success_for: "26h" } };
+  const load = await ScriptedLoad.create({ ...fields, cron: "0 6 * * 1-5" });
+  const [friday, monday] = [4 * 24, 7 * 24];
+  for (const hour of [friday + 6, friday + 15]) load.skipToHour(hour, {});
+  await load.apply({ ...fields, cron: "0 7 * * 1-5" });
+
+  load.skipToHour(friday + 40, {});
+  expect(load.alerts()).toBe("");
+
+  for (const hour of [monday + 7, monday + 10]) load.skipToHour(hour, { load: FAILED });
+  expect(load.alerts()).toStartWith("no_success_for");
+});
+
+test("an edit of the times does not excuse a run that has failed", async () => {
+  const fields = { ...STEP, alert: { no_success_for: "26h" } };
+  const load = await ScriptedLoad.create({ ...fields, cron: "0 6 * * 1-5" });
+  load.skipToHour(3 * 24 + 6, {});
+  for (const hour of [6, 7]) load.skipToHour(4 * 24 + hour, { load: FAILED });
+  await load.apply({ ...fields, cron: "0 5 * * 1-5" });
+
+  load.skipToHour(4 * 24 + 9, {});
+
+  expect(load.alerts()).toStartWith("no_success_for");
+});
+
+test.each([
+  ["0 6 * * *", "was skipped"],
+  ["0 6,7 * * *", "has not caught up"],
+])("with %j, stuck stops naming a pause that has ended", async (cron, text) => {
+  const load = await ScriptedLoad.create({ ...STEP, cron: "0 2 * * *", catch_up: "none" });
+  const alert = { no_success_for: "8d" };
+  await load.cluster.apply("report", { ...STEP, cron, needs: ["load"], alert });
+  const pause = (paused: boolean) =>
+    load.cluster.nl.apply({ kind: "pause-schedule", name: "load", paused, mayChangeAny: true });
+  pause(true);
+  load.skipToHour(6, {});
+  expect(load.alerts("report")).toContain("which is paused");
+
+  pause(false);
+  for (const hour of [7, 8]) load.skipToHour(hour, {});
+
+  expect(load.alerts("report")).toContain(text);
+});
+
+test("a frequent dependent whose need fails now and then sends one message a day", async () => {
+  const load = await ScriptedLoad.create(STEP);
+  await load.cluster.apply("report", { ...STEP, needs: ["load"], notify: "command" });
+
+  for (let hour = 1; hour <= 26; hour++) load.passHours(1, { load: hour % 2 ? FAILED : 0 });
+
+  expect(load.subjects.map((one) => one.kind === "alert" && one.alert.detail.slice(0, 24))).toEqual(
+    ["the run of 2030-01-07T01", "the run of 2030-01-07T03"],
+  );
 });

@@ -26,8 +26,8 @@ export type Plan = {
   readonly except?: readonly string[];
   readonly concurrency?: string;
   readonly noSuccessHours?: number;
-  /** Besides the five properties: it sends nothing, or begins exactly one alert by this time. */
-  readonly expects?: "silence" | number;
+  /** Besides the five properties: it sends nothing, or exactly one alert by each of these times. */
+  readonly expects?: "silence" | number | readonly number[];
 };
 
 export const DISTURBANCES = [

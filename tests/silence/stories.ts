@@ -12,7 +12,7 @@ import {
   type Work,
 } from "./scenario.ts";
 
-/** Histories with one known trouble, or none. Each states when its alert must have begun. */
+/** Histories with known troubles, or none. Each states when its alerts must have been sent. */
 export type Story = (random: SimRandom) => Scenario;
 
 /** A time on a day of the history. Day 0 is a Monday, and day 3 the first of a month. */
@@ -26,6 +26,7 @@ const NIGHT_MINUTES: Calendar = { minutes: [0, 1, 2, 3, 4], hours: [3] };
 
 const takes = (hours: number) => (): Work => ({ millis: hours * HOUR });
 const takesAt = (time: number, hours: number) => (at: number) => takes(at === time ? hours : 0)();
+const failsAt = (time: number) => (at: number) => ({ millis: 0, exitCode: Number(at === time) });
 const FOR_EVER = 1e4;
 
 function plan(name: string, calendar: Calendar, fields: Partial<Plan> = {}): Plan {
@@ -47,15 +48,13 @@ const away = (random: SimRandom) => random.pick(["drain", "lost", "full"] as con
 const down = (random: SimRandom) => random.pick(["outage", "sleep"] as const);
 
 export const HEALTHY: Readonly<Record<string, Story>> = {
-  "a weekly run of several days, with a dependent": (random) =>
-    story(8, [
-      plan("long", weekly(0, 2), { work: takes(30 + random.below(100)) }),
-      plan("after", weekly(0, 6), { need: "long" }),
-    ]),
-  "a weekly run that waits days for its turn": (random) =>
-    story(8, [
-      plan("dump", weekly(0, 2), { work: takes(30 + random.below(100)), concurrency: "db" }),
+  "a weekly run of several days": (random) =>
+    story(8, [plan("long", weekly(0, 2), { work: takes(30 + random.below(100)) })]),
+  "a weekly run that waits hours for its need and its turn": (random) =>
+    story(2, [
+      plan("dump", weekly(0, 2), { work: takes(5 + random.below(22)), concurrency: "db" }),
       plan("load", weekly(0, 6), { concurrency: "db" }),
+      plan("after", weekly(0, 6), { need: "dump" }),
     ]),
   "a frequent load behind a nightly dump": (random) =>
     story(3, [
@@ -83,8 +82,8 @@ export const HEALTHY: Readonly<Record<string, Story>> = {
     ]),
   "a weekend under no_success_for": () =>
     story(8, [plan("rota", weekdays(6), { noSuccessHours: 26 })]),
-  "a skipped night that no_success_for allows": () =>
-    story(4, [plan("long", daily(2), { work: takesAt(on(1, 2), 28), noSuccessHours: 74 })]),
+  "a day of skipped hours that no_success_for allows": () =>
+    story(2, [plan("long", daily(2, 3), { work: takesAt(on(0, 2), 30), noSuccessHours: 74 })]),
   "a reboot of three minutes": (random) =>
     story(
       2,
@@ -114,7 +113,7 @@ export const HEALTHY: Readonly<Record<string, Story>> = {
 export const TROUBLES: Readonly<Record<string, Story>> = {
   "a need fails": (random) =>
     story(5, [
-      plan("load", daily(2), { work: (at) => ({ millis: 0, exitCode: Number(at === on(3, 2)) }) }),
+      plan("load", daily(2), { work: failsAt(on(3, 2)) }),
       plan("report", random.pick([daily(6), rare(random)]), { need: "load", expects: on(3, 6) }),
     ]),
   "a need is paused": () =>
@@ -128,8 +127,55 @@ export const TROUBLES: Readonly<Record<string, Story>> = {
     ),
   "a need hangs": () =>
     story(4, [
-      plan("load", daily(2), { work: takesAt(on(1, 2), FOR_EVER), overlap: "allow" }),
+      plan("load", daily(2), {
+        work: takesAt(on(1, 2), FOR_EVER),
+        overlap: "allow",
+        expects: on(4, 2),
+      }),
       plan("report", daily(6), { need: "load", expects: on(2, 6) }),
+    ]),
+  "a weekly need hangs, or keeps a key": () =>
+    story(2, [
+      plan("export", weekly(0, 2), { work: takes(FOR_EVER), concurrency: "db" }),
+      plan("invoices", weekly(0, 6), { need: "export", expects: on(1, 6) }),
+      plan("load", weekly(0, 6), { concurrency: "db", noSuccessHours: 192, expects: on(1, 6) }),
+    ]),
+  "every overlapping run hangs": () =>
+    story(5, [
+      plan("long", daily(2), { work: takes(FOR_EVER), overlap: "allow", expects: on(3, 2) }),
+    ]),
+  "a day is never repaired, and a later run hangs": (random) => {
+    const day = 1 + random.below(2);
+    const work = takesAt(on(day, 6), FOR_EVER);
+    return story(5, [
+      plan("load", daily(2), { work: failsAt(on(0, 2)) }),
+      plan("report", daily(6), { need: "load", work, expects: [on(0, 6), on(day + 1, 6)] }),
+    ]);
+  },
+  "a day is never repaired, and a later need fails": () =>
+    story(4, [
+      plan("load", daily(2), {
+        work: (at) => ({ millis: 0, exitCode: Number(at !== on(1, 2)) }),
+      }),
+      plan("report", daily(6), { need: "load", expects: [on(0, 6), on(2, 6)] }),
+    ]),
+  "a run starts after its wait was reported, and hangs": () =>
+    story(
+      9,
+      [plan("invoices", weekly(0, 6), { work: takes(FOR_EVER), expects: [on(1, 6), on(7, 6)] })],
+      during("drain", 0, [1, 40]),
+    ),
+  "a night is skipped under no_success_for": () =>
+    story(4, [
+      plan("long", daily(2), {
+        work: takesAt(on(1, 2), 28),
+        noSuccessHours: 74,
+        expects: on(2, 2),
+      }),
+    ]),
+  "every night is replaced": () =>
+    story(5, [
+      plan("service", daily(2), { work: takes(FOR_EVER), overlap: "replace", expects: on(1, 2) }),
     ]),
   "a rare run falls on its need's holiday": (random) =>
     story(5, [
@@ -166,7 +212,13 @@ export const TROUBLES: Readonly<Record<string, Story>> = {
       plan("load", daily(6), { concurrency: "db", overlap: "allow", expects: on(4, 6) }),
     ]),
   "a queue grows": () =>
-    story(7, [plan("long", daily(2), { work: takes(52), overlap: "queue", expects: on(1, 2) })]),
+    story(7, [
+      plan("long", daily(2), {
+        work: takes(52),
+        overlap: "queue",
+        expects: [on(1, 2), on(4, 2), on(6, 2)],
+      }),
+    ]),
   "the servers' clocks disagree": (random) =>
     story(
       6,
@@ -174,7 +226,9 @@ export const TROUBLES: Readonly<Record<string, Story>> = {
       during("split", 3, [1, FOR_EVER]),
     ),
   "every second night is skipped": () =>
-    story(6, [plan("long", daily(2), { work: takes(28), expects: on(1, 2) })]),
+    story(6, [
+      plan("long", daily(2), { work: takes(28), expects: [on(1, 2), on(3, 2), on(5, 2)] }),
+    ]),
   "one night is replaced": () =>
     story(3, [
       plan("sync", daily(2), {
@@ -219,7 +273,7 @@ export const TROUBLES: Readonly<Record<string, Story>> = {
       plan("rota", weekdays(6), {
         work: takesAt(on(7, 6), FOR_EVER),
         noSuccessHours: 26,
-        expects: on(7, 8),
+        expects: [on(7, 8), on(8, 6)],
       }),
     ]),
   "a clock is corrected": () =>

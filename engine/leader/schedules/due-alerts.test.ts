@@ -49,12 +49,12 @@ class Reviewed extends Watched {
     this.end(job(number), exitCode);
   }
 
-  finishAll(): void {
+  endEveryRun(): void {
     for (const jobId of this.schedule.running) this.end(jobId);
     const [next] = this.schedule.waiting;
     if (next === undefined) return;
     this.fire((next - minute(0)) / MINUTE, "waiting");
-    this.finishAll();
+    this.endEveryRun();
   }
 
   setQuota(jobs: number): void {
@@ -111,7 +111,7 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
   stuck: {
     begin: (one) => one.fireAndReview(1),
     end(one) {
-      one.finishAll();
+      one.endEveryRun();
       succeed(one);
     },
   },
@@ -163,7 +163,7 @@ describe.each(Object.entries(EXAMPLES))("%s", (kind, { rules, begin, end }) => {
     const reviews = [...view.records(SCHEDULE).values()].map((schedule) =>
       reviewSchedule({ view, schedule, health, now }, now),
     );
-    expect(reviews).toEqual([null]);
+    expect(reviews.map((review) => review?.changes ?? [])).toEqual([[]]);
   });
 
   test("is sent once if two leaders propose it", () => {
@@ -268,7 +268,7 @@ describe.each([...OVERLAPS])("stuck, with overlap %s,", (overlap) => {
     cluster.fireAndReview(HOUR + 4, HOUR + 5);
     expect(cluster.messages).toEqual(["stuck firing"]);
 
-    cluster.finishAll();
+    cluster.endEveryRun();
     cluster.runAt(HOUR + 6);
     cluster.reviewAt(HOUR + 6);
     expect(cluster.messages).toEqual(both("stuck"));

@@ -104,7 +104,7 @@ class Cluster extends TestCluster {
       this.#concerned.delete(name);
       this.checks += 1;
       const schedule = this.state.records(SCHEDULE).get(name);
-      const next = schedule && this.#runs.nextReview(this.state, schedule);
+      const next = schedule && this.#runs.nextReview(this.state, schedule, this.now);
       if (next?.kind !== "fire") continue;
       const number = this.fire(name, {
         cause: "needs",

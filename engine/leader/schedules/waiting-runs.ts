@@ -10,6 +10,7 @@ import { needsReview, needsStatus } from "../../state/schedules/needs-status.ts"
 import { type BlockedRun, SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { substitutesFor } from "../../state/schedules/substitutes.ts";
 import type { NextFiring } from "./next-firing.ts";
+import { isSurplusRun } from "./surplus-run.ts";
 
 /** The runs of a schedule that are stuck and reported, as of one revision of it. */
 type Settled = { readonly revision: number; readonly runs: WeakSet<BlockedRun> };
@@ -56,7 +57,7 @@ export class WaitingRuns {
   }
 
   /** The oldest blocked run that must be started, skipped or reported, if any. */
-  nextReview(view: ClusterView, schedule: Schedule): NextFiring | null {
+  nextReview(view: ClusterView, schedule: Schedule, now: number): NextFiring | null {
     const { id, revision, blocked = [] } = schedule;
     const known = this.#settled.get(id);
     const runs = known?.revision === revision ? known.runs : new WeakSet<BlockedRun>();
@@ -70,7 +71,9 @@ export class WaitingRuns {
       const status = needsStatus(view, schedule, { ...run, substitutes });
       if (needsReview(run, status)) {
         const times = { instant: run.at, nextAt: null, missedAt: null };
-        return { kind: "fire", starts: true, cause: "needs", needs: substitutes, ...times };
+        const starts =
+          status.kind !== "ready" || !isSurplusRun(view, schedule, { at: run.at, now });
+        return { kind: "fire", starts, cause: "needs", needs: substitutes, ...times };
       }
       if (status.kind === "stuck") runs.add(run);
     }

@@ -6,8 +6,11 @@ import { blankRun, SCHEDULED_RUN, type ScheduledRun } from "../runs/scheduled-ru
 import type { OwedTime } from "./owed-times.ts";
 import {
   DAY_MILLIS,
+  distanceOf,
   HOUR_MILLIS,
   inLogTime,
+  isFrequent,
+  isLeftToLimit,
   MINUTE_MILLIS,
   onClocks,
   type Review,
@@ -37,15 +40,15 @@ const evictedDrop = ({ schedule }: Review, at: UnixMillis): ScheduledRun => ({
   detail: "the reason is no longer stored",
 });
 
-/** Whether the newest drop is overdue, and no later result has made up for it. */
-export function hasOverdueDrop(review: Review): boolean {
+/** The newest drop, if it is overdue and no later result has made up for it. */
+export function lastOverdueDrop(review: Review): OwedTime | undefined {
   const { view, schedule } = review;
   const at = view
     .index(SCHEDULED_RUN)
     .of(schedule)
     .dropped.before(schedule.lastAt + 1);
   const run = at && at > (lastResult(review)?.at ?? 0) && runAt(view, schedule, at);
-  return run ? isOverdueAtOnce(review, run) : false;
+  return run && isOverdueAtOnce(review, run) ? owedTime(review, run) : undefined;
 }
 
 /** Of a frequent schedule: the first drop after which no run has ended for a day. */
@@ -94,20 +97,15 @@ export function leavesGap(review: Review, last: ScheduledRun): boolean {
 function isOverdueAtOnce(review: Review, run: ScheduledRun): boolean {
   const drop = dropOf(run);
   if (drop === "absence") return leavesGap(review, run);
-  if ((drop !== "skipped" && drop !== "replaced") || review.schedule.noSuccessForMillis > 0)
-    return false;
   const { at } = run;
+  if ((drop !== "skipped" && drop !== "replaced") || isLeftToLimit(review, at)) return false;
   if (run.isExcepted) return !sharesHoliday(review, at);
-  const distance = distanceOf(review, at);
-  return distance > HOUR_MILLIS || (drop === "replaced" && followsReplacedRun(review, at));
+  return !isFrequent(review, at) || (drop === "replaced" && followsReplacedRun(review, at));
 }
 
 /** The holiday of a need is also one of a daily schedule that depends on it. */
 export const sharesHoliday = (review: Review, at: number): boolean =>
   review.schedule.inheritsTimes === true || distanceOf(review, at) <= DAILY_MILLIS;
-
-const distanceOf = ({ schedule, times }: Review, at: number): number =>
-  Math.min(times.next(schedule, at) - at, at - times.previous(schedule, at));
 
 function followsReplacedRun({ view, schedule }: Review, at: number): boolean {
   const decisive = runsBefore(view, schedule, at).find(

@@ -8,7 +8,7 @@ import { specOf } from "../jobs/spec-of.ts";
 import { lostNodeOf } from "./job-waits.ts";
 import type { OwedTime } from "./owed-times.ts";
 import type { Watched } from "./schedule-health.ts";
-import { scheduleJobs } from "./schedule-jobs.ts";
+import { lastStartOf, scheduleJobs } from "./schedule-jobs.ts";
 
 /**
  * The runs that wait for a job which is past its `timeout` on a lost node. Only its node enforces that
@@ -28,7 +28,8 @@ export function* overdueOnLostNodes({ view, schedule, now }: Watched): Generator
     const nodeId = lostNodeOf(view, lost);
     const cause = `job ${lost.id}, which is past its timeout on the lost node ${nodeId}`;
     const remedy = `start that node, or see: nl explain ${lost.id}`;
-    yield { at, kind: "job", detail: `the run of ${utcTime(at)} ${subject} ${cause}; ${remedy}` };
+    const detail = `the run of ${utcTime(at)} ${subject} ${cause}; ${remedy}`;
+    yield { at, kind: "job", detail, startedAt: lastStartOf(view, job) };
   }
 }
 

@@ -15,10 +15,12 @@ export type OwedTime = {
   /** What stands for it: a run that waits for its needs, a job, an entry of the queue, or only its record. */
   readonly kind: "blocked" | "job" | "queued" | "record";
   readonly detail: string;
+  /** The last start of one of its jobs, as the cluster's time. */
+  readonly startedAt?: number | null;
 };
 
-/** A `broken` need is invalid or paused, or has failed. The next poll may catch up with a `failed-poll`. */
-type OwedToNeed = OwedTime & { readonly need: "broken" | "failed-poll" | "busy" };
+/** A broken need is invalid or paused, or has failed and is no poll, with which the next could catch up. */
+type OwedToNeed = OwedTime & { readonly isBroken: boolean };
 
 const DAY_MILLIS = 24 * 3_600_000;
 
@@ -40,8 +42,7 @@ export function owedToNeeds(
   const { at } = run;
   const remedy = `to release or cancel it, see: nl explain ${schedule.id}`;
   const detail = `the run of ${utcTime(at)} is waiting for ${(broken ?? first).detail}; ${remedy}`;
-  const need = first.kind === "waiting" ? "busy" : "failed-poll";
-  return { at, kind: "blocked", need: broken ? "broken" : need, detail };
+  return { at, kind: "blocked", isBroken: broken !== undefined, detail };
 }
 
 /** The first time since a run last started that was skipped because a needed run did not take place. */
@@ -57,12 +58,11 @@ export function lackingNeed({ view, schedule }: Watched): OwedTime | undefined {
 export function heldCursorTime({
   view,
   schedule,
-}: Watched): (OwedTime & { readonly isStuck: boolean }) | undefined {
+}: Watched): (OwedTime & { readonly isStuck: boolean; readonly isEmpty: boolean }) | undefined {
   const { oldest, newest } = heldCursor(view, schedule) ?? {};
   if (!oldest || !newest) return undefined;
   const { at } = oldest;
-  const isReplaced = newest.isEmpty === true && schedule.noSuccessForMillis > 0;
-  const isStuck = !isReplaced && newest.at - at >= DAY_MILLIS;
+  const isStuck = newest.at - at >= DAY_MILLIS;
   const detail = `the cursor has been held since the run of ${utcTime(at)}: ${obstacleText(newest)}`;
-  return { at, kind: "record", isStuck, detail };
+  return { at, kind: "record", isStuck, isEmpty: newest.isEmpty === true, detail };
 }

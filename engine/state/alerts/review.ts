@@ -33,11 +33,20 @@ export const onClocks = ({ now, clockAt }: Review, at: number): number => at - n
 export const waitedMillis = ({ view, health, now }: Review, since: number): number =>
   activeMillis(view, Math.max(since, health.watchedSince), now);
 
-/** The grace of a day. `no_success_for` can lengthen it, and its alert stands for this one. */
-export const dayMillis = ({ schedule, health }: Review): number =>
-  health.alerts.some(({ kind }) => kind === "no_success_for")
-    ? Infinity
-    : Math.max(
-        DAY_MILLIS,
-        schedule.noSuccessForMillis && schedule.noSuccessForMillis + MINUTE_MILLIS,
-      );
+/** To the nearer of the neighbouring times. */
+export const distanceOf = ({ schedule, times }: Review, at: number): number =>
+  Math.min(times.next(schedule, at) - at, at - times.previous(schedule, at));
+
+export const isFrequent = (review: Review, at: number): boolean =>
+  distanceOf(review, at) <= HOUR_MILLIS;
+
+/** Whether `no_success_for` watches this time in place of `stuck`. */
+export const isLeftToLimit = (review: Review, at: number): boolean =>
+  review.schedule.noSuccessForMillis > 0 && isFrequent(review, at);
+
+/** The grace of a day. For a frequent time, `no_success_for` can lengthen it, and its alert suffices. */
+export function dayMillis(review: Review, at: number): number {
+  if (!isLeftToLimit(review, at)) return DAY_MILLIS;
+  if (review.health.alerts.some(({ kind }) => kind === "no_success_for")) return Infinity;
+  return Math.max(DAY_MILLIS, review.schedule.noSuccessForMillis + MINUTE_MILLIS);
+}

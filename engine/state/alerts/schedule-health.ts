@@ -1,5 +1,7 @@
 import {
   CARRY_LEVEL,
+  EACH_TIME_LEVEL,
+  EARLY_RUNS_LEVEL,
   KEEP_ALERT_LEVEL,
   MAIL_LEVEL,
   MAINTENANCE_LEVEL,
@@ -20,6 +22,7 @@ import type { Schedule } from "../schedules/schedule.ts";
 import type { RecordOf } from "../store/record-fields.ts";
 import {
   choice,
+  flag,
   group,
   list,
   number,
@@ -51,6 +54,18 @@ export type ExaminedDeadline = {
   readonly at: number;
   readonly from: number;
   readonly lateAt: number;
+};
+
+/** The times that one message of `stuck` stands for. */
+export type NamedTimes = RecordOf<typeof NAMED_TIMES>;
+
+const NAMED_TIMES = {
+  from: number(),
+  /** Exclusive. 0 until a run starts. */
+  until: number(),
+  /** It stands for the times that wait for a need, or else for all others. */
+  awaitsNeed: flag(),
+  sentAt: number(),
 };
 
 const ALERT_KIND_FIELD = choice<AlertKind>({
@@ -111,6 +126,10 @@ const FIELDS = {
   starved: omittable(OUTCOMES_LEVEL, group({ at: number(), index: number() })),
   /** The last dropped times, with their entries. A result that follows at once must not hide them. */
   drops: omittable(OVERDUE_LEVEL, list(group({ at: number<UnixMillis>(), index: number() }))),
+  /** Only meaningful while `stuck` is active. */
+  named: omittable(EACH_TIME_LEVEL, list(group<NamedTimes>(NAMED_TIMES))),
+  /** `watchedSince` by the servers' clocks, if the cluster's time was ahead of them. */
+  watchedSinceOnClocks: omittable(EARLY_RUNS_LEVEL, number<UnixMillis>()),
 };
 
 /** The leader reviews them within a second, and one overdue time suffices for the alert. */
@@ -134,6 +153,10 @@ export const healthOf = (view: ClusterView, name: string, now: UnixMillis): Sche
     misses: { missed: 0, refused: 0, stuck: 0 },
     alerts: [],
   };
+
+/** The scheduled times before this one preceded the schedule, or fell into its last pause. */
+export const dueSince = (health: ScheduleHealth): UnixMillis =>
+  health.watchedSinceOnClocks ?? health.watchedSince;
 
 export const updateHealth = (
   applying: Applying,

@@ -30,6 +30,9 @@ export const firstStartOf = (view: ClusterView, job: Job): UnixMillis | null =>
 export const lastStartOf = (view: ClusterView, job: Job): UnixMillis | null =>
   startsOf(view, job).at(-1) ?? null;
 
+export const lastStartAmong = (view: ClusterView, jobs: readonly Job[]): number | null =>
+  jobs.reduce((last, job) => Math.max(last, lastStartOf(view, job) ?? 0), 0) || null;
+
 /** Uses the time of each assignment, which is log time: the clock of a node may be wrong. */
 function startsOf(view: ClusterView, job: Job): readonly UnixMillis[] {
   const elements = job.links?.elements;

@@ -1,4 +1,4 @@
-import { OUTCOMES_LEVEL } from "../../model/feature-level.ts";
+import { EACH_TIME_LEVEL, OUTCOMES_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { ALERT_KINDS, type AlertKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
@@ -7,7 +7,12 @@ import { type LogCommand, summarize } from "../log-command.ts";
 import { addAlertNotifications } from "../notifications/add-notifications.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
-import { type ExaminedDeadline, healthOf, updateHealth } from "./schedule-health.ts";
+import {
+  type ExaminedDeadline,
+  healthOf,
+  type NamedTimes,
+  updateHealth,
+} from "./schedule-health.ts";
 
 /** Stores what the leader has decided about alerts, and queues the messages. */
 type SetAlerts = {
@@ -24,7 +29,11 @@ export type AlertReview = {
   readonly reviewedIndex: number;
   readonly changes: readonly AlertChange[];
   readonly deadline: ExaminedDeadline | undefined;
+  readonly stuck?: StuckReview | undefined;
 };
+
+/** The present cause of `stuck`, which sends no message, and what its messages stand for. */
+export type StuckReview = { readonly detail: string; readonly named: readonly NamedTimes[] };
 
 export type AlertChange = {
   readonly kind: AlertKind;
@@ -58,7 +67,7 @@ export const SET_ALERTS: LogCommand<SetAlerts, "setAlerts"> = {
 
 function applySetAlerts(applying: Applying, { reviews, seenIndex }: SetAlerts): Outcome {
   const { state, at } = applying;
-  for (const { name, revision, reviewedIndex, changes, deadline } of reviews) {
+  for (const { name, revision, reviewedIndex, changes, deadline, stuck } of reviews) {
     const schedule = state.records(SCHEDULE).get(name);
     const health = healthOf(state, name, at);
     if (schedule?.revision !== revision || (health.reviewedIndex ?? 0) !== reviewedIndex) continue;
@@ -68,8 +77,19 @@ function applySetAlerts(applying: Applying, { reviews, seenIndex }: SetAlerts): 
       remindedAt: changes.some((one) => one.state === "reminded") ? at : health.remindedAt,
     });
     for (const change of changes) applyAlertChange(applying, schedule, change);
+    storeStuck(applying, schedule, stuck);
   }
   return applying.done();
+}
+
+function storeStuck(applying: Applying, schedule: Schedule, stuck: StuckReview | undefined): void {
+  if (stuck === undefined || applying.state.featureLevel < EACH_TIME_LEVEL) return;
+  const { detail, named } = stuck;
+  const alerts = healthOf(applying.state, schedule.id, applying.at)
+    .alerts.map((one) => (one.kind === "stuck" ? { ...one, detail } : one))
+    // A further message has moved it to the end.
+    .sort((a, b) => a.since - b.since);
+  updateHealth(applying, schedule, { alerts, named });
 }
 
 /** The change and its notifications are in one entry, so a new leader sees both or neither. */

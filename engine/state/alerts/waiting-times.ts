@@ -15,18 +15,20 @@ import {
   type Review,
   waitedMillis,
 } from "./review.ts";
-import { lastStartOf, submittedWith } from "./schedule-jobs.ts";
+import { lastStartAmong, lastStartOf, submittedWith } from "./schedule-jobs.ts";
 
-/** The times that have no result, of which nothing is executing, and whose grace has expired. */
+/** The times that have no result, and whose grace has expired. */
+
+/** Longer than a run that spans a weekend. */
+const HANG_MILLIS = 3 * DAY_MILLIS;
 
 export function* overdueForNeeds(review: Review): Generator<OwedTime> {
   for (const run of review.schedule.blocked ?? []) {
     const { at } = run;
     const owed = owedToNeeds(review, run, review.times);
-    const isLong = !review.isSettling && hasWaitedDay(review, inLogTime(review, at));
+    const isLong = !review.isSettling && hasWaitedDay(review, at);
     if (owed === undefined) yield* unstarted(review, at);
-    else if (owed.need === "broken") yield owed;
-    else if (isLong && (owed.need !== "busy" || isNextDue(review, at))) yield owed;
+    else if (owed.isBroken || isLong) yield owed;
   }
 }
 
@@ -35,40 +37,53 @@ export function* overdueJobs(review: Review, waits: readonly JobWait[]): Generat
   const { view, schedule } = review;
   const isIdle = !waits.some(({ kind }) => kind === "running");
   for (const wait of waits) {
-    const { job, kind } = wait;
-    if (kind === "running" || job.hasOwnValues) continue;
+    const { job } = wait;
+    if (job.hasOwnValues) continue;
     const at = job.scheduled?.at ?? job.submittedAt;
     const counts = isDue(job) || (isIdle && schedule.lastAt > job.submittedAt);
     if (!isJobOverdue(review, wait, at) || !counts) continue;
-    const lost = lostNodeOf(view, job);
-    const cause = lost ? `has lost its node ${lost}` : `is waiting for ${AWAITED[kind]}`;
     yield {
       at,
       kind: "job",
-      detail: `the run of ${utcTime(at)} ${cause}; see: nl explain ${job.id}`,
+      detail: `the run of ${utcTime(at)} ${causeOf(review, wait)}; see: nl explain ${job.id}`,
+      startedAt: lastStartAmong(view, submittedWith(view, job)),
     };
   }
+}
+
+function causeOf({ view }: Review, { job, kind }: JobWait): string {
+  const lost = lostNodeOf(view, job);
+  if (lost) return `has lost its node ${lost}`;
+  return kind === "running" ? "has been running for days" : `is waiting for ${AWAITED[kind]}`;
 }
 
 const isDue = ({ runCause, rerunCause }: Job): boolean =>
   (runCause === "time" || runCause === "needs") && rerunCause === undefined;
 
 function isJobOverdue(review: Review, { job, kind }: JobWait, at: number): boolean {
+  if (kind === "running") return isHanging(review, job, at);
   const { view } = review;
   const jobs = submittedWith(view, job);
   const hasBegun = jobs.some((one) => lastStartOf(view, one) !== null);
   // Its earlier waits, for a need or in the queue, count too.
   const since = !hasBegun && isDue(job) ? inLogTime(review, at) : lastMoveOf(review, jobs);
-  const isLong = hasWaitedDay(review, since);
-  if (kind === "turn" || kind === "approval") return isLong && isNextDue(review, at);
+  const isLong = hasWaitedDay(review, at, since);
   if (kind !== "node") return isLong;
   // An election resets what the leader has seen, but not the day.
   const isUnmoved = !hasBegun && waitedMillis(review, job.submittedAt) >= DAY_MILLIS;
   // An array waits for a moment between its elements, so each of them begins a new wait.
   const { completed = 0, failed = 0 } = job.links?.elements ?? {};
   const seenMillis = seenFor(review, `${job.id} ${job.updatedIndex} ${completed + failed}`);
-  if (isUnmoved || (isLong && isNextDue(review, at))) return seenMillis >= MINUTE_MILLIS;
+  if (isUnmoved || isLong) return seenMillis >= MINUTE_MILLIS;
   return lacksNodeTooLong(review, at, seenMillis);
+}
+
+/** Any other long run raises the alert by the times that it holds up. */
+function isHanging(review: Review, job: Job, at: number): boolean {
+  const { view, schedule, now } = review;
+  if (schedule.overlap !== "allow" && schedule.when.kind !== "at") return false;
+  const millis = activeMillis(view, lastStartOf(view, job) ?? now, now);
+  return millis >= HANG_MILLIS && isNextDue(review, at);
 }
 
 /** When one of these jobs was last submitted, assigned or ended. */
@@ -82,17 +97,21 @@ const lastMoveOf = ({ view }: Review, jobs: readonly Job[]): number =>
 export function* overdueInQueue(review: Review, waits: readonly JobWait[]): Generator<OwedTime> {
   const { view, schedule } = review;
   const { id, waiting, absence } = schedule;
-  const [at] = waiting;
+  const [at, ...later] = waiting;
   if (at === undefined) return;
   if (waits.length === 0 && !isAway(schedule)) return yield* unstarted(review, at);
   const running = waits.filter(({ kind }) => kind === "running").map(({ job }) => job);
   const starts = running.filter(isDue).map((job) => lastStartOf(view, job) ?? Infinity);
   const seenMillis = absence && running.length === 0 ? seenFor(review, "absence") : 0;
   const lacksNode = lacksNodeTooLong(review, at, seenMillis);
-  if (!lacksNode && !hasWaitedDay(review, Math.min(inLogTime(review, at), ...starts))) return;
+  if (!lacksNode && !hasWaitedDay(review, at, Math.min(inLogTime(review, at), ...starts))) return;
   const awaited = absence?.awaited ?? `an earlier run (job ${waits[0]?.job.id})`;
   const detail = `runs have been waiting since ${utcTime(at)} for ${awaited}; see: nl schedule history ${id}`;
   yield { at, kind: "queued", detail };
+  for (const one of later.filter((time) => hasWaitedDay(review, time))) {
+    const cause = `is waiting for ${awaited}; see: nl schedule history ${id}`;
+    yield { at: one, kind: "queued", detail: `the run of ${utcTime(one)} ${cause}` };
+  }
 }
 
 /** A resumption restarts every other grace, so regular pauses would hide a run that never ends. */
@@ -103,7 +122,7 @@ export function* heldUpAcrossPause(review: Review, waits: readonly JobWait[]): G
   const { dropped } = view.index(SCHEDULED_RUN).of(schedule);
   const at = dropped.after(onClocks(review, job.submittedAt)) ?? schedule.waiting[0];
   const since = Math.max(job.submittedAt, inLogTime(review, at ?? 0));
-  if (!at || activeMillis(view, since, now) < dayMillis(review)) return;
+  if (!at || activeMillis(view, since, now) < dayMillis(review, at)) return;
   const detail = `no run has started since ${utcTime(at)}, because job ${job.id} is still running; see: nl schedule history ${schedule.id}`;
   yield { at, kind: "record", detail };
 }
@@ -119,7 +138,7 @@ export function* overdueUndecided(review: Review): Generator<OwedTime> {
 
 /** Nothing holds this time up. It may have been so only for a moment, as after the clocks were set. */
 function* unstarted(review: Review, at: number, jitterMillis = 0): Generator<OwedTime> {
-  if (!hasWaitedDay(review, inLogTime(review, at + jitterMillis))) return;
+  if (!hasWaitedDay(review, at, inLogTime(review, at + jitterMillis))) return;
   if (seenFor(review, `unstarted ${at}`) < MINUTE_MILLIS) return;
   const detail = `the run of ${utcTime(at)} has not been started; see: nl status`;
   yield { at, kind: "record", detail };
@@ -131,8 +150,11 @@ export function firstUndecided({ schedule, times }: Review): number {
   return nextAt > lastAt ? nextAt : times.next(schedule, lastAt);
 }
 
-const hasWaitedDay = (review: Review, since: number): boolean =>
-  since < review.now && waitedMillis(review, since) >= dayMillis(review);
+function hasWaitedDay(review: Review, at: number, since = inLogTime(review, at)): boolean {
+  const millis = since < review.now ? waitedMillis(review, since) : 0;
+  // The calendar is slow, and cannot shorten the day.
+  return millis >= DAY_MILLIS && millis >= dayMillis(review, at);
+}
 
 const seenFor = (review: Review, key: string): number =>
   waitedMillis(review, review.firstSeen(key, review.now));

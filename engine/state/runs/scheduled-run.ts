@@ -4,6 +4,7 @@ import {
   LATER_NEED_LEVEL,
   OUTCOMES_LEVEL,
   OVERDUE_LEVEL,
+  OWED_TIMES_LEVEL,
   RUN_RECORDS_LEVEL,
   SUCCESS_LEVEL,
   ZONE_RULES_LEVEL,
@@ -160,6 +161,8 @@ const RARE_FIELDS = {
   followsUntil: omittable(LATER_NEED_LEVEL, number()),
   /** What it had waited for, if it was skipped because later polls had caught up with a failed one. */
   passedNeeds: omittable(LATER_NEED_LEVEL, list(NEEDED_TIME)),
+  /** While it waits for its needs: it became due during an absence, so `catch_up` applies to it. */
+  isDeferred: omittable(OWED_TIMES_LEVEL, flag()),
 };
 const RARE_NAMES = Object.keys(RARE_FIELDS) as readonly (keyof typeof RARE_FIELDS)[];
 

@@ -6,6 +6,7 @@ import {
   MAIL_LEVEL,
   NEEDS_LEVEL,
   OUTCOMES_LEVEL,
+  OWED_TIMES_LEVEL,
   PAUSE_END_LEVEL,
   PIPELINES_LEVEL,
   REMINDERS_LEVEL,
@@ -201,6 +202,8 @@ const FIELDS = {
   pausedUntil: omittable(PAUSE_END_LEVEL, number()),
   /** The end of the last pause that does not catch up. No earlier time starts because of `catch_up`. */
   missesUntil: omittable(PAUSE_END_LEVEL, number()),
+  /** That pause has ended by itself, so the times that were deferred before it keep waiting. */
+  keepsDeferred: omittable(OWED_TIMES_LEVEL, flag()),
 };
 
 export const SCHEDULE = recordKind<Schedule>({

@@ -1,9 +1,8 @@
-import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
-import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { describe, expect, test } from "bun:test";
 import { history } from "../../../engine/api/history/job-history.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
 import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { GetHistoryRequest } from "../../../proto/gen/nl/v1/history.ts";
@@ -126,12 +125,12 @@ test("a cursor is stuck when held runs span a day, also beyond the limit on reco
   expect(load.alerts()).toBe(`stuck: ${owedRuns[0]?.detail}`);
 });
 
-test("a weekly dependent of an unfinished need is stuck only when its next time is due", async () => {
+test("a weekly dependent of an unfinished need is stuck only after a day", async () => {
   const weekly = { ...STEP, cron: "0 1 * * 1" };
   const load = await ScriptedLoad.create({ ...weekly, approve: "Go?" });
   await load.cluster.apply("report", { ...weekly, needs: ["load"] });
 
-  for (const hour of [1, 7 * 24]) load.skipToHour(hour, {});
+  for (const hour of [1, 24]) load.skipToHour(hour, {});
   load.settle({});
   expect(load.alerts("report")).toBe("");
   load.passHours(1);

@@ -22,6 +22,7 @@ export type Interval = {
 export class MessageCheck {
   /** The alerts whose last message was a beginning. */
   readonly active = new Set<string>();
+  readonly #named = new Set<string>();
   readonly #hasFailingAlert: boolean;
 
   constructor(hasFailingAlert: boolean) {
@@ -56,12 +57,21 @@ export class MessageCheck {
       yield { promise: "messages", what: "a failure has no message", detail: timeText(at) };
   }
 
+  /** `stuck` is sent again for a run that it has not named. */
+  #isOutOfTurn(alert: string, begins: boolean, detail: string): boolean {
+    if (!begins) return !this.active.has(alert);
+    const named = `${alert} ${detail.match(/the run of \S+/)}`;
+    const isNews = alert.endsWith(" stuck") && !this.#named.has(named);
+    this.#named.add(named);
+    return this.active.has(alert) && !isNews;
+  }
+
   *#checkChange(
     interval: Interval,
     { alert, begins, detail }: { alert: string; begins: boolean; detail: string },
   ): Generator<Violation> {
     const { before, after, failed } = interval;
-    if (begins === this.active.has(alert))
+    if (this.#isOutOfTurn(alert, begins, detail))
       yield { promise: "messages", what: `${alert} ${begins ? "begins" : "ends"} twice`, detail };
     const hasCause =
       [before, after].some((one) => (one.get(alert) ?? "continues") !== "continues") ||

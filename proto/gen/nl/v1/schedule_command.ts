@@ -146,7 +146,25 @@ export interface AlertReview {
   revision: number;
   reviewedIndex: number;
   changes: AlertChange[];
-  deadline: ExaminedDeadline | undefined;
+  deadline:
+    | ExaminedDeadline
+    | undefined;
+  /** Absent if it is unchanged. From feature level 15. */
+  stuck?: StuckReview | undefined;
+}
+
+/** The present cause of the alert `stuck`, and the times that its messages stand for. */
+export interface StuckReview {
+  detail: string;
+  named: NamedTimes[];
+}
+
+export interface NamedTimes {
+  from: number;
+  /** Exclusive. 0 until a run starts. */
+  until: number;
+  awaitsNeed: boolean;
+  sentAt: number;
 }
 
 export interface AlertChange {
@@ -1262,7 +1280,7 @@ export const SetAlerts: MessageFns<SetAlerts> = {
 };
 
 function createBaseAlertReview(): AlertReview {
-  return { name: "", revision: 0, reviewedIndex: 0, changes: [], deadline: undefined };
+  return { name: "", revision: 0, reviewedIndex: 0, changes: [], deadline: undefined, stuck: undefined };
 }
 
 export const AlertReview: MessageFns<AlertReview> = {
@@ -1281,6 +1299,9 @@ export const AlertReview: MessageFns<AlertReview> = {
     }
     if (message.deadline !== undefined) {
       ExaminedDeadline.encode(message.deadline, writer.uint32(42).fork()).join();
+    }
+    if (message.stuck !== undefined) {
+      StuckReview.encode(message.stuck, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -1338,6 +1359,14 @@ export const AlertReview: MessageFns<AlertReview> = {
             message.deadline = ExaminedDeadline.decode(reader, reader.uint32());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.stuck = StuckReview.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1362,6 +1391,167 @@ export const AlertReview: MessageFns<AlertReview> = {
     message.deadline = (object.deadline !== undefined && object.deadline !== null)
       ? ExaminedDeadline.fromPartial(object.deadline)
       : undefined;
+    message.stuck = (object.stuck !== undefined && object.stuck !== null)
+      ? StuckReview.fromPartial(object.stuck)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseStuckReview(): StuckReview {
+  return { detail: "", named: [] };
+}
+
+export const StuckReview: MessageFns<StuckReview> = {
+  encode(message: StuckReview, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.detail !== "") {
+      writer.uint32(10).string(message.detail);
+    }
+    for (const v of message.named) {
+      NamedTimes.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StuckReview {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStuckReview();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.named.push(NamedTimes.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StuckReview>): StuckReview {
+    return StuckReview.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StuckReview>): StuckReview {
+    const message = createBaseStuckReview();
+    message.detail = object.detail ?? "";
+    message.named = object.named?.map((e) => NamedTimes.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseNamedTimes(): NamedTimes {
+  return { from: 0, until: 0, awaitsNeed: false, sentAt: 0 };
+}
+
+export const NamedTimes: MessageFns<NamedTimes> = {
+  encode(message: NamedTimes, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.from !== 0) {
+      writer.uint32(8).uint64(message.from);
+    }
+    if (message.until !== 0) {
+      writer.uint32(16).uint64(message.until);
+    }
+    if (message.awaitsNeed !== false) {
+      writer.uint32(24).bool(message.awaitsNeed);
+    }
+    if (message.sentAt !== 0) {
+      writer.uint32(32).uint64(message.sentAt);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NamedTimes {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNamedTimes();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.from = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.until = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.awaitsNeed = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.sentAt = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NamedTimes>): NamedTimes {
+    return NamedTimes.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NamedTimes>): NamedTimes {
+    const message = createBaseNamedTimes();
+    message.from = object.from ?? 0;
+    message.until = object.until ?? 0;
+    message.awaitsNeed = object.awaitsNeed ?? false;
+    message.sentAt = object.sentAt ?? 0;
     return message;
   },
 };

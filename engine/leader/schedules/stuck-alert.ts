@@ -1,0 +1,113 @@
+import { utcTime } from "../../lib/time/local-time.ts";
+import { EACH_TIME_LEVEL } from "../../model/feature-level.ts";
+import type { Alert } from "../../model/schedule.ts";
+import { firstDropSinceEnd, lastResult } from "../../state/alerts/dropped-times.ts";
+import { newestCause, overdueTimes } from "../../state/alerts/overdue-times.ts";
+import type { OwedTime } from "../../state/alerts/owed-times.ts";
+import { DAY_MILLIS, isFrequent, onClocks, type Review } from "../../state/alerts/review.ts";
+import type { NamedTimes } from "../../state/alerts/schedule-health.ts";
+import { lastStartAmong, scheduleJobs } from "../../state/alerts/schedule-jobs.ts";
+import type { StuckReview } from "../../state/alerts/set-alerts.ts";
+import { summarize } from "../../state/log-command.ts";
+
+/**
+ * A message of `stuck` stands for its time and the later ones, until a run starts. Any other overdue
+ * time gets a further message. A wait for a need holds up no other time, so it is named separately.
+ *
+ * Example: Monday's report waits for a failed load, and nobody repairs it. Wednesday's report hangs.
+ * The skipped Thursday sends the second message, which also stands for Friday.
+ */
+type Verdict = { readonly messages: readonly string[]; readonly stuck?: StuckReview | undefined };
+
+/** A time that a message has named can be overdue again later. Older messages are kept while one is. */
+const RECENT_MAX = 10;
+
+/** `stuck` is absent if the stored one is current. */
+export function reviewStuck(review: Review, active: Alert | undefined): Verdict {
+  const { view, health } = review;
+  const overdue = overdueTimes(review);
+  if (view.featureLevel < EACH_TIME_LEVEL)
+    return { messages: active ? [] : overdue.slice(0, 1).map(({ detail }) => detail) };
+  const known = active ? alreadyNamed(review, active) : [];
+  const unnamed = overdue.filter((time) => needsMessage(review, known, time));
+  const groups = Map.groupBy(
+    unnamed.toSorted((a, b) => a.at - b.at),
+    awaitsNeed,
+  );
+  const news = [...groups.values()].map((times) => messageOf(review, known, times));
+  const newest = news.at(-1);
+  if (newest !== undefined) {
+    const isInUse = (one: NamedTimes, i: number): boolean =>
+      i >= known.length - RECENT_MAX || !one.until || overdue.some((time) => names(one, time));
+    const named = [...known.filter(isInUse), ...news.map((one) => one.named)];
+    return { messages: news.map(({ text }) => text), stuck: { detail: newest.cause, named } };
+  }
+  if (active === undefined) return { messages: [] };
+  const detail = presentDetail(review, active, overdue);
+  const isCurrent = detail === active.detail && known.every((one, i) => one === health.named?.[i]);
+  return { messages: [], stuck: isCurrent ? undefined : { detail, named: known } };
+}
+
+const awaitsNeed = ({ kind }: OwedTime): boolean => kind === "blocked";
+
+/** An alert from below `EACH_TIME_LEVEL` stands for all old times, but not for a run that hangs now. */
+function alreadyNamed(review: Review, { since }: Alert): readonly NamedTimes[] {
+  const named = review.health.named ?? [
+    { from: 0, until: 0, awaitsNeed: true, sentAt: review.now },
+    { from: 0, until: 0, awaitsNeed: false, sentAt: since },
+  ];
+  const movedAt = lastProgressAt(review);
+  return named.map((one) =>
+    !one.until && movedAt > one.sentAt ? { ...one, until: onClocks(review, movedAt) } : one,
+  );
+}
+
+/** With `overlap: replace`, a start shows nothing, because each time has one. */
+function lastProgressAt(review: Review): number {
+  const { view, schedule } = review;
+  const { startedAt, finishedAt, submittedAt } = lastResult(review) ?? {};
+  if (schedule.overlap === "replace") return Math.min(review.now, (startedAt && finishedAt) ?? 0);
+  const lastStart = lastStartAmong(view, scheduleJobs(view, schedule));
+  return Math.max(lastStart ?? 0, (startedAt && submittedAt) ?? 0);
+}
+
+/** A frequent schedule that fails now and then would otherwise send a message each time. */
+function needsMessage(review: Review, known: readonly NamedTimes[], time: OwedTime): boolean {
+  if (known.some((one) => names(one, time))) return false;
+  const isRecent = (one: NamedTimes): boolean =>
+    one.awaitsNeed === awaitsNeed(time) && review.now - one.sentAt < DAY_MILLIS;
+  return !(known.some(isRecent) && isFrequent(review, time.at));
+}
+
+/** A run that has started since the message is in a new trouble. */
+const names = ({ from, until, sentAt, ...named }: NamedTimes, time: OwedTime): boolean =>
+  named.awaitsNeed === awaitsNeed(time) &&
+  from <= time.at &&
+  (!until || (time.at < until && (time.startedAt ?? 0) <= sentAt));
+
+/** It also names a frequent drop that is not overdue yet, which would need another message. */
+function messageOf(review: Review, known: readonly NamedTimes[], times: readonly OwedTime[]) {
+  const { schedule, now } = review;
+  const first = times[0] as OwedTime;
+  const dropAt = (!awaitsNeed(first) && firstDropSinceEnd(review)?.at) || first.at;
+  const drop = { at: dropAt, kind: "record", detail: "" } as const;
+  const from = known.some((one) => names(one, drop)) ? first.at : Math.min(first.at, dropAt);
+  const others = [...new Set([from, ...times.map(({ at }) => at)])].filter((at) => at !== first.at);
+  const progress = schedule.overlap === "replace" ? "finishes" : "starts";
+  const parts = [
+    first.detail,
+    others.length > 0 && `also without a result: ${summarize(others, utcTime)}`,
+    schedule.nextAt !== null && `this also stands for later times, until a run ${progress}`,
+  ];
+  const named = { from, until: 0, awaitsNeed: awaitsNeed(first), sentAt: now };
+  return { text: parts.filter(Boolean).join("; "), cause: first.detail, named };
+}
+
+/** The cause that a message has named can end long before the alert does. */
+function presentDetail(review: Review, { detail }: Alert, overdue: readonly OwedTime[]): string {
+  if (review.isSettling) return detail;
+  return (
+    newestCause(review, overdue)?.detail ??
+    `a run was overdue, and the schedule has not caught up yet; see: nl schedule history ${review.schedule.id}`
+  );
+}
