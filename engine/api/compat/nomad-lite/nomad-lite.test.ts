@@ -114,8 +114,9 @@ describe("gRPC", () => {
 
   test("jobs come in pages, through filters, and as a stream that ends", async () => {
     const client = await cluster.client();
-    for (let i = 0; i < 5; i++)
-      value(await client.submitJob({ jobId: newJobId(), spec: specOf("echo", "page") }));
+    // Another user's command matches no filter.
+    value(await client.submitJob({ jobId: newJobId(), spec: specOf("echo", "page") }));
+    for (let i = 0; i < 5; i++) await call(plain, RPC.submitJob, { command: "echo page" });
     const list = { ...NO_FILTER, commandFilter: "ECHO page", pageSize: 2 };
     const pages: (readonly JobInfo[])[] = [];
     const totals: number[] = [];
