@@ -11,6 +11,7 @@ import {
   type GoldenLog,
   goldenLogPath,
 } from "../tests/golden/logs/golden-log.ts";
+import { randomCommand } from "../tests/golden/logs/random-command.ts";
 import { userFor } from "../tests/golden/logs/random-level-10-commands.ts";
 import { LEVEL_11_NODES } from "../tests/golden/logs/scenarios/level-11-nodes.ts";
 import { LEVEL_11_RUNS } from "../tests/golden/logs/scenarios/level-11-runs.ts";
@@ -32,7 +33,6 @@ import {
   type Rise,
   resetNodes,
 } from "../tests/golden/logs/scenarios/scenario.ts";
-import { randomCommand } from "../tests/golden/logs/random-command.ts";
 import { SimRandom } from "../tests/sim/world/sim-random.ts";
 import { reject } from "./command-line.ts";
 

@@ -9,7 +9,14 @@ const STEP = { here: "/srv", artifacts: ["*.csv"], resumes: true };
 
 function exported(fields: object): string {
   const jobs = [{ name: "a", spec: specToMessage(specWith(STEP)) }];
-  const definition = { name: "s", cron: "@daily", timezone: "UTC", overlap: "skip", jobs, ...fields };
+  const definition = {
+    name: "s",
+    cron: "@daily",
+    timezone: "UTC",
+    overlap: "skip",
+    jobs,
+    ...fields,
+  };
   const schedule: Listed = Schedule.fromPartial({ definition });
   return JSON.stringify(readableDefinition("s", schedule, "export"));
 }

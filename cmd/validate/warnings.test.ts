@@ -149,7 +149,10 @@ test("--lint names the work that a failover can split between two directories", 
   const steps = (run: string) => ({
     cron: "@yearly",
     defaults,
-    jobs: { extract: { run: "date | tee rows >$NL_OUTPUTS/rows", outputs: "required" }, load: { after: "extract", run } },
+    jobs: {
+      extract: { run: "date | tee rows >$NL_OUTPUTS/rows", outputs: "required" },
+      load: { after: "extract", run },
+    },
   });
   const schedules = {
     alone: job,

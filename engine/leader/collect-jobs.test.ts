@@ -135,5 +135,4 @@ describe("finished jobs", () => {
 
     expect(cluster.known).toEqual([]);
   });
-
 });

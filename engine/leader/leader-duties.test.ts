@@ -1,8 +1,7 @@
-import { OLDEST_LEVEL } from "../model/feature-level.ts";
 import { describe, expect, test } from "bun:test";
 import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
-import { FEATURE_LEVEL } from "../model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../model/feature-level.ts";
 import type { AttemptId, Index, NodeId, UnixMillis } from "../model/ids.ts";
 import { NOTHING_RAN } from "../model/jobs/run-facts.ts";
 import { LEVEL_HOLD_USER } from "../model/users/rolling-users.ts";

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { FEATURE_LEVEL, OLDEST_LEVEL } from "../model/feature-level.ts";
 import { following, type Index } from "../model/ids.ts";
+import { awaitedWork } from "../state/cluster/awaited-work.ts";
 import type { CommandBody } from "../state/command.ts";
 import { encodeCommand } from "../state/command-codec.ts";
 import { createState } from "../state/create-state.ts";
@@ -9,7 +10,6 @@ import { encodeSpec } from "../state/jobs/spec-codec.ts";
 import { SCHEDULE } from "../state/schedules/schedule.ts";
 import { job, nodeInfo, START, specWith, TestCluster } from "../state/testing/test-cluster.ts";
 import { minute, putNightly, TestSchedule } from "../state/testing/test-schedule.ts";
-import { awaitedWork } from "../state/cluster/awaited-work.ts";
 import type { Leadership } from "./leadership.ts";
 import { RaiseLevel } from "./raise-level.ts";
 

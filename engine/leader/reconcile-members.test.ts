@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
-import { registration } from "./testing/led-cluster.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import type { NodeId, PeerId } from "../model/ids.ts";
 import { FakeCluster, type FakeNode } from "../replica/testing/fake-cluster.ts";
 import type { CommandBody, JoiningNode } from "../state/command.ts";
 import { createLeaderDuties } from "./leader-duties.ts";
 import { LEADER_DEFAULTS } from "./settings.ts";
+import { registration } from "./testing/led-cluster.ts";
 
 /** Servers that run the leader's duties. The first `voters` vote, and all are meant to. */
 class MembersCluster extends FakeCluster {

@@ -3,11 +3,11 @@ import { isAwaited } from "../executor/wanted-attempts.ts";
 import type { Index, NodeId } from "../model/ids.ts";
 import type { Heartbeat } from "../platform/control-link.ts";
 import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
+import { isOldNode } from "../state/nodes/old-nodes.ts";
 import type { Leadership } from "./leadership.ts";
 import { ignoredCancellations } from "./leases/ignored-cancellations.ts";
 import type { RemoveTemporaryWorkers } from "./leases/remove-temporary-workers.ts";
 import { StoppedAttempts } from "./leases/stopped-attempts.ts";
-import { isOldNode } from "../state/nodes/old-nodes.ts";
 
 type Heard = {
   atMillis: number;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
-import { blobId } from "../state/testing/stored-data.ts";
 import { noChanges } from "../model/blobs/blob-sync.ts";
 import type { NodeId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import type { RegisterNode } from "../state/command.ts";
+import { blobId } from "../state/testing/stored-data.ts";
 import { job, node, nodeInfo, TestCluster } from "../state/testing/test-cluster.ts";
 import type { PlanInput } from "./plan.ts";
 import { WhyWaiting } from "./why-waiting.ts";

@@ -1,6 +1,5 @@
-import { OLDEST_LEVEL } from "../model/feature-level.ts";
 import { expect, test } from "bun:test";
-import { FEATURE_LEVEL, supportedLevel } from "../model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL, supportedLevel } from "../model/feature-level.ts";
 
 test("a node with a hold level advertises that level, but never less than the cluster's", () => {
   const descriptions = [

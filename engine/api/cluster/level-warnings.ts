@@ -1,11 +1,11 @@
 import type { PeerStatus } from "../../../proto/gen/nl/v1/cluster.ts";
-import { awaitedWork } from "../../state/cluster/awaited-work.ts";
-import { isOldNode } from "../../state/nodes/old-nodes.ts";
-import { type OldRaisePlan, planOldRaise } from "../../state/cluster/plan-old-raise.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
+import { awaitedWork } from "../../state/cluster/awaited-work.ts";
 import { isLevelHeld } from "../../state/cluster/level-hold.ts";
+import { type OldRaisePlan, planOldRaise } from "../../state/cluster/plan-old-raise.ts";
+import { isOldNode } from "../../state/nodes/old-nodes.ts";
 import { validityOf } from "../access/validity.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 

@@ -125,7 +125,6 @@ describe("a copy", () => {
     second.keepRegistering();
   });
 
-
   test("that replaces a silent original ends that one's open poll without orders", () => {
     const { cluster, first, second } = running();
     const answers: boolean[] = [];
@@ -213,7 +212,6 @@ describe("no copy:", () => {
 
     expect(new Instance(cluster, "first").register()).toBe("registered");
   });
-
 
   test("a reboot registers at once after an announced stop", () => {
     const { first, second } = running();

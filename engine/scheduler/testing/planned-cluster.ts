@@ -1,5 +1,5 @@
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { assert } from "../../lib/assert.ts";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { RegisterNode } from "../../state/command.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { LIMITS } from "../../model/limits.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { LIMITS } from "../../model/limits.ts";
 import type { CommandBody, Outcome } from "../command.ts";
 import { START, TestCluster } from "../testing/test-cluster.ts";
 import { CREDENTIAL } from "./credential.ts";
@@ -127,7 +127,6 @@ describe("tokens and certificates", () => {
     expect(cluster.credentials).toEqual(["token/two", "token/lost revoked", "token/three"]);
     expect(cluster.revoke("lost")).toMatchObject({ existed: true });
   });
-
 
   test("no valid credential is dropped for a new one", () => {
     const cluster = new AccessCluster();

@@ -33,8 +33,9 @@ describe("a job that the leader collects", () => {
       removedAt: cluster.now,
     });
     expect(facts).toMatchObject([
-{ kind: "record-changed", recordKind: "dead-letter", id: job(1) },
-{ kind: "job-removed", jobId: job(1), attempts: 1 }]);
+      { kind: "record-changed", recordKind: "dead-letter", id: job(1) },
+      { kind: "job-removed", jobId: job(1), attempts: 1 },
+    ]);
     expect(cluster.state.expired(job(2))).toBeUndefined();
   });
 

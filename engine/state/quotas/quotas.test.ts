@@ -47,7 +47,9 @@ describe("usage", () => {
     one.finish(2, 0);
 
     expect([one.newest(1).cpuTimeMillis, one.newest(2).cpuTimeMillis]).toEqual([900, null]);
-    expect([...one.state.records(USAGE).values()]).toMatchObject([{ attempts: 2, usedCoreMillis: 900, cpuMeasuredAttempts: 1, peakMebibyteSeconds: 3_600 }]);
+    expect([...one.state.records(USAGE).values()]).toMatchObject([
+      { attempts: 2, usedCoreMillis: 900, cpuMeasuredAttempts: 1, peakMebibyteSeconds: 3_600 },
+    ]);
   });
 
   test("is not counted twice when a lost node reports a late result", () => {

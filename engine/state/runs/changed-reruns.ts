@@ -1,8 +1,8 @@
 import type { ClusterView } from "../cluster-state.ts";
+import { SCHEDULE } from "../schedules/schedule.ts";
 import { changedSteps } from "./own-definition.ts";
 import { runAt } from "./read-runs.ts";
 import type { ScheduledRun } from "./scheduled-run.ts";
-import { SCHEDULE } from "../schedules/schedule.ts";
 
 /** An unfinished run with other work than its schedule's. Only level 14 holds it when it ends. */
 export function unfinishedChangedRun(view: ClusterView): ScheduledRun | undefined {

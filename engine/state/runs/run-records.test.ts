@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
-import { frozenMachine } from "../frozen/frozen-machine.ts";
 import { assert } from "../../lib/assert.ts";
 import { FEATURE_LEVEL, LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import { LIMITS, overrideLimits } from "../../model/limits.ts";
 import { NO_ALERT_RULES } from "../../model/schedule.ts";
 import { healthOf } from "../alerts/schedule-health.ts";
+import { frozenMachine } from "../frozen/frozen-machine.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { WHOLE_RUNS } from "../schedules/backfill.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
@@ -243,7 +243,6 @@ describe("the upgrade", () => {
 
     expect(cluster.states).toEqual({ 1: "unknown" });
   });
-
 
   test("waits for a job from before runs had links", () => {
     const cluster = new RecordedSchedule({}, SCHEDULE.level);

@@ -36,7 +36,8 @@ class Chain extends TestSchedule {
   }
 
   outcome(number: number): string | undefined {
-    return firingsOf(this.state, "report").find(({ instant }) => instant === minute(number))?.outcome;
+    return firingsOf(this.state, "report").find(({ instant }) => instant === minute(number))
+      ?.outcome;
   }
 
   #fire(number: number, change: Pick<FireSchedule, "cause" | "needs">): Outcome {

@@ -2,7 +2,13 @@ import { describe, expect, test } from "bun:test";
 import { CATCH_UP_ALL, type Overlap } from "../../model/schedule.ts";
 import { elementId } from "../arrays/element-id.ts";
 import { job } from "../testing/test-cluster.ts";
-import { firingsOf, minute, putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
+import {
+  firingsOf,
+  minute,
+  putNightly,
+  scheduledJob,
+  TestSchedule,
+} from "../testing/test-schedule.ts";
 
 function afterFailure(overlap: Overlap): TestSchedule {
   const cluster = new TestSchedule({ overlap });

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
-import { firingsOf } from "../testing/test-schedule.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Overlap } from "../../model/schedule.ts";
 import { FLOW } from "../flows/flow.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
 import { job, START, specWith, TestCluster } from "../testing/test-cluster.ts";
+import { firingsOf } from "../testing/test-schedule.ts";
 import type { FireSchedule } from "./fire-schedule.ts";
 import type { PutSchedule } from "./put-schedule.ts";
 import { type Firing, SCHEDULE, type Schedule } from "./schedule.ts";
@@ -75,10 +75,7 @@ class Schedules {
   }
 
   get history(): readonly (readonly [number, Firing["outcome"]])[] {
-    return this.firings.map(({ instant, outcome }) => [
-      (instant - START) / MINUTE,
-      outcome,
-    ]);
+    return this.firings.map(({ instant, outcome }) => [(instant - START) / MINUTE, outcome]);
   }
 }
 

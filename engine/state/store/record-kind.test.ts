@@ -1,5 +1,5 @@
-import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { describe, expect, test } from "bun:test";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { following, type Index, type PeerId, type UnixMillis } from "../../model/ids.ts";
 import { overrideLimits } from "../../model/limits.ts";
 import { Applying } from "../applying.ts";

@@ -1,7 +1,16 @@
-import { CARRY_LEVEL, LINEAGE_LEVEL, OUTCOMES_LEVEL, OVERDUE_LEVEL, SUCCESS_LEVEL, TEAMS_LEVEL, V1_LEVEL } from "../../../engine/model/feature-level.ts";
+import {
+  CARRY_LEVEL,
+  LINEAGE_LEVEL,
+  OUTCOMES_LEVEL,
+  OVERDUE_LEVEL,
+  SUCCESS_LEVEL,
+  TEAMS_LEVEL,
+  V1_LEVEL,
+} from "../../../engine/model/feature-level.ts";
 import type { CommandBody } from "../../../engine/state/command.ts";
 import { declarationOf } from "../../../engine/state/command-table.ts";
 import type { TestCluster } from "../../../engine/state/testing/test-cluster.ts";
+import type { SimRandom } from "../../sim/world/sim-random.ts";
 import { CLUSTER_GENERATORS } from "./random-cluster-commands.ts";
 import { type Generator, JOB_GENERATORS } from "./random-job-commands.ts";
 import { LEVEL_8_GENERATORS } from "./random-level-8-commands.ts";
@@ -15,7 +24,6 @@ import { STORE_GENERATORS } from "./random-store-commands.ts";
 import { TEAM_GENERATORS } from "./random-team-commands.ts";
 import { V1_CLUSTER_GENERATORS } from "./random-v1-cluster-commands.ts";
 import { V1_JOB_GENERATORS } from "./random-v1-job-commands.ts";
-import type { SimRandom } from "../../sim/world/sim-random.ts";
 
 /** By their first level: some use new fields of earlier commands, which a command's level hides. */
 const generators = [
@@ -43,4 +51,3 @@ export function randomCommand(random: SimRandom, cluster: TestCluster): CommandB
 function repeatByWeight([weight, generator]: readonly [number, Generator]): readonly Generator[] {
   return Array.from({ length: weight }, () => generator);
 }
-

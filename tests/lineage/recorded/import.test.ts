@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { RecordedSchedule } from "../../../engine/state/testing/recorded-schedule.ts";
 import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import type { ClusterState } from "../../../engine/state/create-state.ts";
@@ -9,6 +8,7 @@ import { unknownUntilBefore9 } from "../../../engine/state/legacy/rebuilt-run.ts
 import { runsBefore } from "../../../engine/state/runs/read-runs.ts";
 import { emptyHistory, RUN_HISTORY } from "../../../engine/state/runs/run-history.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
+import { RecordedSchedule } from "../../../engine/state/testing/recorded-schedule.ts";
 import { job, TestCluster } from "../../../engine/state/testing/test-cluster.ts";
 import { SMALL_LIMITS } from "../small-limits.ts";
 import { recordedNames, recordedState } from "./recorded-states.ts";

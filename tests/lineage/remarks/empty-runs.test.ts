@@ -191,4 +191,3 @@ test("a step that stays skipped after the rerun of its source is named until it 
 
   expect(load.text()).toBe("completed");
 });
-

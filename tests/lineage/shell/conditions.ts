@@ -56,11 +56,9 @@ const isLost = ({ incidents }: Scenario, { at, work }: Time): boolean =>
   work === null &&
   incidents.some((one) => isPeriod(one) && one.kind !== "dump" && isWithin(one, at));
 
-const isUnfinished = (work: Work | null): boolean =>
-  work === "partial" || work === "unpaired";
+const isUnfinished = (work: Work | null): boolean => work === "partial" || work === "unpaired";
 
-const hasLoaded = (work: Work | null): boolean =>
-  work === "done" || work === "partial";
+const hasLoaded = (work: Work | null): boolean => work === "done" || work === "partial";
 
 function failing({ scenario, times }: Knowledge): Verdict {
   const last = times.findLast(({ work }) => work !== null);
@@ -162,7 +160,7 @@ function heldRows({ scenario, log, times }: Knowledge): Verdict {
   // With `no_success_for`, the user has chosen how long an input may be missing.
   const hasRows = (at: number) => log.latestOf(at).some(({ rows }) => rows.length > 0);
   const isCertain =
-    (scenario.alerts.noSuccessMillis === null || held.every(({ work }) => work === "partial"));
+    scenario.alerts.noSuccessMillis === null || held.every(({ work }) => work === "partial");
   return isCertain && spansDay(held.filter(({ at }) => hasRows(at))) ? "must" : "may";
 }
 

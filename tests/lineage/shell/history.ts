@@ -171,8 +171,7 @@ export class History {
 
   #run(task: Task): Exit | "running" {
     if (task.schedule === "dump") return "running";
-    const isRegular =
-      task.schedule === "load" && !this.log.fixed.has(task.at);
+    const isRegular = task.schedule === "load" && !this.log.fixed.has(task.at);
     // Late runs follow each other without a stop.
     if (isRegular && task.at !== this.#lastAt) this.#repeats.onEnd(this.#lastAt);
     if (isRegular) this.#lastAt = task.at;

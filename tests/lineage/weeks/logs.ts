@@ -34,8 +34,7 @@ export async function compareLogs(world: World): Promise<void> {
 function clientOf(world: World): Parameters<typeof jobsOfSchedule>[0] {
   const unused = () => Promise.reject(new Error("the list has all that is needed"));
   return {
-    listJobs: (request) =>
-      listJobs(world.nl.context, ALICE, ListJobsRequest.fromPartial(request)),
+    listJobs: (request) => listJobs(world.nl.context, ALICE, ListJobsRequest.fromPartial(request)),
     getFlow: unused,
     getJob: unused,
   };

@@ -135,10 +135,7 @@ function compareWaiting(world: World, ledger: Ledger, { waitingRuns, schedule }:
   if (needed?.definition.owner !== ledger.definition.owner) return;
   for (const { instant, detail } of waitingRuns) {
     const run = needed.runs.get(needed.neededTime(instant));
-    const isReady =
-      hasCompleted(run) &&
-      !run?.hasLostRecord &&
-      ledger.due.get(instant) === needed;
+    const isReady = hasCompleted(run) && !run?.hasLostRecord && ledger.due.get(instant) === needed;
     if (/no success on record|unknown|older than/.test(detail)) world.hasActedOnExpired = true;
     world.expect("a run waits although it has its data", isReady ? [instant, detail] : [], []);
   }
@@ -155,11 +152,7 @@ function compareFlows(world: World): void {
     const isUsed = jobs.some(
       ({ jobId }) => state.jobs.has(jobId) || world.jobs.get(jobId)?.run.jobs.some(world.isStored),
     );
-    world.expect(
-      "a flow has outlived its jobs",
-      isUsed ? "" : id,
-      "",
-    );
+    world.expect("a flow has outlived its jobs", isUsed ? "" : id, "");
   }
 }
 

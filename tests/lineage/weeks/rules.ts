@@ -24,7 +24,6 @@ export function hasLaterData(needed: Ledger | undefined, at: number, nextAt: num
   return needed.sortedRuns.some((run) => hasCompleted(run) && time < run.at && run.at < until);
 }
 
-
 /** Whether retention may delete this job for its age. */
 export function mayExpire({ nl, setup }: World, { run, endedAt }: SeenJob): boolean {
   const { jobsKeptMillis = LIMITS.jobsKeptMillis, keepsLastRuns = true } = setup.settings;

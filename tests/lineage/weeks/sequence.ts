@@ -1,5 +1,4 @@
-import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
-import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { type LimitName, type Limits, overrideLimits } from "../../../engine/model/limits.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
 import { SMALL_LIMITS, SMALL_QUEUES } from "../small-limits.ts";

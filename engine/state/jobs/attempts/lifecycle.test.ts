@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { RECORD_KINDS } from "../../store/record-kinds.ts";
 import { runsTier } from "../../../../tests/support/tier.ts";
 import type { Attempt, Job, JobState } from "../../cluster-state.ts";
 import { byQueuePosition, ordinalOf } from "../../store/pending-queue.ts";
+import { RECORD_KINDS } from "../../store/record-kinds.ts";
 import { StateStore } from "../../store/state-store.ts";
 import { clusterWith, type Step, steps, take, wantedJobs } from "../../testing/random-steps.ts";
 import type { TestCluster } from "../../testing/test-cluster.ts";
@@ -124,7 +124,8 @@ function rebuiltHash({ state }: TestCluster): string {
     appliedAt: state.appliedAt,
   });
   for (const kind of RECORD_KINDS) {
-    for (const record of [...state.records(kind).values()].toReversed()) rebuilt.table(kind).put(record);
+    for (const record of [...state.records(kind).values()].toReversed())
+      rebuilt.table(kind).put(record);
   }
   for (const one of [...state.jobs.values()].toReversed()) {
     rebuilt.addJob(one);

@@ -192,7 +192,6 @@ describe("report-attempts: retries", () => {
       cluster.wait(8_000);
       cluster.assign(1);
     }
-
   });
 
   test("a job in backoff is ready when replicated time reaches its due time", () => {
