@@ -71,21 +71,30 @@ export function openDisplay(store: TopStore, { stdin, stdout, useColor }: Option
   const unsubscribe = store.subscribe(schedule);
   stdout.on("resize", resize).on("drain", schedule);
   resize();
-  return {
-    async suspend(work) {
-      isSuspended = true;
+  const handOver: Suspend = async (work) => {
+    isSuspended = true;
+    syncMouse();
+    // Without a listener, the signal stops this process.
+    process.off("SIGTSTP", stopProcess);
+    try {
+      await suspend(work);
+    } finally {
+      if (!isClosed) process.on("SIGTSTP", stopProcess);
+      isSuspended = false;
       syncMouse();
-      try {
-        await suspend(work);
-      } finally {
-        isSuspended = false;
-        syncMouse();
-      }
-    },
+    }
+  };
+  /** The kill returns when the process is continued. */
+  const stopProcess = (): void =>
+    void handOver(async () => void process.kill(process.pid, "SIGTSTP"));
+  process.on("SIGTSTP", stopProcess);
+  return {
+    suspend: handOver,
     close() {
       isClosed = true;
       syncMouse();
       unsubscribe();
+      process.off("SIGTSTP", stopProcess);
       stdout.off("resize", resize).off("drain", schedule);
       ink.unmount();
     },
@@ -105,7 +114,11 @@ function Input({ store, onUnmount, onSuspend }: InputProps) {
   useLayoutEffect(() => onUnmount, [onUnmount]);
   onSuspend(useApp().suspendTerminal);
   useInput((input, key) => {
-    for (const name of keyNames(input, key)) store.press(name);
+    for (const name of keyNames(input, key)) {
+      // A raw terminal sends no signal itself. A read-only screen must not lead to a shell.
+      if (name === "ctrl-z" && !store.ui.isReadOnly) process.kill(0, "SIGTSTP");
+      else store.press(name);
+    }
   });
   usePaste((text) => store.paste(text));
   return null;

@@ -12,6 +12,9 @@ export type PagedOutput = {
 };
 
 const NOT_FOUND = 127;
+/** Nobody reads a page in less time, so a pager that exits sooner has not waited for a key. */
+const READ_MILLIS_MIN = 200;
+const AWAIT_ENTER = "printf '\\nPress Enter to return to nl top'; read -r _";
 
 /** Pipes what `nl logs` prints into `$PAGER`, until the user quits that. Returns an error, or "". */
 export async function pageOutput(
@@ -21,8 +24,10 @@ export async function pageOutput(
 ): Promise<string> {
   const { jobId, attempt, showsTimes, isReadOnly } = paged;
   const command = world.env["PAGER"] || (Bun.which("less") === null ? "more" : "less");
-  // R shows colours, and LESSSECURE disables the commands of less that open a shell.
-  const env = { LESS: "R", ...world.env, ...(isReadOnly && { LESSSECURE: "1" }) };
+  // R shows colours. `$` ends the user's last option, and -+F undoes "quit if one screen".
+  const LESS = `${world.env["LESS"] ?? "R"}$ -+F`;
+  // LESSSECURE disables the commands of less that open a shell.
+  const env = { ...world.env, LESS, ...(isReadOnly && { LESSSECURE: "1" }) };
   const pager = spawn("/bin/sh", ["-c", command], { env, stdio: ["pipe", "inherit", "inherit"] });
   using _ = ignoreInterrupts();
   const stop = new AbortController();
@@ -37,6 +42,7 @@ export async function pageOutput(
     getJob: (...args) => client.getJob(...args),
     readOutput: (request) => client.readOutput(request, stop.signal),
   };
+  let writtenAt = Number.NEGATIVE_INFINITY;
   void readLogs(reader, [{ id: jobId, label: "" }], {
     options: { ...WHOLE_LOG, attempt: attempt || null, showsTimes },
     format: "table",
@@ -45,9 +51,14 @@ export async function pageOutput(
       err: (text: string) => void write(text),
       target: () => ({ write, truncate: () => false }),
     }),
-  }).finally(() => pager.stdin.end());
+  }).finally(() => {
+    if (!stop.signal.aborted) writtenAt = performance.now();
+    pager.stdin.end();
+  });
   const [code] = await once(pager, "exit");
   stop.abort();
+  if (code === 0 && world.inIsTerminal && performance.now() - writtenAt < READ_MILLIS_MIN)
+    await once(spawn("/bin/sh", ["-c", AWAIT_ENTER], { stdio: "inherit" }), "exit");
   return code === NOT_FOUND ? `cannot run the pager "${command}"; set PAGER to another one` : "";
 }
 

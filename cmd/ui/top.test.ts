@@ -1,4 +1,7 @@
 import { expect, test } from "bun:test";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
@@ -28,4 +31,15 @@ test("the pager installs no handler through which its Ctrl-C would interrupt nl 
   await pageOutput(client, world, { jobId: "a", attempt: 0, showsTimes: false, isReadOnly: false });
 
   expect(handlers).toBe(0);
+});
+
+test("less does not quit at a short output, whatever LESS says", async () => {
+  const file = join(mkdtempSync(join(tmpdir(), "nl-pager-")), "options");
+  const world = { env: { LESS: "FRX", PAGER: `echo "$LESS" >${file}` } } as unknown as World;
+  const client = { async *readOutput() {} } as unknown as Client;
+
+  await pageOutput(client, world, { jobId: "a", attempt: 0, showsTimes: false, isReadOnly: false });
+
+  expect(readFileSync(file, "utf8")).toBe("FRX$ -+F\n");
+  rmSync(dirname(file), { recursive: true });
 });

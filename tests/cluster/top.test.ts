@@ -23,7 +23,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     const script = "echo line of output; sleep 600";
     running = (await cluster.nl(["run", "-d", "--name", "slow", "--", "sh", "-c", script])).stdout;
     running = running.trim();
-    terminal = await Terminal.open(lab, cluster.env);
+    terminal = await Terminal.open(lab, { ...cluster.env, PAGER: "cat" });
     await terminal.type(`${cluster.shellCommand("top")}`);
     await terminal.press("Enter");
   });
@@ -67,6 +67,29 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     const screen = await terminal.untilShows(/^ 1 +n\d +running/m);
 
     expect(screen).toContain(running);
+  });
+
+  test("shows a short output in the pager until a key is pressed", async () => {
+    await terminal.type("v");
+    await terminal.untilShows(/^line of output\n[\s\S]*Press Enter/m);
+
+    await terminal.press("Enter");
+
+    await terminal.untilShows(/^ line of output/m);
+  });
+
+  test("gives the terminal back while it is stopped, and takes keys again afterwards", async () => {
+    await terminal.press("C-z");
+    await terminal.untilShows(/Stopped/);
+    expect(await terminal.isAlternate()).toBe(false);
+
+    await terminal.type("fg");
+    await terminal.press("Enter");
+    await terminal.untilShows(/^ line of output/m);
+    await terminal.type("t");
+
+    await terminal.untilShows(/\d\d:\d\d:\d\d.* line of output/);
+    await terminal.type("t");
   });
 
   test("confirms before draining, and shows the consequences", async () => {
