@@ -15,7 +15,7 @@ import type { Figures, ReadStatuses } from "../telemetry/gauges.ts";
 import { spansOf } from "../telemetry/job-spans.ts";
 import { Metrics } from "../telemetry/metrics.ts";
 import { TraceExporter } from "../telemetry/trace-exporter.ts";
-import { traceSettingsOf } from "../telemetry/trace-settings.ts";
+import { isExported, traceSettingsOf } from "../telemetry/trace-settings.ts";
 import { localUsageReader } from "./local-usage.ts";
 import { NULL_TASK_HOST } from "./null-task-host.ts";
 
@@ -103,8 +103,9 @@ export function startTraces(tracing: Tracing): void {
       if (fact.kind !== "job-changed" || !isJobFinished(fact)) continue;
       const job = view.jobs.get(fact.jobId);
       if (job === undefined) continue;
-      const attempts = view.attemptsOf(job.id);
-      exporter.add(spansOf({ job, attempts, spec: specOf(job.spec), leaderId: nodeId }));
+      const spec = specOf(job.spec);
+      if (!isExported(spec.env, env)) continue;
+      exporter.add(spansOf({ job, attempts: view.attemptsOf(job.id), spec, leaderId: nodeId }));
     }
   };
   replica.listen({ onFacts });

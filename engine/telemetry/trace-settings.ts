@@ -1,4 +1,5 @@
 import { orNull } from "../lib/result.ts";
+import { isSampled } from "../model/jobs/trace-ids.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 type Pairs = Readonly<Record<string, string>>;
@@ -43,9 +44,15 @@ export function traceSettingsOf(env: Environment): Tracing {
   if (!URL.canParse(endpoint)) return off(`${variables.exporter("ENDPOINT")} is not a URL`);
   variables.choice(protocol, ["http/json"]);
   variables.choice("OTEL_TRACES_EXPORTER", ["otlp"]);
-  variables.choice("OTEL_TRACES_SAMPLER", ["always_on"]);
+  variables.choice("OTEL_TRACES_SAMPLER", ["parentbased_always_on", "always_on"]);
   return { settings: settingsOf(variables, endpoint), warnings: variables.warnings() };
 }
+
+/** OpenTelemetry's default sampler follows the decision of the parent span. */
+export const isExported = (
+  jobEnv: Readonly<Record<string, string>>,
+  nodeEnv: Readonly<Record<string, string | undefined>>,
+): boolean => nodeEnv["OTEL_TRACES_SAMPLER"] === "always_on" || isSampled(jobEnv);
 
 function settingsOf(variables: Variables, endpoint: string): TraceSettings {
   const option = (name: string): string => variables.text(variables.exporter(name));

@@ -4,7 +4,7 @@ import { bunTimers } from "../node/bun-platform.ts";
 import { job, TestCluster } from "../state/testing/test-cluster.ts";
 import { spansOf } from "./job-spans.ts";
 import { TraceExporter } from "./trace-exporter.ts";
-import { traceSettingsOf } from "./trace-settings.ts";
+import { isExported, traceSettingsOf } from "./trace-settings.ts";
 
 type Body = {
   readonly resourceSpans: readonly {
@@ -69,6 +69,17 @@ test("a job from a traced submitter is a child of the submitter's span", () => {
   const [whole] = endedJob({ TRACEPARENT: PARENT });
 
   expect(whole).toMatchObject({ traceId: "ab".repeat(16), parentSpanId: "cd".repeat(8) });
+});
+
+test("a job whose submitter is not sampled is exported only with always_on", () => {
+  const unsampled = { TRACEPARENT: PARENT.replace(/01$/, "00") };
+
+  expect([{}, { TRACEPARENT: PARENT }, unsampled].map((env) => isExported(env, {}))).toEqual([
+    true,
+    true,
+    false,
+  ]);
+  expect(isExported(unsampled, { OTEL_TRACES_SAMPLER: "always_on" })).toBe(true);
 });
 
 /** An exporter whose pauses are recorded and skipped. */

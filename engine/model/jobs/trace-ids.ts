@@ -25,9 +25,15 @@ export const traceIdOf = (jobId: string, env: Readonly<Record<string, string>>):
 
 export const spanIdOf = (of: string): string => hexOf(`span ${of}`, 2);
 
+/** False if the submitter's span has the flag `sampled` cleared. */
+export function isSampled(env: Readonly<Record<string, string>>): boolean {
+  const text = env[TRACE_VARIABLE] ?? "";
+  return parseTraceParent(text) === null || Number.parseInt(text.slice(-2), 16) % 2 === 1;
+}
+
 /** The value for an attempt's environment, which makes the attempt's span the parent. */
-export const traceParentOf = (traceId: string, attemptId: string): string =>
-  `00-${traceId}-${spanIdOf(attemptId)}-01`;
+export const traceParentOf = (traceId: string, attemptId: string, sampled = true): string =>
+  `00-${traceId}-${spanIdOf(attemptId)}-${sampled ? "01" : "00"}`;
 
 /** A uniform, deterministic hash. It is not cryptographic. */
 function hexOf(text: string, words: number): string {
