@@ -10,7 +10,7 @@ const JOB_FLAGS: Groups = {
   Placement: "require prefer placement priority concurrency after pending-timeout",
   Arrays: "array max-failures all-nodes unsafe-placeholders",
   Failures: "once on-lost lost-after grace",
-  "Container and sandbox": "driver entrypoint workdir user network pull",
+  "Container and sandbox": "driver entrypoint workdir user network pull rm",
   "Cron's rules": "oversubscribe mailto kill-mode",
   Templates: "type param payload",
   Identity: "label id idempotency-key",

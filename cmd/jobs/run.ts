@@ -10,7 +10,6 @@ const NO_TERMINAL =
 const FOREIGN = {
   "--at": TO_RUN_LATER,
   "--machine": TO_CHOOSE_MACHINE,
-  "--rm": "omit it: a job's container is always removed",
   "-t": NO_TERMINAL,
   "--tty": NO_TERMINAL,
   "-it": NO_TERMINAL,
@@ -45,6 +44,7 @@ export const run = command({
     ),
     ...TYPE_ARGS,
     interactive: switchFlag("Forward standard input to the job", "i"),
+    rm: switchFlag("Has no effect: a job's container is always removed"),
     detach: switchFlag("Print the job id and return without waiting", "d"),
   },
   repeat: [...SPEC_REPEAT, ...TYPE_REPEAT],

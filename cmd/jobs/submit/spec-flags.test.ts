@@ -125,6 +125,16 @@ describe("specFlags", () => {
     expect(() => specFlags(typed, callerWith({}))).toThrow("STAGE is not set here");
   });
 
+  test.each([
+    ["64m", 64 * 1024 ** 2],
+    ["1.5gb", 1.5 * 1024 ** 3],
+    ["64M", 64_000_000],
+  ])("--memory %s is %d bytes", (memory, bytes) => {
+    const spec = specFlags(given({ memory }), callerWith({}))(plainSpec(["true"]));
+
+    expect(spec.resources.memoryBytes).toBe(bytes);
+  });
+
   test.each<[Flags, string]>([
     [{ timeout: "30" }, "timeout: needs a unit"],
     [{ memory: "much" }, "resources.memory: must be a size"],

@@ -92,8 +92,12 @@ function parseValue({ field, path }: FieldEntry, name: string, invocation: Invoc
   if (text === null) return null;
   if (field.type === "choice") return oneOf(path, text, field.choices.filter(Boolean));
   if (!isNumeric(field)) return text;
-  return orReject(parseNumberField(path, field, text));
+  return orReject(parseNumberField(path, field, field.type === "size" ? inNlUnits(text) : text));
 }
+
+/** Docker's flags write 64Mi as `64m` or `64mb`. In a file, Kubernetes reads `m` as thousandths. */
+const inNlUnits = (size: string): string =>
+  size.replace(/(?<=\d)([kmgt])b?$/, (_, unit: string) => `${unit.toUpperCase()}i`);
 
 function flagDefinition(field: Field, flag: Flag, repeats: boolean): ArgsDef[string] {
   const description = flagHelp(field, flag) + (repeats ? "; may be repeated" : "");

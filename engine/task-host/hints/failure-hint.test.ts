@@ -30,7 +30,7 @@ async function hintFor(
   const mounts = [{ source: directory, target: "/work", readOnly: false }];
   const hint = await failureHint({
     spec,
-    driver: spec.here === "" ? "bubblewrap" : "plain",
+    driver: spec.image !== "" ? "docker" : spec.here === "" ? "bubblewrap" : "plain",
     outcome: { end, exitCode, signal: "", detail: "still running", ...NOT_MEASURED },
     exit,
     output,
@@ -76,6 +76,12 @@ test.each<[string, Run, string]>([
     expect.stringContaining("--upload"),
   ],
   ["cat: a.csv: No such file or directory", { upload: "a" }, expect.stringContaining(".gitignore")],
+  ["mkdir: /app: Read-only file system", { image: "a" }, expect.stringContaining("/tmp or a volume")],
+  [
+    "touch: /data/a: Read-only file system",
+    { image: "a", volumes: [{ source: "/srv", target: "/data", readOnly: true }] },
+    "",
+  ],
   ["no such table", {}, ""],
   ["cat: /etc/nowhere: No such file or directory", {}, ""],
   ["cat: data/etc/shells: No such file or directory", {}, expect.stringContaining("--upload")],

@@ -28,6 +28,7 @@ const NO_NETWORK =
 const CONNECTION_FAILED =
   /Connection refused|ECONNREFUSED|Failed to connect to (?:localhost|127\.)/i;
 const NO_FILE = /No such file or directory/;
+const READ_ONLY = /Read-only file system|EROFS/i;
 
 const LAST_BYTES = 4096;
 
@@ -51,6 +52,7 @@ export async function failureHint(ended: Ended): Promise<string> {
   if (ended.driver === "plain") return "";
   return (
     spaceHint(ended, matching(NO_SPACE)) ||
+    readOnlyHint(ended, matching(READ_ONLY)) ||
     networkHint(spec, matching) ||
     absenceHint(ended, matching(NO_FILE))
   );
@@ -61,6 +63,14 @@ function fullDiskHint(directory: string): string {
   const failure = markedFailure(directory) ?? probeNodeDisk(directory);
   if (failure === null) return "";
   return `the node's disk was full (${WRITE_FAILURES[failure]}): free disk space, and run the job again`;
+}
+
+/** A volume is read-only because the job or the node says so. */
+function readOnlyHint({ spec, driver }: Ended, errors: readonly string[]): string {
+  const line = errors.at(-1);
+  if (line === undefined || driver !== "docker") return "";
+  if (spec.volumes.some(({ target }) => line.includes(target))) return "";
+  return "the image is read-only: write to /tmp or a volume (-v), and install programs when you build the image";
 }
 
 /** Quotes nothing, because users who may not read the output see it too. */
