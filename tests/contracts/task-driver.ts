@@ -183,7 +183,6 @@ function runsCommands(lab: DriverLab): void {
 
 export const NOTHING_BEFORE = {
   delivered: { stdout: 0, stderr: 0 },
-  lastOutputAt: 0,
   isOfAnotherBoot: false,
 };
 
@@ -390,15 +389,13 @@ function isAdopted(lab: DriverLab, create: (directory: string) => TaskDriver): v
       { ...started.launch, onOutput },
       {
         delivered: { stdout: 4, stderr: 4 },
-        lastOutputAt: Date.now(),
         isOfAnotherBoot: false,
       },
     );
     const exit = await adopted?.exited;
 
     expect(later.join("")).toBe("stdout:three\n");
-    expect(exit).toMatchObject({ exitCode: 5 });
-    expect(adopted?.outputAtLeast).toBe(true);
+    expect(exit).toMatchObject({ exitCode: 5, outputLoss: "" });
     await lab.end(started);
   });
 

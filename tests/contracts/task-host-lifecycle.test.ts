@@ -282,7 +282,7 @@ describe.skipIf(isMissing("docker"))("a host that is killed while containers run
     next.agent.renew();
 
     const status = await next.agent.phase(request.attemptId, "exited");
-    expect(status).toMatchObject({ end: "exited", exitCode: 5, outputAtLeast: true });
+    expect(status).toMatchObject({ end: "exited", exitCode: 5, outputAtLeast: false });
     expect(text(await readAll(next.client, request.attemptId))).toBe("one\ntwo\n");
   });
 

@@ -102,6 +102,8 @@ export type TaskExit = MeasuredUse & {
   readonly hasFilledShm?: boolean;
   /** The names of the processes that nl killed after the main process had exited. */
   readonly killedProcesses?: readonly string[];
+  /** Why the delivered output may differ from what the task printed. Empty or absent if it is exact. */
+  readonly outputLoss?: string;
   /** Set if the task's outcome is unknown. The exit code and signal are then meaningless. */
   readonly lostDetail: string;
 };
@@ -120,15 +122,14 @@ export interface RunningTask {
   readonly processes?: () => readonly number[];
   /** Resolves after all output has been delivered and all processes have exited or left the task. */
   readonly exited: Promise<TaskExit>;
-  /** True when the totals are a lower bound: the task was adopted. */
-  readonly outputAtLeast: boolean;
   /** The ID of its container image, unless it was adopted. */
   readonly imageDigest?: string;
   /** What the task uses now, and has used so far. */
   usage(): LiveUse;
   /**
-   * Sends TERM. Returns false if the main process had already exited by itself; what it left
-   * running is then treated as `kill_mode` specifies, without a further wait. Idempotent.
+   * Sends TERM, or the stop signal of its image. Returns false if the main process had already
+   * exited by itself; what it left running is then treated as `kill_mode` specifies, without a
+   * further wait. Idempotent.
    */
   terminate(): Promise<boolean>;
   /** Kills every process of the task, even those that left its session. Returns false as above. */
@@ -175,8 +176,6 @@ export type RunningExec = {
 export type BeforeAdoption = {
   /** Bytes of output delivered, per stream. */
   readonly delivered: Readonly<Record<OutputStream, number>>;
-  /** When output was last delivered; 0 if never. */
-  readonly lastOutputAt: number;
   /** The machine has rebooted since, so an exited task may have been killed by the reboot. */
   readonly isOfAnotherBoot: boolean;
 };
@@ -186,6 +185,8 @@ export type StartGate = {
   readonly signal: AbortSignal;
   /** Reports the progress of a slow start, such as "pulling python:3.12 42 %". */
   readonly onProgress?: (detail: string) => void;
+  /** The pull of an image begins. */
+  readonly onPull?: () => void;
 };
 
 export type DriverProbe = {

@@ -1,5 +1,3 @@
-import { readdir, stat } from "node:fs/promises";
-import { join } from "node:path";
 import type { DriverLadder } from "../drivers/driver-ladder.ts";
 import type { RunningTask } from "../drivers/task-driver.ts";
 import { withRetries } from "../drivers/with-retries.ts";
@@ -17,9 +15,8 @@ export async function findRunning(
   task: Task,
   started: (Began & { readonly driver: string }) | null,
 ): Promise<{ readonly running: RunningTask | null; readonly driver: string }> {
-  const lastOutputAt = await newestWrite(task.output.directory);
   const isOfAnotherBoot = started !== null && started.bootId !== bootId();
-  const before = { delivered: task.output.totals, lastOutputAt, isOfAnotherBoot };
+  const before = { delivered: task.output.totals, isOfAnotherBoot };
   const candidates = ladder
     .all()
     .filter(({ name, outlivesHost }) =>
@@ -30,15 +27,4 @@ export async function findRunning(
     if (running !== null) return { running, driver: driver.name };
   }
   return { running: null, driver: started?.driver ?? "" };
-}
-
-async function newestWrite(directory: string): Promise<number> {
-  const names = await readdir(directory).catch(() => []);
-  const times = names.map((name) =>
-    stat(join(directory, name)).then(
-      ({ size, mtimeMs }) => (size > 0 ? mtimeMs : 0),
-      () => 0,
-    ),
-  );
-  return Math.max(0, ...(await Promise.all(times)));
 }

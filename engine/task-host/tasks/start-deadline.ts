@@ -1,5 +1,6 @@
 import { formatBytes } from "../../lib/text/format-bytes.ts";
 import { afterAwakeMillis } from "../after-millis.ts";
+import type { Ending } from "./task-end.ts";
 
 const RESTART_MILLIS = 100;
 /** Each report is a log entry. */
@@ -7,7 +8,9 @@ const REPORT_MILLIS = 3_000;
 
 type Options = {
   readonly timeoutMillis: number;
-  readonly onTimeout: () => void;
+  /** The job's `timeout`, which covers a pull. */
+  readonly jobTimeoutMillis: number;
+  readonly onTimeout: (ending: Ending) => void;
   readonly onProgress: (detail: string) => void;
 };
 
@@ -18,20 +21,35 @@ export class StartDeadline {
   #restartedAt = performance.now();
   #reportedAt = this.#restartedAt;
   #bytes = 0;
+  #pull: { readonly beganAt: number; readonly cancel: () => void } | null = null;
 
   constructor(options: Options) {
     this.#options = options;
-    this.#cancel = afterAwakeMillis(options.timeoutMillis, options.onTimeout);
+    this.#cancel = this.#arm();
+  }
+
+  /** The part of the job's `timeout` that the start has used. */
+  get sincePullMillis(): number {
+    return this.#pull === null ? 0 : performance.now() - this.#pull.beganAt;
+  }
+
+  notePull(): void {
+    const { jobTimeoutMillis, onTimeout } = this.#options;
+    const detail = `still pulling its image after ${jobTimeoutMillis / 1000} s`;
+    this.#pull ??= {
+      beganAt: performance.now(),
+      cancel: afterAwakeMillis(jobTimeoutMillis, () => onTimeout({ end: "timeout", detail })),
+    };
   }
 
   noteUnpacked(bytes: number): void {
-    const { timeoutMillis, onTimeout, onProgress } = this.#options;
+    const { onProgress } = this.#options;
     const now = performance.now();
     this.#bytes += bytes;
     if (now - this.#restartedAt < RESTART_MILLIS) return;
     this.#restartedAt = now;
     this.#cancel();
-    this.#cancel = afterAwakeMillis(timeoutMillis, onTimeout);
+    this.#cancel = this.#arm();
     if (now - this.#reportedAt < REPORT_MILLIS) return;
     this.#reportedAt = now;
     onProgress(`unpacking its files${this.#bytes > 0 ? `: ${formatBytes(this.#bytes)}` : ""}`);
@@ -39,5 +57,12 @@ export class StartDeadline {
 
   cancel(): void {
     this.#cancel();
+    this.#pull?.cancel();
+  }
+
+  #arm(): () => void {
+    const { timeoutMillis, onTimeout } = this.#options;
+    const detail = `not started within ${timeoutMillis / 1000} s`;
+    return afterAwakeMillis(timeoutMillis, () => onTimeout({ end: "start-timeout", detail }));
   }
 }

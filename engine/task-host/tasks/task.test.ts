@@ -32,7 +32,6 @@ const EXITED: TaskExit = {
 
 class FakeRunning implements RunningTask {
   readonly pid = 1;
-  readonly outputAtLeast = false;
   readonly usage = () => ({});
   readonly signals: string[] = [];
   readonly exited: Promise<TaskExit>;
@@ -434,4 +433,25 @@ test("S20: a command that succeeds is a node failure if its output cannot be syn
 
   expect(task.status).toMatchObject({ end: "agent-fault", exitCode: null });
   expect(task.status.detail).toContain("its output cannot be written to disk");
+});
+
+test.each([
+  [0, { exitCode: 1, isOverruled: true }, "the command exited with 0, but its output may be"],
+  [3, { exitCode: 3 }, "its output may be"],
+])("a task that exits with %d and has lost output ends with %j", async (exitCode, facts, start) => {
+  const { task, running, run } = await started();
+
+  running.exit({ exitCode, outputLoss: "a cause" });
+  await run;
+
+  const detail = `${start} incomplete: a cause`;
+  expect(task.status).toMatchObject({ ...facts, end: "exited", outputAtLeast: true, detail });
+});
+
+test.each(["00", "01"])("a task's trace context has its submitter's flags %s", (flags) => {
+  const { task } = prepared({
+    env: { TRACEPARENT: `00-${"a".repeat(32)}-${"b".repeat(16)}-${flags}` },
+  });
+
+  expect(task.launch().env["TRACEPARENT"]).toEndWith(`-${flags}`);
 });

@@ -15,6 +15,20 @@ const retries = (change: Partial<RetryPolicy>): RetryPolicy => ({
 });
 
 describe("report-attempts: the attempt lifecycle", () => {
+  test.each([
+    [{ isOverruled: true, outputAtLeast: true }, "failed"],
+    [{ isOverruled: true }, "pending"],
+    [{ outputAtLeast: true }, "pending"],
+  ] as const)("a job with a retry and the failure %j is %s", (facts, state) => {
+    const cluster = new TestCluster({ nodes: 1 });
+    cluster.submit(1, { retries: retries({}) });
+    cluster.assign(1);
+
+    cluster.report(1, { end: "exited", exitCode: 1, driver: "docker", ...facts });
+
+    expect(cluster.job(1).state).toBe(state);
+  });
+
   test("starting leaves the job assigned; running means a process runs", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.submit(1);

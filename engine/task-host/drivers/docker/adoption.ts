@@ -1,60 +1,54 @@
 import type Dockerode from "dockerode";
 import type { BeforeAdoption, RunningTask, TaskLaunch } from "../task-driver.ts";
+import { LOG_BYTES } from "./capabilities.ts";
 import { isNotFound } from "./failure.ts";
-import { wasInputCut } from "./input.ts";
+import { stopSignalOf } from "./image-defaults.ts";
+import type { ExitDelay } from "./init/exit-delay.ts";
+import { endedByCut, wasInputCut } from "./input.ts";
 import { ContainerOutput } from "./output.ts";
 import { containerTask } from "./task.ts";
-import type { DaemonLife } from "./watch.ts";
+import type { DaemonWatch } from "./watch.ts";
 
 type Adoption = {
   readonly docker: Dockerode;
   readonly container: Dockerode.Container;
-  readonly life: () => DaemonLife;
+  readonly watch: DaemonWatch;
+  readonly exitDelay: ExitDelay;
   readonly launch: TaskLaunch;
   readonly before: BeforeAdoption;
   /** The daemon has been unavailable since the previous host ran. */
   readonly wasDaemonDown: boolean;
 };
 
-/** Takes over a container that a previous host started. Output totals are then a lower bound. */
+/** Takes over a container that a previous host started. */
 export async function adoptContainer(adoption: Adoption): Promise<RunningTask | null> {
-  const { docker, container, life, launch, before, wasDaemonDown } = adoption;
-  const state = await inspectState(container, launch);
-  if (state === null) return null;
-  if (state === "created") {
+  const { docker, container, watch, launch, before, wasDaemonDown } = adoption;
+  const found = await inspectOwn(container, launch);
+  if (found === null) return null;
+  if (found.State.Status === "created") {
     await container.remove({ force: true, v: true });
     return null;
   }
-  const output = new ContainerOutput(container, launch, before);
-  await output.resume();
-  const task = containerTask({
-    docker,
-    container,
-    launch,
-    life,
-    output,
-    outputAtLeast: true,
-    wasDaemonDown,
-  });
-  return wasInputCut(launch) ? endedByCut(task) : task;
+  const logBytes = logBytesOf(found.HostConfig?.LogConfig?.Config?.["max-size"]);
+  const output = new ContainerOutput(container, launch, { ...before, logBytes, wasDaemonDown });
+  await output.resume(watch.life(docker));
+  const stopSignal = stopSignalOf(found.Config);
+  const task = containerTask({ ...adoption, output, stopSignal });
+  return wasInputCut(launch) ? endedByCut(task, "the task host exited") : task;
 }
 
-/** A result computed from truncated input is not valid. */
-async function endedByCut(task: RunningTask): Promise<RunningTask> {
-  await task.kill();
-  const lostDetail = "its input was interrupted when the task host exited";
-  return { ...task, exited: task.exited.then((exit) => ({ ...exit, lostDetail })) };
-}
+/** The previous host may have chosen another size. Podman reports none. */
+const logBytesOf = (size = ""): number =>
+  /^\d+m$/.test(size) ? Number.parseInt(size, 10) * 1_000_000 : LOG_BYTES;
 
 /** Null: there is no such container, or it belongs to another attempt. */
-async function inspectState(
+async function inspectOwn(
   container: Dockerode.Container,
   launch: TaskLaunch,
-): Promise<"created" | "started" | null> {
+): Promise<Dockerode.ContainerInspectInfo | null> {
   try {
-    const { State: state, Config: config } = await container.inspect();
-    if (config.Labels["nl.fence"] !== `${launch.fence}`) return null;
-    return state.Status === "created" ? "created" : "started";
+    const found = await container.inspect();
+    return found.Config.Labels["nl.fence"] === `${launch.fence}` ? found : null;
   } catch (error) {
     if (isNotFound(error)) return null;
     throw error;

@@ -10,6 +10,8 @@ export type DaemonCapabilities = {
   readonly limits: readonly Limit[];
   /** Whether /tmp can have an owner and a limit of files. Files count as task memory in any case. */
   readonly hasTmpfsOptions: boolean;
+  /** Whether a container's configuration has more than its image's, such as a working directory. */
+  readonly addsDefaults: boolean;
   /** False if the daemon's own hard limit of open files is below the one that tasks would get. */
   readonly raisesOpenFiles: boolean;
   /**
@@ -41,7 +43,10 @@ export type DaemonInfo = {
   readonly CgroupDriver?: string;
 };
 
-const LOG_BYTES = "1m";
+const LOG_MEGABYTES = 32;
+/** The size of one file of a container's log, from which interrupted output is resumed. */
+export const LOG_BYTES = LOG_MEGABYTES * 1_000_000;
+const LOG_SIZE = `${LOG_MEGABYTES}m`;
 
 /** The capabilities of Docker Engine. */
 export function dockerCapabilities(hostsFile: string | null): DaemonCapabilities {
@@ -49,9 +54,10 @@ export function dockerCapabilities(hostsFile: string | null): DaemonCapabilities
     seccomp: dockerSeccompProfile(),
     seccompWithoutSetUid: dockerSeccompProfile(SET_UID_RULES),
     // The default log driver can turn 50 MB of short lines into 1.8 GB on the host.
-    log: { Type: "local", Config: { "max-size": LOG_BYTES, "max-file": "1", compress: "false" } },
+    log: { Type: "local", Config: { "max-size": LOG_SIZE, "max-file": "2", compress: "false" } },
     limits: ["memory", "cpu", "pids"],
     hasTmpfsOptions: true,
+    addsDefaults: false,
     raisesOpenFiles: true,
     hasSelinux: false,
     isRootless: false,
@@ -69,5 +75,6 @@ export const podmanCapabilities = (
   ...dockerCapabilities(hostsFile),
   ...profileFiles,
   hasTmpfsOptions: false,
-  log: { Type: "k8s-file", Config: { "max-size": LOG_BYTES } },
+  addsDefaults: true,
+  log: { Type: "k8s-file", Config: { "max-size": LOG_SIZE } },
 });

@@ -5,11 +5,17 @@ import { err, ok, type Result } from "../../../lib/result.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
+type StoredLogin = {
+  /** `USER:PASSWORD` in base64, which takes precedence over the separate fields. */
+  readonly auth?: string;
+  readonly username?: string;
+  readonly password?: string;
+  readonly identitytoken?: string;
+};
+
 /** `~/.docker/config.json`, as `docker login` writes it. */
 type DockerConfig = {
-  readonly auths?: Readonly<
-    Record<string, { readonly auth?: string; readonly identitytoken?: string }>
-  >;
+  readonly auths?: Readonly<Record<string, StoredLogin>>;
   readonly credHelpers?: Readonly<Record<string, string>>;
   readonly credsStore?: string;
   /** By the address of a daemon, or `default`. */

@@ -25,6 +25,8 @@ export type ImageDefaults = {
   readonly command?: readonly string[];
   readonly hasVolumes?: boolean;
   readonly hasHealthCheck?: boolean;
+  /** See `stopSignalOf`. */
+  readonly stopSignal?: string;
 };
 
 export type ContainerPlan = {

@@ -10,6 +10,7 @@ import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
 import { dockerCapabilities } from "./capabilities.ts";
 import { containerName, containerOptions } from "./container.ts";
 import { DockerDriver } from "./docker-driver.ts";
+import { chunk, entry } from "./testing/daemon-formats.ts";
 
 let directory = "";
 let daemon: Server;
@@ -30,8 +31,9 @@ beforeEach(async () => {
   daemon = createServer((request, response) => {
     requested.push(`${request.method} ${request.url}`);
     const path = request.url?.split("?")[0] ?? "";
-    if (path === "/containers/create") void json(request).then(wanted.resolve);
-    const answer = answers[path] ?? found[path];
+    const isForDefaults = request.url?.includes("name=nl-defaults-");
+    if (path === "/containers/create" && !isForDefaults) void json(request).then(wanted.resolve);
+    const answer = isForDefaults ? { Id: "defaults" } : (answers[path] ?? found[path]);
     if (typeof answer === "function") answer(response);
     else if (answer !== undefined) response.end(JSON.stringify(answer));
   });
@@ -60,6 +62,9 @@ const launch: TaskLaunch = {
 /** An image without any named user. */
 const found: Readonly<Record<string, Answer>> = {
   "/images/alpine:latest/json": { Id: "sha256:1", Config: {} },
+  "/containers/defaults/json": { Config: {} },
+  "/containers/defaults": {},
+  "/events": (response) => response.flushHeaders(),
   "/containers/one/archive": (response) => response.writeHead(404).end("{}"),
 };
 const created = { "/containers/create": { Id: "one" } };
@@ -165,14 +170,19 @@ test("a job without an image runs in the node's default image", async () => {
   await starting;
 });
 
-/** A tar of one entry, as far as it is read. */
-function entry(fields: { readonly type: string; readonly linkTo: string }): Buffer {
-  const header = Buffer.alloc(512);
-  header.write("0", 124);
-  header.write(fields.type, 156);
-  header.write(fields.linkTo, 157);
-  return header;
-}
+test("an image's defaults are those of its containers, even if its description is empty", async () => {
+  const Config = { Entrypoint: ["env", "A=1"], User: "1000:1000", WorkingDir: "/etc" };
+  answers = { "/containers/defaults/json": { Config } };
+  const stop = new AbortController();
+  const gate = { mayStart: () => true, signal: stop.signal };
+
+  const starting = new DockerDriver({ hostKey: "test", directory }).start(launch, gate);
+
+  expect(await wanted.promise).toMatchObject({ User: "1000:1000", WorkingDir: "/etc" });
+  expect(requested).toContain("DELETE /containers/defaults?force=true&v=true");
+  stop.abort();
+  await starting;
+});
 
 test.each([
   ["is a link to itself", entry({ type: "2", linkTo: "passwd" })],
@@ -189,12 +199,6 @@ test.each([
   const detail = "cannot read /etc/passwd in the image: fix the image";
   expect(started).toEqual({ ok: false, error: { kind: "not-started", detail } });
 });
-
-/** A chunk of stdout as Docker sends it. */
-function chunk(text: string): Buffer {
-  const header = Buffer.from([1, 0, 0, 0, 0, 0, 0, text.length]);
-  return Buffer.concat([header, Buffer.from(text)]);
-}
 
 test("output resumes without duplicates after the connection to the daemon breaks", async () => {
   const delivered = Promise.withResolvers<void>();
@@ -263,8 +267,7 @@ test("large output is not duplicated when a busy daemon reports the exit late", 
     "/containers/one/attach": (response) => response.end(Buffer.concat(Array(100).fill(last))),
     "/containers/one/start": (response) => response.writeHead(204).end(),
     "/containers/one/wait": (response) => void exit.promise.then(() => response.end("{}")),
-    // The daemon's log timestamps are later than the time of receipt here.
-    "/containers/one/logs": (response) => response.end(last),
+    "/containers/one/logs": (response) => response.end(Buffer.concat(Array(100).fill(last))),
   };
   let bytes = 0;
   const onOutput: TaskLaunch["onOutput"] = (_stream, written) => {
@@ -283,32 +286,41 @@ test("large output is not duplicated when a busy daemon reports the exit late", 
   expect(bytes).toBe(100 * 200);
 });
 
-test("a new host skips no output when the daemon's log was truncated meanwhile", async () => {
-  const exit = Promise.withResolvers<void>();
+test.each([
+  ["has it all", 4, "32m", { written: "two\n", outputLoss: "" }],
+  [
+    "lacks some of it",
+    1_400,
+    "32m",
+    { written: "", outputLoss: expect.stringContaining("differs") },
+  ],
+  [
+    "is too small",
+    1e6,
+    "1m",
+    { written: "live\n", outputLoss: expect.stringContaining("last part") },
+  ],
+])("a new host continues the output if the log %s", async (_what, stdout, size, expected) => {
   const State = { Running: false, Status: "exited", ExitCode: 0, OOMKilled: false };
   const path = `/containers/${containerName(launch)}`;
+  const HostConfig = { LogConfig: { Config: { "max-size": size } } };
   answers = {
-    [`${path}/json`]: { Config: { Labels: { "nl.fence": "1" } }, State },
-    [`${path}/wait`]: (response) => void exit.promise.then(() => response.end("{}")),
-    [`${path}/logs`]: (response) => {
-      response.end(chunk("new\n"));
-      setTimeout(exit.resolve, 50);
-    },
+    [`${path}/json`]: { Config: { Labels: { "nl.fence": "1" } }, State, HostConfig },
+    [`${path}/wait`]: {},
+    [`${path}/attach`]: (response) => response.end(chunk("live\n")),
+    [`${path}/logs`]: (response) => response.end(chunk("one\ntwo\n")),
   };
-  const written: string[] = [];
+  let written = "";
   const onOutput: TaskLaunch["onOutput"] = (_stream, bytes) => {
-    written.push(Buffer.from(bytes).toString());
+    written += Buffer.from(bytes).toString();
   };
-  const delivered = { stdout: 1_400_000, stderr: 0 };
-  const before = { delivered, lastOutputAt: Date.now(), isOfAnotherBoot: false };
+  const before = { delivered: { stdout, stderr: 0 }, isOfAnotherBoot: false };
 
-  const adopted = await new DockerDriver({ hostKey: "test", directory }).adopt(
-    { ...launch, onOutput },
-    before,
-  );
+  const driver = new DockerDriver({ hostKey: "test", directory });
+  const adopted = await driver.adopt({ ...launch, directory, onOutput }, before);
 
-  await adopted?.exited;
-  expect(written.join("")).toBe("new\n");
+  const exit = await adopted?.exited;
+  expect({ written, outputLoss: exit?.outputLoss }).toEqual(expected);
 });
 
 describe("a container that exited while its daemon was down has no result", () => {
@@ -320,6 +332,7 @@ describe("a container that exited while its daemon was down has no result", () =
       ...created,
       "/containers/one/start": (response) => response.writeHead(204).end(),
       "/containers/one/logs": (response) => response.end(),
+      "/info": {},
       ...daemonAnswers,
     };
     const gate = { mayStart: () => true, signal: new AbortController().signal };
@@ -375,6 +388,37 @@ describe("a container that exited while its daemon was down has no result", () =
     expect(exit.lostDetail).toContain("daemon");
   });
 
+  test.each([
+    [[true, true], 3, { exitCode: 3, lostDetail: "", outputLoss: expect.stringMatching(/./) }],
+    [[true, true], 255, { exitCode: null }],
+    [[false, true], 0, { exitCode: null }],
+    [[true, false], 0, { exitCode: null }],
+  ])("unless both had live-restore: %j with %d gives %j", async (settings, ExitCode, expected) => {
+    const [watched, described] = [Promise.withResolvers<ServerResponse>(), Promise.withResolvers()];
+    let hasRestarted = false;
+
+    const exit = await exitOf({
+      "/events": (response) => {
+        response.flushHeaders();
+        watched.resolve(response);
+      },
+      "/info": (response) => {
+        response.end(JSON.stringify({ LiveRestoreEnabled: settings[Number(hasRestarted)] }));
+        response.socket?.once("close", described.resolve);
+      },
+      "/containers/one/attach": (response) => response.end(),
+      "/containers/one/wait": async () => {
+        await described.promise;
+        await Bun.sleep(50);
+        hasRestarted = true;
+        (await watched.promise).destroy();
+      },
+      "/containers/one/json": { Config: { User }, HostConfig, State: { ...state, ExitCode } },
+    });
+
+    expect(exit).toMatchObject(expected);
+  });
+
   test("when the daemon crashed in the middle of its responses", async () => {
     let output: ServerResponse | null = null;
     let isAway = false;
@@ -413,7 +457,7 @@ describe("a container that exited while its daemon was down has no result", () =
     [`${path}/wait`]: {},
     [`${path}/logs`]: (response: ServerResponse) => response.end(),
   };
-  const nothing = { delivered: { stdout: 0, stderr: 0 }, lastOutputAt: 0 };
+  const nothing = { delivered: { stdout: 0, stderr: 0 } };
 
   test("when a new host found no daemon at first", async () => {
     const driver = new DockerDriver({ hostKey: "test", directory });

@@ -24,11 +24,13 @@ import { TaskFiles } from "./access/task-files.ts";
 import { dockerAddress } from "./address.ts";
 import { adoptContainer } from "./adoption.ts";
 import { type DaemonCapabilities, dockerCapabilities } from "./capabilities.ts";
-import { containerName, type ImageDefaults } from "./container.ts";
+import { containerName, type ImageDefaults, labelsOf } from "./container.ts";
 import { discard, discardQuietly, finishRemovals } from "./create.ts";
 import { FailedPulls } from "./failed-pulls.ts";
 import { CONFLICT, httpStatus, missingImage, noAnswer, startFailure } from "./failure.ts";
 import { emptyImage, findImage, prepareImage } from "./image.ts";
+import { AppliedDefaults } from "./image-defaults.ts";
+import { ExitDelay } from "./init/exit-delay.ts";
 import { writeProgram } from "./init/init-program.ts";
 import { withProbeProgram } from "./init/probe-program.ts";
 import { anyImage, guessCapabilities, probeDaemon, trialLabels, wasProbed } from "./probe.ts";
@@ -88,6 +90,8 @@ export class DockerDriver implements TaskDriver {
   readonly #missed = new Set<AttemptId>();
   readonly #watch = new DaemonWatch();
   readonly #users = new ImageUsers();
+  readonly #defaults = new AppliedDefaults();
+  readonly #exitDelay: ExitDelay;
   readonly #warm: WarmContainers;
   #lastProbe: { readonly probe: DriverProbe; readonly at: number } | null = null;
   #docker: Dockerode | null = null;
@@ -102,6 +106,7 @@ export class DockerDriver implements TaskDriver {
 
   constructor(host: DockerHost) {
     this.#host = host;
+    this.#exitDelay = new ExitDelay(host.directory);
     this.#warm = new WarmContainers({
       ...host,
       shortArrays: host.shortArrays ?? new Set(),
@@ -175,9 +180,9 @@ export class DockerDriver implements TaskDriver {
       const ofHost = `nl.host=${this.#host.hostKey}`;
       if (launch.array) await killWarmContainers(docker, ofHost, (one) => this.#warm.isOwn(one));
       const container = docker.getContainer(name);
-      const life = () => this.#watch.life(docker);
+      const daemon = { docker, watch: this.#watch, exitDelay: this.#exitDelay, wasDaemonDown };
       const files = new TaskFiles(docker, this.#host.hostKey, launch);
-      const task = await adoptContainer({ docker, container, life, launch, before, wasDaemonDown });
+      const task = await adoptContainer({ ...daemon, container, launch, before });
       if (task !== null) return returningFiles(task, files);
       await files.takeBack();
       return null;
@@ -398,13 +403,20 @@ export class DockerDriver implements TaskDriver {
   /** Does not use a start slot: a pull is slow but puts little load on the daemon. */
   async #prepareImage(
     docker: Dockerode,
-    { spec, attemptId }: TaskLaunch,
-    { signal, onProgress = () => undefined }: Omit<StartGate, "mayStart">,
+    launch: TaskLaunch,
+    { signal, onProgress = ignore, onPull = ignore }: Omit<StartGate, "mayStart">,
   ): Promise<Result<ImageDefaults, StartFailure>> {
+    const { spec, attemptId } = launch;
     const defaultImage = this.#defaultImage;
     const pulls = { failedPulls: this.#failedPulls, jobId: parseAttemptId(attemptId).jobId };
     try {
-      return await prepareImage(docker, spec, { ...pulls, defaultImage, signal, onProgress });
+      const preparing = { ...pulls, defaultImage, signal, onProgress, onPull };
+      const image = await prepareImage(docker, spec, preparing);
+      // The probe job needs no defaults, and another container would delay the node's start.
+      const isProbe = attemptId === this.#probeAttempt;
+      if (!image.ok || isProbe || this.#proof?.capabilities.addsDefaults) return image;
+      const labels = labelsOf(this.#host.hostKey, launch);
+      return ok(await this.#defaults.of(docker, image.value, { labels, signal }));
     } catch (error) {
       return signal.aborted ? aborted() : err(startFailure(error, spec.image || defaultImage));
     }
@@ -421,19 +433,14 @@ export class DockerDriver implements TaskDriver {
     const capabilities = this.#proof?.capabilities ?? dockerCapabilities(null);
     const plan = { hostKey: this.#host.hostKey, launch, image, capabilities };
     try {
-      const started = await startContainer({ docker, gate, plan, files, users: this.#users });
+      const [watch, users, exitDelay] = [this.#watch, this.#users, this.#exitDelay];
+      const life = () => watch.life(docker);
+      const started = await startContainer({ docker, gate, plan, files, users, life });
       if (!started.ok) return started;
-      const life = () => this.#watch.life(docker);
-      const task = containerTask({
-        ...started.value,
-        docker,
-        launch,
-        life,
-        outputAtLeast: false,
-        wasDaemonDown: false,
-      });
-      void started.value.feed(task);
-      return ok({ ...task, imageDigest: image.id });
+      const { stopSignal = "TERM" } = image;
+      const daemon = { docker, watch, exitDelay, wasDaemonDown: false };
+      const task = containerTask({ ...started.value, ...daemon, launch, stopSignal });
+      return ok({ ...started.value.feed(task), imageDigest: image.id });
     } catch (error) {
       // On a name conflict, the container was not created by this call.
       if (httpStatus(error) !== CONFLICT) await discardQuietly(docker.getContainer(name));
@@ -466,6 +473,8 @@ export class DockerDriver implements TaskDriver {
     return connected.value;
   }
 }
+
+const ignore = (): void => undefined;
 
 const probeImage = async (
   defaultId: string | null,

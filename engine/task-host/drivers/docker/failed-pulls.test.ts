@@ -39,6 +39,7 @@ async function startJobs(first: number, count: number, image = "registry.test/a"
       defaultImage: "",
       signal,
       onProgress() {},
+      onPull() {},
       failedPulls,
       jobId: `${number}`,
     };

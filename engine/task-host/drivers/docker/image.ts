@@ -7,6 +7,7 @@ import { unlessAborted } from "../unless-aborted.ts";
 import type { ImageDefaults } from "./container.ts";
 import type { FailedPulls } from "./failed-pulls.ts";
 import { errorText, httpStatus, isNotFound, missingImage } from "./failure.ts";
+import { defaultsOf } from "./image-defaults.ts";
 import { type Login, registryLogin, registryOf } from "./login.ts";
 import { PullProgress } from "./progress.ts";
 
@@ -17,6 +18,7 @@ type Preparing = {
   readonly failedPulls: FailedPulls;
   readonly signal: AbortSignal;
   readonly onProgress: (detail: string) => void;
+  readonly onPull: () => void;
 };
 
 const EMPTY_IMAGE = "nl-trial:empty";
@@ -54,6 +56,7 @@ async function pullImage(
   image: string,
   preparing: Preparing,
 ): Promise<Result<ImageDefaults, StartFailure>> {
+  preparing.onPull();
   preparing.onProgress(`pulling ${image}`);
   // A public image needs no credentials, so failing to get them matters only if the pull fails.
   const login = await registryLogin(registryOf(image), process.env);
@@ -70,7 +73,7 @@ async function pullImage(
   });
 }
 
-/** Returns null if the image is not present. */
+/** Returns null if the image is not present. Its defaults may be missing: see `AppliedDefaults`. */
 export async function findImage(
   docker: Dockerode,
   image: string,
@@ -81,19 +84,7 @@ export async function findImage(
       signal,
       docker.getImage(image).inspect(),
     );
-    const { User: user, WorkingDir: workdir, Env: env } = config ?? {};
-    const { Healthcheck: check } = (config ?? {}) as { Healthcheck?: Dockerode.HealthConfig };
-    return {
-      name: image,
-      id,
-      user: user ?? "",
-      workdir: workdir ?? "",
-      env: env ?? [],
-      entrypoint: [config?.Entrypoint ?? []].flat(),
-      command: config?.Cmd ?? [],
-      hasVolumes: Object.keys(config?.Volumes ?? {}).length > 0,
-      hasHealthCheck: (check?.Test?.[0] ?? "NONE") !== "NONE",
-    };
+    return defaultsOf({ name: image, id }, config ?? {});
   } catch (error) {
     if (isNotFound(error)) return null;
     throw error;

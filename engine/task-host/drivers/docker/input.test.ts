@@ -34,7 +34,6 @@ const launch = (): TaskLaunch => ({
 
 const running: RunningTask = {
   pid: 0,
-  outputAtLeast: false,
   usage: () => ({}),
   exited: new Promise(() => undefined),
   terminate: async () => true,

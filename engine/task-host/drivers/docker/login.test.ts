@@ -51,3 +51,18 @@ test.each([
     error: `the credential helper docker-credential-test ${error}`,
   });
 });
+
+test.each([
+  [
+    { username: "ann", password: "a:b" },
+    { username: "ann", password: "a:b" },
+  ],
+  [
+    { auth: btoa("bob:c"), username: "ann" },
+    { username: "bob", password: "c" },
+  ],
+])("the stored login %j is sent as %j", async (stored, value) => {
+  const login = await loginWith({ auths: { "registry.test:5000": stored } });
+
+  expect(login).toMatchObject({ ok: true, value });
+});

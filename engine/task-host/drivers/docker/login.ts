@@ -35,7 +35,11 @@ export async function registryLogin(
     auths[server] ?? Object.entries(auths).find(([key]) => hostOf(key) === hostOf(server))?.[1];
   if (kept === undefined) return ok(undefined);
   if (kept.identitytoken) return ok({ identitytoken: kept.identitytoken, serveraddress: server });
-  const pair = Buffer.from(kept.auth ?? "", "base64").toString();
+  if (!kept.auth) {
+    const { username = "", password = "" } = kept;
+    return ok(username === "" ? undefined : { username, password, serveraddress: server });
+  }
+  const pair = Buffer.from(kept.auth, "base64").toString();
   const [username = "", ...password] = pair.split(":");
   return ok({ username, password: password.join(":"), serveraddress: server });
 }

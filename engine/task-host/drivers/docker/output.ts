@@ -1,99 +1,184 @@
+import type { Readable } from "node:stream";
 import type Dockerode from "dockerode";
+import { firstOf, whenAborted, whenEmitted } from "../../../lib/first-of.ts";
 import type { BeforeAdoption, OutputStream, TaskLaunch } from "../task-driver.ts";
+import { attach, openLog } from "./attach.ts";
+import { LOG_BYTES } from "./capabilities.ts";
 import { ContainerHold } from "./hold.ts";
 import { BackgroundReports } from "./init/background-reports.ts";
-import { demultiplexer, readStream } from "./stream.ts";
+import { hasMark, setMark } from "./marks.ts";
+import { ReceivedStream } from "./received-stream.ts";
+import { readStream } from "./stream.ts";
+import type { DaemonLife } from "./watch.ts";
 
-/** Above this size the daemon's log may be incomplete: it is truncated at 1 MiB. */
-const UNCUT_LOG_BYTES = 900 * 1024;
-/** The maximum overhead of one line in the daemon's log. */
-const LINE_OVERHEAD_BYTES = 64;
+type Launch = Pick<TaskLaunch, "attemptId" | "directory" | "onOutput">;
 
-const NOTHING = { delivered: { stdout: 0, stderr: 0 }, lastOutputAt: 0 };
+type Adopted = Pick<BeforeAdoption, "delivered"> & {
+  /** The size at which the container's log is rotated. */
+  readonly logBytes: number;
+  /** No host saw what was in transit when the daemon exited. */
+  readonly wasDaemonDown: boolean;
+};
 
-/** Reads a container's output, reconnecting to the daemon as often as necessary. */
+type Reading = {
+  readonly source: "attach" | "log";
+  readonly life: DaemonLife;
+  readonly stop: () => void;
+  /** Whether output was still arriving when it ended. */
+  wasBusy: boolean;
+};
+
+/** Upper bounds of what the log adds to a line, and to the parts of a long one. */
+const LINE_OVERHEAD_BYTES = 48;
+const PART_OVERHEAD = 1.02;
+/** A daemon that exits so soon after output may take more of it along, without a trace. */
+const QUIET_MILLIS = 100;
+
+const RESTARTED = "Docker restarted while output was in transit";
+const OUTGROWN = "nl was disconnected from the container, and Docker's log has only the last part";
+const DIFFERS = "nl was disconnected from the container, and Docker's log differs from the output";
+
+/**
+ * Reads a container's output. After an interruption, it reads the daemon's log from the start and
+ * skips what was delivered. The output is then exact, or `finish` returns why not (ADR-0180).
+ */
 export class ContainerOutput {
   readonly reports: BackgroundReports;
   readonly #container: Dockerode.Container;
-  readonly #onOutput: TaskLaunch["onOutput"];
+  readonly #launch: Launch;
   readonly #hold: ContainerHold;
-  readonly #delivered: Record<OutputStream, number>;
-  #lastOutputAt: number;
+  readonly #received: Record<OutputStream, ReceivedStream>;
+  readonly #logBytes: number;
+  #reading: Reading | null = null;
+  #wasInterrupted = false;
+  #loss = "";
   /** Resolves when the current stream ends, for any reason. */
   ended: Promise<void> = Promise.resolve();
 
-  constructor(
-    container: Dockerode.Container,
-    { attemptId, onOutput }: Pick<TaskLaunch, "attemptId" | "onOutput">,
-    before: Omit<BeforeAdoption, "isOfAnotherBoot"> = NOTHING,
-  ) {
-    this.reports = new BackgroundReports(attemptId);
+  constructor(container: Dockerode.Container, launch: Launch, adopted?: Adopted) {
+    this.reports = new BackgroundReports(launch.attemptId);
     this.#container = container;
-    this.#onOutput = onOutput;
+    this.#launch = launch;
     this.#hold = new ContainerHold(container);
-    this.#delivered = { ...before.delivered };
-    this.#lastOutputAt = before.lastOutputAt;
+    const { stdout = 0, stderr = 0 } = adopted?.delivered ?? {};
+    this.#received = { stdout: new ReceivedStream(stdout), stderr: new ReceivedStream(stderr) };
+    this.#logBytes = adopted?.logBytes ?? LOG_BYTES;
+    if (adopted?.wasDaemonDown) this.#lose(RESTARTED);
+    else if (adopted && hasMark(launch.directory, "log-differs")) this.#lose(DIFFERS);
   }
 
-  /** Whether the daemon's log holds all output even at one line per byte, so resuming is exact. */
+  /** Whether the log holds the output so far even at one line per byte, so resuming is harmless. */
   get isShort(): boolean {
-    const { stdout, stderr } = this.#delivered;
-    return (stdout + stderr) * (1 + LINE_OVERHEAD_BYTES) < UNCUT_LOG_BYTES;
+    return this.#receivedBytes * (PART_OVERHEAD + LINE_OVERHEAD_BYTES) < this.#logBytes;
   }
 
-  /** Delivers the output that arrives on `stream`. */
-  read(stream: NodeJS.ReadableStream, skipped = { stdout: 0, stderr: 0 }): void {
-    const filter = this.reports.strip(
-      withoutFirst(skipped, (name, bytes) => {
-        this.#delivered[name] += bytes.length;
-        this.#lastOutputAt = Date.now();
-        const drained = this.#onOutput(name, bytes);
-        return drained === undefined ? drained : this.#hold.until(drained, bytes.length);
-      }),
-    );
-    this.ended = new Promise<void>((resolve) => {
-      for (const event of ["end", "close", "error"]) stream.once(event, () => resolve());
-    }).then(filter.end);
-    readStream(stream, filter.onOutput);
+  get #receivedBytes(): number {
+    return this.#received.stdout.bytes + this.#received.stderr.bytes;
   }
 
-  /**
-   * Resumes from the daemon's log. If the log is complete, the bytes already delivered are
-   * skipped. Otherwise it resumes by timestamp, and some output may be lost or duplicated.
-   */
-  async resume(): Promise<void> {
+  /** Delivers what the container prints from now on. `signal` aborts attaching only. */
+  async attach(life: DaemonLife, signal: AbortSignal): Promise<void> {
+    const stream = await attach(this.#container, { stdout: true, stderr: true }, signal);
+    this.#read(stream, { source: "attach", life }, (_name, bytes) => bytes);
+  }
+
+  /** Continues after an interruption. Throws if the daemon is unavailable. */
+  async resume(life: DaemonLife): Promise<void> {
+    this.interrupt();
     void this.#hold.thaw();
-    const isWhole = await this.#logIsWhole();
-    const since = isWhole ? 0 : this.#lastOutputAt / 1000;
-    const options = { follow: true, stdout: true, stderr: true, since } as const;
-    const stream = await this.#container.logs(options);
-    this.read(stream, isWhole ? { ...this.#delivered } : undefined);
+    if (this.#receivedBytes >= this.#logBytes) this.#lose(OUTGROWN);
+    // Positions in the log mean nothing then. A gap is better than repeated output.
+    if (this.#loss === OUTGROWN) await this.attach(life, life);
+    else await this.#replay(life, "follow");
+  }
+
+  /** Abandons the current stream, which may not have delivered everything. */
+  interrupt(): void {
+    this.#wasInterrupted = true;
+    const reading = this.#reading;
+    this.#reading = null;
+    reading?.stop();
+    if (!reading?.life.aborted) return;
+    // The log never shows the unfinished line that the daemon was holding.
+    if (reading.wasBusy || reading.source === "log") this.#lose(RESTARTED);
+    const forgotten = Object.values(this.#received).map((one) => one.forgetUnfinishedLine());
+    if (forgotten.includes(true)) setMark(this.#launch.directory, "log-differs");
   }
 
   /**
-   * A complete log is short and contains at least the delivered bytes; a truncated one does not.
+   * Delivers the rest after the container's exit. Returns why the output may not be exact, or an
+   * empty string. Throws if the daemon is unavailable, or the container is gone.
    */
-  async #logIsWhole(): Promise<boolean> {
-    const log = await this.#container.logs({ stdout: true, stderr: true });
-    const logged = { stdout: 0, stderr: 0 };
-    let overhead = 0;
-    demultiplexer((stream, chunk) => {
-      logged[stream] += chunk.length;
-      for (const byte of chunk) if (byte === 0x0a) overhead += LINE_OVERHEAD_BYTES;
-    })(log);
-    const { stdout, stderr } = this.#delivered;
-    const isShort = logged.stdout + logged.stderr + overhead < UNCUT_LOG_BYTES;
-    return isShort && logged.stdout >= stdout && logged.stderr >= stderr;
+  async finish(life: DaemonLife): Promise<string> {
+    if (!this.#wasInterrupted && !this.#reading?.life.aborted) return "";
+    this.interrupt();
+    if (this.#receivedBytes >= this.#logBytes) this.#lose(OUTGROWN);
+    if (this.#loss === OUTGROWN) return this.#loss;
+    // Only a reading of the whole log shows that a follower has missed nothing.
+    const isBehind = await this.#replay(life, "end");
+    await this.ended;
+    this.#reading = null;
+    life.throwIfAborted();
+    if (isBehind()) this.#lose(DIFFERS);
+    return this.#loss;
+  }
+
+  async #replay(life: DaemonLife, until: "follow" | "end"): Promise<() => boolean> {
+    const stream = await openLog(this.#container, until === "follow", life);
+    const { stdout, stderr } = this.#received;
+    const replays = { stdout: stdout.replay(), stderr: stderr.replay() };
+    let logBytes = 0;
+    this.#read(stream, { source: "log", life }, (name, bytes) => {
+      logBytes += bytes.length * PART_OVERHEAD + countLines(bytes) * LINE_OVERHEAD_BYTES;
+      // The log keeps one full file besides the current one, so a smaller log has lost nothing.
+      if (logBytes >= this.#logBytes) this.#lose(OUTGROWN);
+      return replays[name].take(bytes);
+    });
+    return () => replays.stdout.isBehind() || replays.stderr.isBehind();
+  }
+
+  #read(
+    stream: Readable,
+    origin: Pick<Reading, "source" | "life">,
+    newPart: (name: OutputStream, bytes: Uint8Array) => Uint8Array,
+  ): void {
+    const stopped = new AbortController();
+    const reading = { ...origin, stop: () => stopped.abort(), wasBusy: true };
+    this.#reading = reading;
+    let lastOutputAt = Number.NEGATIVE_INFINITY;
+    const filter = this.reports.strip((name, bytes) => {
+      lastOutputAt = performance.now();
+      return stopped.signal.aborted ? undefined : this.#deliver(name, newPart(name, bytes));
+    });
+    // The log's response never ends if the daemon exits in the middle of it.
+    const signals = origin.source === "log" ? [stopped.signal, origin.life] : [stopped.signal];
+    const events = ["end", "close", "error"].map((event) => whenEmitted(stream, event));
+    this.ended = firstOf(...events, ...signals.map(whenAborted)).then(() => {
+      reading.wasBusy = performance.now() - lastOutputAt < QUIET_MILLIS;
+      filter.end();
+      stopped.abort();
+      stream.destroy();
+    });
+    readStream(stream, filter.onOutput, () => this.#lose(DIFFERS));
+  }
+
+  #deliver(name: OutputStream, bytes: Uint8Array): void | Promise<void> {
+    const received = this.#received[name];
+    received.add(bytes);
+    if (received.differs) this.#lose(DIFFERS);
+    const drained = bytes.length === 0 ? undefined : this.#launch.onOutput(name, bytes);
+    return drained === undefined ? drained : this.#hold.until(drained, bytes.length);
+  }
+
+  /** A log that is too long explains every other difference. */
+  #lose(cause: string): void {
+    if (this.#loss === "") setMark(this.#launch.directory, "log-differs");
+    if (this.#loss === "" || cause === OUTGROWN) this.#loss = cause;
   }
 }
 
-function withoutFirst(
-  left: Record<OutputStream, number>,
-  onOutput: TaskLaunch["onOutput"],
-): TaskLaunch["onOutput"] {
-  return (stream, bytes) => {
-    const skipped = Math.min(left[stream], bytes.length);
-    left[stream] -= skipped;
-    if (skipped < bytes.length) return onOutput(stream, bytes.subarray(skipped));
-  };
+function countLines(bytes: Uint8Array): number {
+  let count = 0;
+  for (const byte of bytes) if (byte === 0x0a) count++;
+  return count;
 }

@@ -9,11 +9,12 @@ import { attach } from "./attach.ts";
 import { type ContainerPlan, containerOptions } from "./container.ts";
 import { createContainer, discard, discardForSure, discardQuietly } from "./create.ts";
 import { httpStatus } from "./failure.ts";
-import { feedInput } from "./input.ts";
+import { withInput } from "./input.ts";
 import { ContainerOutput } from "./output.ts";
 import { beforeStart, despitePruning, isRemoved } from "./pruned.ts";
 import { unenforcedLimits } from "./unenforced-limits.ts";
 import { checkedUser, chosenUser, type ImageUsers, rootlessUser, userIds } from "./user.ts";
+import type { DaemonLife } from "./watch.ts";
 
 export type Starting = {
   readonly docker: Dockerode;
@@ -21,6 +22,7 @@ export type Starting = {
   readonly plan: ContainerPlan;
   readonly users: ImageUsers;
   readonly files: TaskFiles;
+  readonly life: () => DaemonLife;
 };
 
 /** `user` is the owner that the task's files need. */
@@ -30,7 +32,7 @@ type Started = {
   readonly container: Dockerode.Container;
   readonly output: ContainerOutput;
   /** Forwards the task's input until the input ends or the task exits. */
-  readonly feed: (task: RunningTask) => Promise<void>;
+  readonly feed: (task: RunningTask) => RunningTask;
 };
 
 /** Throws if the daemon rejects a request. An aborted start leaves nothing behind. */
@@ -44,14 +46,15 @@ export function startContainer(starting: Starting): Promise<Result<Started, Star
 }
 
 async function startCreated(
-  { gate, files, plan: { launch, capabilities } }: Starting,
+  { docker, gate, files, life: currentLife, plan: { launch, capabilities } }: Starting,
   { container, user }: Created,
 ): Promise<Result<Started, StartFailure>> {
   const abortSignal = gate.signal;
   await files.handOver(user, capabilities, abortSignal);
   // Attach before starting, so that no output is missed.
   const output = new ContainerOutput(container, launch);
-  output.read(await attach(container, { stdout: true, stderr: true }, abortSignal));
+  const life = currentLife();
+  await output.attach(life, abortSignal);
   const input =
     launch.stdin === null ? null : await attach(container, { stdin: true }, abortSignal);
   if (abortSignal.aborted || !gate.mayStart()) {
@@ -64,9 +67,10 @@ async function startCreated(
     if (httpStatus(error) === null) await discardForSure(container);
     throw error;
   }
-  const feed = async (task: RunningTask): Promise<void> => {
-    if (input !== null) await feedInput(input, launch, task);
-  };
+  const feed = (task: RunningTask): RunningTask =>
+    input === null
+      ? task
+      : withInput(task, launch, { stream: input, life, ping: () => docker.ping() });
   return ok({ container, output, feed });
 }
 

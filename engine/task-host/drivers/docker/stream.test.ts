@@ -42,3 +42,15 @@ test("stops reading a container under backpressure", async () => {
   expect(early).toBe("one");
   expect(seen.join()).toBe("one,two");
 });
+
+test("the daemon's own error is reported, and is not output", () => {
+  const seen: string[] = [];
+  const take = demultiplexer(
+    (stream, bytes) => seen.push(`${stream}:${Buffer.from(bytes)}`),
+    () => seen.push("error"),
+  );
+
+  take(Buffer.from("\x03\0\0\0\0\0\0\x03bad\x01\0\0\0\0\0\0\x02ok"));
+
+  expect(seen).toEqual(["error", "stdout:ok"]);
+});

@@ -3,17 +3,20 @@ import type { OutputStream } from "../task-driver.ts";
 
 const HEADER_BYTES = 8;
 const STDERR = 2;
+/** The daemon reports its own error in such a frame, such as a log that it cannot read. */
+const DAEMON_ERROR = 3;
 
 /** Delivers a container's output as fast as the consumer and the output throttle allow. */
 export function readStream(
   stream: NodeJS.ReadableStream,
   onOutput: (stream: OutputStream, bytes: Uint8Array) => void | Promise<void>,
+  onDaemonError?: () => void,
 ): void {
   let drains: Promise<void>[] = [];
   const take = demultiplexer((name, bytes) => {
     const drained = onOutput(name, bytes);
     if (drained !== undefined) drains.push(drained);
-  });
+  }, onDaemonError);
   readChunks(stream, (bytes) => {
     drains = [];
     take(bytes);
@@ -44,17 +47,19 @@ export function readChunks(
  */
 export function demultiplexer(
   onOutput: (stream: OutputStream, bytes: Uint8Array) => void,
+  onDaemonError: () => void = () => undefined,
 ): (bytes: Buffer) => void {
   const header = Buffer.alloc(HEADER_BYTES);
   let headerBytes = 0;
-  let stream: OutputStream = "stdout";
+  let kind = 0;
   let remaining = 0;
   return (bytes) => {
     let position = 0;
     while (position < bytes.length) {
       if (remaining > 0) {
         const end = Math.min(bytes.length, position + remaining);
-        onOutput(stream, bytes.subarray(position, end));
+        if (kind === DAEMON_ERROR) onDaemonError();
+        else onOutput(kind === STDERR ? "stderr" : "stdout", bytes.subarray(position, end));
         remaining -= end - position;
         position = end;
         continue;
@@ -68,7 +73,7 @@ export function demultiplexer(
       headerBytes += taken;
       position += taken;
       if (headerBytes < HEADER_BYTES) return;
-      stream = header.readUInt8(0) === STDERR ? "stderr" : "stdout";
+      kind = header.readUInt8(0);
       remaining = header.readUInt32BE(4);
       headerBytes = 0;
     }

@@ -2,11 +2,26 @@ import { expect, test } from "bun:test";
 import { PassThrough } from "node:stream";
 import type Dockerode from "dockerode";
 import { BackgroundReports } from "./init/background-reports.ts";
+import { ExitDelay } from "./init/exit-delay.ts";
 import type { ContainerOutput } from "./output.ts";
 import { containerTask } from "./task.ts";
 import { DaemonWatch } from "./watch.ts";
 
 const CONTAINERS = 1_000;
+
+const usualParts = () => ({
+  launch: { mounts: [], spec: { command: [] } },
+  exitDelay: new ExitDelay("/nonexistent"),
+  stopSignal: "TERM",
+  wasDaemonDown: false,
+  output: {
+    ended: Promise.resolve(),
+    isShort: true,
+    reports: new BackgroundReports("key"),
+    interrupt: () => undefined,
+    finish: async () => "",
+  } as unknown as ContainerOutput,
+});
 
 test("a daemon that keeps running retains no promise of a finished container", async () => {
   const docker = { getEvents: async () => events } as unknown as Dockerode;
@@ -22,14 +37,7 @@ test("a daemon that keeps running retains no promise of a finished container", a
       inspect: async () => ({ State: { ExitCode: 0 }, HostConfig: {} }),
       stats: () => Promise.reject(new Error("no statistics")),
     } as unknown as Dockerode.Container;
-    const output = {
-      ended: Promise.resolve(),
-      isShort: false,
-      reports: new BackgroundReports("key"),
-    } as unknown as ContainerOutput;
-    const launch = { mounts: [], spec: { command: [] } };
-    const parts = { docker, container, output, launch, outputAtLeast: false };
-    return containerTask({ ...parts, life: () => watch.life(docker), wasDaemonDown: false }).exited;
+    return containerTask({ ...usualParts(), docker, container, watch }).exited;
   };
 
   for (let count = 0; count < CONTAINERS; count++) await runContainer();
@@ -59,16 +67,12 @@ test.each([
     inspect: missing,
     stats: missing,
   };
-  const output = { ended: Promise.resolve(), isShort: true, reports: new BackgroundReports("key") };
 
   const task = containerTask({
-    docker: {} as Dockerode,
+    ...usualParts(),
+    docker: { getEvents: async () => new PassThrough() } as unknown as Dockerode,
     container: container as unknown as Dockerode.Container,
-    output: output as unknown as ContainerOutput,
-    launch: { mounts: [], spec: { command: [] } },
-    life: () => new AbortController().signal,
-    outputAtLeast: false,
-    wasDaemonDown: false,
+    watch: new DaemonWatch(),
   });
 
   expect(await task.exited).toMatchObject(exit);

@@ -1,4 +1,5 @@
 import type Dockerode from "dockerode";
+import { firstOf, whenAborted } from "../../../lib/first-of.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import { EXIT_KILLED } from "../../../model/jobs/failure-exit-code.ts";
 import type { TaskSignal } from "../../../model/jobs/task-signals.ts";
@@ -12,9 +13,10 @@ import type { RunningTask, TaskExit, TaskLaunch } from "../task-driver.ts";
 import { unlessAborted } from "../unless-aborted.ts";
 import { openInContainer } from "./exec.ts";
 import { errorText, httpStatus, isAlreadySo, isNotFound } from "./failure.ts";
+import type { ExitDelay } from "./init/exit-delay.ts";
 import type { ContainerOutput } from "./output.ts";
 import { signalInit, terminateContainer } from "./terminate.ts";
-import type { DaemonLife } from "./watch.ts";
+import { type DaemonLife, type DaemonWatch, hasLiveRestore } from "./watch.ts";
 import { hasOomEvent, watchOomKills, watchPids } from "./watch-limits.ts";
 
 /** The daemon closes the stream with the container; a broken connection must not hang us. */
@@ -22,21 +24,24 @@ const STREAM_END_MILLIS = 5000;
 const RETRY_MILLIS = 1000;
 /** A busy daemon reports a container's exit seconds after the end of its output. */
 const LATE_END_MILLIS = 10_000;
+/** What a new daemon reports for a container whose exit it cannot find. */
+const UNKNOWN_EXIT_CODE = 255;
 
 type Parts = {
   readonly docker: Dockerode;
   readonly container: Dockerode.Container;
   readonly launch: Pick<TaskLaunch, "mounts"> & { readonly spec: Pick<JobSpec, "command"> };
-  readonly life: () => DaemonLife;
+  readonly watch: DaemonWatch;
+  readonly exitDelay: ExitDelay;
   readonly output: ContainerOutput;
-  readonly outputAtLeast: boolean;
+  readonly stopSignal: string;
   /** The daemon was unavailable until now, so an exited container may have been stopped with it. */
   readonly wasDaemonDown: boolean;
 };
 
 /** Wraps a started container as a running task. */
 export function containerTask(parts: Parts): RunningTask {
-  const { container, outputAtLeast } = parts;
+  const { container, stopSignal } = parts;
   const meter = meterContainer(container);
   const scratch = watchScratch(
     parts.launch,
@@ -47,7 +52,7 @@ export function containerTask(parts: Parts): RunningTask {
   let wasKilled = false;
   const exited = async (): Promise<TaskExit> => {
     const exiting = exitOf(parts);
-    const outputEnded = readToEnd(parts, exiting);
+    const outputLoss = readToEnd(parts, exiting);
     const reported = await exiting;
     const isUnexplained = reported.signal === "SIGKILL" && !reported.oomKilled && !wasKilled;
     const oomKilled =
@@ -58,16 +63,14 @@ export function containerTask(parts: Parts): RunningTask {
     const filled = scratch(ended.exitCode !== 0);
     const hasHitPids = pids.stop();
     const exit = { ...ended, ...largerUse(ended, meter.stop()), ...filled, hasHitPids };
-    await Promise.race([outputEnded, Bun.sleep(STREAM_END_MILLIS)]);
-    return exit;
+    return { ...exit, outputLoss: (await outputLoss) || (reported.outputLoss ?? "") };
   };
   return parts.output.reports.follow({
     pid: 0,
     processes: () => containerProcesses(container.id),
     exited: exited(),
-    outputAtLeast,
     usage: () => meter.live(),
-    terminate: () => terminateContainer(container, parts.launch.spec.command),
+    terminate: () => terminateContainer(container, parts.launch.spec.command, stopSignal),
     kill: () => {
       wasKilled = true;
       pids.read();
@@ -79,54 +82,96 @@ export function containerTask(parts: Parts): RunningTask {
 }
 
 /**
- * A stream that ends long before its container was interrupted by a daemon or network failure. If
- * resuming could duplicate output, the interruption must be certain.
+ * Returns why the output may not be exact, or an empty string. A stream that ends long before its
+ * container was interrupted by a daemon or network failure. If the log may not hold the output, the
+ * interruption must be certain.
  */
-async function readToEnd({ output }: Parts, exiting: Promise<TaskExit>): Promise<void> {
-  for (;;) {
-    await output.ended;
-    const late = Bun.sleep(output.isShort ? RETRY_MILLIS : LATE_END_MILLIS).then(() => null);
-    if ((await Promise.race([exiting, late])) !== null) return;
-    try {
-      await output.resume();
-    } catch {
-      // The daemon is still unavailable, or the container is gone and its exit is reported soon.
-    }
+async function readToEnd(parts: Parts, exiting: Promise<TaskExit>): Promise<string> {
+  const { docker, watch, output } = parts;
+  const exited = new AbortController();
+  void exiting.then(() => exited.abort());
+  for (let life = watch.life(docker); ; ) {
+    await Promise.race([output.ended, exiting]);
+    const late = AbortSignal.timeout(output.isShort ? RETRY_MILLIS : LATE_END_MILLIS);
+    await firstOf(...[exited.signal, life, late].map(whenAborted));
+    if (exited.signal.aborted) break;
+    life = watch.life(docker);
+    // The daemon is still unavailable, or the container is gone and its exit is reported soon.
+    await output.resume(life).catch(() => Bun.sleep(RETRY_MILLIS));
   }
+  const hasEnded = output.ended.then(() => true);
+  if (!(await Promise.race([hasEnded, Bun.sleep(STREAM_END_MILLIS)]))) output.interrupt();
+  if ((await exiting).lostDetail === "") return finishOutput(parts);
+  output.interrupt();
+  return "";
 }
 
-/**
- * Waits for the container to exit, across daemon restarts. A daemon that shuts down stops its
- * containers unless `live-restore` is set, so the exit code of a container that exited during the
- * outage says nothing about the task.
- */
-async function exitOf(parts: Parts): Promise<TaskExit> {
-  let { wasDaemonDown } = parts;
+async function finishOutput({ docker, watch, output }: Parts): Promise<string> {
   for (;;) {
     try {
-      const exit = await pollExit(parts, wasDaemonDown);
-      if (exit !== null) return exit;
-      wasDaemonDown = false;
+      return await output.finish(watch.life(docker));
     } catch (error) {
-      if (isNotFound(error)) return VANISHED;
-      wasDaemonDown ||= httpStatus(error) === null;
+      if (httpStatus(error) !== null) return `Docker's log cannot be read (${errorText(error)})`;
       await Bun.sleep(RETRY_MILLIS);
     }
   }
 }
 
-/** Returns null if the container is still running. */
-async function pollExit(parts: Parts, wasDaemonDown: boolean): Promise<TaskExit | null> {
-  const life = parts.life();
-  const code = wasDaemonDown ? null : await mayHaveEnded(parts, life);
-  const exit = await exitNow(parts.container).catch((error: unknown) => {
+/**
+ * Waits for the container to exit, across daemon restarts. Without `live-restore`, a daemon stops
+ * its containers when it shuts down or starts. The exit code of a container that exited during
+ * such an outage says nothing about the task.
+ */
+async function exitOf(parts: Parts): Promise<TaskExit> {
+  const { docker, watch, exitDelay } = parts;
+  // The daemon under which the container was last seen running. Null if that is unknown.
+  let witness = parts.wasDaemonDown ? null : watch.life(docker);
+  let endDelay = witness && exitDelay.after(witness);
+  let { wasDaemonDown } = parts;
+  try {
+    for (;;) {
+      const life = watch.life(docker);
+      try {
+        wasDaemonDown ||= life !== witness;
+        const exit = await pollExit(parts, wasDaemonDown ? null : life);
+        wasDaemonDown ||= life.aborted;
+        if (exit !== null && !wasDaemonDown) return exit;
+        if (exit !== null)
+          return (await isOwnExit(parts, exit, witness)) ? { ...exit, ...UNREAD } : TAKEN_ALONG;
+        if (life.aborted) await Bun.sleep(RETRY_MILLIS);
+        else if (wasDaemonDown) {
+          endDelay?.();
+          [witness, endDelay, wasDaemonDown] = [life, exitDelay.after(life), false];
+        }
+      } catch (error) {
+        if (isNotFound(error)) return VANISHED;
+        wasDaemonDown ||= httpStatus(error) === null;
+        await Bun.sleep(RETRY_MILLIS);
+      }
+    }
+  } finally {
+    endDelay?.();
+  }
+}
+
+const isOwnExit = async (
+  { docker, watch }: Parts,
+  { exitCode }: TaskExit,
+  witness: DaemonLife | null,
+): Promise<boolean> =>
+  exitCode !== UNKNOWN_EXIT_CODE &&
+  witness !== null &&
+  watch.leftContainersRunning(witness) &&
+  (await hasLiveRestore(docker));
+
+/** Returns null if the container is still running. With `life`, it first waits for the exit. */
+async function pollExit(parts: Parts, life: DaemonLife | null): Promise<TaskExit | null> {
+  const code = life === null ? null : await mayHaveEnded(parts, life);
+  return exitNow(parts.container).catch((error: unknown) => {
     // A prune removes only a container that has exited. A forced removal kills it.
     if (!isNotFound(error) || code === null || code === EXIT_KILLED) throw error;
     return { ...lost(""), exitCode: code, signal: signalOf(code) };
   });
-  if (exit !== null) return wasDaemonDown || life.aborted ? TAKEN_ALONG : exit;
-  if (life.aborted) await Bun.sleep(RETRY_MILLIS);
-  return null;
 }
 
 /**
@@ -168,7 +213,8 @@ const lost = (lostDetail: string): TaskExit => ({
 });
 
 const VANISHED = lost("its container was removed by another program");
-const TAKEN_ALONG = lost("its container exited while the Docker daemon was stopped");
+const UNREAD = { outputLoss: "its container exited while the Docker daemon was stopped" };
+const TAKEN_ALONG = lost(UNREAD.outputLoss);
 
 /** A container's init process forwards all signals except the two that cannot be caught. */
 async function signal(container: Dockerode.Container, name: TaskSignal): Promise<boolean> {

@@ -10,7 +10,7 @@ const SENT = "nl-signalled";
  * Signals every process but init and itself, and waits for them. Init and exec sessions have no
  * parent in the container. One scan can miss a process whose parent forks and exits during it.
  */
-const TERMINATE_ALL = `kill -TERM -1 || exit
+const TERMINATE_ALL = `kill -"$1" -1 || exit
 echo ${SENT}
 kill -CONT -1
 is_busy() {
@@ -23,24 +23,22 @@ is_busy() {
 while is_busy || is_busy; do sleep 0.2 || sleep 1; done`;
 
 /**
- * Sends TERM to the main process or, if that is a shell, to every process. A shell passes no signal
- * on, and its exit would end the container, so init is suspended meanwhile (ADR-0090). Returns
- * false if the container had exited.
+ * Sends the stop signal to the main process or, if that is a shell, to every process. A shell passes
+ * no signal on, and its exit would end the container, so init is suspended meanwhile (ADR-0090).
+ * Returns false if the container had exited.
  */
 export async function terminateContainer(
   container: Dockerode.Container,
   [program = ""]: readonly string[],
+  stopSignal: string,
 ): Promise<boolean> {
-  if (!SHELL.test(program)) return signalInit(container, "SIGTERM");
+  if (!SHELL.test(program)) return signalInit(container, stopSignal);
   const wasRunning = await signalInit(container, "SIGSTOP");
-  if (wasRunning) void terminateAll(container, program);
+  if (wasRunning) void terminateAll(container, program, stopSignal);
   return wasRunning;
 }
 
-export async function signalInit(
-  container: Dockerode.Container,
-  signal: NodeJS.Signals,
-): Promise<boolean> {
+export async function signalInit(container: Dockerode.Container, signal: string): Promise<boolean> {
   try {
     await container.kill({ signal });
     return true;
@@ -50,10 +48,14 @@ export async function signalInit(
   }
 }
 
-async function terminateAll(container: Dockerode.Container, shell: string): Promise<void> {
+async function terminateAll(
+  container: Dockerode.Container,
+  shell: string,
+  signal: string,
+): Promise<void> {
   let wasSent = false;
   const opened = await openInContainer(container, {
-    command: [shell, "-c", TERMINATE_ALL],
+    command: [shell, "-c", TERMINATE_ALL, shell, signal],
     terminal: null,
     stdin: Readable.from([]),
     onOutput(_stream, bytes) {
@@ -62,6 +64,6 @@ async function terminateAll(container: Dockerode.Container, shell: string): Prom
   });
   if (opened.ok) await opened.value.exited;
   // A container at its limit of processes cannot start another shell.
-  if (!wasSent) await signalInit(container, "SIGTERM");
+  if (!wasSent) await signalInit(container, signal);
   await signalInit(container, "SIGCONT");
 }

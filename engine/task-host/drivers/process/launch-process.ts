@@ -411,7 +411,6 @@ function runningTask(
   return {
     pid: child.pid,
     exited: exited(),
-    outputAtLeast: false,
     usage: meter.live,
     terminate: async () => {
       const wasRunning = !hasEnded() && tree.terminate();

@@ -217,7 +217,6 @@ export class WarmSandbox {
     return {
       pid: rootPid,
       exited,
-      outputAtLeast: false,
       usage: meter.live,
       terminate: async () => {
         const wasRunning = spend() && tree.terminate();

@@ -49,6 +49,22 @@ static void forward_signals(long signals) {
   }
 }
 
+/* As in `exit-delay.ts`. The index of st_mtime is the same on both architectures. */
+static int is_exit_delayed(void) {
+  enum { MODIFIED = 11, DELAY_TIME = 1 };
+  long status[18];
+  return CALL(NEWFSTATAT, AT_FDCWD, (long)"/sbin/docker-init", (long)status) == 0 && status[MODIFIED] == DELAY_TIME;
+}
+
+/* A daemon that starts discards the unread output of a container that has exited (ADR-0180). */
+static void await_daemon(long signals) {
+  while (!command.is_terminated && is_exit_delayed()) {
+    CALL(KILL, -1, SIGKILL);
+    await_events(&(struct poll){signals, POLLIN, 0}, 1, 1);
+    forward_signals(signals);
+  }
+}
+
 static long or_exit(long result) {
   if (result < 0) print_error(-result), CALL(EXIT, 1);
   return result;
@@ -79,5 +95,6 @@ __attribute__((used)) static void start(long *stack) {
     forward_signals(signals);
   } while (reap() && !(command.has_exited && (command.is_terminated || has_wait_ended())));
   report_background();
+  await_daemon(signals);
   CALL(EXIT, command.exit_code);
 }

@@ -46,8 +46,10 @@ function hasOnlyCommonMounts(launch: TaskLaunch): boolean {
 }
 
 /** Why an image's containers cannot be reused, or null. */
-export function imageObstacle({ hasVolumes, hasHealthCheck }: ImageDefaults): string | null {
+export function imageObstacle(image: ImageDefaults): string | null {
+  const { hasVolumes, hasHealthCheck, stopSignal = "TERM" } = image;
   if (hasVolumes) return "its image declares a VOLUME";
+  if (stopSignal !== "TERM") return "its image declares a STOPSIGNAL";
   return hasHealthCheck ? "its image declares a HEALTHCHECK" : null;
 }
 

@@ -124,7 +124,6 @@ export class WarmContainer {
         return [...all].filter((pid) => pid !== starter.pid);
       },
       exited,
-      outputAtLeast: false,
       imageDigest: plan.image.id,
       usage: meter.live,
       // A shell passes no signal on (ADR-0090).
