@@ -5,6 +5,7 @@ import { privateName } from "../../model/notes/private-names.ts";
 import { afterAwakeMillis } from "../after-millis.ts";
 import type { TaskAccount } from "../drivers/task-driver.ts";
 import type { TaskOutput } from "../output/task-output.ts";
+import { withSender } from "./sender.ts";
 
 type Ended = {
   readonly spec: JobSpec;
@@ -30,8 +31,9 @@ const ADDRESS = /^\w[\w@.+%!=-]*$/;
 
 /** Sends the stored output of a finished task as cron does. Returns a note, or an empty string. */
 export async function mailOutput(ended: Ended, mailer?: Mailer): Promise<string> {
-  const { spec, account, output } = ended;
-  if (spec.mailto === "" || account === undefined || output.totalBytes === 0) return "";
+  const { account, output } = ended;
+  if (ended.spec.mailto === "" || account === undefined || output.totalBytes === 0) return "";
+  const spec = withSender(ended.spec, account.name);
   const { sendmail, limitMillis } = mailer ?? machineMailer(ended);
   if (sendmail === null) return "";
   let [error, isWritten] = ["", false];
@@ -61,7 +63,8 @@ export async function mailOutput(ended: Ended, mailer?: Mailer): Promise<string>
 }
 
 /** The start of a mail, and then the command that sends it. Empty if the job gets no mail. */
-export function mailWords(spec: JobSpec, account: Pick<TaskAccount, "name">): readonly string[] {
+export function mailWords(job: JobSpec, account: Pick<TaskAccount, "name">): readonly string[] {
+  const spec = withSender(job, account.name);
   const sendmail = spec.mailto === "" ? null : findSendmail();
   return sendmail === null ? [] : [headersOf(spec, account), sendmail, ...sendmailArguments(spec)];
 }
