@@ -98,7 +98,9 @@ describe.skipIf(isMissing("docker", "registry"))("images of a private registry",
     const rejected = await lab.run(["true"], { image }).then(String, String);
     const never = await lab.run(["true"], { image, pull: "never" }).then(String, String);
 
-    expect(rejected).toContain(`no-image: cannot pull image ${image} (Head "http:`);
+    expect(rejected).toContain(`no-image: cannot pull image ${image} (`);
+    // The containerd image store words the registry's rejection differently.
+    expect(rejected).toMatch(/\(Head "http:|pull access denied/);
     expect(rejected).toContain(`docker login ${registry.address}`);
     expect(never).toContain(`no-image: image ${image} not found`);
   });
