@@ -1,9 +1,8 @@
 import { hostname } from "node:os";
-import { cronError } from "../../engine/calendar/cron-error.ts";
+import { uncommonField } from "../../engine/documents/schedules/uncommon-field.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { machineTimezone } from "../../engine/node/zones/machine-timezone.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
-import { uncommonField } from "../schedules/crontab/common-times.ts";
 import { type CrontabOwner, scheduleOfLine } from "../schedules/crontab/cron-rules.ts";
 import {
   type ConvertedEntry,
@@ -99,8 +98,7 @@ function whyUnstoppable({ variables }: ConvertedEntry, line: string): string | n
 }
 
 function obstacleOf({ fields }: ConvertedEntry, line: string): string | null {
-  const cron = String(fields["cron"]);
-  const field = cronError(cron) === null ? uncommonField(cron) : null;
+  const field = uncommonField(String(fields["cron"]));
   if (field !== null) return `cron may read "${field}" unlike nl; list the values, as in 6,0`;
   const needsPrefix = prefixOf(line) === null || hasOldPrefix(line);
   return needsPrefix && line.length > LINE_BYTES_MAX

@@ -1,4 +1,4 @@
-import { programName } from "../schedules/crontab/schedule-name.ts";
+import { nameWithoutArguments } from "../schedules/crontab/schedule-name.ts";
 import type { Adoption } from "./adoption.ts";
 import type { EntryLine } from "./entry-lines.ts";
 
@@ -71,7 +71,7 @@ export function newNames(
   );
   return new Map(
     lines.map((line, at) => {
-      const name = former[at] ?? programName(line.command, used);
+      const name = former[at] ?? nameWithoutArguments(line.command, used);
       take(name);
       return [name, line];
     }),

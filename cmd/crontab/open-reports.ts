@@ -6,7 +6,7 @@ import type { World } from "../cli/world.ts";
 import { type Adoption, adoptionDirectory, readAdoption, saveFile } from "./adoption.ts";
 import { hasSyncStopped, stoppedSyncReport } from "./stopped-sync.ts";
 
-const REMOVAL_SHOWN_MILLIS = 7 * 24 * 3_600_000;
+const REMOVAL_NOTE_MILLIS = 7 * 24 * 3_600_000;
 
 const reportsFile = (directory: string): string => join(directory, "reported");
 
@@ -20,7 +20,7 @@ export const removalReport = (name: string): string =>
 /** The removals that `nl status` shows. */
 export const recentRemovals = ({ removed = {}, lines }: Adoption, now: number) =>
   Object.entries(removed).filter(
-    ([name, at]) => now - at < REMOVAL_SHOWN_MILLIS && !Object.hasOwn(lines, name),
+    ([name, at]) => now - at < REMOVAL_NOTE_MILLIS && !Object.hasOwn(lines, name),
   );
 
 /** For `nl status`, because many machines have no mail. Empty without a home directory. */

@@ -258,8 +258,8 @@ describe.skipIf(isMissing(...MACHINE_NEEDS, "gpg"))("a crontab", () => {
       steady: "cron nl nl nl cron",
       wrapped: isOld ? "cron nl nl nl cron" : "cron nl nl cron cron",
     });
-    const asks = [before, after].map(({ stdout }) => stdout.includes("nl crontab adopt"));
-    expect([...asks, converted.includes("#nl:")]).toEqual([true, isOld, isOld]);
+    const warns = [before, after].map(({ stdout }) => stdout.includes("nl crontab adopt"));
+    expect([...warns, converted.includes("#nl:")]).toEqual([true, isOld, isOld]);
     const reports = isOld ? [] : [expect.stringContaining("removed the schedule wrapped,")];
     expect(await otherMail(machine)).toEqual(reports);
     expect(withoutBootLine(await machine.readCrontab())).toBe(text);

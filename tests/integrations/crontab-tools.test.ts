@@ -77,9 +77,7 @@ describe.skipIf(isMissing(...MACHINE_NEEDS, "crontab-libraries", "whenever", "an
       );
       expect(rows).toEqual({
         ...Object.fromEntries(OF_USER.map((name) => [name, "cron nl nl nl cron"])),
-        app: expect.stringMatching(
-          tool.editsInPlace ? /^cron nl nl!? - -$/ : /^cron nl cron! - -$/,
-        ),
+        app: expect.stringMatching(tool.keepsPrefix ? /^cron nl nl!? - -$/ : /^cron nl cron! - -$/),
         added: "- - cron - -",
       });
       const report = expect.stringContaining(`removed the schedule ${removed.join()},`);

@@ -34,7 +34,7 @@ export function scheduleName(command: string, taken: object): string {
 }
 
 /** The program alone, or else with a number. Every user sees a name, and an argument can be a password. */
-export function programName(command: string, taken: object): string {
+export function nameWithoutArguments(command: string, taken: object): string {
   const name = joinName(commandWords(command).slice(0, 1));
   return Object.hasOwn(taken, name) ? numbered(name, taken) : name;
 }

@@ -98,8 +98,8 @@ test.each(READERS)("%s (%s) reads ann's commands and items: %p", async (name, ro
     ),
   );
 
-  const telling = replies.filter(({ body }) => body.includes("secret-"));
-  const methods = new Set(telling.map(({ rpc }) => rpc.path.split("/").at(-1)));
+  const leaking = replies.filter(({ body }) => body.includes("secret-"));
+  const methods = new Set(leaking.map(({ rpc }) => rpc.path.split("/").at(-1)));
   const expected = "GetFlow GetJob GetSchedule GetTimeline ListJobs WaitElements".split(" ");
   expect([...methods]).toEqual(reads ? expect.arrayContaining(expected) : []);
 });

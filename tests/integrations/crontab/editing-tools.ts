@@ -12,7 +12,7 @@ export type EditingTool = {
   readonly change: string;
   readonly remove: string;
   /** Whether a change edits the line that is there, instead of writing it again. */
-  readonly editsInPlace: boolean;
+  readonly keepsPrefix: boolean;
 };
 
 const PYTHON = join(ENVIRONMENTS.python, "bin", "python");
@@ -58,7 +58,7 @@ export const EDITING_TOOLS: readonly EditingTool[] = [
       'for job in tab.find_comment("app"): job.command = job.command[:-1] + "2"\n tab.new("./note added", "app")',
     ),
     remove: withLibrary('tab.remove_all(comment="app")'),
-    editsInPlace: true,
+    keepsPrefix: true,
   },
   {
     name: "django-crontab",
@@ -66,7 +66,7 @@ export const EDITING_TOOLS: readonly EditingTool[] = [
     install: `echo ./note app 1 >jobs; ${django("add")}`,
     change: `${django("remove")}; printf './note %s\\n' 'app 2' added >jobs; ${django("add")}`,
     remove: django("remove"),
-    editsInPlace: false,
+    keepsPrefix: false,
   },
   {
     name: "whenever",
@@ -74,7 +74,7 @@ export const EDITING_TOOLS: readonly EditingTool[] = [
     install: `RELEASE=1 ${whenever("--update-crontab")}`,
     change: `RELEASE=2 ${whenever("--update-crontab")}`,
     remove: whenever("--clear-crontab"),
-    editsInPlace: false,
+    keepsPrefix: false,
   },
   {
     name: "Ansible",
@@ -92,6 +92,6 @@ export const EDITING_TOOLS: readonly EditingTool[] = [
         env: name === "REGION",
       })),
     ),
-    editsInPlace: false,
+    keepsPrefix: false,
   },
 ];

@@ -1,4 +1,5 @@
-import { CRON_FIELDS } from "../../../engine/calendar/correct-cron.ts";
+import { CRON_FIELDS } from "../../calendar/correct-cron.ts";
+import { cronError } from "../../calendar/cron-error.ts";
 
 /** A star, a value or a range. A star or a range may have a step. */
 const PART = /^(?:\*(?:\/\d+)?|(\d+|[a-z]{3})(?:-(\d+|[a-z]{3})(?:\/\d+)?)?)$/;
@@ -8,13 +9,13 @@ const PART = /^(?:\*(?:\/\d+)?|(\d+|[a-z]{3})(?:-(\d+|[a-z]{3})(?:\/\d+)?)?)$/;
  * cron never starts `sat-sun`, because Sunday is its day 0, and it reads `2#3` as every Tuesday.
  */
 export function uncommonField(cron: string): string | null {
-  if (cron.startsWith("@")) return null;
+  if (cron.startsWith("@") || cronError(cron) !== null) return null;
   const isCommon = (field: string, at: number): boolean =>
     field
       .toLowerCase()
       .split(",")
       .every((part) => isCommonPart(part, at));
-  // `readLine` adds the plus.
+  // The reader of crontabs adds the plus.
   const fields = cron.replace(" +", " ").split(" ");
   return fields.find((field, at) => !isCommon(field, at)) ?? null;
 }
