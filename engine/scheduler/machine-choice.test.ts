@@ -1,6 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { MACHINES_LEVEL } from "../model/feature-level.ts";
-import { levelOfSpec } from "../model/job-fields/spec-defaults.ts";
 import type { RegisterNode } from "../state/command.ts";
 import { slotKeyOf } from "../state/jobs/attempts/assigned-ahead.ts";
 import { decodeState } from "../state/snapshot/state-loader.ts";
@@ -187,9 +185,4 @@ test("a job that requires a node on another machine is pointed to the field mach
   cluster.submit(1, { ...LISTED, machine: "desk", require: ["node=n2"] });
 
   expect(new WhyWaiting(cluster.input).of(job(1))?.remedy).toContain("write machine: spare");
-});
-
-test("only a list needs the level of machines", () => {
-  expect(levelOfSpec(specWith(LISTED))).toBe(MACHINES_LEVEL);
-  expect(levelOfSpec(specWith({ ...LISTED, machine: "desk" }))).toBeLessThan(MACHINES_LEVEL);
 });

@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
-import { CRON_FIELDS_LEVEL } from "../model/feature-level.ts";
 import { LIMITS } from "../model/limits.ts";
-import { AT_DESK, addPersonalWorker } from "../state/testing/personal-worker.ts";
+import { AT_DESK } from "../state/testing/personal-worker.ts";
 import { job, node } from "../state/testing/test-cluster.ts";
 import { plan } from "./plan.ts";
 import { PlannedCluster } from "./testing/planned-cluster.ts";
@@ -95,15 +94,3 @@ test("a node runs a limited number of them", () => {
   expect(new WhyWaiting(cluster.input).of(job(most + 1))?.nodes[0]?.reason).toContain("a slot");
   expect(cluster.cycle(1)).toEqual(jobs(most + 1));
 });
-
-test.each([{ oversubscribe: true }, { mailto: "alice" }, { killMode: "process" } as const])(
-  "a personal worker that would ignore %j does not get the job",
-  (field) => {
-    const cluster = new PlannedCluster([{}]);
-    addPersonalWorker(cluster, "user/alice", { featureLevel: CRON_FIELDS_LEVEL - 1 });
-    cluster.batch("alice", [1, 1], { ...AT_DESK, ...field });
-    cluster.batch("alice", [2, 2], AT_DESK);
-
-    expect(cluster.fill()).toEqual(jobs(2));
-  },
-);

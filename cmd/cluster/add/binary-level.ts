@@ -46,8 +46,8 @@ export function rejectOldCluster(clusterLevel: number): void {
     "refused",
     `the cluster runs at feature level ${clusterLevel}, but this nl changes a running cluster ` +
       `only from level ${OLDEST_LEVEL} (nl 1.6.0)`,
-    "with the previous nl, save a backup and let the jobs end; stop every node (nl down), then " +
-      "start all with this binary (nl up); for other machines, see nl help upgrades",
+    "with the previous nl, save a backup, let the jobs end, and stop every node (nl down). " +
+      "Then start all with this binary (nl up). For other machines, see nl help upgrades",
   );
 }
 

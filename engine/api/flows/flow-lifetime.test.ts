@@ -4,6 +4,8 @@ import type { JobId } from "../../model/ids.ts";
 import { overrideLimits } from "../../model/limits.ts";
 import { bindFlow } from "../../state/flows/bind-flow.ts";
 import { FLOW } from "../../state/flows/flow.ts";
+import { frozenMachine } from "../../state/frozen/frozen-machine.ts";
+import { oldApprovalBefore } from "../../state/lineage/approvals.ts";
 import { decodeState } from "../../state/snapshot/state-loader.ts";
 import { encodeState } from "../../state/snapshot/state-walk.ts";
 import { job, specWith } from "../../state/testing/test-cluster.ts";
@@ -100,4 +102,27 @@ describe("a flow", () => {
     expect(submit(longer)).toMatchObject({ rejection: { kind: "job-conflict" } });
     expect([stored(), cluster.state.jobs.size]).toEqual([[], 0]);
   });
+});
+
+test("without the flow that level 8 has evicted, no step is rerun behind a possible approval", () => {
+  using _ = frozenMachine().overrideLimits({ flows: 1 });
+  const cluster = new RerunCluster(8);
+  const flow = submitSteps(cluster, job(1), {
+    plan: {},
+    gate: { approve: "Deploy?", ...after("plan") },
+    build: after("gate"),
+    deploy: after("build"),
+    report: after("plan"),
+  });
+  cluster.runJobs();
+  flow.cancel("gate");
+  const [deploy, report, build] = [flow.job("deploy"), flow.job("report"), flow.idOf("build")];
+  const check = (one = deploy) => oldApprovalBefore(cluster.state, one, { isRerun: true });
+
+  submitSteps(cluster, job(2), { other: {} });
+  cluster.upgrade();
+
+  expect([check(), check(report)]).toEqual([{ gate: "gate", becauseOf: null }, null]);
+  cluster.run({ kind: "remove-job", jobId: build });
+  expect(check()).toEqual({ gate: `job ${build}`, becauseOf: null });
 });

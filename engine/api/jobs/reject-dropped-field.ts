@@ -1,15 +1,12 @@
 import type { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../model/feature-level.ts";
+import { FEATURE_LEVEL, FIRST_CLIENT_LEVEL, OLDEST_LEVEL } from "../../model/feature-level.ts";
 import { NEWER_FIELDS } from "../../model/job-fields/field-list.ts";
 import { isSet, SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { specFromMessage } from "../../model/wire/spec-message.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-
-/** The level of the first client that could rerun a job. */
-const FIRST_CLIENT_LEVEL = 3;
 
 /**
  * A client changes a job by reading its spec and sending it back, which loses the fields that the
@@ -21,7 +18,7 @@ export function rejectDroppedField(job: Job, request: RerunJobRequest): NlError 
   if (!read?.ok) return null;
   const sent = read.value;
   // The CLI of 1.6.0 always sends `kill_mode`, even its default.
-  const { clientLevel = request.spec?.killMode ? OLDEST_LEVEL : levelShownBy(sent) } = request;
+  const { clientLevel = request.spec?.killMode ? OLDEST_LEVEL : impliedLevel(sent) } = request;
   // Every rerun keeps the approval.
   const spec = { ...specOf(job.spec), approve: SPEC_DEFAULTS.approve };
   const dropped =
@@ -38,7 +35,7 @@ export function rejectDroppedField(job: Job, request: RerunJobRequest): NlError 
 }
 
 /** A client knows the fields that it sets. */
-function levelShownBy(sent: JobSpec): number {
+function impliedLevel(sent: JobSpec): number {
   const set = NEWER_FIELDS.filter((entry) => isSet(sent, entry));
   return Math.max(FIRST_CLIENT_LEVEL, ...set.map(({ field }) => field.level ?? 0));
 }

@@ -5,7 +5,7 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { decodeSpec, encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
-import { changedSteps, isOwnWork, isSameWork } from "../../state/runs/own-definition.ts";
+import { changedSteps, isDefinedWork, isOwnWork } from "../../state/runs/own-definition.ts";
 import { isRunReplaced, runForJob } from "../../state/runs/read-runs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import type { Choice, WantedStep } from "./choose-steps.ts";
@@ -41,7 +41,7 @@ function rejectOtherJob(view: ClusterView, job: Job, rerun: JobRerun): NlError |
   if (run === undefined) return null;
   // Admission rejects a spec that cannot be read.
   const changed = rerun.changed && decodeSpec(rerun.changed);
-  if (changed?.ok && !isSameWork(changed.value, rerun.again)) return changesWork(run);
+  if (changed?.ok && !isDefinedWork(changed.value, rerun.again)) return changesWork(run);
   return isRunReplaced(view, whole) ? null : rejectStoredChange(view, job, { ...rerun, run });
 }
 

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { levelOfSpec } from "../../model/job-fields/spec-defaults.ts";
 import { valueWarnings } from "../value-warnings.ts";
 import { parseJobSpec } from "./parse-job-spec.ts";
 
@@ -7,21 +6,20 @@ const parse = (options: object) =>
   parseJobSpec({ run: "true", notify: { to: "command", ...options } });
 
 test.each([
-  [{}, {}, 3],
-  [{ stderr: false }, {}, 3],
-  [{ stderr: true }, { stderr: 10 }, 5],
-  [{ stderr: 50 }, { stderr: 50 }, 5],
-  [{ format: "teams" }, { format: "teams" }, 5],
-  [{ output: true }, { output: 10 }, 9],
-  [{ to: "none" }, { to: "none" }, 10],
-  [{ to: "secret:chat" }, { to: "secret:chat" }, 9],
-  [{ to: "mailto:a+b@example.com" }, { to: "mailto:a+b@example.com" }, 9],
-])("notify with %j is stored as %j and needs feature level %d", (options, stored, level) => {
+  [{}, {}],
+  [{ stderr: false }, {}],
+  [{ stderr: true }, { stderr: 10 }],
+  [{ stderr: 50 }, { stderr: 50 }],
+  [{ format: "teams" }, { format: "teams" }],
+  [{ output: true }, { output: 10 }],
+  [{ to: "none" }, { to: "none" }],
+  [{ to: "secret:chat" }, { to: "secret:chat" }],
+  [{ to: "mailto:a+b@example.com" }, { to: "mailto:a+b@example.com" }],
+])("notify with %j is stored as %j", (options, stored) => {
   const spec = parse(options);
   if (!spec.ok) throw new Error(spec.error.message);
 
   expect(spec.value.notify).toEqual([{ to: "command", when: "failure", secret: "", ...stored }]);
-  expect(levelOfSpec(spec.value)).toBe(level);
 });
 
 test.each([

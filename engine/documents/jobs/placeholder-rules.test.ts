@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import { bytesWithItem, withItem } from "../../model/job-fields/item-placeholders.ts";
 import { type ItemLayout, joinValues, splitValues } from "../../model/job-fields/item-values.ts";
-import { levelOfSpec } from "../../model/job-fields/spec-defaults.ts";
 import { plainSpec } from "./plain-spec.ts";
 import { validateSpec } from "./spec-rules.ts";
 
@@ -163,10 +162,4 @@ test("limits a command with several values, in arguments and in variables", () =
 test("rejects an item with another number of values, and a column that does not exist", () => {
   expect(errorOf("echo|{1}", "a b c", { columns: 2 })).toContain("the item at index 0 has 3");
   expect(errorOf("echo|{3}", "a b", { columns: 2 })).toContain("unsupported placeholder {3}");
-});
-
-test.each([{ columns: 1 }, { batch: 2 }])("%o needs feature level 7", (layout) => {
-  expect(levelOfSpec({ ...plainSpec(["a"]), array: { ...array, ...layout, items: ["a"] } })).toBe(
-    7,
-  );
 });

@@ -108,10 +108,10 @@ function storedSpec(view: ClusterView, id: string): JobSpec | undefined {
 }
 
 const hasDone = ({ job, isPartial }: Run, defined: JobSpec): boolean =>
-  job !== undefined && isSameWork(specOf(job.spec), defined, isPartial);
+  job !== undefined && isDefinedWork(specOf(job.spec), defined, isPartial);
 
 /** Limits, retries and placement may differ. The graph is compared for the whole flow. */
-export function isSameWork(spec: JobSpec, defined: JobSpec, isPartial = false): boolean {
+export function isDefinedWork(spec: JobSpec, defined: JobSpec, isPartial = false): boolean {
   const [ran, wanted] = [withoutRestriction(spec), withoutRestriction(defined)];
   const hasOwnList = isPartial || (ran.array !== null && isListedAtStart(ran.array));
   return (

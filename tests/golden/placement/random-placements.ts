@@ -10,8 +10,8 @@ import { nodeInfo, specWith } from "../../../engine/state/testing/test-cluster.t
 import { minute, putNightly, scheduledJob } from "../../../engine/state/testing/test-schedule.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
 
-/** That of 1.5.0. */
-const LEVEL = 13;
+/** That of 1.6.0, which places jobs as 1.5.0 does. */
+const LEVEL = 14;
 const ROUNDS = 40;
 const GIBIBYTE = 2 ** 30;
 const USERS = ["alice", "bea", "carl"];
