@@ -82,7 +82,7 @@ describe("the task host protocol", () => {
       /^engine\/(task-host|model\/node)\//.test(where),
     );
 
-    expect(named.length).toBeGreaterThan(1);
+    expect(named).not.toBeEmpty();
     expect(named.filter((one) => evaluate(one, hosts) > HOST_PROTOCOL)).toEqual([]);
   });
 });

@@ -6,9 +6,6 @@ import { type BlobId, isUpload } from "../blobs/blob-id.ts";
  */
 export const HOST_PROTOCOL = 14;
 
-/** The first protocol version whose hosts renew the lease while their agent is down. */
-export const LEASE_PROXY_SINCE = 3;
-
 /**
  * A host that replaces another of its version has the next generation. That is appended to the
  * version as four digits, so that every release recognizes the directory as a host's.

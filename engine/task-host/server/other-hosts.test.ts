@@ -9,8 +9,7 @@ import {
   nextHostDirectory,
 } from "../../model/node/host-directories.ts";
 import { JOURNAL_FILE } from "../tasks/journal.ts";
-import { lockDirectory } from "./host-lock.ts";
-import { beginsOnlyHere, olderHostLives } from "./other-hosts.ts";
+import { beginsOnlyHere } from "./other-hosts.ts";
 
 const ATTEMPT = "aaaaaaaaaaaa.1" as AttemptId;
 let node = "";
@@ -21,16 +20,6 @@ beforeEach(() => {
   for (const directory of [directoryOf(1), directoryOf()]) mkdirSync(directory);
 });
 afterEach(() => rmSync(node, { recursive: true, force: true }));
-
-test("detects a running host of an early version, but not one that has exited", () => {
-  const lock = lockDirectory(directoryOf(1));
-  if (!lock.ok) throw new Error("held by nobody");
-
-  const whileItLives = olderHostLives(directoryOf());
-  lock.value.release();
-
-  expect([whileItLives, olderHostLives(directoryOf())]).toEqual([true, false]);
-});
 
 test("an attempt may have started in another host, or start in a newer one", () => {
   expect(beginsOnlyHere(directoryOf(), ATTEMPT)).toBe(true);
