@@ -17,7 +17,7 @@ const W1 = "w1" as NodeId;
 const [RECORDED, ROUTER] = ["10.0.0.2", "10.0.0.1"];
 const IDLE = { memoryUsedBytes: 0, cpuUsedMillis: 0, version: "", lowDisk: false, queued: [] };
 
-/** The calls of one instance of w1. That of an earlier version names only its boot. */
+/** The calls of one instance of w1. */
 class Instance {
   readonly #cluster: LedCluster;
   readonly #boot: string;

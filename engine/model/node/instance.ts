@@ -1,6 +1,5 @@
 import type { ErrorCode } from "../error-code.ts";
 import type { NodeLabels } from "../jobs/constraints.ts";
-import { BOOT_LABEL } from "./machine-id.ts";
 
 /** Names a worker's data directory during one boot of its machine (ADR-0143). */
 export const INSTANCE_LABEL = "nl.machine-id/instance";
@@ -13,9 +12,3 @@ type Labelled = { readonly labels: NodeLabels };
 
 /** Absent for a server, and in a record stored by an old release. */
 export const instanceOf = ({ labels }: Labelled): string | undefined => labels[INSTANCE_LABEL];
-
-/** A worker that returns to an earlier version names only its boot. */
-export function isSameInstance(registered: Labelled, caller: Labelled): boolean {
-  const label = instanceOf(caller) === undefined ? BOOT_LABEL : INSTANCE_LABEL;
-  return registered.labels[label] === caller.labels[label];
-}
