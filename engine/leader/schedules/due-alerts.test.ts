@@ -28,7 +28,7 @@ class Reviewed extends Watched {
   }
 
   /** Until nothing changes. */
-  override reviewAt(number: number): void {
+  reviewAt(number: number): void {
     this.now = minute(number);
     for (let left = 3, next = this.proposal(); next !== null; next = this.proposal()) {
       expect(left--).toBePositive();

@@ -46,11 +46,6 @@ export class Watched extends TestSchedule {
     });
   }
 
-  reviewAt(number: number): void {
-    this.now = minute(number);
-    this.run({ kind: "review-alerts", names: ["nightly"] });
-  }
-
   fireAt(number: number): void {
     this.now = minute(number);
     this.fire(number);
