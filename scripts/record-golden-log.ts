@@ -86,23 +86,23 @@ reject("extend the generators or scenarios in tests/golden/logs");
 
 /** Fails with the cases that the log lacks. */
 function recordLog(random: SimRandom): Result<GoldenLog, readonly string[]> {
+  // Below `OLDEST_LEVEL`, each entry replaces `cluster.state`, so no variable may hold it.
   const cluster = new TestCluster({ nodes: 3, featureLevel: FLOWS_LEVEL });
-  const { state } = cluster;
   const coverage = new LogCoverage(featureLevel);
-  const before = encodeState(state).toBase64();
+  const before = encodeState(cluster.state).toBase64();
   const entries: GoldenEntry[] = [];
   const send = (body: CommandBody, user = OWNER): void => {
     const change = cluster.change(body, { principal: `user/${user}` });
-    coverage.note(state, change);
+    coverage.note(cluster.state, change);
     const data = cluster.entries.at(-1)?.data.toBase64() ?? "";
-    entries.push({ data, outcomes: describeOutcomes(change), hash: state.stateHash() });
+    entries.push({ data, outcomes: describeOutcomes(change), hash: cluster.state.stateHash() });
     cluster.wait(1);
   };
   const recorder = { random, cluster, send };
 
-  while (state.featureLevel < featureLevel) {
+  while (cluster.state.featureLevel < featureLevel) {
     for (let i = 0; i < EARLIER_LEVEL_ENTRIES; i++) sendRandom(recorder);
-    const level = state.featureLevel + 1;
+    const level = cluster.state.featureLevel + 1;
     const afterRise = rises[level]?.(recorder);
     upgrade(recorder, level);
     afterRise?.();
@@ -110,13 +110,13 @@ function recordLog(random: SimRandom): Result<GoldenLog, readonly string[]> {
   for (const scenario of scenarios) scenario(recorder);
   while (entries.length < ENTRIES_MIN) sendRandom(recorder);
   for (const scenario of RARE_CASES) scenario(recorder);
-  while (coverage.missing(state).length > 0) {
-    if (entries.length >= ENTRIES_MAX) return err(coverage.missing(state));
+  while (coverage.missing(cluster.state).length > 0) {
+    if (entries.length >= ENTRIES_MAX) return err(coverage.missing(cluster.state));
     if (entries.length % RENEWAL_ENTRIES === 0) leaveRecords(recorder);
     else sendRandom(recorder);
   }
   const commit = Bun.spawnSync(["git", "rev-parse", "--short=8", "HEAD"]).stdout.toString().trim();
-  return ok({ commit, before, after: encodeState(state).toBase64(), entries });
+  return ok({ commit, before, after: encodeState(cluster.state).toBase64(), entries });
 }
 
 function sendRandom({ random, cluster, send }: Recorder): void {
