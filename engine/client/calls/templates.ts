@@ -11,7 +11,6 @@ export const templateCalls = (calls: UnaryCalls) => ({
     readonly definition: string;
     /** Only reports what would change. */
     readonly onlyCheck?: boolean;
-    /** Ignored by servers below feature level 8. */
     readonly project?: string | undefined;
     /** Makes the caller its owner. */
     readonly takeOver?: boolean;

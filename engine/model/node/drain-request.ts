@@ -27,7 +27,7 @@ const DEADLINE_MILLIS = 3_600_000;
 /** The drain of a node that leaves the cluster always has a deadline. */
 export const LEAVE_DEADLINE_MILLIS_MAX = 30 * 24 * 3_600_000;
 
-/** It also carries the values to keep, because a cluster below feature level 8 cannot keep them. */
+/** It also carries the values to keep, which apply if the earlier drain has ended meanwhile. */
 export function drainRequest(node: Node, change: DrainChange, now: number): DrainRequest {
   const { deadline, message } = change;
   const leftMillis = node.drainDeadlineAt === 0 ? DEADLINE_MILLIS : node.drainDeadlineAt - now;

@@ -19,7 +19,7 @@ export type NodeChange = {
 export const settingFlags = (settings: readonly SettingValue[]): string =>
   [...new Set(settings.map(({ name, value }) => `--${name} ${shellWord(value)}`))].join(" ");
 
-/** The remedy as a sentence. Clients up to 1.3 read its end, so that form must stay. */
+/** The remedy as a sentence. */
 export function remedyText({ nodeId, settings, preface }: NodeChange): string {
   const restart = nodeId === "" ? "" : `restart ${nodeId} with `;
   return `${preface}${restart}nl agent ${settingFlags(settings)}`;
