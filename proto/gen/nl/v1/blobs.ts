@@ -45,13 +45,13 @@ export interface SyncBlobsRequest {
   suspects: SuspectCopy[];
   /** Own copies whose reads keep failing. */
   unreadable: string[];
-  /** Absent for object storage, and for a node of an earlier version. */
+  /** Absent for object storage. */
   space:
     | StoreSpace
     | undefined;
   /** Own copies that do not match their hash, but are partly readable. */
   damaged: string[];
-  /** The `ticket` of the previous response. Absent for a node of an earlier version. */
+  /** The `ticket` of the previous response. */
   ticket?:
     | string
     | undefined;
@@ -61,7 +61,7 @@ export interface SyncBlobsRequest {
     | undefined;
   /** The personal workers from which the caller is copying. It takes no more of their blobs meanwhile. */
   busySources: string[];
-  /** A worker's instance of its node. Absent for a node of an earlier version. */
+  /** A worker's instance of its node. */
   instance?: string | undefined;
 }
 

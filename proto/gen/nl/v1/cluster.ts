@@ -353,10 +353,7 @@ export interface ClusterStatus {
     | number
     | undefined;
   /** Absent unless the cluster is paused. */
-  pause?:
-    | ClusterPause
-    | undefined;
-  /** Absent from older servers. */
+  pause?: ClusterPause | undefined;
   recent?:
     | RecentEvents
     | undefined;

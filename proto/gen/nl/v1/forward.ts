@@ -30,10 +30,7 @@ export interface ForwardRequest {
   method: string;
   request: Uint8Array;
   deadlineMillis: number;
-  /**
-   * The user's credential: "certificate/SERIAL", "token/ID" or "session/SERIAL". Empty for a node,
-   * or from an older server.
-   */
+  /** The user's credential: "certificate/SERIAL", "token/ID" or "session/SERIAL". Empty for a node. */
   shown: string;
   shownUntil: number;
   /** A second credential id whose revocation also invalidates this one, or empty. */

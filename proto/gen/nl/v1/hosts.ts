@@ -33,7 +33,7 @@ export interface HoldTasksRequest {
   agent:
     | WorkerBeat
     | undefined;
-  /** The caller's instance of the node. Absent for a node of an earlier version. */
+  /** The caller's instance of the node. */
   instance?: string | undefined;
 }
 

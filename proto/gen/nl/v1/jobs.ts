@@ -501,11 +501,11 @@ export interface ListJobsRequest {
   withElements?:
     | boolean
     | undefined;
-  /** A filter of `nl top`. If present, jobs are abridged as in a watch. Older servers ignore it. */
+  /** A filter of `nl top`. If present, jobs are abridged as in a watch. */
   search?:
     | string
     | undefined;
-  /** Only the jobs of this schedule, with their reruns. Older servers ignore it. */
+  /** Only the jobs of this schedule, with their reruns. */
   schedule?: string | undefined;
 }
 
@@ -516,12 +516,9 @@ export interface ListJobsResponse {
   index: number;
   /** The maximum age of the result; 2^53 - 1 = unknown. */
   ageMillis: number;
-  /**
-   * False from older servers, which filter only by state, node and exact name: the client must
-   * apply the other filters.
-   */
+  /** Always true. Without it, the client of 1.6.0 applies the filters itself. */
   filtered: boolean;
-  /** Repeats the request's value. Absent from older servers, which ignore that filter. */
+  /** Repeats the request's value. */
   activeAt?:
     | number
     | undefined;
@@ -631,10 +628,7 @@ export interface ReadArtifactsRequest {
   allKinds?:
     | boolean
     | undefined;
-  /**
-   * Resumes an interrupted read of `attempt`. The first chunk is of this file, and may be empty.
-   * An older node ignores it, and sends everything.
-   */
+  /** Resumes an interrupted read of `attempt`. The first chunk is of this file, and may be empty. */
   resumeAt?: ArtifactPosition | undefined;
 }
 
@@ -664,7 +658,7 @@ export interface ArtifactPiece {
   modifiedAt?:
     | number
     | undefined;
-  /** The number of the attempt. Absent from an older node. */
+  /** The number of the attempt. */
   attempt?:
     | number
     | undefined;
@@ -717,10 +711,7 @@ export interface PutUploadResponse {
   /** The offset of the next chunk. */
   offset: number;
   complete: boolean;
-  /**
-   * Between servers: true if the response counts only what this caller has sent. Older servers
-   * count the uploads of all users.
-   */
+  /** Between servers: true if the response counts only what this caller has sent. */
   perUser?:
     | boolean
     | undefined;
@@ -7362,10 +7353,7 @@ export const JobsService = {
       Buffer.from(SubmitStreamResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SubmitStreamResponse => SubmitStreamResponse.decode(value),
   },
-  /**
-   * Submits jobs whose specs use fields newer than feature level 1. An older server rejects this
-   * call as unknown, whereas it would silently drop those fields from the other calls.
-   */
+  /** Submits jobs whose specs use fields newer than feature level 1. The client of 1.6.0 calls it. */
   submitNewer: {
     path: "/nl.v1.Jobs/SubmitNewer" as const,
     requestStream: false as const,
@@ -7583,10 +7571,7 @@ export interface JobsServer extends UntypedServiceImplementation {
   submitJobs: handleUnaryCall<SubmitJobsRequest, SubmitJobsResponse>;
   /** Pipelined submission: answers carry the sequence number of their request. */
   submitStream: handleBidiStreamingCall<SubmitStreamRequest, SubmitStreamResponse>;
-  /**
-   * Submits jobs whose specs use fields newer than feature level 1. An older server rejects this
-   * call as unknown, whereas it would silently drop those fields from the other calls.
-   */
+  /** Submits jobs whose specs use fields newer than feature level 1. The client of 1.6.0 calls it. */
   submitNewer: handleUnaryCall<SubmitNewerRequest, SubmitJobsResponse>;
   getJob: handleUnaryCall<GetJobRequest, GetJobResponse>;
   listJobs: handleUnaryCall<ListJobsRequest, ListJobsResponse>;
@@ -7674,10 +7659,7 @@ export interface JobsClient extends Client {
     metadata: Metadata,
     options?: Partial<CallOptions>,
   ): ClientDuplexStream<SubmitStreamRequest, SubmitStreamResponse>;
-  /**
-   * Submits jobs whose specs use fields newer than feature level 1. An older server rejects this
-   * call as unknown, whereas it would silently drop those fields from the other calls.
-   */
+  /** Submits jobs whose specs use fields newer than feature level 1. The client of 1.6.0 calls it. */
   submitNewer(
     request: SubmitNewerRequest,
     callback: (error: ServiceError | null, response: SubmitJobsResponse) => void,

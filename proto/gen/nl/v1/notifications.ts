@@ -39,7 +39,7 @@ export interface TestNotificationResponse {
   status?:
     | number
     | undefined;
-  /** One for each other machine that has a server. Empty from an earlier version. */
+  /** One for each other machine that has a server. */
   others: TestSender[];
 }
 
@@ -48,7 +48,7 @@ export interface TestSender {
   status?:
     | number
     | undefined;
-  /** Why it has sent nothing: it is down, or runs an earlier version. Empty if it has delivered. */
+  /** Why it has sent nothing: for example, it is down. Empty if it has delivered. */
   untested: string;
 }
 
