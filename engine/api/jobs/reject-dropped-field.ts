@@ -41,7 +41,7 @@ function impliedLevel(sent: JobSpec): number {
 }
 
 /** The optional parts of `array` and `notify` are newer than those fields, and have no level. */
-function droppedOption(sent: JobSpec, { array, notify }: JobSpec): string | undefined {
+export function droppedOption(sent: JobSpec, { array, notify }: JobSpec): string | undefined {
   if (lacksKey(sent.array ?? undefined, array)) return "an option of array";
   const lacks = notify.some((target) =>
     lacksKey(

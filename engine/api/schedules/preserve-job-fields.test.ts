@@ -35,3 +35,19 @@ test.each(["process", "control-group"] as const)(
     expect(edited.ok && edited.value.jobs[0]?.spec?.killMode).toBe(expected);
   },
 );
+
+test.each([
+  [8, { output: 5 }, "an option of notify"],
+  [8, {}, null],
+  [14, { output: 5 }, null],
+])("a client of level %d that omits %j of notify is rejected for %p", (level, options, cause) => {
+  const target = { to: "command", when: "failure", secret: "" } as const;
+  const spec = { ...plainSpec(["true"]), notify: [target] };
+  const stored = { ...spec, notify: [{ ...target, ...options }] };
+  const jobs = [{ name: "a", spec: encodeSpec(stored), secrets: [] }];
+  const sent = ScheduleDefinition.fromPartial({ jobs: [{ name: "a", spec: specToMessage(spec) }] });
+
+  const edited = preserveJobFields(sent, { jobs }, level);
+
+  expect(edited.ok ? null : edited.error.message).toEqual(cause && expect.stringContaining(cause));
+});
