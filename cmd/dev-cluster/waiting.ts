@@ -1,4 +1,5 @@
 import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
+import { OLDEST_LEVEL } from "../../engine/model/feature-level.ts";
 import { STAYS_STOPPED, TASK_HOST_DISCONNECTED } from "../../engine/model/node/node-warnings.ts";
 import { hasVote } from "../../engine/model/node/peer-role.ts";
 import { Interrupted } from "../cli/interrupted.ts";
@@ -80,13 +81,16 @@ export class Waiting {
 
   async #ready(leader: ClusterStatus, clients: ReadonlyMap<string, Client>): Promise<Ready | null> {
     const ids = this.live.map(({ node }) => node.id);
-    const requests = ids.flatMap((id) => clients.get(id)?.getStatus() ?? []);
-    const [listed, ...answers] = await Promise.all([this.client.listNodes(), ...requests]);
+    // The list waits until an old cluster has opened. A status from before that calls it closed.
+    const listed = await this.client.listNodes();
+    const answers = await Promise.all(ids.flatMap((id) => clients.get(id)?.getStatus() ?? []));
     const statuses = answers.flatMap((answer) => (answer.ok ? [answer.value] : []));
     const canWait =
       this.options.requiresHost || performance.now() - this.#ledSince < HOST_TIMEOUT_MILLIS;
-    const isInSync = ({ ready, appliedIndex, warnings }: ClusterStatus) =>
+    const openLevel = Math.min(OLDEST_LEVEL, Math.max(...statuses.map((one) => one.featureLevel)));
+    const isInSync = ({ ready, appliedIndex, warnings, featureLevel }: ClusterStatus) =>
       ready &&
+      featureLevel >= openLevel &&
       appliedIndex >= leader.commitIndex &&
       !(canWait && warnings.includes(TASK_HOST_DISCONNECTED));
     if (!listed.ok || statuses.length < ids.length || !statuses.every(isInSync)) return null;

@@ -36,6 +36,13 @@ describe("a running cluster from before 1.6.0", () => {
     },
   );
 
+  test("nl up recommends those steps, and no rolling upgrade", async () => {
+    const { stdout, stderr } = await pair.now.nl(["up"]);
+
+    expect(stdout + stderr).toContain("stop every node");
+    expect(stdout + stderr).not.toContain("--upgrade");
+  });
+
   test("an agent starts only when the jobs of the old task host have ended", async () => {
     const { old, now, lab } = pair;
     const script = "touch $0/began; until [ -e $0/end ]; do sleep 0.1; done; echo done";

@@ -39,6 +39,11 @@ export function binaryLevel({ isDefault, bytes }: NodeBinary): number | null {
   return reply.kind === "ready" ? reportedLevel(reply) : null;
 }
 
+export const OLD_CLUSTER_STEPS =
+  "with the previous nl, save a backup, let the jobs end, and stop every node (nl down). " +
+  "Then start all with this binary (nl up). " +
+  "For other machines, or for 1.6.0 with a held level, see nl help upgrades";
+
 /** Such a cluster would stop serving with the first leader of this version. `--force` is no help. */
 export function rejectOldCluster(clusterLevel: number): void {
   if (clusterLevel >= OLDEST_LEVEL) return;
@@ -46,8 +51,7 @@ export function rejectOldCluster(clusterLevel: number): void {
     "refused",
     `the cluster runs at feature level ${clusterLevel}, but this nl changes a running cluster ` +
       `only from level ${OLDEST_LEVEL} (nl 1.6.0)`,
-    "with the previous nl, save a backup, let the jobs end, and stop every node (nl down). " +
-      "Then start all with this binary (nl up). For other machines, see nl help upgrades",
+    OLD_CLUSTER_STEPS,
   );
 }
 
