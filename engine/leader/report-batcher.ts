@@ -1,13 +1,14 @@
 import { ENTRY_BYTES_MAX, reportBytes } from "../executor/report.ts";
 import { err, ok } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
-import type { Index } from "../model/ids.ts";
+import type { Index, JobId } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import { withAvailableMemory } from "../scheduler/available-memory.ts";
 import type { AttemptReport } from "../state/command.ts";
 import type { ManageBlobs } from "./blobs/manage-blobs.ts";
 import type { Leadership } from "./leadership.ts";
 import { proposeError } from "./propose-error.ts";
+import { stepToCancel } from "./step-to-cancel.ts";
 
 type Waiting = {
   readonly reports: readonly AttemptReport[];
@@ -33,6 +34,31 @@ export class ReportBatcher {
 
   /** Succeeds once the reports are committed and applied on this node. */
   receive(reports: readonly AttemptReport[], done: Done<Index, NlError>): void {
+    const { view } = this.#leadership.options.replica;
+    const steps = new Set(reports.flatMap((report) => stepToCancel(view, report) ?? []));
+    this.#cancelFirst([...steps], { reports, done });
+  }
+
+  end(error: NlError): void {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    this.#waitingCount = 0;
+    for (const { done } of waiting) done(err(error));
+  }
+
+  #cancelFirst([jobId, ...others]: readonly JobId[], waiting: Waiting): void {
+    if (jobId === undefined) {
+      this.#enqueue(waiting);
+      return;
+    }
+    this.#leadership.propose({ kind: "cancel-job", jobId }, (proposed) => {
+      if (!proposed.ok) waiting.done(err(proposeError(proposed.error)));
+      else if (this.#leadership.hasEnded) waiting.done(err(proposeError({ kind: "dropped" })));
+      else this.#cancelFirst(others, waiting);
+    });
+  }
+
+  #enqueue({ reports, done }: Waiting): void {
     if (this.#waitingCount + reports.length > REPORTS_WAITING_MAX) {
       const error = nlError("overloaded", "too many pending reports", "", 1_000);
       this.#leadership.options.timers.soon(() => done(err(error)));
@@ -41,13 +67,6 @@ export class ReportBatcher {
     this.#waiting.push({ reports, done });
     this.#waitingCount += reports.length;
     this.#flushWhenDue();
-  }
-
-  end(error: NlError): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    this.#waitingCount = 0;
-    for (const { done } of waiting) done(err(error));
   }
 
   /** Flushes immediately after an idle period, and otherwise at the end of the batch interval. */

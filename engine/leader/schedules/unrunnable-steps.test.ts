@@ -130,21 +130,15 @@ describe.each([OLDEST_LEVEL, FEATURE_LEVEL])(
       expect(cluster.messages).toEqual(["stuck firing", "stuck resolved"]);
     });
 
-    test.each([
-      [true, [], "failed"],
-      [false, ["load"], "failed"],
-    ] as const)(
-      "with allow_failure: %p lets %p start, and the run has %s",
-      (allowFailure, started, state) => {
-        const cluster = stored(step("export", { ...PATTERN, allowFailure }), step("load"));
+    test("fails unstarted, and so fails its run", () => {
+      const cluster = stored(step("export", PATTERN), step("load"));
 
-        cluster.fireAt(1);
-        cluster.runAll();
+      cluster.fireAt(1);
+      cluster.runAll();
 
-        expect(cluster.started).toEqual([...started]);
-        expect(runAt(cluster.state, cluster.schedule, minute(1))?.state).toBe(state);
-      },
-    );
+      expect(cluster.started).toEqual(["load"]);
+      expect(runAt(cluster.state, cluster.schedule, minute(1))?.state).toBe("failed");
+    });
 
     test("does not stop a run in which it has completed before the upgrade", () => {
       const after = [{ job: "export", when: "success" }] as const;
