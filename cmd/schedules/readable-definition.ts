@@ -1,5 +1,5 @@
 import type { Schedule } from "../../engine/client/client.ts";
-import { mapping, STEP_PARTS } from "../../engine/documents/flows/each-job.ts";
+import { withoutResumes } from "../../engine/documents/flows/without-resumes.ts";
 import { acceptedNames, WARNINGS } from "../../engine/documents/warnings.ts";
 import { ok, type Result } from "../../engine/lib/result.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
@@ -26,21 +26,9 @@ export function readableDefinition(
 /** Omits what has no effect: unknown names in `accept`, and `resumes` in the source of a schedule with parameters. */
 function withoutIdleFields(definition: Values): Values {
   const entries = Object.entries(withoutResumes(definition)).flatMap(([field, value]) => {
-    if (field === "defaults") return [[field, withoutResumes(value)]];
-    if (STEP_PARTS.some((part) => part === field)) return [[field, stepsWithoutResumes(value)]];
     if (field !== "accept") return [[field, value]];
     const names = acceptedNames(value).filter((name) => Object.hasOwn(WARNINGS, name));
     return names.length === 0 ? [] : [[field, names]];
   });
   return Object.fromEntries(entries);
-}
-
-const stepsWithoutResumes = (steps: unknown): Values =>
-  Object.fromEntries(
-    Object.entries(mapping(steps)).map(([name, step]) => [name, withoutResumes(step)]),
-  );
-
-function withoutResumes(fields: unknown): Values {
-  const { resumes: _, ...others } = mapping(fields);
-  return others;
 }

@@ -8,6 +8,7 @@ import type { Fields, Written } from "../document-error.ts";
 import { STEP_PARTS } from "../flows/each-job.ts";
 import { expandFlow, type FlowReading, invalid, pick } from "../flows/expand-flow.ts";
 import { withFlowTemplate } from "../flows/flow-template.ts";
+import { withoutResumes } from "../flows/without-resumes.ts";
 import { specError } from "../jobs/spec-error.ts";
 import { isScheduleRecord } from "../returned-records.ts";
 import {
@@ -99,7 +100,8 @@ export async function renderSource(
   const { fields, templates, numbers } = stored;
   const find = storedTemplates(templates);
   const written: Written = (path) => numbers[JSON.stringify(path)] ?? null;
-  return render(name, { ...pick(fields, RUN_FIELDS), every: "1h" }, { written, find, given });
+  const document = withoutResumes(pick(fields, RUN_FIELDS));
+  return render(name, { ...document, every: "1h" }, { written, find, given });
 }
 
 async function render(

@@ -216,4 +216,13 @@ describe("a finished job with removed fields", () => {
 
     expect((await jobRerun(load, job)).ok).toBe(true);
   });
+
+  test("is rerun with changes by a client that sends its resumes back", async () => {
+    const [load, job] = await stored({ resumes: true });
+
+    successOf(await jobRerun(load, job, withSpec(job, { env: { A: "1" } })));
+
+    const { env, resumes } = specOf(lastJob(load, "old").spec);
+    expect([env, resumes]).toEqual([{ A: "1" }, undefined]);
+  });
 });
