@@ -14,7 +14,7 @@ import { isAdmin, markFor } from "../access/node-account.ts";
 import { ENTRY_SPEC_BYTES_MAX } from "../jobs/submit/submit-job.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
-import { admitJobs } from "./put-schedule.ts";
+import { admitJobs } from "./admit-jobs.ts";
 import { renderJobs } from "./schedule-parameters.ts";
 
 type Request = { readonly schedule: Schedule; readonly given: Readonly<Record<string, string>> };

@@ -3,7 +3,9 @@ import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { UnaryCalls } from "../../client/unary-calls.ts";
 import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
+import { assert } from "../../lib/assert.ts";
 import { OLDEST_LEVEL } from "../../model/feature-level.ts";
+import * as removedFields from "../../model/jobs/removed-fields.ts";
 import { NeedsIndex } from "../../state/schedules/needs-index.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 
@@ -138,6 +140,44 @@ test("only a client that knows carry and empty_on_exit can remove them", async (
   const message = expect.stringContaining("step load of schedule a has carry");
   expect([renamed, templated]).toMatchObject([{ error: { message } }, { error: { message } }]);
   expect(removed.fields).toEqual(["jobs.load.carry", "jobs.load.empty_on_exit"]);
+});
+
+test.each([
+  ["without parameters", {}],
+  ["with parameters", { parameters: [{ name: "day", default: "1" }] }],
+])("an undo restores a removed schedule %s that has a removed field", async (_, fields) => {
+  cluster = await LiveCluster.start(1);
+  await cluster.leader();
+  const client = await cluster.client();
+  const reading = { written: () => null, find: () => Promise.reject() };
+  const put = async (load: object) => {
+    const file = { cron: "@yearly", ...fields, jobs: { load } };
+    value(await client.putSchedule(value(await readSchedule("a", file, reading)), false));
+  };
+  const undo = async () => {
+    const last = value(await client.getScheduleChanges("a")).changes?.items.at(-1);
+    assert(last?.before?.definition !== undefined, "the change is recorded");
+    return client.restoreSchedule({ ...last.before.definition, restores: last.number }, false);
+  };
+  const stored = async () => {
+    const { definition, parameters } = value(await client.getScheduleChanges("a")).schedule ?? {};
+    return { definition, parameters };
+  };
+  // Admission would remember a shorter spec as valid.
+  const load = { run: `echo ${"x".repeat(3_000)}`, here: "/srv", result: "c", carry: true };
+  const asIn160 = spyOn(removedFields, "removedField").mockReturnValue(null);
+  await put(load);
+  asIn160.mockRestore();
+  const before = await stored();
+  value(await client.removeSchedule("a"));
+
+  value(await undo());
+  const restored = await stored();
+  await put({ ...load, outputs: "required" });
+  const undoOfConversion = await undo();
+
+  expect(restored).toEqual(before);
+  expect(undoOfConversion).toMatchObject({ error: { code: "invalid_spec" } });
 });
 
 function sendClientLevel(clientLevel: number | undefined) {
