@@ -1,6 +1,12 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { ENVIRONMENTS, findTool, TOOLS, type Tool } from "../tests/support/requirements.ts";
+import {
+  ENVIRONMENTS,
+  findTool,
+  NEW_DOCKER,
+  TOOLS,
+  type Tool,
+} from "../tests/support/requirements.ts";
 import { PARTS, partsNamed } from "./testing/parts.ts";
 
 /**
@@ -13,11 +19,30 @@ const DEBIAN_BASE = ["etcd-server", "libpam0g-dev", "mmdebstrap", "procps", "pyt
 /** The release tier compares nl's time zone rules with the machine's, so those must be current. */
 const UPDATED_FOR_RELEASE = ["tzdata"];
 
+/** Defines `apt` with its own sources and lists, so the machine never sees Debian unstable. */
+const UNSTABLE_APT = `work=$(mktemp -d); trap 'rm -r "$work"' EXIT; cd "$work"; mkdir -p lists/partial
+  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
+  apt() {
+    apt-get -qq -o "Dir::Etc::SourceList=$work/list" -o Dir::Etc::SourceParts=- \\
+      -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work" -o APT::Sandbox::User=root "$@"
+  }
+  update() {
+    echo "$1 [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror sid main" >list
+    apt update
+  }`;
+
 const [tier, ...names] = process.argv.slice(2);
 const parts = tier !== "release" ? [] : names.length === 0 ? PARTS : names.flatMap(partsNamed);
 const partPackages = parts.flatMap(({ programs = {} }) => Object.values(programs));
 const tools: readonly Tool[] = Object.values(TOOLS);
-const results = [installDebian(), unpackDebian(), compile(), installPython(), installConda()];
+const results = [
+  installDebian(),
+  unpackDebian(),
+  compile(),
+  unpackDocker(),
+  installPython(),
+  installConda(),
+];
 process.exit(results.includes(false) ? 1 : 0);
 
 function installDebian(): boolean {
@@ -54,7 +79,6 @@ function unpackDebian(): boolean {
   return run("sh", "-c", script, ENVIRONMENTS.unpacked, ...packages);
 }
 
-/** apt gets its own sources and lists, so the machine never sees Debian unstable. */
 function compile(): boolean {
   if (tools.every((tool) => tool.from !== "compiled" || findTool(tool) !== null)) return true;
   const packages = packagesFrom("compiled");
@@ -63,14 +87,8 @@ function compile(): boolean {
     return true;
   }
   console.log(`compiling ${packages.join(" ")} in ${ENVIRONMENTS.compiled}`);
-  const script = `work=$(mktemp -d); trap 'rm -r "$work"' EXIT; cd "$work"; mkdir -p lists/partial
-    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
-    echo "deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror sid main" >list
-    apt() {
-      apt-get -qq -o "Dir::Etc::SourceList=$work/list" -o Dir::Etc::SourceParts=- \\
-        -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work" -o APT::Sandbox::User=root "$@"
-    }
-    apt update; apt source --download-only "$@"; mkdir -p "$0/bin"
+  const script = `${UNSTABLE_APT}
+    update deb-src; apt source --download-only "$@"; mkdir -p "$0/bin"
     for name; do (
       tar xf "$name"_*.orig.tar.*; cd "$name"-*/
       ./configure --quiet --prefix=/usr --sysconfdir=/etc --localstatedir=/var --with-pam \\
@@ -79,6 +97,17 @@ function compile(): boolean {
     ); done
     cp root/usr/*bin/* "$0/bin"`;
   return run("sh", "-ec", script, ENVIRONMENTS.compiled, ...packages);
+}
+
+/** It is unpacked, because installing it would replace the machine's Docker. */
+function unpackDocker(): boolean {
+  const { packages, directory, daemon } = NEW_DOCKER;
+  if (!parts.some(({ name }) => name === "new-docker") || existsSync(daemon)) return true;
+  console.log(`unpacking ${packages.join(" ")} of Debian unstable in ${directory}`);
+  const script = `${UNSTABLE_APT}
+    update deb; apt download "$@"; mkdir -p "$0"
+    for file in *.deb; do dpkg-deb --extract "$file" "$0"; done`;
+  return run("sh", "-ec", script, directory, ...packages);
 }
 
 function installPython(): boolean {

@@ -135,6 +135,15 @@ export const PARTS: readonly Part[] = [
     ...files("release", (path) => INTEGRATION.test(path)),
   },
   {
+    name: "new-docker",
+    tier: "release",
+    summary: "The Docker tests against version 28 or later, with the containerd image store",
+    guards: ["engine/task-host/drivers/docker/", "tests/{contracts,integrations}/docker-*"],
+    alsoRuns: [...PROGRAM, "tests/contracts/"],
+    programs: { docker: "docker.io", "docker-registry": "docker-registry" },
+    ...script("new-docker.ts"),
+  },
+  {
     name: "simulator-long",
     tier: "release",
     summary: "Thousands of simulator seeds",

@@ -146,6 +146,16 @@ export const ENVIRONMENTS = {
   compiled: join(TOOL_CACHE, "compiled"),
 } as const;
 
+const unstable = join(TOOL_CACHE, "unstable");
+
+/** Debian unstable's daemon for `scripts/new-docker.ts`. It uses the machine's runc, init and CLI. */
+export const NEW_DOCKER = {
+  packages: ["docker.io", "containerd"],
+  directory: unstable,
+  daemon: join(unstable, "usr/sbin/dockerd"),
+  path: [join(unstable, "usr/sbin"), join(unstable, "usr/bin")],
+} as const;
+
 let missingNames = process.env["NL_TEST_MISSING"]?.split(",");
 
 /**
