@@ -448,6 +448,17 @@ test.each([
   expect(task.status).toMatchObject({ ...facts, end: "exited", outputAtLeast: true, detail });
 });
 
+test("a task whose exit code is unknown fails, and says so", async () => {
+  const { task, running, run } = await started();
+
+  running.exit({ exitCode: 255, isCodeUnknown: true, outputLoss: "a cause" });
+  await run;
+
+  const detail = "the command's exit code is unknown, and its output may be incomplete: a cause";
+  const facts = { end: "exited", exitCode: 1, isOverruled: true, outputAtLeast: true };
+  expect(task.status).toMatchObject({ ...facts, detail });
+});
+
 test.each(["00", "01"])("a task's trace context has its submitter's flags %s", (flags) => {
   const { task } = prepared({
     env: { TRACEPARENT: `00-${"a".repeat(32)}-${"b".repeat(16)}-${flags}` },

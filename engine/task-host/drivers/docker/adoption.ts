@@ -33,7 +33,8 @@ export async function adoptContainer(adoption: Adoption): Promise<RunningTask | 
   const output = new ContainerOutput(container, launch, { ...before, logBytes, wasDaemonDown });
   await output.resume(watch.life(docker));
   const stopSignal = stopSignalOf(found.Config);
-  const task = containerTask({ ...adoption, output, stopSignal });
+  const { isOfAnotherBoot } = before;
+  const task = containerTask({ ...adoption, output, stopSignal, isOfAnotherBoot });
   return wasInputCut(launch) ? endedByCut(task, "the task host exited") : task;
 }
 

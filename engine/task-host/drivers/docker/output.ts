@@ -52,6 +52,8 @@ export class ContainerOutput {
   #reading: Reading | null = null;
   #wasInterrupted = false;
   #loss = "";
+  /** The final report arrived before any interruption, so the daemon has read the output to its end. */
+  wasReadToEnd = false;
   /** Resolves when the current stream ends, for any reason. */
   ended: Promise<void> = Promise.resolve();
 
@@ -94,6 +96,7 @@ export class ContainerOutput {
 
   /** Abandons the current stream, which may not have delivered everything. */
   interrupt(): void {
+    if (this.#reading?.source === "attach") this.wasReadToEnd = this.reports.isFinal;
     this.#wasInterrupted = true;
     const reading = this.#reading;
     this.#reading = null;
@@ -146,10 +149,14 @@ export class ContainerOutput {
     const reading = { ...origin, stop: () => stopped.abort(), wasBusy: true };
     this.#reading = reading;
     let lastOutputAt = Number.NEGATIVE_INFINITY;
-    const filter = this.reports.strip((name, bytes) => {
+    const filter = this.reports.strip((name, bytes) =>
+      stopped.signal.aborted ? undefined : this.#deliver(name, newPart(name, bytes)),
+    );
+    // A report counts as output, because it can overtake standard output.
+    const onOutput: Launch["onOutput"] = (name, bytes) => {
       lastOutputAt = performance.now();
-      return stopped.signal.aborted ? undefined : this.#deliver(name, newPart(name, bytes));
-    });
+      return filter.onOutput(name, bytes);
+    };
     // The log's response never ends if the daemon exits in the middle of it.
     const signals = origin.source === "log" ? [stopped.signal, origin.life] : [stopped.signal];
     const events = ["end", "close", "error"].map((event) => whenEmitted(stream, event));
@@ -159,7 +166,7 @@ export class ContainerOutput {
       stopped.abort();
       stream.destroy();
     });
-    readStream(stream, filter.onOutput, () => this.#lose(DIFFERS));
+    readStream(stream, onOutput, () => this.#lose(DIFFERS));
   }
 
   #deliver(name: OutputStream, bytes: Uint8Array): void | Promise<void> {

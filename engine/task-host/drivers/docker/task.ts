@@ -24,7 +24,7 @@ const STREAM_END_MILLIS = 5000;
 const RETRY_MILLIS = 1000;
 /** A busy daemon reports a container's exit seconds after the end of its output. */
 const LATE_END_MILLIS = 10_000;
-/** What a new daemon reports for a container whose exit it cannot find. */
+/** What Docker 28 reports for a container that exited while containerd was down. */
 const UNKNOWN_EXIT_CODE = 255;
 
 type Parts = {
@@ -37,6 +37,17 @@ type Parts = {
   readonly stopSignal: string;
   /** The daemon was unavailable until now, so an exited container may have been stopped with it. */
   readonly wasDaemonDown: boolean;
+  /** A reboot stops every container, whatever the daemon's settings. */
+  readonly isOfAnotherBoot?: boolean;
+};
+
+/** When a container was last seen running. */
+type Sighting = {
+  /** The daemon at that time. Null if it is unknown. */
+  witness: DaemonLife | null;
+  /** A daemon has been unavailable since. */
+  wasDaemonDown: boolean;
+  endDelay: (() => void) | null;
 };
 
 /** Wraps a started container as a running task. */
@@ -63,7 +74,9 @@ export function containerTask(parts: Parts): RunningTask {
     const filled = scratch(ended.exitCode !== 0);
     const hasHitPids = pids.stop();
     const exit = { ...ended, ...largerUse(ended, meter.stop()), ...filled, hasHitPids };
-    return { ...exit, outputLoss: (await outputLoss) || (reported.outputLoss ?? "") };
+    const loss = await outputLoss;
+    const unread = parts.output.wasReadToEnd ? "" : (reported.outputLoss ?? "");
+    return { ...exit, outputLoss: loss || unread };
   };
   return parts.output.reports.follow({
     pid: 0,
@@ -123,46 +136,55 @@ async function finishOutput({ docker, watch, output }: Parts): Promise<string> {
  * such an outage says nothing about the task.
  */
 async function exitOf(parts: Parts): Promise<TaskExit> {
-  const { docker, watch, exitDelay } = parts;
-  // The daemon under which the container was last seen running. Null if that is unknown.
-  let witness = parts.wasDaemonDown ? null : watch.life(docker);
-  let endDelay = witness && exitDelay.after(witness);
-  let { wasDaemonDown } = parts;
+  const { docker, watch, exitDelay, wasDaemonDown } = parts;
+  const witness = wasDaemonDown ? null : watch.life(docker);
+  const seen: Sighting = { witness, wasDaemonDown, endDelay: witness && exitDelay.after(witness) };
   try {
     for (;;) {
-      const life = watch.life(docker);
       try {
-        wasDaemonDown ||= life !== witness;
-        const exit = await pollExit(parts, wasDaemonDown ? null : life);
-        wasDaemonDown ||= life.aborted;
-        if (exit !== null && !wasDaemonDown) return exit;
-        if (exit !== null)
-          return (await isOwnExit(parts, exit, witness)) ? { ...exit, ...UNREAD } : TAKEN_ALONG;
-        if (life.aborted) await Bun.sleep(RETRY_MILLIS);
-        else if (wasDaemonDown) {
-          endDelay?.();
-          [witness, endDelay, wasDaemonDown] = [life, exitDelay.after(life), false];
-        }
+        const exit = await observe(parts, seen);
+        if (exit !== null) return exit;
       } catch (error) {
         if (isNotFound(error)) return VANISHED;
-        wasDaemonDown ||= httpStatus(error) === null;
+        seen.wasDaemonDown ||= httpStatus(error) === null;
         await Bun.sleep(RETRY_MILLIS);
       }
     }
   } finally {
-    endDelay?.();
+    seen.endDelay?.();
   }
 }
 
-const isOwnExit = async (
-  { docker, watch }: Parts,
-  { exitCode }: TaskExit,
+/** Returns null if the container is still running, and updates `seen`. */
+async function observe(parts: Parts, seen: Sighting): Promise<TaskExit | null> {
+  const life = parts.watch.life(parts.docker);
+  seen.wasDaemonDown ||= life !== seen.witness;
+  const exit = await pollExit(parts, seen.wasDaemonDown ? null : life);
+  seen.wasDaemonDown ||= life.aborted;
+  if (exit !== null) return seen.wasDaemonDown ? exitInOutage(parts, exit, seen.witness) : exit;
+  if (life.aborted) await Bun.sleep(RETRY_MILLIS);
+  else if (seen.wasDaemonDown) {
+    seen.endDelay?.();
+    seen.endDelay = parts.exitDelay.after(life);
+    seen.witness = life;
+    seen.wasDaemonDown = false;
+  }
+  return null;
+}
+
+/** With `live-restore`, the command may have finished its work, so the attempt is never lost. */
+async function exitInOutage(
+  { docker, watch, isOfAnotherBoot }: Parts,
+  exit: TaskExit,
   witness: DaemonLife | null,
-): Promise<boolean> =>
-  exitCode !== UNKNOWN_EXIT_CODE &&
-  witness !== null &&
-  watch.leftContainersRunning(witness) &&
-  (await hasLiveRestore(docker));
+): Promise<TaskExit> {
+  const wasStopped = witness === null ? isOfAnotherBoot : !watch.leftContainersRunning(witness);
+  if (wasStopped || !(await hasLiveRestore(docker))) return TAKEN_ALONG;
+  // A daemon that no host saw may have stopped the container.
+  if (witness === null || exit.exitCode === UNKNOWN_EXIT_CODE)
+    return { ...exit, ...UNREAD, signal: "", isCodeUnknown: true };
+  return { ...exit, ...UNREAD, isCodeUnknown: false };
+}
 
 /** Returns null if the container is still running. With `life`, it first waits for the exit. */
 async function pollExit(parts: Parts, life: DaemonLife | null): Promise<TaskExit | null> {

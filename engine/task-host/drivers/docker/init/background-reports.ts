@@ -14,7 +14,7 @@ const SEPARATOR = "\x1e";
 const REPORT_BYTES_MAX = 4096;
 
 /**
- * What process 1 of a container reports about the processes that outlive the command. The reports
+ * What process 1 of a container reports: the command's exit, and the processes that outlive it. They
  * travel in standard error, which also reaches a host that adopts the container.
  *
  * Invariants: every other byte is delivered in order, however the stream is split. The last report
@@ -33,6 +33,11 @@ export class BackgroundReports {
     this.#mark = Buffer.from(`${SEPARATOR}${key}${SEPARATOR}`);
   }
 
+  /** The command has exited and no process is left, so nothing was printed after the last report. */
+  get isFinal(): boolean {
+    return this.#last?.killedProcesses?.length === 0;
+  }
+
   /** Makes the task of a container that of its command. A stop during the wait only ends the wait. */
   follow(task: RunningTask): RunningTask {
     const endWait = async (): Promise<boolean> => {
@@ -44,7 +49,9 @@ export class BackgroundReports {
     return {
       ...task,
       exited: task.exited.then((exit) =>
-        exit.lostDetail === "" ? { ...exit, ...this.#last } : exit,
+        exit.lostDetail === "" && this.#last !== null
+          ? { ...exit, ...this.#last, ...(exit.isCodeUnknown && { isCodeUnknown: false }) }
+          : exit,
       ),
       terminate: () => (this.#last === null ? task.terminate() : endWait()),
       kill: () => (this.#last === null ? task.kill() : endWait()),

@@ -12,13 +12,13 @@
 
 enum { P_ALL = 0, WEXITED = 4, WNOWAIT = 0x1000000, CLD_EXITED = 1, O_WRONLY = 1, O_CREAT = 0100 };
 
-static struct { long pid; int exit_code, has_exited, is_terminated, has_reported, is_group; } command;
+static struct { long pid; int exit_code, has_exited, is_terminated, has_reported_end, is_group; } command;
 
-/* A command that leaves nothing behind causes no report. */
+/* Every exit is reported, because a daemon that restarts may lose the exit code (ADR-0180). */
 static void report_background(void) {
   scan_background(command.exit_code);
-  if (!background.count && !command.has_reported) return;
-  command.has_reported = 1;
+  if (!background.count && command.has_reported_end) return;
+  command.has_reported_end = !background.count;
   /* The job may have made the pipe non-blocking. */
   while (CALL(WRITE, 2, (long)background.report, background.report_bytes) == -EAGAIN)
     CALL(PPOLL, (long)&(struct poll){2, POLLOUT, 0}, 1);
