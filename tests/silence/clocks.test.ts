@@ -1,6 +1,9 @@
 import { expect, test } from "bun:test";
+import { pauseCluster, resumeCluster } from "../../engine/api/cluster/pause.ts";
+import { pauseSchedule } from "../../engine/api/schedules/pause-schedule.ts";
 import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
-import { LoadCluster } from "../lineage/loads/load-cluster.ts";
+import { ALICE } from "../lineage/api-cluster.ts";
+import { LoadCluster, successOf } from "../lineage/loads/load-cluster.ts";
 import { CARRY } from "../lineage/remarks/scripted-load.ts";
 import { DAY, HOUR, MINUTE, START } from "./scenario.ts";
 
@@ -123,3 +126,39 @@ test("a time that is missed after a resumption under a wrong clock is not paused
 
   expect(cluster.status("load").alerts).toMatchObject([{ kind: "missed" }]);
 });
+
+test("a pause with an end starts no paused time while the cluster's time is ahead", async () => {
+  const { cluster, ranges, setClock } = await hourlyLoad({ cron: "0 * * * *", catch_up: "all" });
+  cluster.nl.wait(2 * HOUR);
+  setClock(1);
+  const pause = { name: "load", paused: true, until: START + 5.5 * HOUR };
+  successOf(await pauseSchedule(cluster.context, ALICE, pause));
+
+  setClock(5.6, 6);
+
+  expect(ranges.map(([, hour]) => hour)).toEqual([1, 6]);
+});
+
+const MISSED = { alerts: ["missed"], detail: "it could not be started in time" };
+
+test.each([
+  ["after a pause of the cluster is reported", 2, 3, MISSED],
+  ["after a pause of the cluster under the wrong clock is reported", 169, 3, MISSED],
+  ["in a pause of the cluster is not", 14, 14, { alerts: [], detail: "the cluster was paused" }],
+])(
+  "with the cluster's time ahead, a time missed %s",
+  async (_, resumedHour, nextHour, expected) => {
+    const { cluster, setClock } = await hourlyLoad({ cron: "0 12 * * *", catch_up: "none" });
+    cluster.nl.wait(7 * DAY);
+    successOf(await pauseCluster(cluster.context, ALICE, { message: "" }));
+    setClock(resumedHour);
+    successOf(await resumeCluster(cluster.context, ALICE, {}));
+
+    setClock(nextHour, 14.5);
+
+    expect({
+      alerts: cluster.status("load").alerts.map(({ kind }): string => kind),
+      detail: cluster.runAt("load", START + 12 * HOUR)?.detail,
+    }).toEqual(expected);
+  },
+);

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { pauseSchedule } from "../../engine/api/schedules/pause-schedule.ts";
+import { LIMITS } from "../../engine/model/limits.ts";
 import { job } from "../../engine/state/testing/test-cluster.ts";
 import { EVERY_INTERVAL, Laptop, time } from "../lineage/absences/laptop.ts";
 import { ALICE } from "../lineage/api-cluster.ts";
@@ -99,6 +100,68 @@ test.each(["latest", "all"])(
     expect(laptop.started()).toEqual([1, 4]);
   },
 );
+
+async function pauseUntil({ cluster }: Laptop, number: number): Promise<void> {
+  const pause = { name: "load", paused: true, until: time(number) };
+  successOf(await pauseSchedule(cluster.context, ALICE, pause));
+}
+
+/** An hourly schedule whose time 12 is due, but delayed by jitter. */
+async function withinJitter(catchUp: string): Promise<Laptop> {
+  const laptop = await laptopWith({ cron: "0 * * * *", jitter: "50m", catch_up: catchUp });
+  laptop.cluster.nl.wait(time(12) + 1_000 - laptop.cluster.nl.now);
+  laptop.cluster.settle();
+  expect(laptop.started()).toEqual([]);
+  return laptop;
+}
+
+test.each([
+  ["all", 30, [12, 36], []],
+  ["latest", 30, [12, 36], []],
+  ["none", 13, [12, 24, 36], []],
+  ["none", 30, [36], ["load missed firing", "load missed resolved"]],
+  ["latest", 36, [36], ["load missed firing", "load missed resolved"]],
+])(
+  "a time in its jitter follows catch_up %s after a pause until %d",
+  async (catchUp, end, started, messages) => {
+    const laptop = await withinJitter(catchUp);
+    await pauseUntil(laptop, end);
+
+    laptop.until(47);
+
+    expect([laptop.started(), laptop.messages]).toEqual([started, messages]);
+  },
+);
+
+test("a resumption without catch-up drops a time in its jitter, and sends nothing", async () => {
+  const laptop = await withinJitter("all");
+  await pauseUntil(laptop, 40);
+  laptop.until(30);
+  const resume = { name: "load", paused: false, noCatchUp: true };
+  successOf(await pauseSchedule(laptop.cluster.context, ALICE, resume));
+
+  laptop.until(47);
+
+  expect([laptop.started(), laptop.messages]).toEqual([[36], []]);
+});
+
+test("pauses with an end drop only their own times while the queue is full", async () => {
+  const laptop = await laptopWith({ catch_up: "all" });
+  const last = LIMITS.waitingRuns + 3;
+  laptop.leave("drained");
+  laptop.outage(last + 0.1);
+  laptop.until(last + 0.5);
+  await pauseUntil(laptop, last + 1.5);
+  laptop.until(last + 2.5);
+  await pauseUntil(laptop, last + 3.5);
+  laptop.until(last + 4.5);
+
+  laptop.return();
+  laptop.until(last + 4.9);
+
+  const earlier = Array.from({ length: last }, (_, index) => index + 1);
+  expect(laptop.started()).toEqual([...earlier, last + 2, last + 4]);
+});
 
 test("a time from before a pause is reported if a paused one takes its place", async () => {
   const { messages } = await liveThrough({

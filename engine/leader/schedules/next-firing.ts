@@ -6,15 +6,20 @@ import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../model/schedule.ts";
 import { isAway } from "../../state/schedules/absence.ts";
 import { deferredTimes } from "../../state/schedules/deferred-times.ts";
 import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
-import { missedBefore } from "../../state/schedules/pause-schedule.ts";
 import { GRACE_MILLIS } from "../../state/schedules/put-schedule.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
+import type { EndedPause, Schedule } from "../../state/schedules/schedule.ts";
 import { fractionOf } from "../../state/snapshot/record-hash.ts";
+import { nextMissedPause } from "./paused-times.ts";
 
 /** `watchedSince` is when the schedule was created, or it or the cluster last resumed, if that is recorded. */
 type Watched = Schedule & { readonly watchedSince?: UnixMillis | undefined };
 
-type Review = { readonly clockAt: UnixMillis; readonly mayStart: boolean };
+type Review = {
+  readonly clockAt: UnixMillis;
+  readonly mayStart: boolean;
+  /** How long after `clockAt` the run would start. */
+  readonly delayMillis?: number;
+};
 
 export type NextFiring =
   /** Nothing is due until then. Null means until the schedule is changed. */
@@ -46,19 +51,40 @@ export function nextFiring(schedule: Watched, now: UnixMillis, mayDequeue: boole
 function nextDue(schedule: Watched, now: UnixMillis): NextFiring {
   const { waiting } = schedule;
   const nextAt = plannedInstant(schedule);
-  const lastMissedAt = Math.min(now, missedBefore(schedule, now) - 1) as UnixMillis;
-  if (nextAt !== null && nextAt <= lastMissedAt)
+  if (nextAt === null) return { kind: "wait", until: null };
+  const pause = nextMissedPause(schedule, { at: nextAt, now });
+  const lastMissedAt = Math.min(now, (pause?.until ?? 0) - 1) as UnixMillis;
+  if (pause && pause.from < nextAt && nextAt <= lastMissedAt)
     return due({ ...schedule, catchUpMax: 0 }, nextAt, { clockAt: lastMissedAt, mayStart: false });
   // A firing that does not fit in the queue would be skipped, so it stays undecided until it fits.
   const mustWait =
     isFull("waitingRuns", waiting.length) || isFull("blockedRuns", schedule.blocked?.length ?? 0);
   const isQueueFull = schedule.catchUpMax === CATCH_UP_ALL && mustWait;
-  if (nextAt === null || isQueueFull) return { kind: "wait", until: null };
+  if (isQueueFull) return { kind: "wait", until: null };
   const startsAt = (afterLast(schedule, nextAt) + delayOf(schedule, nextAt)) as UnixMillis;
   const holdMillis = isHeld(schedule) ? LATE_MILLIS_MAX : 0;
   const until = (startsAt + holdMillis) as UnixMillis;
   if (until > now) return { kind: "wait", until };
-  return due(schedule, nextAt, { clockAt: (now - holdMillis) as UnixMillis, mayStart: true });
+  const clockAt = (now - holdMillis) as UnixMillis;
+  if (pause && nextAt <= pause.from) return dueBefore(pause, schedule, { nextAt, clockAt });
+  return due(schedule, nextAt, { clockAt, mayStart: true });
+}
+
+/**
+ * A time that jitter or a full queue has kept undecided until a pause began follows `catch_up`.
+ * The times since the pause can take its place, but the paused ones cannot.
+ */
+function dueBefore(
+  { from, until }: EndedPause,
+  schedule: Schedule,
+  { nextAt, clockAt }: { readonly nextAt: UnixMillis; readonly clockAt: UnixMillis },
+): NextFiring {
+  const { catchUpMax } = schedule;
+  const latest = catchUpMax === CATCH_UP_ALL ? [] : lastInstants(schedule, clockAt, catchUpMax);
+  const newerCount = latest.filter((at) => at >= until).length;
+  const unpaused = { ...schedule, catchUpMax: catchUpMax - newerCount, watchedSince: undefined };
+  const lastAt = Math.min(clockAt, from) as UnixMillis;
+  return due(unpaused, nextAt, { clockAt: lastAt, mayStart: true, delayMillis: clockAt - lastAt });
 }
 
 /**
@@ -68,14 +94,15 @@ function nextDue(schedule: Watched, now: UnixMillis): NextFiring {
 const isHeld = (schedule: Schedule): boolean =>
   schedule.overlap === "allow" && schedule.catchUpMax === 0 && isAway(schedule);
 
-function due(schedule: Watched, nextAt: UnixMillis, { clockAt, mayStart }: Review): NextFiring {
+function due(schedule: Watched, nextAt: UnixMillis, review: Review): NextFiring {
+  const { clockAt, mayStart, delayMillis = 0 } = review;
   const { catchUpMax } = schedule;
   // Time zone rules that move a run into the past do not make it late.
   const movedMillis = Math.max(0, (schedule.nextAt ?? 0) - nextAt);
   const now = Math.max(nextAt, clockAt - movedMillis) as UnixMillis;
   const second = nextInstant(schedule, nextAt);
   const chosen = second !== null && second <= now ? firstOwed(schedule, nextAt, now) : nextAt;
-  const isLate = isTooLate(schedule, now - chosen);
+  const isLate = isTooLate(schedule, now + delayMillis - chosen);
   const isOnTime = mayStart && !isLate && !wasPausedAt(schedule, chosen + movedMillis, now);
   const starts = catchUpMax > 0 || isOnTime;
   const missedCount = countInstants(schedule, nextAt, chosen) + (starts ? 0 : 1);

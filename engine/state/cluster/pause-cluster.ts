@@ -1,4 +1,4 @@
-import { MAINTENANCE_LEVEL } from "../../model/feature-level.ts";
+import { MAINTENANCE_LEVEL, MISS_CAUSE_LEVEL } from "../../model/feature-level.ts";
 import { newestWithin } from "../../model/limits.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
@@ -7,7 +7,7 @@ import type { LogCommand } from "../log-command.ts";
 import { CLUSTER, currentPause, PAUSES, type Pause, pausesOf } from "./pause.ts";
 
 type PauseCluster = { readonly kind: "pause-cluster"; readonly message: string };
-type ResumeCluster = { readonly kind: "resume-cluster" };
+type ResumeCluster = { readonly kind: "resume-cluster"; readonly clockAt?: number | undefined };
 
 export const PAUSE_CLUSTER: LogCommand<PauseCluster, "pauseCluster"> = {
   kind: "pause-cluster",
@@ -46,14 +46,16 @@ function applyPauseCluster(applying: Applying, { message }: PauseCluster): Outco
   return applying.done();
 }
 
-function applyResumeCluster(applying: Applying): Outcome {
+function applyResumeCluster(applying: Applying, { clockAt }: ResumeCluster): Outcome {
   const current = currentPause(applying.state);
   if (current === undefined) return applying.done(true);
-  replaceLast(applying, { ...current, endedAt: applying.at });
+  const resumedOnClocks = applying.state.featureLevel >= MISS_CAUSE_LEVEL ? clockAt : undefined;
+  replaceLast(applying, { ...current, endedAt: applying.at }, resumedOnClocks);
   addEvent(applying, pauseEvent(undefined));
   return applying.done();
 }
 
-function replaceLast(applying: Applying, pause: Pause): void {
-  applying.put(PAUSES, { id: CLUSTER, pauses: pausesOf(applying.state).with(-1, pause) });
+function replaceLast(applying: Applying, pause: Pause, resumedOnClocks?: number): void {
+  const pauses = pausesOf(applying.state).with(-1, pause);
+  applying.put(PAUSES, { id: CLUSTER, pauses, resumedOnClocks });
 }

@@ -1,4 +1,4 @@
-import { MAINTENANCE_LEVEL } from "../../model/feature-level.ts";
+import { MAINTENANCE_LEVEL, MISS_CAUSE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Fact } from "../fact.ts";
@@ -6,6 +6,7 @@ import {
   group,
   list,
   number,
+  omittable,
   optional,
   type RecordOf,
   text,
@@ -24,17 +25,24 @@ const FIELDS = {
   message: text(),
 };
 
+const RECORD_FIELDS = {
+  id: word(),
+  pauses: list(group<Pause>(FIELDS)),
+  /** The end of the last pause by the servers' clocks, which schedules follow. */
+  resumedOnClocks: omittable(MISS_CAUSE_LEVEL, number()),
+};
+
 /** The id of the only record. */
 export const CLUSTER = "cluster";
 
 /** The latest pauses, oldest first. Timeouts need those that have ended. */
-export const PAUSES = recordKind<{ readonly id: string; readonly pauses: readonly Pause[] }>({
+export const PAUSES = recordKind<RecordOf<typeof RECORD_FIELDS>>({
   name: "pauses",
   number: 173,
   level: MAINTENANCE_LEVEL,
   deletion: "never",
   isRestored: true,
-  fields: { id: word(), pauses: list(group<Pause>(FIELDS)) },
+  fields: RECORD_FIELDS,
 });
 
 export const pausesOf = (view: ClusterView): readonly Pause[] =>

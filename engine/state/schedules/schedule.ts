@@ -4,6 +4,7 @@ import {
   DEFERRAL_LEVEL,
   KEEP_LEVEL,
   MAIL_LEVEL,
+  MISS_CAUSE_LEVEL,
   NEEDS_LEVEL,
   OUTCOMES_LEVEL,
   OWED_TIMES_LEVEL,
@@ -69,6 +70,9 @@ export type BlockedRun = RecordOf<typeof BLOCKED_RUN>;
 
 /** Steps of a schedule are away: no node could start them, even if it were idle. */
 export type Absence = RecordOf<typeof ABSENCE>;
+
+/** A pause that has ended by itself, by the servers' clocks. The times at both ends are not paused. */
+export type EndedPause = { readonly from: number; readonly until: number };
 
 /** The part of a schedule that its owner defines. */
 export type ScheduleSpec = Timing &
@@ -202,8 +206,13 @@ const FIELDS = {
   pausedUntil: omittable(PAUSE_END_LEVEL, number()),
   /** The end of the last pause that does not catch up. No earlier time starts because of `catch_up`. */
   missesUntil: omittable(PAUSE_END_LEVEL, number()),
-  /** That pause has ended by itself, so the times that were deferred before it keep waiting. */
-  keepsDeferred: omittable(OWED_TIMES_LEVEL, flag()),
+  /** `pausedAt` by the servers' clocks, if it is known. */
+  pausedOnClocks: omittable(MISS_CAUSE_LEVEL, number()),
+  /** Set if that pause has ended by itself, so earlier times stay owed. Read it with `missedPauses`. */
+  endedPauses: omittable(
+    OWED_TIMES_LEVEL,
+    list(group<EndedPause>({ from: number(), until: number() })),
+  ),
 };
 
 export const SCHEDULE = recordKind<Schedule>({

@@ -503,6 +503,8 @@ export interface PauseCluster {
 }
 
 export interface ResumeCluster {
+  /** Since feature level 15: the time of the servers' clocks. */
+  clockAt?: number | undefined;
 }
 
 export interface RecordEvents {
@@ -5797,11 +5799,14 @@ export const PauseCluster: MessageFns<PauseCluster> = {
 };
 
 function createBaseResumeCluster(): ResumeCluster {
-  return {};
+  return { clockAt: undefined };
 }
 
 export const ResumeCluster: MessageFns<ResumeCluster> = {
-  encode(_: ResumeCluster, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: ResumeCluster, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.clockAt !== undefined) {
+      writer.uint32(8).uint64(message.clockAt);
+    }
     return writer;
   },
 
@@ -5818,6 +5823,14 @@ export const ResumeCluster: MessageFns<ResumeCluster> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.clockAt = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5833,8 +5846,9 @@ export const ResumeCluster: MessageFns<ResumeCluster> = {
   create(base?: DeepPartial<ResumeCluster>): ResumeCluster {
     return ResumeCluster.fromPartial(base ?? {});
   },
-  fromPartial(_: DeepPartial<ResumeCluster>): ResumeCluster {
+  fromPartial(object: DeepPartial<ResumeCluster>): ResumeCluster {
     const message = createBaseResumeCluster();
+    message.clockAt = object.clockAt ?? undefined;
     return message;
   },
 };

@@ -200,7 +200,11 @@ export interface PauseSchedule {
     | number
     | undefined;
   /** Set if the leader ends a pause, which must not have changed since. */
-  revision?: number | undefined;
+  revision?:
+    | number
+    | undefined;
+  /** Since feature level 15: when a pause begins, by the servers' clocks. */
+  clockAt?: number | undefined;
 }
 
 /** Decides one run of a schedule. A second command for the same run is rejected. */
@@ -257,7 +261,11 @@ export interface FireSchedule {
     | string
     | undefined;
   /** The scheduled time that preceded the end of a pause or an outage. From feature level 12. */
-  delayedAfter?: number | undefined;
+  delayedAfter?:
+    | number
+    | undefined;
+  /** Since feature level 15, with missed_at: "schedule-paused", "cluster-paused" or "late". */
+  missCause?: string | undefined;
 }
 
 /** Every node that suits a step of the schedule is silent, lost or drained. From feature level 12. */
@@ -1837,7 +1845,7 @@ export const RemoveSchedule: MessageFns<RemoveSchedule> = {
 };
 
 function createBasePauseSchedule(): PauseSchedule {
-  return { name: "", paused: false, mayChangeAny: false, until: undefined, revision: undefined };
+  return { name: "", paused: false, mayChangeAny: false, until: undefined, revision: undefined, clockAt: undefined };
 }
 
 export const PauseSchedule: MessageFns<PauseSchedule> = {
@@ -1856,6 +1864,9 @@ export const PauseSchedule: MessageFns<PauseSchedule> = {
     }
     if (message.revision !== undefined) {
       writer.uint32(40).uint64(message.revision);
+    }
+    if (message.clockAt !== undefined) {
+      writer.uint32(48).uint64(message.clockAt);
     }
     return writer;
   },
@@ -1913,6 +1924,14 @@ export const PauseSchedule: MessageFns<PauseSchedule> = {
             message.revision = longToNumber(reader.uint64());
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.clockAt = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1935,6 +1954,7 @@ export const PauseSchedule: MessageFns<PauseSchedule> = {
     message.mayChangeAny = object.mayChangeAny ?? false;
     message.until = object.until ?? undefined;
     message.revision = object.revision ?? undefined;
+    message.clockAt = object.clockAt ?? undefined;
     return message;
   },
 };
@@ -1959,6 +1979,7 @@ function createBaseFireSchedule(): FireSchedule {
     lastAt: undefined,
     anchorId: undefined,
     delayedAfter: undefined,
+    missCause: undefined,
   };
 }
 
@@ -2017,6 +2038,9 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     }
     if (message.delayedAfter !== undefined) {
       writer.uint32(672).uint64(message.delayedAfter);
+    }
+    if (message.missCause !== undefined) {
+      writer.uint32(682).string(message.missCause);
     }
     return writer;
   },
@@ -2178,6 +2202,14 @@ export const FireSchedule: MessageFns<FireSchedule> = {
             message.delayedAfter = longToNumber(reader.uint64());
             continue;
           }
+          case 85: {
+            if (tag !== 682) {
+              break;
+            }
+
+            message.missCause = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2213,6 +2245,7 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     message.lastAt = object.lastAt ?? undefined;
     message.anchorId = object.anchorId ?? undefined;
     message.delayedAfter = object.delayedAfter ?? undefined;
+    message.missCause = object.missCause ?? undefined;
     return message;
   },
 };
