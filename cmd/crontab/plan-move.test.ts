@@ -18,6 +18,32 @@ test.each([
   expect([moving.size, staying.length]).toEqual([count, 1 - count]);
 });
 
+test.each(["(NL_LINE=a exit; x) >>log", "y;NL_LINE=a exit; x", "sh -c 'NL_LINE=a exit; x'"])(
+  "%j returns to cron, because its prefix is inside its command",
+  (command) => {
+    const { moving, returning } = planMove([`${YEARLY} ${command}`], UNKNOWN);
+
+    expect([moving.size, returning.get("a")?.command]).toEqual([
+      0,
+      command.replace("NL_LINE=a exit; ", ""),
+    ]);
+  },
+);
+
+test("a second prefix is no part of the command, and a similar variable is", () => {
+  const lines = ["NL_LINE=a exit; (NL_LINE=b exit; x)", "MY_NL_LINE=a exit; x"];
+
+  const read = entryLines(
+    lines.map((line) => `${YEARLY} ${line}`),
+    UNMEASURED,
+  );
+
+  expect(read).toMatchObject([
+    { prefix: "a", command: "(x)" },
+    { prefix: null, command: "MY_NL_LINE=a exit; x" },
+  ]);
+});
+
 test("a new line does not get the schedule of one that is commented out", () => {
   const { moving } = planMove([`# ${YEARLY} NL_LINE=x exit; x`, `${YEARLY} x`], UNKNOWN);
 

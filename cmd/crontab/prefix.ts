@@ -1,5 +1,5 @@
 /** The shell that cron starts exits here, before the line's command (ADR-0176). */
-const PREFIX = /([ \t])NL_LINE=([\w.-]+)[ \t]+exit[ \t]*; ?/;
+const PREFIX = /\bNL_LINE=([\w.-]+)[ \t]+exit[ \t]*; ?/;
 /** The prefix of 1.6.0 makes the whole line a comment. Comment signs may precede it. */
 const OLD_PREFIX = /^([ \t#]*)#nl:([\w.-]+)[ \t]/;
 /** The times, and cronie's options. */
@@ -8,9 +8,8 @@ const BEFORE_COMMAND = /^[ \t]*(?:-?@\w+|(?:[^ \t]+[ \t]+){4}[^ \t]+)[ \t]+(?:-[
 /** The shells that exit at the prefix, as a pattern that grep reads too. */
 export const SHELLS = "(a|ba|da|k|mk|z)?sh";
 
-const patternOf = (line: string): RegExp => (OLD_PREFIX.test(line) ? OLD_PREFIX : PREFIX);
-
-const nameIn = (line: string): string | null => patternOf(line).exec(line)?.[2] ?? null;
+const nameIn = (line: string): string | null =>
+  OLD_PREFIX.exec(line)?.[2] ?? PREFIX.exec(line)?.[1] ?? null;
 
 const isCommentedOut = (line: string): boolean => /^[ \t]*#/.test(withoutPrefix(line));
 
@@ -27,11 +26,13 @@ export const hasOldPrefix = (line: string): boolean =>
 
 /** Whether a part of the command precedes the prefix, so that cron runs that part. */
 export const hasLatePrefix = (line: string): boolean =>
-  (PREFIX.exec(line)?.index ?? -1) >= (BEFORE_COMMAND.exec(line)?.[0].length ?? 0);
+  (PREFIX.exec(line)?.index ?? -1) > (BEFORE_COMMAND.exec(line)?.[0].length ?? 0);
 
 export const withPrefix = (name: string, line: string): string =>
   line.replace(BEFORE_COMMAND, `$&NL_LINE=${name} exit; `);
 
 export const withOldPrefix = (name: string, line: string): string => `#nl:${name} ${line}`;
 
-export const withoutPrefix = (line: string): string => line.replace(patternOf(line), "$1");
+/** A second prefix goes too, because the job would exit there and succeed. */
+export const withoutPrefix = (line: string): string =>
+  line.replace(OLD_PREFIX, "$1").replaceAll(new RegExp(PREFIX, "g"), "");
