@@ -15,15 +15,18 @@ const EXPLANATION = "# nl runs the lines with NL_LINE (nl help replace-cron)";
 const OLD_EXPLANATION =
   "# Lines that start with #nl: run in nl. Edit them as usual. To undo: nl crontab release";
 
+const MAIL_VARIABLES = ["MAILTO", "MAILFROM"];
+
 /**
  * An installer does not recognize its line behind a prefix, and adds it again. That counts as removing
- * the prefix, so that the line runs once. With a variable between them, they are different lines.
- * A line that is adopted several times is repeated on purpose.
+ * the prefix, so that the line runs once. A variable between them may give them different work,
+ * unless it concerns only cron's mail. A line that is adopted several times is repeated on purpose.
  */
 function splitReplaced(text: CrontabText): { kept: CrontabText; replaced: CrontabText } {
   let variables = 0;
   const keys = text.map((line) => {
-    if (readLine(line, false).kind === "variable") variables += 1;
+    const read = readLine(line, false);
+    if (read.kind === "variable" && !MAIL_VARIABLES.includes(read.name)) variables += 1;
     return `${variables} ${withoutPrefix(line)}`;
   });
   const equal = Map.groupBy(text, (_, at) => keys[at]);
@@ -40,6 +43,12 @@ export const withoutReplacedLines = (text: CrontabText): CrontabText => splitRep
 /** The names in the prefixes of the lines that `withoutReplacedLines` omits. */
 export const replacedPrefixes = (text: CrontabText): readonly string[] =>
   splitReplaced(text).replaced.flatMap((line) => prefixOf(line) ?? []);
+
+/** The names in the prefixes of the lines that the crontab also has without one. */
+export function repeatedPrefixes(text: CrontabText): readonly string[] {
+  const all = new Set(text);
+  return text.flatMap((line) => (all.has(withoutPrefix(line)) ? (prefixOf(line) ?? []) : []));
+}
 
 export const decoded = (line: string): string => Buffer.from(line, "latin1").toString();
 
@@ -68,7 +77,11 @@ export const readInstalled = (env: World["env"]): CrontabText =>
 export function readAllLines(env: World["env"]): CrontabText {
   const lines = readCronLines(env);
   if (lines.ok) return lines.value;
-  throw nlFailure("refused", `cannot read your crontab: ${lines.error}`, "make crontab -l work");
+  throw nlFailure(
+    "refused",
+    `cannot read your crontab: ${lines.error}`,
+    "make crontab -l and crontab -e work",
+  );
 }
 
 /** The clock that stamps files lags behind by up to one tick of the kernel. */

@@ -3,8 +3,8 @@ import type { World } from "../cli/world.ts";
 import { isOwnLine } from "../dev-cluster/at-boot/cron-line.ts";
 import type { Steps } from "../print/steps.ts";
 import { type Adoption, saveAdoption } from "./adoption.ts";
-import { applyLines } from "./apply-lines.ts";
-import { awaitBetweenStarts } from "./between-starts.ts";
+import { type Applied, applyLines } from "./apply-lines.ts";
+import { awaitBetweenStarts, unstartedRuns } from "./between-starts.ts";
 import { type ClusterFlags, flagWords, isolatedCommand } from "./cluster-flags.ts";
 import type { ListedLine } from "./confirm.ts";
 import { readSchedules } from "./crontab-schedules.ts";
@@ -12,6 +12,7 @@ import {
   type CrontabText,
   install,
   readInstalled,
+  replacedPrefixes,
   withoutAddedLines,
   withSyncLine,
 } from "./crontab-text.ts";
@@ -20,7 +21,7 @@ import type { NamedLines } from "./line-names.ts";
 import type { Measuring } from "./measure.ts";
 import { planMove } from "./plan-move.ts";
 import { withoutPrefix, withPrefix } from "./prefix.ts";
-import { markAttempted, markSynced, saveStartScript } from "./start-script.ts";
+import { markAttempted, markCronTimes, markSynced, saveStartScript } from "./start-script.ts";
 
 export type Moving = Measuring & {
   /** The crontab to which the user has agreed. */
@@ -49,6 +50,7 @@ export const syncCommand = (cluster: ClusterFlags, env: World["env"]): readonly 
  */
 export async function moveLines(adoption: Adoption, moving: Moving): Promise<Moved> {
   const { client, directory, world, steps } = moving;
+  const startedAt = world.now();
   const written = readUnchanged(moving);
   const { foreign } = await readSchedules(client);
   const plan = planMove(written, { ...adoption, foreign });
@@ -62,16 +64,24 @@ export async function moveLines(adoption: Adoption, moving: Moving): Promise<Mov
   saveAdoption(directory, adoption);
   // A schedule can become due before the crontab has the sync's line, and must raise no alarm.
   markAttempted(directory);
-  const { lines, problems } = await steps.step(
+  const applied = await steps.step(
     "creating the schedules",
     () => applyLines(withPrefixes(text, plan.moving), { client, directory, adoption }),
     () => null,
   );
+  const { lines } = applied;
   saveAdoption(directory, { ...adoption, lines });
-  await awaitBetweenStarts([...plan.moving.values(), ...plan.returning.values()], steps, world);
+  const problems = withTwins(applied.problems, text, plan.moving);
+  await awaitBetweenStarts([...plan.moving.values(), ...plan.returning.values()], {
+    steps,
+    world,
+    unstarted: () => unstartedRuns(client, [...plan.returning.keys()], world),
+  });
   if (!Bun.deepEquals(readUnchanged(moving), written)) throw changedMeanwhile();
   const accepted = [...plan.moving].filter(([name]) => !problems.has(name));
   const returned = [...plan.returning.values()].map((line) => [null, line] as const);
+  const names = accepted.map(([name]) => name);
+  markCronTimes(directory, names, { from: startedAt, to: world.now() });
   install(withSyncLine(withPrefixes(text, [...accepted, ...returned]), moving.sync), world.env);
   markSynced(directory, lines);
   const rowsOf = (named: NamedLines): readonly ListedLine[] =>
@@ -79,13 +89,29 @@ export async function moveLines(adoption: Adoption, moving: Moving): Promise<Mov
       const remark = problems.get(name);
       return remark === undefined ? [] : { text, remark };
     });
-  const count = Object.keys(lines).filter((name) => !plan.returning.has(name)).length;
+  const staysInCron = (name: string): boolean =>
+    plan.returning.has(name) || (plan.moving.has(name) && problems.has(name));
+  const count = Object.keys(lines).filter((name) => !staysInCron(name)).length;
   const expected = new Set(moving.staying.map((line) => line.text));
   const rejected = [
     ...plan.staying.filter((line) => !expected.has(line.text)),
     ...rowsOf(plan.moving),
   ];
   return { count, rejected, problems: rowsOf(plan.adopted) };
+}
+
+/** Adds the lines whose equal stays in cron. With a prefix, they would count as replaced by it. */
+function withTwins(
+  problems: Applied["problems"],
+  text: CrontabText,
+  moving: NamedLines,
+): Applied["problems"] {
+  const accepted = [...moving].filter(([name]) => !problems.has(name));
+  const twins = replacedPrefixes(withPrefixes(text, accepted));
+  return new Map([
+    ...problems,
+    ...twins.map((name) => [name, "an equal line stays in cron"] as const),
+  ]);
 }
 
 /** Only nl's own `@reboot` line may have changed. */

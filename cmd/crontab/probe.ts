@@ -15,8 +15,11 @@ export type Measurement = {
   readonly crontabError: string;
 };
 
-/** Crons differ in the backslashes that they remove from a command. */
-export const ESCAPES = { written: "a\\\\b\\%", debian: "a\\b%", cronie: "a\\\\b%" } as const;
+/**
+ * Crons differ in the backslashes that they remove from a command. `written` goes between single
+ * quotes. Its own quotes keep it from looking like a backspace in `crontab -l`.
+ */
+export const ESCAPES = { written: "a\\\\''b\\%", debian: "a\\b%", cronie: "a\\\\b%" } as const;
 
 /** Shells name the limit of processes `p` or `u`. Core dumps are missing, because no job has them. */
 const LIMIT_OPTIONS = "d f l m n p r s t u v";

@@ -1,17 +1,18 @@
 import { rmSync } from "node:fs";
+import type { Client } from "../../engine/client/client.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { command } from "../cli/command.ts";
 import { ignoringClosedPipe } from "../cli/interrupted.ts";
 import { asFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { shellWord } from "../cli/program-name.ts";
-import type { CommandContext, World } from "../cli/world.ts";
+import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
 import { Steps } from "../print/steps.ts";
 import { readLine } from "../schedules/crontab/read-line.ts";
 import { adoptionDirectory, readAdoption } from "./adoption.ts";
-import { awaitBetweenStarts } from "./between-starts.ts";
+import { awaitBetweenStarts, unstartedRuns, type Waiting } from "./between-starts.ts";
 import { asInCron, type ClusterFlags, clusterFlags, namesCluster } from "./cluster-flags.ts";
 import { confirm, type ListedLine, listLines } from "./confirm.ts";
 import { type ClusterSchedules, leftSchedules, readSchedules } from "./crontab-schedules.ts";
@@ -46,11 +47,19 @@ async function runRelease(context: CommandContext): Promise<void> {
   }
   const cluster =
     saved === null || namesCluster(invocation) ? clusterFlags(context) : saved.cluster;
-  preview(text, await tryReadSchedules(cluster, context), context);
+  const tryRead = briefReader(cluster, context);
+  const stored = await tryRead(readSchedules);
+  preview(text, stored, context);
   await confirm(context);
   const steps = new Steps(world);
   await withRootLock(directory, world, async () => {
-    await restoreCrontab(saved?.measurement ?? UNMEASURED, steps, world);
+    const names = [...(stored?.own.keys() ?? [])];
+    // A cluster that has answered before is only slow, so its runs count as late.
+    const unstarted = async (): Promise<readonly string[]> =>
+      stored === null
+        ? []
+        : ((await tryRead((client) => unstartedRuns(client, names, world))) ?? names);
+    await restoreCrontab(saved?.measurement ?? UNMEASURED, { steps, world, unstarted });
     const count = await removeSchedules(cluster, context, steps).catch((cause: unknown) => {
       const { code, message, hint } = asFailure(cause).error;
       throw nlFailure(
@@ -75,17 +84,17 @@ const staysComment = (line: string): boolean =>
 
 const isReleased = (line: string): boolean => prefixOf(line) !== null && !staysComment(line);
 
-async function tryReadSchedules(
-  cluster: ClusterFlags,
-  { invocation, world }: CommandContext,
-): Promise<ClusterSchedules | null> {
+/** Its result is null if the cluster does not answer soon. */
+function briefReader(cluster: ClusterFlags, { invocation, world }: CommandContext) {
   const brief = invocation.with(new Map([["request-timeout", "3s"]]));
-  try {
-    return await withClient(asInCron(cluster, { invocation: brief, world }), readSchedules);
-  } catch (cause) {
-    asFailure(cause);
-    return null;
-  }
+  return async <T>(read: (client: Client) => Promise<T>): Promise<T | null> => {
+    try {
+      return await withClient(asInCron(cluster, { invocation: brief, world }), read);
+    } catch (cause) {
+      asFailure(cause);
+      return null;
+    }
+  };
 }
 
 function preview(
@@ -115,11 +124,12 @@ function preview(
   world.err(`${count} will be removed, with the fields that were set in nl.\n`);
 }
 
-async function restoreCrontab(cron: Surroundings, steps: Steps, world: World): Promise<void> {
+async function restoreCrontab(cron: Surroundings, waiting: Waiting): Promise<void> {
+  const { steps, world } = waiting;
   const adopted = entryLines(readInstalled(world.env), cron).filter(
     ({ prefix }) => prefix !== null,
   );
-  await awaitBetweenStarts(adopted, steps, world);
+  await awaitBetweenStarts(adopted, waiting);
   const text = readInstalled(world.env);
   if (Bun.deepEquals(released(text), text)) return;
   install(released(text), world.env);

@@ -1,4 +1,4 @@
-import { statSync } from "node:fs";
+import { appendFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { succeeds } from "../../engine/lib/result.ts";
 import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
@@ -17,6 +17,7 @@ export const EDIT_DELAY_MILLIS_MAX = EDIT_DELAY_MINUTES_MAX * 60_000;
 
 const scriptPath = (directory: string): string => join(directory, "start");
 const syncedPath = (directory: string): string => join(directory, "synced");
+const cronTimesPath = (directory: string): string => join(directory, "cron-times");
 
 export const startFields = (directory: string, name: string): Fields => ({
   entrypoint: ["/bin/sh", scriptPath(directory), name],
@@ -43,6 +44,11 @@ export function saveStartScript(directory: string, cron: Measurement, env: World
     [ "$(printf '%s\\n' "$lines" | grep -xFf ${synced} | sed 's/.*NL_LINE=.*/once/')" = once ] ||
     exec ${check} "$1"
 ) </dev/null || exit
+# This comes second, because the line may move while the check runs.
+(
+  PATH=${shellWord(toolPath(env))}
+  grep -qxF -e "$1 $(date -d "$NL_SCHEDULED_AT" +%s)" ${shellWord(cronTimesPath(directory))}
+) </dev/null 2>/dev/null && exit ${EXIT_SKIP}
 shift
 ${withSurroundings(cron, env)}`;
   saveFile(scriptPath(directory), script);
@@ -72,6 +78,21 @@ export function markSynced(directory: string, lines: Adoption["lines"]): void {
     return forms.map((one) => `${name} ${one}\n`);
   });
   replaceFile(syncedPath(directory), rows.join(""));
+}
+
+/**
+ * Lists the minutes in which these lines had schedules, but were still cron's. On a slow machine,
+ * their runs start after the move, and so find the prefix.
+ */
+export function markCronTimes(
+  directory: string,
+  names: readonly string[],
+  { from, to }: { readonly from: number; readonly to: number },
+): void {
+  for (let minute = from - (from % 60_000); minute <= to; minute += 60_000) {
+    const rows = names.map((name) => `${name} ${minute / 1_000}\n`);
+    appendFileSync(cronTimesPath(directory), rows.join(""));
+  }
 }
 
 /** Records that a synchronization has started. The directory may be missing, or its disk full. */

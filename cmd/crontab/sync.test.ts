@@ -1,69 +1,32 @@
-import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
-import { mkdirSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
+import { expect, test } from "bun:test";
+import { readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ERROR_CODES } from "../../engine/model/error-code.ts";
 import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
-import { Repository } from "../apply/testing/repository.ts";
 import { runInProcess } from "../cli/testing/run-in-process.ts";
-import { adoptionDirectory, saveAdoption } from "./adoption.ts";
+import { adoptionDirectory } from "./adoption.ts";
 import { planMove } from "./plan-move.ts";
 import { withPrefix } from "./prefix.ts";
 import { saveStartScript } from "./start-script.ts";
-import { CRONTAB, MEASUREMENT } from "./testing/fake-cron.ts";
+import {
+  adopt,
+  checked,
+  crontab,
+  env,
+  exported,
+  file,
+  names,
+  repository,
+  setUpAdoptedCrontab,
+  synced,
+  write,
+  YEARLY,
+} from "./testing/adopted-crontab.ts";
+import { MEASUREMENT } from "./testing/fake-cron.ts";
 
-const YEARLY = "0 3 1 1 *";
 const UNKNOWN = { measurement: MEASUREMENT, lines: {}, foreign: new Set<string>() };
 
-let repository: Repository;
-let env: Readonly<Record<string, string>>;
-
-beforeAll(async () => {
-  repository = await Repository.start();
-  const home = join(repository.root, "home");
-  mkdirSync(home);
-  writeFileSync(join(home, "crontab"), CRONTAB, { mode: 0o755 });
-  env = { HOME: home, PATH: `${home}:/usr/bin:/bin` };
-});
-afterAll(() => repository.stop());
-
-beforeEach(async () => {
-  rmSync(file("denied"), { force: true });
-  adopt(repository.connection());
-  await synced();
-  await crontab("sync");
-});
-
-const file = (name: string): string => join(repository.root, "home", name);
-
-const adopt = (cluster: Readonly<Record<string, string>>): void =>
-  saveAdoption(adoptionDirectory(env), {
-    format: 1,
-    runner: "",
-    lines: {},
-    cluster,
-    measurement: MEASUREMENT,
-  });
-
-/** The clock is in the middle of a minute, at most 30 s from the real one. */
-const crontab = (words: string, laterMillis = 0) =>
-  runInProcess(["crontab", ...words.split(" ")], "", {
-    env,
-    now: () => Math.floor(Date.now() / 60_000) * 60_000 + 30_000 + laterMillis,
-  });
-
-const write = (...lines: readonly string[]): void =>
-  writeFileSync(file("table"), lines.map((line) => `${line}\n`).join(""), "latin1");
-
-async function synced(...lines: readonly string[]): Promise<string> {
-  write(...lines);
-  return (await crontab("sync -q")).err;
-}
-
-const names = async (): Promise<string> => (await repository.nl(["schedule", "ls", "-q"])).out;
-const exported = async (name: string): Promise<string> =>
-  (await repository.nl(["schedule", "export", name])).out;
-const checked = async (name: string, laterMillis = 0): Promise<number> =>
-  (await crontab(`check ${name}`, laterMillis)).code;
+setUpAdoptedCrontab();
 
 const flags = (): readonly string[] =>
   Object.entries(repository.connection()).map(([flag, value]) => `--${flag}=${value}`);
@@ -335,6 +298,28 @@ test.each([
   expect(reports).toEqual([expect.stringContaining("nl does not run the line a"), ""]);
   write(`${YEARLY} x`);
   expect(await crontab("sync")).toMatchObject({ code: 0 });
+});
+
+test("a line that an installer adds again below MAILTO runs only in cron", async () => {
+  await synced(`${YEARLY} NL_LINE=a exit; x`, "MAILTO=ann");
+
+  write(`${YEARLY} NL_LINE=a exit; x`, "MAILTO=ann", `${YEARLY} x`);
+
+  expect(await checked("a")).toBe(EXIT_SKIP);
+  expect((await crontab("sync -q")).err).toContain("nl does not run the line a");
+});
+
+test.each([
+  ["below another variable", "A=1"],
+  ["after it was adopted twice", `${YEARLY} NL_LINE=b exit; x`],
+])("a line that is added again %s runs on both sides, and is reported once", async (_, between) => {
+  const adopted = [`${YEARLY} NL_LINE=a exit; x`, between];
+  await synced(...adopted);
+
+  const reports = [await synced(...adopted, `${YEARLY} x`), (await crontab("sync -q")).err];
+
+  expect(reports).toEqual([expect.stringContaining("both nl and cron run the line a"), ""]);
+  expect(await checked("a")).toBe(0);
 });
 
 test("a line that is edited to start in the next minute starts then, unless it is paused", async () => {

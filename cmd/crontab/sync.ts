@@ -11,7 +11,12 @@ import { adoptionDirectory, readAdoption, saveAdoption } from "./adoption.ts";
 import { type Applied, applyLines, isOutage } from "./apply-lines.ts";
 import { waitUntil } from "./between-starts.ts";
 import { asInCron, clusterFlags, namesCluster, requireSameCluster } from "./cluster-flags.ts";
-import { readAllLines, replacedPrefixes, withoutReplacedLines } from "./crontab-text.ts";
+import {
+  readAllLines,
+  repeatedPrefixes,
+  replacedPrefixes,
+  withoutReplacedLines,
+} from "./crontab-text.ts";
 import { readReports, recentRemovals, removalReport, saveReports } from "./open-reports.ts";
 import { prefixOf } from "./prefix.ts";
 import { startDueLines } from "./start-due-lines.ts";
@@ -76,14 +81,17 @@ async function synchronize(directory: string, context: Syncing): Promise<readonl
     const edit = { before: adoption.lines, after: lines, now: world.now() };
     const unstarted = invocation.isSet("quiet") ? await startDueLines(client, edit) : [];
     const stopped = await stoppedLineReports(client, Object.keys(lines));
-    const replaced = replacedPrefixes(written).map(replacedReport);
-    return [...reportsOf(applied), ...replaced, ...unstarted.map(cleanLine), ...stopped];
+    const twins = [
+      ...replacedPrefixes(written).map((name) => twinReport("nl does not run", name)),
+      ...repeatedPrefixes(text).map((name) => twinReport("both nl and cron run", name)),
+    ];
+    return [...reportsOf(applied), ...twins, ...unstarted.map(cleanLine), ...stopped];
   });
 }
 
-/** Only the user knows which of the two is meant. The prefixed one starts again once they differ. */
-const replacedReport = (name: string): string =>
-  `nl does not run the line ${name}, because your crontab also has it without the prefix; to delete one of the two, or to make them differ: crontab -e`;
+/** Only the user knows which of the two is meant. */
+const twinReport = (result: string, name: string): string =>
+  `${result} the line ${name}, because your crontab also has it without the prefix; to delete one of the two, or to make them differ: crontab -e`;
 
 function reportsOf({
   lines,

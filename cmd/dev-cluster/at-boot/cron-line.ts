@@ -23,10 +23,25 @@ export const bootLog = (root: string): string => join(root, "at-boot.log");
 
 /** The lines of the user's crontab. Fails unless cron confirms that there is none. */
 export function readCronLines(env: World["env"]): Result<readonly string[], string> {
-  const listed = runTool(["crontab", "-l"], env);
+  const listed = readExactly(env);
   if (listed.ok) return ok(listed.value === "" ? [] : listed.value.replace(/\n$/, "").split("\n"));
   // The second message is BusyBox's.
   return /no crontab for|can't open '[^']*': No such file/.test(listed.error) ? ok([]) : listed;
+}
+
+/**
+ * Debian's `crontab -l` prints a carriage return as `\r` and a backspace as `\b`, and does not escape
+ * backslashes. Only an editor gets the exact text. One that changes nothing installs nothing.
+ */
+function readExactly(env: World["env"]): Result<string, string> {
+  const listed = runTool(["crontab", "-l"], env);
+  if (!listed.ok || !/\\[rb]/.test(listed.value)) return listed;
+  const exact = runTool(["crontab", "-e"], { ...env, VISUAL: "cat", EDITOR: "cat" });
+  const escaped = (text: string): string => text.replaceAll("\r", "\\r").replaceAll("\b", "\\b");
+  if (exact.ok && escaped(exact.value) === escaped(listed.value)) return exact;
+  return err(
+    "a \\r or \\b in it may be a carriage return or a backspace, and crontab -e does not show which",
+  );
 }
 
 export function hasCronLine(root: string, env: World["env"]): boolean {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 /** In place of cron, it runs the test line of `nl crontab adopt` at once. */
 const crontabScript = (file: string): string => String.raw`touch ${file}
-if [ "$1" = -l ]; then exec cat ${file}; fi
+if [ "$1" != - ]; then exec cat ${file}; fi
 cat >${file}
 sed -n '/# temporary line/{s/^[* ]*//; s/\\%/%/; p}' ${file} | env -i HOME="$HOME" PATH=/usr/bin:/bin sh`;
 
