@@ -55,6 +55,8 @@ export function leaderCalls(
     }
     cluster.network.packet(self, leader, () => {
       cluster.within(leader, (node) => {
+        // A server listens only after its replica has started.
+        if (!node.isStarted) return;
         serve(node, (result) => {
           cluster.network.packet(leader, self, () => process.run(() => answer(result)));
         });

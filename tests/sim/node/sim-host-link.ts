@@ -55,7 +55,8 @@ function callLeader(
     answer(ok(orders));
   };
   network.packet(relay, leader, () => {
-    cluster.within(leader, ({ duties }) => {
+    cluster.within(leader, ({ duties, isStarted }) => {
+      if (!isStarted) return;
       duties.holdTasks(beat, (result) => {
         const arrive = result.ok
           ? () => back({ ...result.value, servers: [], starts: [] })
