@@ -38,7 +38,9 @@ export function reviewStuck(review: Review, active: Alert | undefined): Verdict 
   const newest = news.at(-1);
   if (newest !== undefined) {
     const isInUse = (one: NamedTimes, i: number): boolean =>
-      i >= known.length - RECENT_MAX || !one.until || overdue.some((time) => names(one, time));
+      i >= known.length - RECENT_MAX ||
+      !one.until ||
+      overdue.some((time) => names(one, time) || endsNamedWait(review, one, time));
     const named = [...known.filter(isInUse), ...news.map((one) => one.named)];
     return { messages: news.map(({ text }) => text), stuck: { detail: newest.cause, named } };
   }
@@ -73,7 +75,7 @@ function lastProgressAt(review: Review): number {
 
 /** A frequent schedule that fails now and then would otherwise send a message each time. */
 function needsMessage(review: Review, known: readonly NamedTimes[], time: OwedTime): boolean {
-  if (known.some((one) => names(one, time))) return false;
+  if (known.some((one) => names(one, time) || endsNamedWait(review, one, time))) return false;
   const isRecent = (one: NamedTimes): boolean =>
     one.awaitsNeed === awaitsNeed(time) && review.now - one.sentAt < DAY_MILLIS;
   return !(known.some(isRecent) && isFrequent(review, time.at));
@@ -84,6 +86,15 @@ const names = ({ from, until, sentAt, ...named }: NamedTimes, time: OwedTime): b
   named.awaitsNeed === awaitsNeed(time) &&
   from <= time.at &&
   (!until || (time.at < until && (time.startedAt ?? 0) <= sentAt));
+
+/**
+ * A time that is skipped for lack of its need is still the trouble that the message of its wait has
+ * named. Once a run has started, a frequent drop is overdue only because no run ends, which is news.
+ */
+const endsNamedWait = (review: Review, one: NamedTimes, time: OwedTime): boolean =>
+  time.lackedNeed === true &&
+  names(one, { ...time, kind: "blocked" }) &&
+  !(one.until && isFrequent(review, time.at));
 
 /** It also names a frequent drop that is not overdue yet, which would need another message. */
 function messageOf(review: Review, known: readonly NamedTimes[], times: readonly OwedTime[]) {

@@ -1,6 +1,7 @@
 import { utcTime } from "../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { runAt, runsBefore } from "../runs/read-runs.ts";
+import { obstacleOf } from "../runs/run-outcome.ts";
 import { dropOf, hasResult } from "../runs/run-state.ts";
 import { blankRun, SCHEDULED_RUN, type ScheduledRun } from "../runs/scheduled-run.ts";
 import type { OwedTime } from "./owed-times.ts";
@@ -125,6 +126,7 @@ function owedTime({ schedule: { id } }: Review, run: ScheduledRun, more = ""): O
   return {
     at,
     kind: "record",
+    lackedNeed: state === "skipped" && obstacleOf(run) !== undefined,
     detail: `the run of ${time} was ${fate}${more}; ${remedy}${intended}`,
   };
 }

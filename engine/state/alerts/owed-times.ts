@@ -17,6 +17,8 @@ export type OwedTime = {
   readonly detail: string;
   /** The last start of one of its jobs, as the cluster's time. */
   readonly startedAt?: number | null;
+  /** It was skipped because a needed run did not take place. */
+  readonly lackedNeed?: boolean;
 };
 
 /** A broken need is invalid or paused, or has failed and is no poll, with which the next could catch up. */

@@ -10,6 +10,7 @@ const FIRST_SEEDS = Array.from({ length: HISTORIES / COUNT }, (_, index) => 1 + 
 test.each([
   ["a rerun with a longer timeout reads no finished rows again", 20],
   ["a wait for a concurrency key does not end stuck", 33],
+  ["a reported wait for a need is not reported again as a skip", 50],
   ["an outage at a deadline sends done_by", 1],
   ["a failure handler that has run does not hold the cursor after a repair", 5_542],
   ["a step in finally does not hold the cursor after a repair", 19_859],
