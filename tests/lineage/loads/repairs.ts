@@ -73,7 +73,7 @@ export const rerunToScratch: Action = async (world, random) => {
   const request = { jobId: job.id, newJobId: newId(), spec, onlyFailed: false };
   const result = await rerunJob(context, ownerOf(world), request);
   world.note(`rerun -e TARGET=scratch ${label}: ${answerOf(result)}`);
-  world.intervene({ kind: "reread", at: run.instant });
+  if (result.ok) world.intervene({ kind: "reread", at: run.instant });
   await world.settle(CALM);
   if (!run.flowId || random.chance(0.3)) return;
   const rest = { flow: run.flowId, newFlowId: newId(), onlyFailed: random.chance(0.8) };
