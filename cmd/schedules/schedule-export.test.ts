@@ -152,6 +152,8 @@ test("--all prints every schedule that the user may read, in documents that can 
     (n) => `schedules: {all${n}: {cron: "@yearly", run: a, env: ${env}}}`,
   );
   await apply(large.join("\n---\n"));
+  await repository.nl(["team", "set", "data", "--members", "ci,viewer"], { user: "admin" });
+  await apply('schedules: {shared: {cron: "@yearly", run: a, team: data}}');
   const names = (await repository.nl(["schedule", "ls", "-q"])).out.trim().split("\n");
 
   const all = await repository.nl(["schedule", "export", "--all"]);
@@ -163,7 +165,7 @@ test("--all prints every schedule that the user may read, in documents that can 
   expect([all.code, applied.code, partly.code]).toEqual([0, 0, 8]);
   expect(applied.out.trim().split("\n").sort()).toEqual(names.sort());
   expect(partly.err).toContain("schedule all0 has values that are hidden from you");
-  expect(partly.out).toContain("tidy:");
+  expect(partly.out).toContain("shared:");
 });
 
 test.each([

@@ -38,14 +38,14 @@ afterAll(async () => {
   await Promise.all([mail.stop(), chat.stop(true)]);
 });
 
-const blockOf = (page: string, language: string): string =>
-  readFileSync(`${MANUAL}/${page}.md`, "utf8").split(`\`\`\`${language}\n`)[1]?.split("\n")[0] ??
+const blockOf = (page: string, language: string, line = 0): string =>
+  readFileSync(`${MANUAL}/${page}.md`, "utf8").split(`\`\`\`${language}\n`)[1]?.split("\n")[line] ??
   "";
 
 /** The empty `MAILTO` keeps the line away from the machine's sendmail. */
 const WRITE_CRONTAB = `printf '#!/bin/sh\\necho saved\\n' >~/backup.sh; chmod +x ~/backup.sh
   printf '%s\\n' 'MAILTO=""' ${quoted(blockOf("replace-cron", "text"))} | crontab -`;
-const ADD_ALERT = `sed -i '/^    cron:/a\\    ${blockOf("alerts", "yaml")}'`;
+const ADD_ALERT = `sed -i '/^      failing:/a\\    ${blockOf("alerts", "yaml", 2)}'`;
 
 /** What the guide leaves to the reader, and what this test has in its place. */
 const REPLACEMENTS: readonly (readonly [string | RegExp, string])[] = [

@@ -50,10 +50,10 @@ const DRIVERS = {
 test.each(Object.entries(DRIVERS))(
   "a step in %s carries a file or its output",
   async (name, at) => {
-    const run = "echo $((NL_PREVIOUS_RESULT + 1)) | tee n.json";
+    const run = 'echo $((NL_PREVIOUS_RESULT + 1)) | tee "$NL_OUTPUTS/n.json"';
 
     for (const result of ["n.json", { from: "stdout" }]) {
-      await apply(name, { ...at, run, result, carry: true });
+      await apply(name, { ...at, run, outputs: "required", result, carry: true });
       expect(await nl(`schedule run ${name} --wait`)).toMatchObject({ code: 0 });
     }
 
