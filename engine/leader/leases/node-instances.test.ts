@@ -59,6 +59,11 @@ class Instance {
     return answer.ok ? answer.value : null;
   }
 
+  hostAnswer(): string {
+    const answer = this.#call<Orders>((done) => this.send("task host", 0, done));
+    return answer.ok ? "orders" : answer.error.code;
+  }
+
   send(caller: "agent" | "task host", waitMillis: number, done: Done<Orders, NlError>): void {
     const agent = caller === "agent" ? { ...IDLE, waitMillis, challenge: this.#challenge } : null;
     const beat = { nodeId: W1, instance: this.#instance, source: this.#source, tasks: [], agent };
@@ -196,6 +201,16 @@ describe("a newcomer at the recorded address", () => {
       expect(cluster.leader().replica.view.jobs.get(numbered(1))?.state).toBe("failed");
     },
   );
+
+  test("makes the leader tell the copy's task host, whose agent may be down", () => {
+    const { cluster, first } = upgraded();
+    submit(cluster, { onLost: "wait" });
+    first.beat();
+
+    const { original } = contest(cluster, first);
+
+    expect([first.hostAnswer(), original.hostAnswer()]).toEqual([INSTANCE_IS_COPY, "refused"]);
+  });
 
   test("is the copy if the registered instance calls from that address too", () => {
     const { cluster, first } = upgraded({ source: RECORDED });

@@ -3,6 +3,7 @@ import { err } from "../../lib/result.ts";
 import { nlError } from "../../model/error-code.ts";
 import type { AttemptId, NodeId } from "../../model/ids.ts";
 import { NOTHING_RAN } from "../../model/jobs/run-facts.ts";
+import { INSTANCE_IS_COPY } from "../../model/node/instance.ts";
 import type { HostBeat, HostLink, HostOrders } from "../../platform/host-link.ts";
 import type { Lease, TaskStatus } from "../../platform/task-host.ts";
 import { LeaseProxy } from "./lease-proxy.ts";
@@ -29,6 +30,7 @@ class World {
   hasAgent = false;
   answerMillis = 0;
   answer: HostOrders | null = NO_ORDERS;
+  failure = nlError("no_leader", "");
   tasks: TaskStatus[] = [];
   readonly beats: HostBeat[] = [];
   readonly did: unknown[] = [];
@@ -47,7 +49,7 @@ class World {
       this.beats.push(beat);
       const { answer } = this;
       this.after(this.answerMillis, () =>
-        done(answer === null ? err(nlError("no_leader", "")) : { ok: true, value: answer }),
+        done(answer === null ? err(this.failure) : { ok: true, value: answer }),
       );
     },
   };
@@ -143,6 +145,21 @@ test("carries out the leader's orders, and reports a finished task until it is r
 
   expect(world.beats.map(({ tasks }) => tasks)).toEqual([[running, ended], [running]]);
   expect(world.did.slice(0, 3)).toEqual([expect.objectContaining(LEASE_TIMES), stop, declined]);
+});
+
+test("stops the tasks of a rejected copy, and of no other host whose call fails", () => {
+  const attemptId = "aaaaaaaaaaaa.1" as AttemptId;
+  world.tasks = [{ attemptId, fence: 1, phase: "running", ...NOTHING_RAN, end: null }];
+  world.answer = null;
+  world.failure = nlError("refused", "");
+  leaseProxy.onLease(LEASE);
+
+  world.pass(2_000);
+  expect(world.did).toEqual([]);
+  world.failure = nlError(INSTANCE_IS_COPY, "");
+  world.pass(200);
+
+  expect(world.did).toEqual([{ attemptId, reason: "lease", graceMillis: 3_000 }]);
 });
 
 const LEASE_TIMES = { termAfterMillis: 6_000, killAfterMillis: 9_000 };

@@ -1,4 +1,5 @@
 import type { AttemptId, NodeId } from "../../model/ids.ts";
+import { INSTANCE_IS_COPY } from "../../model/node/instance.ts";
 import type { HostLink, HostOrders } from "../../platform/host-link.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import type { Declined, Lease, TaskStatus, TaskStop } from "../../platform/task-host.ts";
@@ -93,8 +94,17 @@ export class LeaseProxy {
       if (this.#isStopped) return;
       const isGranted = answer.ok && answer.value.granted;
       if (isGranted) this.#applyOrders(answer.value, { ...lease, sentAtBootMillis });
+      else if (!answer.ok && answer.error.code === INSTANCE_IS_COPY) this.#stopAll(lease);
       this.#scheduleIn(isGranted ? 1 : FAILED);
     });
+  }
+
+  /** The cluster will end a copy's attempts, also those that outlive the lease (ADR-0146). */
+  #stopAll({ termAfterMillis, killAfterMillis }: Lease): void {
+    const { tasks } = this.#options;
+    const graceMillis = killAfterMillis - termAfterMillis;
+    for (const { attemptId, phase } of tasks.list())
+      if (phase !== "exited") tasks.stop({ attemptId, reason: "lease", graceMillis });
   }
 
   #applyOrders({ stops, declines, settled, exemption }: HostOrders, lease: Lease): void {

@@ -62,7 +62,8 @@ export class ClonedWorker {
     const origin = { source, recorded: ["10.0.0.0"] };
     const site = { name: HOST, bootCount: BOOTS_MAX * this.#installed++, isLost: true };
     const onCopy = () => this.#fleet.cluster.time.soon(() => this.#reject(node));
-    const node: SiteNode = this.#fleet.installWorker(site, { ...options, onCopy, origin });
+    const parts = { ...options, onCopy, origin, hasLeaseProxy: true };
+    const node: SiteNode = this.#fleet.installWorker(site, parts);
     return node;
   }
 

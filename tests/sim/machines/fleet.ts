@@ -33,6 +33,7 @@ type WorkerOptions = {
   readonly personal?: PersonalParts | undefined;
   readonly copyOf?: NodeId;
   readonly onCopy?: () => void;
+  readonly hasLeaseProxy?: boolean;
   readonly origin?: Origin;
   readonly featureLevel?: () => number;
 };

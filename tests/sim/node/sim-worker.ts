@@ -1,3 +1,4 @@
+import { serversOf } from "../../../engine/api/nodes/worker-session.ts";
 import type { Departure } from "../../../engine/executor/departure.ts";
 import { RemoteExecutor } from "../../../engine/executor/remote-executor.ts";
 import { personalPollMillis } from "../../../engine/executor/settings.ts";
@@ -58,6 +59,8 @@ type Options = {
   readonly labels: NodeLabels;
   readonly temporary?: TemporaryParts | undefined;
   readonly personal?: PersonalParts | undefined;
+  /** Its task host learns the servers, and calls them while the agent is down. */
+  readonly hasLeaseProxy?: boolean | undefined;
   /** The leader has rejected it as a copy. */
   readonly onCopy?: (() => void) | undefined;
   readonly origin?: Origin | undefined;
@@ -118,7 +121,7 @@ export class SimWorker {
     if (this.#process !== null || this.#isRetired) return;
     const { cluster, peerId, machine, store, random, logger, temporary, personal } = this.#options;
     const { nodeId, clock } = machine;
-    const { origin } = this.#options;
+    const { origin, hasLeaseProxy = false } = this.#options;
     const process = new SimProcess({ time: cluster.time, afterTurn() {}, onSelfKill() {} });
     this.#process = process;
     cluster.observer.traceLine(() => `${nodeId} starts`);
@@ -139,8 +142,10 @@ export class SimWorker {
           if (answer.ok) personal?.onOrders(answer.value);
           done(answer);
         },
-        (leader, answer) =>
-          serve(leader, personal?.forgeBeat(beat) ?? { ...beat, source: origin?.source }, answer),
+        (leader, answer) => {
+          const sent = personal?.forgeBeat(beat) ?? { ...beat, source: origin?.source };
+          serve(leader, { beat: sent, hasLeaseProxy }, answer);
+        },
       );
     const featureLevel = this.#options.featureLevel?.() ?? FEATURE_LEVEL;
     this.#executor = new RemoteExecutor({
@@ -179,13 +184,14 @@ export class SimWorker {
 
 function serve(
   { duties, replica }: SimNode,
-  beat: HostBeat,
+  { beat, hasLeaseProxy }: { readonly beat: HostBeat; readonly hasLeaseProxy: boolean },
   done: Done<HeartbeatReply, NlError>,
 ): void {
   duties.holdTasks(beat, (orders) => {
     if (!orders.ok) return done(orders);
     const starts = orders.value.starts.map((request) => ({ request, secrets: [] }));
     const withdrawn = withdrawnFrom(replica.view, beat.nodeId);
-    done(ok({ ...orders.value, starts, servers: [], withdrawn }));
+    const servers = hasLeaseProxy ? serversOf(replica.view) : [];
+    done(ok({ ...orders.value, starts, servers, withdrawn }));
   });
 }
