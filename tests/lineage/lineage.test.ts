@@ -12,6 +12,10 @@ test("the rerun of an alarm's rerun receives the failure that it reports", async
   expect((await runSequence(9538)).trace).toContain("step alarm after [a:failure] ");
 });
 
+test("a deleted rerun is reported as deleted, and not as other work", async () => {
+  expect((await runSequence(215)).trace).toContain("nl rm 000000000003");
+});
+
 // Random sequences almost never rerun every step that a timeout has ended.
 test("a flow that timed out completes once each step has been rerun", async () => {
   const states = new Set<string>();

@@ -227,13 +227,8 @@ const rerunSteps: Operation = async (world) => {
   );
   const plan = subject.model.plan(selection, changed);
   const rerun = await rerunFlow(nl.context, ALICE, request);
-  if (edited && world.isScheduled) {
-    const rejection = `a rerun cannot change the work of schedule ${scheduleOf(world).id}`;
-    world.expect("an edited rerun of a scheduled run", rerun.ok || rerun.error.message, rejection);
-    return;
-  }
   const found = rerun.ok ? rerun.value.jobs.map(({ name }) => name) : rerun.error;
-  comparePlan(world, subject, { selection, changed, found });
+  comparePlan(world, subject, { selection, changed, found, hasFile: edited !== null });
   if (rerun.ok) addPartialRerun(world, subject, request.newFlowId, plan);
 };
 

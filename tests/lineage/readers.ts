@@ -156,11 +156,22 @@ function compareAlert(world: World, subject: Subject): void {
 type Planned = {
   readonly selection: Selection;
   readonly changed: readonly Step[];
+  /** The rerun brings its own steps, which a scheduled run does not accept. */
+  readonly hasFile?: boolean;
   /** The names of the steps that nl runs, or why it does not. */
   readonly found: readonly string[] | NlError;
 };
 
 export function comparePlan(world: World, subject: Subject, planned: Planned): void {
+  const { found, hasFile } = planned;
+  if (hasFile && world.isScheduled) {
+    const rejection = `a rerun cannot change the work of schedule ${scheduleOf(world).id}`;
+    const answer = "code" in found ? found.message : found;
+    world.expect("an edited rerun of a scheduled run", answer, rejection);
+  } else compareSteps(world, subject, planned);
+}
+
+function compareSteps(world: World, subject: Subject, planned: Planned): void {
   const { selection, changed, found } = planned;
   const { model } = subject;
   const steps = [...model.plan(selection, changed).keys()];

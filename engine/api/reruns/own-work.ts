@@ -5,7 +5,12 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { decodeSpec, encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
-import { changedSteps, isDefinedWork, isOwnWork } from "../../state/runs/own-definition.ts";
+import {
+  changedSteps,
+  deletedRerun,
+  isDefinedWork,
+  isOwnWork,
+} from "../../state/runs/own-definition.ts";
 import { isRunReplaced, runForJob } from "../../state/runs/read-runs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import type { Choice, WantedStep } from "./choose-steps.ts";
@@ -27,6 +32,13 @@ type FlowRerun = {
   readonly wanted: readonly WantedStep[];
   readonly chosen: ReadonlyMap<string, Choice>;
   readonly isCurrent: boolean;
+};
+
+type OtherWork = {
+  readonly subject: string;
+  readonly command: string;
+  /** The id of a rerun whose work is no longer known. */
+  readonly deleted: string | undefined;
 };
 
 /** The spec that the rerun of a job runs, unless it is other work. */
@@ -55,8 +67,12 @@ function rejectStoredChange(
   if (step === undefined && (isCurrent || isOwnWork(view, run, memberOf(view, job.id))))
     return null;
   return run.flowId === ""
-    ? hasOtherWork(run, `job ${job.id}`, `nl rerun ${run.runId} --current`)
-    : stepHasOtherWork(run, step ?? again.name);
+    ? hasOtherWork(run, {
+        subject: `job ${job.id}`,
+        command: `nl rerun ${run.runId} --current`,
+        deleted: step && deletedRerun(view, run, step),
+      })
+    : stepHasOtherWork(view, run, step ?? again.name);
 }
 
 /** For a rerun that brings its own steps. */
@@ -75,7 +91,7 @@ export function rejectOtherSteps(view: ClusterView, flow: Flow, rerun: FlowRerun
     wanted.some(({ name }) => name === step) && chosen.get(step)?.keepsElements !== false;
   const changed = changedSteps(view, { ...run, flowId: flow.id });
   const step = isCurrent ? changed.find(isKept) : changed[0];
-  return step === undefined ? null : stepHasOtherWork(run, step);
+  return step === undefined ? null : stepHasOtherWork(view, run, step);
 }
 
 const storedJob = (view: ClusterView, { jobs }: Flow): Job | undefined =>
@@ -91,12 +107,18 @@ const changesWork = ({ schedule }: ScheduledRun): NlError =>
     "change the schedule and rerun with --current, or try the change with nl debug",
   );
 
-const stepHasOtherWork = (run: ScheduledRun, step: string): NlError =>
-  hasOtherWork(run, `step ${step}`, `nl flow rerun ${run.flowId} --current --from-step ${step}`);
+const stepHasOtherWork = (view: ClusterView, run: ScheduledRun, step: string): NlError =>
+  hasOtherWork(run, {
+    subject: `step ${step}`,
+    command: `nl flow rerun ${run.flowId} --current --from-step ${step}`,
+    deleted: deletedRerun(view, run, step),
+  });
 
-const hasOtherWork = ({ schedule }: ScheduledRun, subject: string, command: string): NlError =>
-  nlError(
-    "wrong_state",
-    `${subject} was rerun with other work than schedule ${schedule} defines`,
-    `run its present definition: ${command}`,
-  );
+function hasOtherWork({ schedule }: ScheduledRun, other: OtherWork): NlError {
+  const { subject, command, deleted } = other;
+  const message = deleted
+    ? `${subject} cannot be compared with schedule ${schedule}, because its rerun ${deleted} has been deleted`
+    : `${subject} was rerun with other work than schedule ${schedule} defines`;
+  const hint = `run its present definition: ${command}`;
+  return nlError(deleted ? "expired" : "wrong_state", message, hint);
+}

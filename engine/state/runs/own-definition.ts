@@ -74,6 +74,21 @@ export function isOwnWork(view: ClusterView, run: ScheduledRun, one: Run): boole
   return specs.some((spec) => spec && hasDone(one, spec));
 }
 
+/** A deleted rerun that still counts for a step, or for the run's only job. It cannot be compared. */
+export function deletedRerun(
+  view: ClusterView,
+  run: ScheduledRun,
+  step: string,
+): JobId | undefined {
+  const firstIds = flowById(view, run.runId)?.jobs.map(({ jobId }) => jobId) ?? [run.runId];
+  const flow = flowById(view, run.flowId);
+  const counted = flow
+    ? flowOutcome(view, flow).steps.find(({ name }) => name === step)?.settled
+    : run.rerunId && lineageOf(view, run.rerunId).latest((one) => !isRecomputation(one));
+  const runs = counted ? counted.runs : [];
+  return runs.find(({ id, job }) => job === undefined && !firstIds.includes(id))?.id;
+}
+
 function presentDefinition(view: ClusterView, run: ScheduledRun): Definition {
   const steps = (presentSchedule(view, historyKey(run))?.jobs ?? []).flatMap(({ name, spec }) => {
     const decoded = decodeSpec(spec);
