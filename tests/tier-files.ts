@@ -37,6 +37,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "cmd/apply/effects.test.ts",
     "cmd/apply/file-sets.test.ts",
     "cmd/apply/prune.test.ts",
+    "cmd/crontab/move-lines.test.ts",
     "cmd/crontab/sync.test.ts",
     "cmd/jobs/select/current-jobs.test.ts",
     "cmd/ordinary-messages.test.ts",

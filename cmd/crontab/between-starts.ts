@@ -17,7 +17,7 @@ const BEFORE_START_MILLIS = 20_000;
 /** A run may wait for ever, for example if its node is down. */
 const UNSTARTED_LIMIT_MILLIS = 60_000;
 
-export type Waiting = {
+export type WaitOptions = {
   readonly steps: Steps;
   readonly world: World;
   /** The `unstartedRuns` of the lines that return to cron. */
@@ -30,7 +30,7 @@ export type Waiting = {
  */
 export async function awaitBetweenStarts(
   lines: Iterable<EntryLine>,
-  { steps, world, unstarted }: Waiting,
+  { steps, world, unstarted }: WaitOptions,
 ): Promise<void> {
   const times = [...lines].map(timesOf);
   const holds = (now = world.now()): boolean =>

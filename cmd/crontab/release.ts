@@ -12,7 +12,7 @@ import { withRootLock } from "../data-root/root-lock.ts";
 import { Steps } from "../print/steps.ts";
 import { readLine } from "../schedules/crontab/read-line.ts";
 import { adoptionDirectory, readAdoption } from "./adoption.ts";
-import { awaitBetweenStarts, unstartedRuns, type Waiting } from "./between-starts.ts";
+import { awaitBetweenStarts, unstartedRuns, type WaitOptions } from "./between-starts.ts";
 import { asInCron, type ClusterFlags, clusterFlags, namesCluster } from "./cluster-flags.ts";
 import { confirm, type ListedLine, listLines } from "./confirm.ts";
 import { type ClusterSchedules, leftSchedules, readSchedules } from "./crontab-schedules.ts";
@@ -124,7 +124,7 @@ function preview(
   world.err(`${count} will be removed, with the fields that were set in nl.\n`);
 }
 
-async function restoreCrontab(cron: Surroundings, waiting: Waiting): Promise<void> {
+async function restoreCrontab(cron: Surroundings, waiting: WaitOptions): Promise<void> {
   const { steps, world } = waiting;
   const adopted = entryLines(readInstalled(world.env), cron).filter(
     ({ prefix }) => prefix !== null,

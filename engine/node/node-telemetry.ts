@@ -1,5 +1,5 @@
 import { LiveUsage } from "../api/usage/live-usage.ts";
-import type { NodeId } from "../model/ids.ts";
+import type { JobId, NodeId } from "../model/ids.ts";
 import type { TaskUsageReader } from "../model/usage/local-usage.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { DiskSpace } from "../platform/disk-space.ts";
@@ -96,16 +96,18 @@ export function startTraces(tracing: Tracing): void {
   if (settings === null) return;
   const exporter = new TraceExporter({ ...settings, timers, logger, onDropped });
   const startedAt = clock.now();
+  const exportJob = (view: ClusterView, jobId: JobId): void => {
+    const job = view.jobs.get(jobId);
+    if (job === undefined) return;
+    const spec = specOf(job.spec);
+    if (!isExported(spec.env, env)) return;
+    exporter.add(spansOf({ job, attempts: view.attemptsOf(job.id), spec, leaderId: nodeId }));
+  };
   const onFacts = (facts: readonly Fact[], view: ClusterView): void => {
     // The log is replayed after a restart, and older entries have already been exported.
     if (replica.status().role !== "leader" || view.appliedAt < startedAt) return;
     for (const fact of facts) {
-      if (fact.kind !== "job-changed" || !isJobFinished(fact)) continue;
-      const job = view.jobs.get(fact.jobId);
-      if (job === undefined) continue;
-      const spec = specOf(job.spec);
-      if (!isExported(spec.env, env)) continue;
-      exporter.add(spansOf({ job, attempts: view.attemptsOf(job.id), spec, leaderId: nodeId }));
+      if (fact.kind === "job-changed" && isJobFinished(fact)) exportJob(view, fact.jobId);
     }
   };
   replica.listen({ onFacts });

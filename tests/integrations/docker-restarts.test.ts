@@ -135,21 +135,26 @@ describe.skipIf(isMissing("root", "ip", "docker"))("a Docker job", () => {
     });
 
     test("has exact output or fails once, if it was printing", async () => {
-      const pauses = ["sleep 0.01", "sleep 0.05", "sleep 0.3"];
-      const counts = [100, 50, 15];
-      const jobs = pauses.map((pause, index) =>
-        startJob(`step start; ${printRows(counts[index] ?? 0, pause)}`, "--retries", "1"),
-      );
-      for (const job of jobs) await job.reached("start");
+      const paces = [
+        [100, "sleep 0.01"],
+        [50, "sleep 0.05"],
+        [15, "sleep 0.3"],
+      ] as const;
+      const started = paces.map(([count, pause]) => ({
+        job: startJob(`step start; ${printRows(count, pause)}`, "--retries", "1"),
+        expected: rows(1000 * count),
+      }));
+      const jobs = started.map(({ job }) => job);
+      await Promise.all(jobs.map((job) => job.reached("start")));
       for (const job of jobs) job.release("start");
       await until("rows arrive", () => jobs.every((job) => job.printed().length > 10_000));
 
       await restart(LIVE_RESTORE);
 
-      for (const [index, job] of jobs.entries()) {
+      for (const { job, expected } of started) {
         const { code, stdout, stderr, runs } = await job.end();
         expect(runs).toBe(1);
-        if (code === 0) expect(stdout === rows(1000 * (counts[index] ?? 0))).toBe(true);
+        if (code === 0) expect(stdout === expected).toBe(true);
         else expect(stderr).toContain(LOSS);
       }
     });

@@ -76,7 +76,11 @@ test.each<[string, Run, string]>([
     expect.stringContaining("--upload"),
   ],
   ["cat: a.csv: No such file or directory", { upload: "a" }, expect.stringContaining(".gitignore")],
-  ["mkdir: /app: Read-only file system", { image: "a" }, expect.stringContaining("/tmp or a volume")],
+  [
+    "mkdir: /app: Read-only file system",
+    { image: "a" },
+    expect.stringContaining("/tmp or a volume"),
+  ],
   [
     "touch: /data/a: Read-only file system",
     { image: "a", volumes: [{ source: "/srv", target: "/data", readOnly: true }] },

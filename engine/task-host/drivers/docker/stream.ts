@@ -53,13 +53,16 @@ export function demultiplexer(
   let headerBytes = 0;
   let kind = 0;
   let remaining = 0;
+  const deliver = (payload: Uint8Array): void => {
+    if (kind === DAEMON_ERROR) onDaemonError();
+    else onOutput(kind === STDERR ? "stderr" : "stdout", payload);
+  };
   return (bytes) => {
     let position = 0;
     while (position < bytes.length) {
       if (remaining > 0) {
         const end = Math.min(bytes.length, position + remaining);
-        if (kind === DAEMON_ERROR) onDaemonError();
-        else onOutput(kind === STDERR ? "stderr" : "stdout", bytes.subarray(position, end));
+        deliver(bytes.subarray(position, end));
         remaining -= end - position;
         position = end;
         continue;
