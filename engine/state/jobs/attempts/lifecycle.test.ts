@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { runsTier } from "../../../../tests/support/tier.ts";
+import { neverStarted } from "../../../model/jobs/run-facts.ts";
 import type { Attempt, Job, JobState } from "../../cluster-state.ts";
 import { byQueuePosition, ordinalOf } from "../../store/pending-queue.ts";
 import { RECORD_KINDS } from "../../store/record-kinds.ts";
@@ -86,7 +87,8 @@ function everyJobFitsItsAttempts({ state }: TestCluster): void {
       attempts.map(({ fence }) => fence).toSorted((a, b) => a - b),
     );
     const spec = specOf(one.spec);
-    const started = attempts.filter((attempt) => attempt.state !== "declined");
+    // A task that was stopped before it had a driver has run nothing, so `once` allows another.
+    const started = attempts.filter((one) => one.state !== "declined" && !neverStarted(one));
     if (spec.once) expect(started.length).toBeLessThanOrEqual(1);
     expect(one.run?.failures ?? 0).toBeLessThanOrEqual(spec.retries.count + 1);
     expect(one.run?.losses ?? 0).toBeLessThanOrEqual(4);
