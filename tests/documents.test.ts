@@ -108,11 +108,12 @@ describe("documents", () => {
 
 const NOTES_WORDS_MAX = 1_500;
 
-test(`the notes of each release after 1.2.0 have at most ${NOTES_WORDS_MAX} words`, () => {
+test(`the notes of each release after 1.2.0 have at most ${NOTES_WORDS_MAX} words of prose`, () => {
   const [newer = ""] = read("CHANGELOG.md").split(/^## 1\.2\.0 /m);
   const sections = newer.split(/^## /m).slice(1);
 
-  const counts = sections.map((text) => text.split(/\s+/).length);
+  // Every break needs its row, so the table of breaks has no limit.
+  const counts = sections.map((text) => text.replace(/^\|.*/gm, "").split(/\s+/).length);
 
   expect(counts).not.toEqual([]);
   expect(Math.max(...counts)).toBeLessThanOrEqual(NOTES_WORDS_MAX);
