@@ -82,21 +82,6 @@ test.each([
 });
 
 test.each([
-  [{ run: "pg_dump shop | gzip >shop.gz" }, true],
-  [{ run: "tar c www |\n  /usr/bin/zstd >www.zst" }, true],
-  [{ run: "mysqldump shop | ssh backup 'cat >shop.sql'" }, true],
-  [{ run: "gunzip -c shop.gz | psql test" }, true],
-  [{ command: ["bash", "-c", "sqlite3 shop.db .dump | xz >shop.xz"] }, true],
-  [{ run: "#!/bin/bash\nset -o pipefail\npg_dump shop | gzip >shop.gz" }, false],
-  [{ run: "pg_dump shop >shop.sql || gzip log" }, false],
-  [{ run: "# not pg_dump | gzip\npg_dump -Fc shop >shop; ls | wc -l" }, false],
-  [{ run: "grep -E 'zip|gzip' log" }, false],
-  [{ run: "zcat log.gz | head" }, false],
-])("the pipe in %j can hide a failed dump or restore: %p", async (fields, isHidden) => {
-  expect((await validated(fields)).includes("set -o pipefail")).toBe(isHidden);
-});
-
-test.each([
   [{ run: "dump", artifacts: ["$NL_SCHEDULED_DATE.sql"] }, true],
   [{ run: "dump", artifacts: ["*.sql", "Main$Inner.class"] }, false],
 ])("a variable in the artifacts of %j stays text: %p", async (fields, isText) => {

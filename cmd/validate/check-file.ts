@@ -1,7 +1,6 @@
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob } from "../../engine/documents/flows/each-job.ts";
 import { readSampleFlow } from "../../engine/documents/flows/read-flow.ts";
-import { resultWarnings } from "../../engine/documents/flows/result-warnings.ts";
 import { stepWarnings } from "../../engine/documents/flows/step-warnings.ts";
 import { BUILT_IN_TEMPLATES } from "../../engine/documents/templates/built-in-templates.ts";
 import { templatesBy, withTypes } from "../../engine/documents/templates/typed-jobs.ts";
@@ -53,7 +52,6 @@ export async function checkFile(
     return { kind, sources: [] };
   }
   const resolved = (source: FileDocument): Promise<FileDocument> => {
-    for (const warning of resultWarnings(source.document.value)) warn(warning, file, context);
     return withPaths(source, { uploads: new Uploads(context, "unread"), world });
   };
   if (kind === "apply") return { kind, sources: await Array.fromAsync(parts, resolved) };

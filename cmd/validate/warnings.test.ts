@@ -49,10 +49,8 @@ const EXAMPLES: Record<
   "quiet-need": { needs: ["daily", "poll"], run: "true" },
   "skipped-range": flow({ a: LIST, b: ARRAY, c: { after: "b", run: "ls $NL_PREVIOUS_AT" } }),
   "stale-artifact": { ...UPLOAD, run: "true", artifacts: ["old.txt"] },
-  "unchecked-pipe": flow({ a: { run: "pg_dump shop | gzip >shop.gz" } }),
   "unexpanded-text": { defaults: { env: { OUT: "~/out" } }, jobs: { a: { run: "true" } } },
   "unknown-need": { needs: ["absent"], run: "true" },
-  "unset-result": flow({ a: { run: "echo $NL_RESULT_B" } }),
   "detached-command": { run: "setsid ./load.sh" },
   "ignored-data": { ...UPLOAD, run: "true" },
   "machine-copy": { here: "/srv", machine: ["desk", "spare"], needs: ["daily"], run: "true" },
@@ -96,12 +94,12 @@ test.each(Object.entries(EXAMPLES).filter(([name]) => "isLint" in WARNINGS[name 
 );
 
 test("one schedule does not accept the warning of another", async () => {
-  const fields = { cron: "@daily", ...EXAMPLES["unchecked-pipe"] };
-  const schedules = { a: { ...fields, accept: "unchecked-pipe" }, b: fields };
+  const fields = { cron: "@daily", ...EXAMPLES["unexpanded-text"] };
+  const schedules = { a: { ...fields, accept: "unexpanded-text" }, b: fields };
 
   const { err } = await runInProcess(["validate", "-"], JSON.stringify({ schedules }));
 
-  expect(err).toMatch(/^warning: .*schedules\.b\..*\[unchecked-pipe\]\n$/);
+  expect(err).toMatch(/^warning: .*schedules\.b\..*\[unexpanded-text\]\n$/);
 });
 
 test.each([

@@ -42,7 +42,6 @@ test.each<[string, Job, readonly Job[]]>([
     ],
   ],
   ["detached-command run", { run: "setsid -f work" }, [{ run: "setsid -w work" }]],
-  ["unchecked-pipe run", { run: "dump | gzip" }, [{ run: "set -o pipefail; dump | gzip" }]],
 ])("%s is reported for a mistake, and not for its neighbours", (name, wrong, correct) => {
   expect(namesOf(wrong)).toEqual([name]);
   expect(correct.flatMap((job) => namesOf(job))).toEqual([]);

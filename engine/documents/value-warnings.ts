@@ -8,12 +8,6 @@ export type FieldWarning = Warning & { readonly field: readonly string[] };
 const HOME = /(?<=^|[:=])~(?=[/:]|$)/;
 /** Not `pa$word`. */
 const VARIABLE = /\$\{(\w+)\}|\$([A-Z_][A-Z0-9_]*)\b|(?<!\w)\$([a-z]\w*)/g;
-/** Pipes that write or read a backup. In many other pipes, a failure on the left is expected. */
-const BACKUP_PIPES = [
-  /(?<!\|)\|\s*(?:[\w/]*\/)?(?:gzip|pigz|bzip2|xz|zstd|lz4|gpg|age)(?:[\s>]|$)/,
-  /\b(?:pg_dump|pg_dumpall|mysqldump|mariadb-dump|mongodump)\s[^\n;|&]*\|(?!\|)/,
-  /\b(?:cat|zcat|gunzip|gzip|xzcat|zstdcat)\s[^\n;|&]*\|\s*(?:psql|mysql|mariadb|sqlite3)\b/,
-];
 
 /** The warnings about one job or schedule of a file. `parameters` are the names that it may use. */
 export function valueWarnings(job: Fields, parameters: ReadonlySet<string>): FieldWarning[] {
@@ -93,20 +87,7 @@ export function commandWarnings(job: Fields, outer: Fields): FieldWarning[] {
       "detached-command",
       "setsid can exit with 0 although its command fails; use setsid --wait",
     );
-  if (hasUncheckedPipe(script)) {
-    warn(
-      "unchecked-pipe",
-      "a pipe fails only if its last command does, so a failed dump or restore can count as a " +
-        "success; use bash (in run: #!/bin/bash), and start with set -o pipefail",
-    );
-  }
   return warnings;
-}
-
-function hasUncheckedPipe(script: string): boolean {
-  if (/pipefail|PIPESTATUS/.test(script)) return false;
-  const code = script.replace(/^[ \t]*#.*$/gm, "");
-  return BACKUP_PIPES.some((pipe) => pipe.test(code));
 }
 
 /** setsid(1) forks if it leads a process group, as the last command of a job can. */

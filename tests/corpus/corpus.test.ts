@@ -27,7 +27,7 @@ async function warningsOf(file: string): Promise<readonly (readonly [string, str
 
 const ENV = { HOME: import.meta.dir, PATH: "/usr/bin:/bin" };
 
-test("at most 13 of 82 public jobs get a warning, among them the seven with a pipe", async () => {
+test("at most 13 of 82 public jobs get a warning", async () => {
   const crontab = await read("crontab.txt");
   const imported = await runInProcess(["schedule", "import", "--here", "-"], crontab, { env: ENV });
   // The guide's examples have a timeout.
@@ -36,8 +36,6 @@ test("at most 13 of 82 public jobs get a warning, among them the seven with a pi
   const jobs = [...(await warningsOf(timed)), ...(await warningsOf(await read("jobs.yaml")))];
 
   const warned = jobs.filter(([, names]) => names.length > 0);
-  const piped = jobs.filter(([, names]) => names.includes("unchecked-pipe"));
   expect(jobs).toHaveLength(82);
   expect(warned.slice(13)).toEqual([]);
-  expect(piped.map(([job]) => job.slice(0, 3)).join()).toBe("doc,k01,k09,b06,b08,b09,b10");
 });

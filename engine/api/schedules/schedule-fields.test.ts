@@ -36,7 +36,7 @@ const EXAMPLES: Record<Exclude<keyof typeof SCHEDULE_FIELDS, "defaults">, readon
     { done_by: "07:00", done_from: "01:00" },
     { remind: "12h" },
   ],
-  accept: [["quiet-need"], ["empty-retry", "unchecked-pipe"]],
+  accept: [["quiet-need"], ["empty-retry", "held-cursor"]],
   paused: [true],
   parameters: [[{ name: "region", default: "eu" }]],
   jobs: [{ b: { run: "false" } }],
