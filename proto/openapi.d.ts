@@ -119,8 +119,8 @@ export type JobDocument = {
   readonly oversubscribe?: boolean;
   /** With `here`: addresses to which the machine's sendmail sends any output */
   readonly mailto?: string | ReadonlyArray<string>;
-  /** With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running */
-  readonly kill_mode?: "control-group" | "process";
+  /** For processes that outlive the command: `control-group` stops them and fails the job, `stop` only stops them, and `process` (with `here`) leaves them running */
+  readonly kill_mode?: "control-group" | "process" | "stop";
   /** Allow placeholders where an item or a parameter would run as code */
   readonly unsafe_placeholders?: boolean;
   /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
@@ -529,8 +529,8 @@ export type StepDocument = {
   readonly oversubscribe?: boolean | Placeholder;
   /** With `here`: addresses to which the machine's sendmail sends any output */
   readonly mailto?: string | ReadonlyArray<string>;
-  /** With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running */
-  readonly kill_mode?: "control-group" | "process" | Placeholder;
+  /** For processes that outlive the command: `control-group` stops them and fails the job, `stop` only stops them, and `process` (with `here`) leaves them running */
+  readonly kill_mode?: "control-group" | "process" | "stop" | Placeholder;
   /** Allow placeholders where an item or a parameter would run as code */
   readonly unsafe_placeholders?: boolean | Placeholder;
   /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
@@ -669,7 +669,7 @@ export type JobSpec = {
   readonly umask: string;
   readonly oversubscribe: boolean;
   readonly mailto: string;
-  readonly killMode: "" | "process";
+  readonly killMode: "" | "process" | "stop";
   readonly unsafePlaceholders: boolean;
   readonly givenLimits: ReadonlyArray<string>;
   readonly explicit: ReadonlyArray<string>;
@@ -832,8 +832,8 @@ export type JobDefinition = {
   readonly oversubscribe?: boolean;
   /** With `here`: addresses to which the machine's sendmail sends any output */
   readonly mailto?: string | ReadonlyArray<string>;
-  /** With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running */
-  readonly kill_mode?: "control-group" | "process";
+  /** For processes that outlive the command: `control-group` stops them and fails the job, `stop` only stops them, and `process` (with `here`) leaves them running */
+  readonly kill_mode?: "control-group" | "process" | "stop";
   /** Allow placeholders where an item or a parameter would run as code */
   readonly unsafe_placeholders?: boolean;
   /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */

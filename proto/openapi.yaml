@@ -3639,11 +3639,12 @@ components:
                 type: string
                 minLength: 1
         kill_mode:
-          description: "With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running"
+          description: "For processes that outlive the command: `control-group` stops them and fails the job, `stop` only stops them, and `process` (with `here`) leaves them running"
           type: string
           enum:
             - control-group
             - process
+            - stop
         unsafe_placeholders:
           description: Allow placeholders where an item or a parameter would run as code
           type: boolean
@@ -4372,6 +4373,7 @@ components:
           enum:
             - ""
             - process
+            - stop
         unsafePlaceholders:
           type: boolean
         givenLimits:
@@ -4910,11 +4912,12 @@ components:
                 type: string
                 minLength: 1
         kill_mode:
-          description: "With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running"
+          description: "For processes that outlive the command: `control-group` stops them and fails the job, `stop` only stops them, and `process` (with `here`) leaves them running"
           type: string
           enum:
             - control-group
             - process
+            - stop
         unsafe_placeholders:
           description: Allow placeholders where an item or a parameter would run as code
           type: boolean
@@ -6540,12 +6543,13 @@ components:
                 type: string
                 minLength: 1
         kill_mode:
-          description: "With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running"
+          description: "For processes that outlive the command: `control-group` stops them and fails the job, `stop` only stops them, and `process` (with `here`) leaves them running"
           anyOf:
             - type: string
               enum:
                 - control-group
                 - process
+                - stop
             - $ref: "#/components/schemas/Placeholder"
         unsafe_placeholders:
           description: Allow placeholders where an item or a parameter would run as code
@@ -9259,11 +9263,12 @@ components:
                 type: string
                 minLength: 1
         kill_mode:
-          description: "With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running"
+          description: "For processes that outlive the command: `control-group` stops them and fails the job, `stop` only stops them, and `process` (with `here`) leaves them running"
           type: string
           enum:
             - control-group
             - process
+            - stop
         unsafe_placeholders:
           description: Allow placeholders where an item or a parameter would run as code
           type: boolean
@@ -11744,12 +11749,13 @@ components:
                 type: string
                 minLength: 1
         kill_mode:
-          description: "With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running"
+          description: "For processes that outlive the command: `control-group` stops them and fails the job, `stop` only stops them, and `process` (with `here`) leaves them running"
           anyOf:
             - type: string
               enum:
                 - control-group
                 - process
+                - stop
             - $ref: "#/components/schemas/Placeholder"
         unsafe_placeholders:
           description: Allow placeholders where an item or a parameter would run as code

@@ -91,7 +91,7 @@ export type JobSpec = {
   readonly oversubscribe: boolean;
   /** With `here`, the addresses that get an attempt's output from the machine's sendmail. */
   readonly mailto: string;
-  /** With `here`, what happens to the other processes when the command exits by itself. */
+  /** What happens to the other processes when the command exits by itself. */
   readonly killMode: KillMode;
   /** Items and parameter values may fill arguments that a program evaluates as code. */
   readonly unsafePlaceholders: boolean;
@@ -133,8 +133,11 @@ export const PLACEMENTS = [
 ] as const;
 export type Placement = (typeof PLACEMENTS)[number];
 
-/** As systemd's `KillMode`: all processes end with the command, or they keep running. */
-export const KILL_MODES = ["control-group", "process"] as const;
+/**
+ * What becomes of the processes that outlive the command. `control-group` stops them and fails the
+ * job, `stop` only stops them, and `process` leaves them running.
+ */
+export const KILL_MODES = ["control-group", "process", "stop"] as const;
 export type KillMode = (typeof KILL_MODES)[number];
 
 export const WHENS = ["success", "failure", "any"] as const;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
-import { OLDEST_LEVEL } from "../../model/feature-level.ts";
+import { BACKGROUND_LEVEL, OLDEST_LEVEL } from "../../model/feature-level.ts";
 import { type Field, isNumeric } from "../../model/job-fields/field.ts";
 import { ALL_FIELDS, valueIn, withValue } from "../../model/job-fields/field-list.ts";
 import { formatNumber } from "../../model/job-fields/format-value.ts";
@@ -44,7 +44,8 @@ describe("the table of job fields", () => {
 
       expect(specFromMessage(message)).toEqual({ ok: true, value: spec });
       expect(parseJobSpec(definitionOf(message))).toEqual({ ok: true, value: spec });
-      expect(levelOfSpec(spec)).toBe(Math.max(entry.field.level ?? 1, OLDEST_LEVEL));
+      const level = value === "stop" ? BACKGROUND_LEVEL : (entry.field.level ?? 1);
+      expect(levelOfSpec(spec)).toBe(Math.max(level, OLDEST_LEVEL));
     },
   );
 

@@ -1,4 +1,4 @@
-import { OLDEST_LEVEL } from "../feature-level.ts";
+import { BACKGROUND_LEVEL, OLDEST_LEVEL } from "../feature-level.ts";
 import type { JobSpec } from "../job-spec.ts";
 import { defaultAmong, type Field, type Fields, type Values } from "./field.ts";
 import { type FieldEntry, type KeysWith, NEWER_FIELDS, valueIn, withValue } from "./field-list.ts";
@@ -38,7 +38,7 @@ export function withDefaults(spec: SubmittedSpec): JobSpec {
 
 /** The lowest feature level that supports every field that the spec sets. */
 export function levelOfSpec(spec: SubmittedSpec): number {
-  let highest = OLDEST_LEVEL;
+  let highest = spec.killMode === "stop" ? BACKGROUND_LEVEL : OLDEST_LEVEL;
   for (const entry of NEWER_FIELDS) {
     const { level = 0 } = entry.field;
     if (level > highest && isSet(spec, entry)) highest = level;

@@ -152,7 +152,7 @@ export const PLACEMENT_FIELDS = {
     default: "control-group",
     level: 14,
     description:
-      "With `here`: when the command exits, `control-group` stops its other processes, and `process` leaves them running",
-    flag: { name: "kill-mode", value: "MODE", description: "With --here: what ends with the job" },
+      "For processes that outlive the command: `control-group` stops them and fails the job, `stop` only stops them, and `process` (with `here`) leaves them running",
+    flag: { name: "kill-mode", value: "MODE", description: "Action for background processes" },
   },
 } as const satisfies Partial<FieldTable<JobSpec>>;

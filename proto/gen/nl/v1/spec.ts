@@ -128,12 +128,12 @@ export interface JobSpec {
     | undefined;
   /** "required", "optional"; empty = the job has no $NL_OUTPUTS. Requires feature level 14. */
   outputs: string;
-  /**
-   * The following fields require `here` and feature level 14. This one is "process"; empty =
-   * control-group.
-   */
+  /** "process" (requires `here` and feature level 14), "stop" (level 15); empty = control-group. */
   killMode: string;
-  /** The addresses that get an attempt's output from the machine's sendmail; empty = none. */
+  /**
+   * The following fields require `here` and feature level 14.
+   * The addresses that get an attempt's output from the machine's sendmail; empty = none.
+   */
   mailto: string;
   /** The job starts at once, and reserves no slot, CPU or memory. */
   oversubscribe: boolean;
