@@ -23,6 +23,16 @@ export function waitsForBackground(lab: DriverLab): void {
     expect([stdout, exit.signal, exit.killedProcesses ?? []]).toEqual(["up\n", "SIGTERM", []]);
   });
 
+  test("after TERM, a script's child can print more than a pipe holds", async () => {
+    const child = `trap 'seq 50000; exit' TERM; echo up; while :; do sleep 0.1; done`;
+    const started = await lab.start(sh(`(${child}); echo next`), { killGraceMillis: 3_600_000 });
+    await firstOutput(started);
+
+    await started.task.terminate();
+
+    expect((await lab.end(started)).stdout).toEndWith("\n49999\n50000\n");
+  });
+
   test("after TERM, KILL ends a child that has outlived its script", async () => {
     const child = `trap 'sleep 0.3; echo saving' TERM; echo up; while :; do sleep 0.1; done`;
     const started = await lab.start(sh(`(${child}); echo next`), { killGraceMillis: 3_600_000 });

@@ -19,7 +19,7 @@ const LOSS = "the command exited with 0, but its output may be incomplete";
 /** `step NAME` reports that the script has got there, and waits for the test. */
 const PRELUDE = `step() { touch /out/at-$1; until [ -e /out/go-$1 ]; do sleep 0.05; done; }
   echo ran >>/out/runs`;
-/** Longer than the time after which nl considers no output to be in transit. */
+/** Lets the daemon pass on what was printed. */
 const SETTLE = "sleep 1";
 
 const rows = (count: number): string =>
@@ -76,11 +76,12 @@ async function restart(settings: object, meanwhile?: () => Promise<unknown>): Pr
   await daemon.start(settings);
 }
 
-function killHost(): void {
+function nodeProcesses(): { readonly host: number; readonly agent: number } {
   const [lock = ""] = new Bun.Glob("**/task-host.lock").scanSync(lab.path("cluster"));
   const pid = servingHostPid(join(lab.path("cluster"), lock, ".."));
-  if (pid === null) throw new Error("no task host is running");
-  process.kill(pid, "SIGKILL");
+  const agent = processesNaming(lab.path("cluster")).find((one) => argvOf(one).includes("agent"));
+  if (pid === null || agent === undefined) throw new Error("the node is not running");
+  return { host: pid, agent };
 }
 
 describe.skipIf(isMissing("root", "ip", "docker"))("a Docker job", () => {
@@ -181,19 +182,25 @@ describe.skipIf(isMissing("root", "ip", "docker"))("a Docker job", () => {
       const job = startJob(printRows(150, "sleep 0.03"));
       await until("rows arrive", () => job.printed().length > 200_000);
 
-      killHost();
+      process.kill(nodeProcesses().host, "SIGKILL");
 
       const { code, stdout } = await job.end();
       expect(code).toBe(0);
       expect(stdout === rows(150_000)).toBe(true);
     });
 
-    test("fails without a retry if its output outgrows Docker's log", async () => {
-      const job = startJob("step kill; yes $(printf %0999d 0) | head -n 70000", "--retries", "1");
+    test("fails without a retry if Docker's log has lost what it printed meanwhile", async () => {
+      const script = "step kill; yes $(printf %0999d 0) | head -n 70000; step printed";
+      const job = startJob(script, "--retries", "1");
       await job.reached("kill");
+      const { host, agent } = nodeProcesses();
 
-      killHost();
+      // The agent would start the next host at once.
+      process.kill(agent, "SIGSTOP");
+      process.kill(host, "SIGKILL");
       job.release("kill");
+      await job.reached("printed").finally(() => process.kill(agent, "SIGCONT"));
+      job.release("printed");
 
       const { code, stderr, runs } = await job.end();
       expect({ code, runs }).toEqual({ code: 1, runs: 1 });

@@ -104,7 +104,7 @@ export type TaskExit = MeasuredUse & {
   readonly killedProcesses?: readonly string[];
   /** Why the delivered output may differ from what the task printed. Empty or absent if it is exact. */
   readonly outputLoss?: string;
-  /** The command may have run to its end, but its exit code is lost. `outputLoss` has the cause. */
+  /** The command may have run to its end, but its exit code is lost. */
   readonly isCodeUnknown?: boolean;
   /** Set if the task's outcome is unknown. The exit code and signal are then meaningless. */
   readonly lostDetail: string;

@@ -451,11 +451,11 @@ test.each([
 test("a task whose exit code is unknown fails, and says so", async () => {
   const { task, running, run } = await started();
 
-  running.exit({ exitCode: 255, isCodeUnknown: true, outputLoss: "a cause" });
+  running.exit({ exitCode: 255, isCodeUnknown: true });
   await run;
 
-  const detail = "the command's exit code is unknown, and its output may be incomplete: a cause";
-  const facts = { end: "exited", exitCode: 1, isOverruled: true, outputAtLeast: true };
+  const detail = expect.stringContaining("the command's exit code is unknown");
+  const facts = { end: "exited", exitCode: 1, isOverruled: true };
   expect(task.status).toMatchObject({ ...facts, detail });
 });
 

@@ -1,6 +1,7 @@
 import type Dockerode from "dockerode";
 import type { BeforeAdoption, RunningTask, TaskLaunch } from "../task-driver.ts";
 import { LOG_BYTES } from "./capabilities.ts";
+import { RELAY_LABEL } from "./container.ts";
 import { isNotFound } from "./failure.ts";
 import { stopSignalOf } from "./image-defaults.ts";
 import type { ExitDelay } from "./init/exit-delay.ts";
@@ -22,7 +23,7 @@ type Adoption = {
 
 /** Takes over a container that a previous host started. */
 export async function adoptContainer(adoption: Adoption): Promise<RunningTask | null> {
-  const { docker, container, watch, launch, before, wasDaemonDown } = adoption;
+  const { docker, container, watch, launch, before } = adoption;
   const found = await inspectOwn(container, launch);
   if (found === null) return null;
   if (found.State.Status === "created") {
@@ -30,7 +31,8 @@ export async function adoptContainer(adoption: Adoption): Promise<RunningTask | 
     return null;
   }
   const logBytes = logBytesOf(found.HostConfig?.LogConfig?.Config?.["max-size"]);
-  const output = new ContainerOutput(container, launch, { ...before, logBytes, wasDaemonDown });
+  const hasRelay = found.Config.Labels[RELAY_LABEL] === "true";
+  const output = new ContainerOutput(container, launch, { ...before, logBytes, hasRelay });
   await output.resume(watch.life(docker));
   const stopSignal = stopSignalOf(found.Config);
   const { isOfAnotherBoot } = before;

@@ -64,6 +64,9 @@ export const labelsOf = (hostKey: string, launch: TaskLaunch): Record<string, st
   "nl.fence": `${launch.fence}`,
 });
 
+/** The label of a container whose process 1 is nl's init, for a host that adopts it. */
+export const RELAY_LABEL = "nl.relay";
+
 export const workdirOf = ({ launch, image }: ContainerPlan): string =>
   launch.spec.workdir || image.workdir || "/tmp";
 
@@ -95,7 +98,7 @@ export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
     Env: Object.entries({ ...home, ...proxies, ...env }).map(([name, value]) => `${name}=${value}`),
     User: chosenUser(launch, image.user),
     WorkingDir: workdirOf(plan),
-    Labels: labelsOf(hostKey, launch),
+    Labels: { ...labelsOf(hostKey, launch), [RELAY_LABEL]: `${capabilities.initFile !== null}` },
     AttachStdin: hasInput,
     OpenStdin: hasInput,
     StdinOnce: hasInput,

@@ -3,7 +3,7 @@ import type { ServerResponse } from "node:http";
 import type { TaskLaunch } from "../task-driver.ts";
 import { containerName } from "./container.ts";
 import { DockerDriver } from "./docker-driver.ts";
-import { chunk } from "./testing/daemon-formats.ts";
+import { chunk, reportChunk } from "./testing/daemon-formats.ts";
 import {
   type Answers,
   created,
@@ -91,18 +91,19 @@ describe("a container that exited while its daemon was down has no result", () =
     expect(exit.lostDetail).toContain("daemon");
   });
 
-  const unread = { lostDetail: "", outputLoss: expect.stringContaining("daemon") };
+  const unread = { lostDetail: "", outputLoss: expect.stringContaining("size") };
 
   test.each([
     [[true, true], 3, "", { ...unread, exitCode: 3, isCodeUnknown: false }],
     [[true, true], 255, "", { ...unread, isCodeUnknown: true }],
-    [[true, true], 255, "0", { exitCode: 0, isCodeUnknown: false, outputLoss: "" }],
+    [[true, true], 255, "0 0+0", { exitCode: 0, isCodeUnknown: false, outputLoss: "" }],
     [[true, true], 255, "3/gzip", { ...unread, exitCode: 3, isCodeUnknown: false }],
     [[false, true], 0, "0", { exitCode: null }],
     [[true, false], 0, "0", { exitCode: null }],
   ])("unless both had live-restore: %j, %d, report %j", async (settings, ExitCode, report, end) => {
-    const printed = chunk(report && `\x1e${launch.attemptId}\x1e${report}\x1e`);
-    const stderr = Buffer.concat([Buffer.of(2), printed.subarray(1)]);
+    const stderr = Buffer.concat(
+      report.split(" ").map((one) => reportChunk(launch.attemptId, one)),
+    );
     const [watched, described] = [Promise.withResolvers<ServerResponse>(), Promise.withResolvers()];
     let hasRestarted = false;
     let output: ServerResponse | null = null;
@@ -122,8 +123,7 @@ describe("a container that exited while its daemon was down has no result", () =
       },
       "/containers/one/wait": async () => {
         await described.promise;
-        // Output in the daemon's last 100 ms counts as in transit.
-        await Bun.sleep(report === "" ? 50 : 500);
+        await Bun.sleep(50);
         hasRestarted = true;
         output?.end();
         (await watched.promise).destroy();

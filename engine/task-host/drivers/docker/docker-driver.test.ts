@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { TaskLaunch } from "../task-driver.ts";
 import { containerName, type containerOptions } from "./container.ts";
 import { DockerDriver } from "./docker-driver.ts";
-import { chunk, entry } from "./testing/daemon-formats.ts";
+import { chunk, entry, reportChunk } from "./testing/daemon-formats.ts";
 import {
   created,
   FakeDaemon,
@@ -234,29 +234,26 @@ test("large output is not duplicated when a busy daemon reports the exit late", 
   expect(bytes).toBe(100 * 200);
 });
 
+const loss = (text: string): unknown => expect.stringContaining(text);
+
 test.each([
-  ["has it all", 4, "32m", { written: "two\n", outputLoss: "" }],
-  [
-    "lacks some of it",
-    1_400,
-    "32m",
-    { written: "", outputLoss: expect.stringContaining("differs") },
-  ],
-  [
-    "is too small",
-    1e6,
-    "1m",
-    { written: "live\n", outputLoss: expect.stringContaining("last part") },
-  ],
-])("a new host continues the output if the log %s", async (_what, stdout, size, expected) => {
+  ["has it all", 4, "32m", "8+0", { written: "two\n", outputLoss: "" }],
+  ["lacks a write", 4, "32m", "9+0", { written: "two\n", outputLoss: loss("printed 9 bytes") }],
+  ["lacks an error", 4, "32m", "8+1", { written: "two\n", outputLoss: loss("delivered 8") }],
+  ["lacks its start", 1_400, "32m", "1404+0", { written: "", outputLoss: loss("delivered 1400") }],
+  ["lacks its end", 4, "32m", "", { written: "two\n", outputLoss: loss("size") }],
+  ["is too small", 1e6, "1m", "1000009+0", { written: "live\n", outputLoss: loss("1000009") }],
+  ["is not needed", 1e6, "1m", "1000005+0", { written: "live\n", outputLoss: "" }],
+])("a new host continues the output if the log %s", async (_what, stdout, size, sizes, end) => {
   const State = { Running: false, Status: "exited", ExitCode: 0, OOMKilled: false };
   const path = `/containers/${containerName(launch)}`;
   const HostConfig = { LogConfig: { Config: { "max-size": size } } };
+  const report = reportChunk(launch.attemptId, sizes);
   daemon.answers = {
     [`${path}/json`]: { Config: { Labels: { "nl.fence": "1" } }, State, HostConfig },
     [`${path}/wait`]: {},
-    [`${path}/attach`]: (response) => response.end(chunk("live\n")),
-    [`${path}/logs`]: (response) => response.end(chunk("one\ntwo\n")),
+    [`${path}/attach`]: (response) => response.end(Buffer.concat([chunk("live\n"), report])),
+    [`${path}/logs`]: (response) => response.end(Buffer.concat([chunk("one\ntwo\n"), report])),
   };
   let written = "";
   const onOutput: TaskLaunch["onOutput"] = (_stream, bytes) => {
@@ -268,5 +265,5 @@ test.each([
   const adopted = await driver.adopt({ ...launch, onOutput }, before);
 
   const exit = await adopted?.exited;
-  expect({ written, outputLoss: exit?.outputLoss }).toEqual(expected);
+  expect<unknown>({ written, outputLoss: exit?.outputLoss }).toEqual(end);
 });

@@ -9,21 +9,20 @@ function received(text: string, adoptedBytes = 0): ReceivedStream {
 
 /** Reads the log in chunks of three bytes, and returns what is delivered. */
 function replay(stream: ReceivedStream, log: string) {
-  const { take, isBehind } = stream.replay();
+  const take = stream.replay();
   let delivered = "";
   for (let at = 0; at < log.length; at += 3) {
     const bytes = take(Buffer.from(log.slice(at, at + 3)));
     stream.add(bytes);
     delivered += Buffer.from(bytes).toString();
   }
-  return { delivered, isExact: !stream.differs && !isBehind() };
+  return { delivered, isExact: !stream.differs };
 }
 
 test.each([
   ["one\ntw", "one\ntwo\n", { delivered: "o\n", isExact: true }],
   ["", "one\n", { delivered: "one\n", isExact: true }],
   ["one\ntwo\n", "one\nsix\nten\n", { delivered: "ten\n", isExact: false }],
-  ["one\ntwo\n", "one\n", { delivered: "", isExact: false }],
 ])("after %j, the log %j gives %j", (text, log, expected) => {
   expect(replay(received(text), log)).toEqual(expected);
 });

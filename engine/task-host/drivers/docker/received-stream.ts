@@ -51,11 +51,11 @@ export class ReceivedStream {
     return this.#forgotten.length > 0;
   }
 
-  /** Begins a reading of the log from its start. `take` returns the part of a chunk that is new. */
-  replay(): { readonly take: (bytes: Uint8Array) => Uint8Array; readonly isBehind: () => boolean } {
+  /** Begins a reading of the log from its start. The function returns the new part of a chunk. */
+  replay(): (bytes: Uint8Array) => Uint8Array {
     const [end, expected] = [this.bytes, Bun.hash.crc32(this.#unfinished, this.#checksum)];
     let [position, checksum] = [0, 0];
-    const take = (bytes: Uint8Array): Uint8Array => {
+    return (bytes) => {
       if (position === end) return bytes;
       const old = bytes.subarray(0, end - position);
       checksum = Bun.hash.crc32(old.subarray(Math.max(0, this.#adoptedBytes - position)), checksum);
@@ -63,7 +63,6 @@ export class ReceivedStream {
       this.differs ||= position === end && checksum !== expected;
       return bytes.subarray(old.length);
     };
-    return { take, isBehind: () => position < end };
   }
 
   #log(bytes: Uint8Array): void {

@@ -52,7 +52,9 @@ async function startCreated(
   const abortSignal = gate.signal;
   await files.handOver(user, capabilities, abortSignal);
   // Attach before starting, so that no output is missed.
-  const output = new ContainerOutput(container, launch);
+  const output = new ContainerOutput(container, launch, {
+    hasRelay: capabilities.initFile !== null,
+  });
   const life = currentLife();
   await output.attach(life, abortSignal);
   const input =

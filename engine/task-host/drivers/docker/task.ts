@@ -74,16 +74,16 @@ export function containerTask(parts: Parts): RunningTask {
     const filled = scratch(ended.exitCode !== 0);
     const hasHitPids = pids.stop();
     const exit = { ...ended, ...largerUse(ended, meter.stop()), ...filled, hasHitPids };
-    const loss = await outputLoss;
-    const unread = parts.output.wasReadToEnd ? "" : (reported.outputLoss ?? "");
-    return { ...exit, outputLoss: loss || unread };
+    return { ...exit, outputLoss: await outputLoss };
   };
+  const { command } = parts.launch.spec;
   return parts.output.reports.follow({
     pid: 0,
     processes: () => containerProcesses(container.id),
     exited: exited(),
     usage: () => meter.live(),
-    terminate: () => terminateContainer(container, parts.launch.spec.command, stopSignal),
+    terminate: () =>
+      terminateContainer(container, { command, stopSignal, hasRelay: parts.output.hasRelay }),
     kill: () => {
       wasKilled = true;
       pids.read();
@@ -114,15 +114,16 @@ async function readToEnd(parts: Parts, exiting: Promise<TaskExit>): Promise<stri
   }
   const hasEnded = output.ended.then(() => true);
   if (!(await Promise.race([hasEnded, Bun.sleep(STREAM_END_MILLIS)]))) output.interrupt();
-  if ((await exiting).lostDetail === "") return finishOutput(parts);
+  const exit = await exiting;
+  if (exit.lostDetail === "") return finishOutput(parts, exit);
   output.interrupt();
   return "";
 }
 
-async function finishOutput({ docker, watch, output }: Parts): Promise<string> {
+async function finishOutput({ docker, watch, output }: Parts, exit: TaskExit): Promise<string> {
   for (;;) {
     try {
-      return await output.finish(watch.life(docker));
+      return await output.finish(watch.life(docker), exit);
     } catch (error) {
       if (httpStatus(error) !== null) return `Docker's log cannot be read (${errorText(error)})`;
       await Bun.sleep(RETRY_MILLIS);
@@ -182,8 +183,8 @@ async function exitInOutage(
   if (wasStopped || !(await hasLiveRestore(docker))) return TAKEN_ALONG;
   // A daemon that no host saw may have stopped the container.
   if (witness === null || exit.exitCode === UNKNOWN_EXIT_CODE)
-    return { ...exit, ...UNREAD, signal: "", isCodeUnknown: true };
-  return { ...exit, ...UNREAD, isCodeUnknown: false };
+    return { ...exit, signal: "", isCodeUnknown: true };
+  return { ...exit, isCodeUnknown: false };
 }
 
 /** Returns null if the container is still running. With `life`, it first waits for the exit. */
@@ -235,8 +236,7 @@ const lost = (lostDetail: string): TaskExit => ({
 });
 
 const VANISHED = lost("its container was removed by another program");
-const UNREAD = { outputLoss: "its container exited while the Docker daemon was stopped" };
-const TAKEN_ALONG = lost(UNREAD.outputLoss);
+const TAKEN_ALONG = lost("its container exited while the Docker daemon was stopped");
 
 /** A container's init process forwards all signals except the two that cannot be caught. */
 async function signal(container: Dockerode.Container, name: TaskSignal): Promise<boolean> {

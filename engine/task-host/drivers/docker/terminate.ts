@@ -4,7 +4,17 @@ import { SHELL } from "../../../model/jobs/script-file.ts";
 import { openInContainer } from "./exec.ts";
 import { isAlreadySo } from "./failure.ts";
 
+type Stopping = {
+  readonly command: readonly string[];
+  readonly stopSignal: string;
+  /** Whether process 1 is nl's init, which passes the output on. */
+  readonly hasRelay: boolean;
+};
+
 const SENT = "nl-signalled";
+
+/** The signals that suspend and resume process 1. A stopped relay would block the job's output. */
+const SUSPENSION = { relay: ["63", "64"], other: ["SIGSTOP", "SIGCONT"] } as const;
 
 /**
  * Signals every process but init and itself, and waits for them. Init and exec sessions have no
@@ -29,12 +39,13 @@ while is_busy || is_busy; do sleep 0.2 || sleep 1; done`;
  */
 export async function terminateContainer(
   container: Dockerode.Container,
-  [program = ""]: readonly string[],
-  stopSignal: string,
+  { command: [program = ""], stopSignal, hasRelay }: Stopping,
 ): Promise<boolean> {
   if (!SHELL.test(program)) return signalInit(container, stopSignal);
-  const wasRunning = await signalInit(container, "SIGSTOP");
-  if (wasRunning) void terminateAll(container, program, stopSignal);
+  const [suspend, resume] = SUSPENSION[hasRelay ? "relay" : "other"];
+  const wasRunning = await signalInit(container, suspend);
+  if (wasRunning)
+    void terminateAll(container, program, stopSignal).then(() => signalInit(container, resume));
   return wasRunning;
 }
 
@@ -65,5 +76,4 @@ async function terminateAll(
   if (opened.ok) await opened.value.exited;
   // A container at its limit of processes cannot start another shell.
   if (!wasSent) await signalInit(container, signal);
-  await signalInit(container, "SIGCONT");
 }

@@ -1,5 +1,5 @@
 import { signalOf } from "../../exit-signal.ts";
-import type { RunningTask, TaskExit, TaskLaunch } from "../../task-driver.ts";
+import type { OutputStream, RunningTask, TaskExit, TaskLaunch } from "../../task-driver.ts";
 
 type OnOutput = TaskLaunch["onOutput"];
 
@@ -22,20 +22,18 @@ const REPORT_BYTES_MAX = 4096;
  *
  * Example, with `|` for the separator: `gzip <in & exit 3` causes `|KEY|3/gzip|` when the shell exits.
  * If gzip finishes in time, `|KEY|3|` follows. If the container is killed first, the task has still
- * exited with 3, and its note names gzip.
+ * exited with 3, and its note names gzip. The last thing that init prints is `|KEY|120+0|`: the
+ * bytes of standard output and standard error.
  */
 export class BackgroundReports {
   readonly #mark: Buffer;
   #last: Pick<TaskExit, "exitCode" | "signal" | "killedProcesses"> | null = null;
+  /** What the job has printed in all. Null until init has reported it. */
+  sizes: Readonly<Record<OutputStream, number>> | null = null;
 
   /** `key` is the first argument of process 1. */
   constructor(key: string) {
     this.#mark = Buffer.from(`${SEPARATOR}${key}${SEPARATOR}`);
-  }
-
-  /** The command has exited and no process is left, so nothing was printed after the last report. */
-  get isFinal(): boolean {
-    return this.#last?.killedProcesses?.length === 0;
   }
 
   /** Makes the task of a container that of its command. A stop during the wait only ends the wait. */
@@ -100,6 +98,11 @@ export class BackgroundReports {
   }
 
   #read(text: string): boolean {
+    const [, stdout, stderr] = /^(\d+)\+(\d+)$/.exec(text) ?? [];
+    if (stdout !== undefined) {
+      this.sizes = { stdout: Number(stdout), stderr: Number(stderr) };
+      return true;
+    }
     const [code = "", ...killedProcesses] = text.split("/");
     const exitCode = Number(code);
     if (!/^\d+$/.test(code) || exitCode > 255) return false;

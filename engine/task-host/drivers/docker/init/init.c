@@ -1,7 +1,7 @@
 /*
  * Process 1 of a task's own container (ADR-0122): `init KEY WAIT_MILLIS COMMAND...`. Like Docker's
  * init, it forwards signals and exits with the command's code. Unlike it, it first waits for
- * background processes, and reports those that the container's end kills.
+ * background processes, and reports those that the container's end kills. It also counts the output.
  *
  * As `/nl-probe CODE`, it is the probe job for an image without a shell, and exits with that code.
  * After a change, run `scripts/bun scripts/build-launcher.ts`.
@@ -9,27 +9,43 @@
 #include "runtime.h"
 #include "background.h"
 #include "command.h"
+#include "relay.h"
 
 enum { P_ALL = 0, WEXITED = 4, WNOWAIT = 0x1000000, CLD_EXITED = 1, O_WRONLY = 1, O_CREAT = 0100 };
+/* As in `terminate.ts`. Between these signals, process 1 does not notice the command's exit. */
+enum { SIGNAL_SUSPEND = 63, SIGNAL_RESUME = 64 };
 
-static struct { long pid; int exit_code, has_exited, is_terminated, has_reported_end, is_group; } command;
+static struct {
+  long pid;
+  int exit_code, has_exited, is_terminated, is_suspended, has_reported_end, is_group;
+} command;
 
 /* Every exit is reported, because a daemon that restarts may lose the exit code (ADR-0180). */
 static void report_background(void) {
   scan_background(command.exit_code);
   if (!background.count && command.has_reported_end) return;
   command.has_reported_end = !background.count;
-  /* The job may have made the pipe non-blocking. */
-  while (CALL(WRITE, 2, (long)background.report, background.report_bytes) == -EAGAIN)
-    CALL(PPOLL, (long)&(struct poll){2, POLLOUT, 0}, 1);
+  send_report();
+}
+
+static void forward_signals(long signals) {
+  struct signal signal;
+  while (CALL(READ, signals, (long)&signal, sizeof signal) > 0) {
+    command.is_terminated |= signal.number == SIGTERM;
+    if (signal.number >= SIGNAL_SUSPEND && signal.pid == 0) command.is_suspended = signal.number != SIGNAL_RESUME;
+    else if (signal.number != SIGCHLD && !command.has_exited)
+      signal_command(command.pid, signal.number, command.is_group);
+  }
 }
 
 /* Returns whether any child is left. The command's exit is reported before others can see it. */
-static int reap(void) {
+static int reap(long signals) {
   for (;;) {
     struct { int number, error, code, padding, pid, uid, status, rest[25]; } child = {0};
     if (CALL(WAITID, P_ALL, 0, (long)&child, WEXITED | WNOWAIT | WNOHANG | WAIT_ALL) < 0) return 0;
-    if (child.pid == 0) return 1;
+    /* The suspension is sent before the signal that ends the child, so it has arrived by now. */
+    forward_signals(signals);
+    if (child.pid == 0 || command.is_suspended) return 1;
     if (child.pid == command.pid && !command.has_exited) {
       command.has_exited = 1;
       command.exit_code = exit_code_of(child.code == CLD_EXITED ? child.status << 8 : child.status);
@@ -37,15 +53,6 @@ static int reap(void) {
       begin_wait();
     }
     CALL(WAIT4, child.pid, 0, WAIT_ALL);
-  }
-}
-
-static void forward_signals(long signals) {
-  struct signal signal;
-  while (CALL(READ, signals, (long)&signal, sizeof signal) > 0) {
-    command.is_terminated |= signal.number == SIGTERM;
-    if (signal.number != SIGCHLD && !command.has_exited)
-      signal_command(command.pid, signal.number, command.is_group);
   }
 }
 
@@ -59,7 +66,6 @@ static int is_exit_delayed(void) {
 /* A daemon that starts discards the unread output of a container that has exited (ADR-0180). */
 static void await_daemon(long signals) {
   while (!command.is_terminated && is_exit_delayed()) {
-    CALL(KILL, -1, SIGKILL);
     await_events(&(struct poll){signals, POLLIN, 0}, 1, 1);
     forward_signals(signals);
   }
@@ -88,13 +94,19 @@ __attribute__((used)) static void start(long *stack) {
   background.key = arguments[1], background.wait_millis = parse_number(arguments[2]);
   command.is_group = has_group_variable(arguments + stack[0] + 1);
   long signals = or_exit(open_signals());
-  if ((command.pid = CALL(CLONE, SIGCHLD)) < 0) fail(arguments[3], -command.pid);
+  for (int n = 0; n < STREAMS; n++) or_exit(open_relay(&relays[n], n + 1));
+  if ((command.pid = CALL(CLONE, SIGCHLD)) < 0) CALL(DUP3, relays[1].to, 2, 0), fail(arguments[3], -command.pid);
   if (command.pid == 0) become_command(arguments + 3, arguments + stack[0] + 1);
   do {
-    await_events(&(struct poll){signals, POLLIN, 0}, 1, command.has_exited);
-    forward_signals(signals);
-  } while (reap() && !(command.has_exited && (command.is_terminated || has_wait_ended())));
+    struct poll events[] = {next_event(&relays[0]), next_event(&relays[1]), {signals, POLLIN, 0}};
+    await_events(events, STREAMS + 1, command.has_exited);
+    for (int n = 0; n < STREAMS; n++)
+      if (events[n].found) relay_once(&relays[n]);
+  } while (reap(signals) && !(command.has_exited && (command.is_terminated || has_wait_ended())));
   report_background();
+  CALL(KILL, -1, SIGKILL);
+  for (int n = 0; n < STREAMS; n++) drain(&relays[n]);
   await_daemon(signals);
+  report_sizes();
   CALL(EXIT, command.exit_code);
 }
