@@ -3,11 +3,17 @@ import type { NamedStep } from "../../engine/documents/flows/step-graph.ts";
 import type { ReviewedSchedule } from "../../engine/documents/schedules/outcome-warnings.ts";
 import { ok, type Result } from "../../engine/lib/result.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
+import { SCHEDULE_DEFAULTS } from "../../engine/model/schedule.ts";
+import { whenFromWire } from "../../engine/model/wire/schedule-message.ts";
 import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
 
 export type StoredDefinition = ReviewedSchedule & {
   readonly timezone: string;
   readonly except: readonly string[];
+  readonly overlap: string;
+  readonly hasWebhook: boolean;
+  /** It has times of its own, or needs other schedules. */
+  readonly hasTimes: boolean;
   /** Its failures reach nobody. */
   readonly lacksReceiver?: boolean | undefined;
 };
@@ -50,5 +56,11 @@ async function readDefinition(
   const { needs, except = [] } = definition?.triggers ?? {};
   const timezone = definition?.timezone || "UTC";
   const lacksReceiver = read.value.schedule?.lacksReceiver;
-  return ok({ ...definition, name, jobs, needs, except, timezone, lacksReceiver });
+  const starts = {
+    overlap: definition?.overlap || SCHEDULE_DEFAULTS.overlap,
+    hasWebhook: definition?.triggers?.webhook !== undefined,
+    hasTimes:
+      Boolean(definition && whenFromWire(definition).kind !== "none") || Boolean(needs?.length),
+  };
+  return ok({ ...definition, ...starts, name, jobs, needs, except, timezone, lacksReceiver });
 }

@@ -9,6 +9,7 @@ import { asFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { jobPages } from "../../jobs/select/job-pages.ts";
 import { storedDefinitions } from "../../schedules/stored-definitions.ts";
 import { describePersonal } from "../../worker/describe-personal.ts";
+import { changedSchedules } from "./changed-schedules.ts";
 
 /** A task host from before 1.6.0 that has jobs. */
 export type OldTaskHost = { readonly nodeId: string; readonly directory: string };
@@ -38,6 +39,12 @@ const OBSTACLES: readonly Obstacle[] = [
   { subject: "task hosts", find: ({ oldTaskHosts }) => oldTaskHosts.map(describeTaskHost) },
 ];
 
+/** These schedules keep running, so the upgrade only names them. */
+const CHANGES: Obstacle = {
+  subject: "changes to schedules",
+  find: ({ client }) => changedSchedules(client),
+};
+
 export const FORCE_ARG = switchFlag("Upgrade despite the listed problems (nl help upgrades)");
 
 /** Prints what an upgrade would break, and then fails unless it is forced. */
@@ -46,7 +53,7 @@ export async function rejectObstacles(upgrade: Upgrade): Promise<void> {
   // A rollback, or another build of the cluster's release, brings no new rule.
   if (supportedLevel !== null && supportedLevel <= featureLevel) return;
   const lines = (await Promise.all(OBSTACLES.map((one) => linesOf(one, upgrade)))).flat();
-  for (const line of lines) warn(cleanLine(line));
+  for (const line of [...(await linesOf(CHANGES, upgrade)), ...lines]) warn(cleanLine(line));
   if (lines.length === 0 || isForced) return;
   throw nlFailure(
     "refused",

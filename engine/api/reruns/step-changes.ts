@@ -1,5 +1,6 @@
 import { fieldChanges } from "../../model/job-fields/same-work.ts";
 import type { Dependency, JobSpec } from "../../model/job-spec.ts";
+import { withFormerFields } from "../../model/schedules/former-defaults.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { EarlierStep } from "./earlier-steps.ts";
 
@@ -16,7 +17,9 @@ export function stepChanges(
   // The failed elements are rerun from the step's own job.
   const own = job === undefined || step.status === "completed" ? [] : [job];
   const done = [...settled.jobs, ...own];
-  const changes = new Set(done.flatMap(({ spec }) => fieldChanges(specOf(spec), wanted)));
+  const changes = new Set(
+    done.flatMap(({ spec }) => fieldChanges(withFormerFields(specOf(spec), wanted), wanted)),
+  );
   const [before, now] = [definition?.array, wanted.array];
   const hasOtherIndexes = isWhole && `${before?.only ?? ""}` !== `${now?.only ?? ""}`;
   if (before && (hasOtherIndexes || before.itemsFrom !== now?.itemsFrom)) changes.add("array");

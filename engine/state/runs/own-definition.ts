@@ -1,8 +1,10 @@
+import { FORMER_DEFAULTS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { isListedAtStart } from "../../model/job-fields/items-from.ts";
 import { fieldChanges } from "../../model/job-fields/same-work.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { withoutRestriction } from "../../model/jobs/restricted.ts";
+import { withFormerFields } from "../../model/schedules/former-defaults.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { type Flow, flowById } from "../flows/flow.ts";
 import { stepsOf } from "../flows/flow-state.ts";
@@ -35,7 +37,7 @@ export function changedSteps(view: ClusterView, run: ScheduledRun): readonly str
   const isOwn = (one: Run, specs: readonly (JobSpec | undefined)[]): boolean =>
     firstIds.has(one.id) ||
     isRecomputation(one) ||
-    specs.some((spec) => spec && hasDone(one, spec));
+    specs.some((spec) => spec && hasDone(view, one, spec));
   const flow = flowById(view, run.flowId);
   if (flow === undefined) {
     const specs = [storedSpec(view, run.runId), ...present.values().map(({ spec }) => spec)];
@@ -71,7 +73,7 @@ export function isOwnWork(view: ClusterView, run: ScheduledRun, one: Run): boole
     .values()
     .map(({ spec }) => spec);
   const specs = [...firstIds.map((id) => storedSpec(view, id)), ...present];
-  return specs.some((spec) => spec && hasDone(one, spec));
+  return specs.some((spec) => spec && hasDone(view, one, spec));
 }
 
 /** A deleted rerun that still counts for a step, or for the run's only job. It cannot be compared. */
@@ -122,8 +124,14 @@ function storedSpec(view: ClusterView, id: string): JobSpec | undefined {
   return job && specOf(job.spec);
 }
 
-const hasDone = ({ job, isPartial }: Run, defined: JobSpec): boolean =>
-  job !== undefined && isDefinedWork(specOf(job.spec), defined, isPartial);
+/** Either spec can be from before the upgrade that wrote the former defaults into the schedule. */
+function hasDone(view: ClusterView, { job, isPartial }: Run, defined: JobSpec): boolean {
+  if (job === undefined) return false;
+  const ran = specOf(job.spec);
+  return view.featureLevel < FORMER_DEFAULTS_LEVEL
+    ? isDefinedWork(ran, defined, isPartial)
+    : isDefinedWork(withFormerFields(ran, defined), withFormerFields(defined, ran), isPartial);
+}
 
 /** Limits, retries and placement may differ. The graph is compared for the whole flow. */
 export function isDefinedWork(spec: JobSpec, defined: JobSpec, isPartial = false): boolean {

@@ -1,0 +1,79 @@
+import type { JobSpec } from "../job-spec.ts";
+import type { RunOptions } from "../schedule.ts";
+
+/**
+ * The defaults of 1.6.0 that stored schedules keep until their next apply, as ordinary fields
+ * (ADR-0194). Apply reads these tables, so they are frozen with `FORMER_DEFAULTS_LEVEL`.
+ */
+
+/** Each value is written into a schedule's file as it is. */
+export type StepFields = Partial<{
+  [Key in keyof JobSpec as JobSpec[Key] extends string | boolean | undefined
+    ? Key
+    : never]: JobSpec[Key];
+}>;
+
+type StepFacts = {
+  /** From `ranUnconfined`. */
+  readonly ranUnconfined: boolean;
+};
+
+type StepDefault = {
+  /** What the named schedules get, for the lines of an upgrade. */
+  readonly summary: string;
+  readonly fields: StepFields;
+  /** `spec` is the step as 1.6.0 has stored it. The result must be a valid job. */
+  readonly appliesTo: (spec: JobSpec, facts: StepFacts) => boolean;
+};
+
+type ScheduleFacts = {
+  readonly overlap: string;
+  readonly hasWebhook: boolean;
+  /** It has times of its own, or needs other schedules. */
+  readonly hasTimes: boolean;
+  readonly jobs: readonly { readonly spec: JobSpec }[];
+};
+
+type ScheduleDefault = {
+  readonly summary: string;
+  readonly options: Partial<RunOptions>;
+  readonly appliesTo: (schedule: ScheduleFacts) => boolean;
+};
+
+export const FORMER_STEP_DEFAULTS: readonly StepDefault[] = [
+  {
+    summary: "driver: plain is added to steps that ran without a sandbox",
+    fields: { driver: "plain" },
+    appliesTo: (spec, facts) => facts.ranUnconfined && leavesDriverOpen(spec),
+  },
+];
+
+export const FORMER_SCHEDULE_DEFAULTS: readonly ScheduleDefault[] = [];
+
+export const leavesDriverOpen = ({ driver, image, here }: JobSpec): boolean =>
+  driver === "auto" && image === "" && here === "";
+
+export const formerFields = (spec: JobSpec, facts: StepFacts): StepFields =>
+  Object.assign(
+    {},
+    ...FORMER_STEP_DEFAULTS.filter((row) => row.appliesTo(spec, facts)).map((row) => row.fields),
+  );
+
+export const formerOptions = (schedule: ScheduleFacts): Partial<RunOptions> =>
+  Object.assign(
+    {},
+    ...FORMER_SCHEDULE_DEFAULTS.filter((row) => row.appliesTo(schedule)).map((row) => row.options),
+  );
+
+/**
+ * The job of an earlier run, with the fields that the upgrade has since written into its step.
+ * They are no change of its work, and its rerun needs them to behave as the job did.
+ */
+export function withFormerFields(ran: JobSpec, step: JobSpec): JobSpec {
+  const isInStep = ({ fields }: StepDefault): boolean =>
+    Object.entries(fields).every(([key, value]) => step[key as keyof StepFields] === value);
+  const rows = FORMER_STEP_DEFAULTS.filter(
+    (row) => isInStep(row) && row.appliesTo(ran, { ranUnconfined: true }),
+  );
+  return rows.length === 0 ? ran : Object.assign({}, ran, ...rows.map(({ fields }) => fields));
+}

@@ -1,0 +1,111 @@
+import { expect, test } from "bun:test";
+import { rerunJob } from "../../engine/api/jobs/rerun-job.ts";
+import { putSchedule } from "../../engine/api/schedules/put-schedule.ts";
+import { renderJobs } from "../../engine/api/schedules/schedule-parameters.ts";
+import { value } from "../../engine/api/testing/live-cluster.ts";
+import { readSchedule } from "../../engine/documents/schedules/read-schedule.ts";
+import { assert } from "../../engine/lib/assert.ts";
+import { OLDEST_LEVEL } from "../../engine/model/feature-level.ts";
+import type { JobId } from "../../engine/model/ids.ts";
+import { scheduleToMessage } from "../../engine/model/wire/schedule-message.ts";
+import type { Attempt, Job } from "../../engine/state/cluster-state.ts";
+import { specOf } from "../../engine/state/jobs/spec-of.ts";
+import { SCHEDULE_CHANGE } from "../../engine/state/schedules/changes/schedule-change.ts";
+import { SCHEDULE, type Schedule } from "../../engine/state/schedules/schedule.ts";
+import { scheduledSpecs } from "../../engine/state/schedules/start-run.ts";
+import { job, node, nodeInfo, reportOf } from "../../engine/state/testing/test-cluster.ts";
+import { PutScheduleRequest } from "../../proto/gen/nl/v1/schedules.ts";
+import { ALICE, ApiCluster } from "./api-cluster.ts";
+
+const STEP = { command: ["report"], network: "host" };
+const REPORT = { every: "1h", ...STEP };
+
+test.each([
+  [["plain"], "", "plain"],
+  [["plain"], "plain", "plain"],
+  [["plain"], "docker", "auto"],
+  [["unshare", "plain"], "", "auto"],
+  [["unshare", "plain"], "plain", "auto"],
+])(
+  "with the drivers %j and a run by %j, the rise leaves driver: %s",
+  async (drivers, ran, left) => {
+    const nl = oldCluster(drivers);
+    await put(nl, REPORT);
+    if (ran !== "") fail(nl, ran);
+    const { revision, updatedAt } = stored(nl);
+
+    nl.upgrade();
+    nl.reload();
+
+    expect<unknown>(driversOf(stored(nl))).toEqual([left]);
+    expect(stored(nl)).toMatchObject({ revision, updatedAt });
+    expect(nl.state.records(SCHEDULE_CHANGE).size).toBe(0);
+  },
+);
+
+test("runs with values and earlier definitions get the fields, and the next apply shows them", async () => {
+  const nl = oldCluster(["plain"]);
+  const parameters = [{ name: "day", default: "1" }];
+  const file = { every: "1h", parameters, jobs: { a: STEP }, finally: { b: STEP } };
+  await put(nl, { ...file, every: "2h" });
+  await put(nl, file);
+
+  nl.upgrade();
+
+  const { jobs } = value(await renderJobs({ name: "a", source: stored(nl).source }, { day: "2" }));
+  expect(jobs.map(({ spec }) => spec?.driver)).toEqual(["plain", "plain"]);
+  const [change] = nl.state.records(SCHEDULE_CHANGE).values();
+  expect(change?.before && driversOf(change.before)).toEqual(["plain", "plain"]);
+  expect((await put(nl, file, true)).fields).toEqual(["jobs.a.driver", "finally.b.driver"]);
+});
+
+test("the rerun of an earlier run gets the fields, and can itself be rerun", async () => {
+  const nl = oldCluster(["plain"]);
+  await put(nl, REPORT);
+  const first = fail(nl, "plain");
+  nl.upgrade();
+  const rerun = (jobId: JobId, newJobId: JobId) =>
+    rerunJob(nl.context, ALICE, { jobId, newJobId, onlyFailed: false, spec: undefined });
+
+  value(await rerun(first, job(2)));
+  nl.apply({ kind: "cancel-job", jobId: job(2) });
+  value(await rerun(job(2), job(3)));
+
+  expect(specOf((nl.state.jobs.get(job(3)) as Job).spec).driver).toBe("plain");
+});
+
+function oldCluster(drivers: readonly string[]): ApiCluster {
+  const nl = new ApiCluster(OLDEST_LEVEL);
+  nl.apply({ kind: "register-node", node: nodeInfo(1, { drivers, featureLevel: OLDEST_LEVEL }) });
+  return nl;
+}
+
+async function put(nl: ApiCluster, file: object, dryRun = false) {
+  const find = () => Promise.reject(new Error("no step uses a template"));
+  const schedule = scheduleToMessage(
+    value(await readSchedule("report", file, { written: () => null, find })),
+  );
+  const request = PutScheduleRequest.fromPartial({ schedule, dryRun, clientLevel: OLDEST_LEVEL });
+  return value(await putSchedule(nl.context, ALICE, request));
+}
+
+const stored = (nl: ApiCluster): Schedule => nl.state.records(SCHEDULE).get("report") as Schedule;
+
+const driversOf = ({ jobs }: Schedule) => scheduledSpecs(jobs).map(({ spec }) => spec.driver);
+
+/** Starts the next run, which fails on that driver. */
+function fail(nl: ApiCluster, driver: string): JobId {
+  const { id: name, revision, nextAt: instant } = stored(nl);
+  assert(instant !== null, "the schedule has a next time");
+  const jobId = job(1);
+  nl.wait(instant - nl.now);
+  const ids = { jobIds: [jobId], flowId: jobId, mayChangeAny: false };
+  const times = { instant, nextAt: null, missedAt: null };
+  nl.apply({ kind: "fire-schedule", name, revision, cause: "due", ...times, ...ids });
+  const assignments = [{ jobId, number: 1, nodeId: node(1), cause: "first" } as const];
+  nl.apply({ kind: "assign-attempts", assignments });
+  const attempt = nl.state.attemptsOf(jobId)[0] as Attempt;
+  const reports = [reportOf(attempt, { end: "exited", exitCode: 1, driver })];
+  nl.apply({ kind: "report-attempts", reports });
+  return jobId;
+}
