@@ -56,7 +56,9 @@ test("runs with values and earlier definitions get the fields, and the next appl
   expect(jobs.map(({ spec }) => spec?.driver)).toEqual(["plain", "plain"]);
   const [change] = nl.state.records(SCHEDULE_CHANGE).values();
   expect(change?.before && driversOf(change.before)).toEqual(["plain", "plain"]);
-  expect((await put(nl, file, true)).fields).toEqual(["jobs.a.driver", "finally.b.driver"]);
+  expect((await put(nl, file, true)).fields).toEqual(
+    ["jobs.a", "finally.b"].flatMap((step) => [`${step}.driver`, `${step}.kill_mode`]),
+  );
 });
 
 test("the rerun of an earlier run gets the fields, and can itself be rerun", async () => {

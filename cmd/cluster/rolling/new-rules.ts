@@ -14,6 +14,15 @@ const ofSteps =
  * next apply. The fields that the upgrade writes are in `former-defaults.ts`.
  */
 export const NEW_RULES: readonly NewRule[] = [
+  ofSteps(
+    "an interrupted step will fail instead of starting again, unless it gets retries",
+    ({ here, driver, retries, once, onLost, machine }) =>
+      (here !== "" || driver === "plain") &&
+      retries.count === 0 &&
+      !once &&
+      onLost === "rerun" &&
+      !machine.includes(","),
+  ),
   (schedule, all) =>
     schedule.lacksReceiver
       ? ofSteps(

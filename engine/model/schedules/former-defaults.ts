@@ -46,6 +46,11 @@ export const FORMER_STEP_DEFAULTS: readonly StepDefault[] = [
     fields: { driver: "plain" },
     appliesTo: (spec, facts) => facts.ranUnconfined && leavesDriverOpen(spec),
   },
+  {
+    summary: "kill_mode: stop is added, so that background processes fail no run",
+    fields: { killMode: "stop" },
+    appliesTo: ({ killMode }) => killMode === "control-group",
+  },
 ];
 
 export const FORMER_SCHEDULE_DEFAULTS: readonly ScheduleDefault[] = [];
