@@ -175,6 +175,8 @@ export type JobDocument = {
   readonly allow_failure?: boolean;
   /** Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`) */
   readonly carry?: boolean;
+  /** With `carry`, a text result may have several lines (`nl help carry`) */
+  readonly multiline_cursor?: boolean;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number;
   /** Template that supplies the fields that are not set here */
@@ -585,6 +587,8 @@ export type StepDocument = {
   readonly allow_failure?: boolean | Placeholder;
   /** Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`) */
   readonly carry?: boolean | Placeholder;
+  /** With `carry`, a text result may have several lines (`nl help carry`) */
+  readonly multiline_cursor?: boolean | Placeholder;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number | Placeholder;
   /** Template that supplies the fields that are not set here */
@@ -636,6 +640,7 @@ export type JobSpec = {
   /** Base64 */
   readonly stdin: string;
   readonly interactive: boolean;
+  readonly lacksInput: boolean;
   readonly held: boolean;
   readonly files: ReadonlyArray<{
     readonly path: string;
@@ -654,6 +659,7 @@ export type JobSpec = {
     readonly variable: string;
   }>;
   readonly outputs: "" | "required" | "optional";
+  readonly mayLackArtifacts: boolean;
   readonly artifacts: ReadonlyArray<string>;
   readonly resumes?: boolean;
   readonly result: string;
@@ -708,6 +714,7 @@ export type JobSpec = {
   readonly approve: string;
   readonly allowFailure: boolean;
   readonly carry: boolean;
+  readonly multilineCursor: boolean;
   readonly emptyOnExit: number;
   readonly isFinally: boolean;
   readonly flowTimeoutMillis: number;
@@ -888,6 +895,8 @@ export type JobDefinition = {
   readonly allow_failure?: boolean;
   /** Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`) */
   readonly carry?: boolean;
+  /** With `carry`, a text result may have several lines (`nl help carry`) */
+  readonly multiline_cursor?: boolean;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number;
 };

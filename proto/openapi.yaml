@@ -3844,6 +3844,9 @@ components:
         carry:
           description: "Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`)"
           type: boolean
+        multiline_cursor:
+          description: "With `carry`, a text result may have several lines (`nl help carry`)"
+          type: boolean
         empty_on_exit:
           description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
           type: integer
@@ -4260,6 +4263,8 @@ components:
           description: Base64
         interactive:
           type: boolean
+        lacksInput:
+          type: boolean
         held:
           type: boolean
         files:
@@ -4316,6 +4321,8 @@ components:
             - ""
             - required
             - optional
+        mayLackArtifacts:
+          type: boolean
         artifacts:
           type: array
           items:
@@ -4490,6 +4497,8 @@ components:
           type: boolean
         carry:
           type: boolean
+        multilineCursor:
+          type: boolean
         emptyOnExit:
           type: number
         isFinally:
@@ -4526,12 +4535,14 @@ components:
         - pull
         - stdin
         - interactive
+        - lacksInput
         - held
         - files
         - upload
         - volumes
         - secrets
         - outputs
+        - mayLackArtifacts
         - artifacts
         - result
         - resultFormat
@@ -4558,6 +4569,7 @@ components:
         - approve
         - allowFailure
         - carry
+        - multilineCursor
         - emptyOnExit
         - isFinally
         - flowTimeoutMillis
@@ -5116,6 +5128,9 @@ components:
           type: boolean
         carry:
           description: "Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`)"
+          type: boolean
+        multiline_cursor:
+          description: "With `carry`, a text result may have several lines (`nl help carry`)"
           type: boolean
         empty_on_exit:
           description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
@@ -6789,6 +6804,11 @@ components:
             - $ref: "#/components/schemas/Placeholder"
         carry:
           description: "Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`)"
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
+        multiline_cursor:
+          description: "With `carry`, a text result may have several lines (`nl help carry`)"
           anyOf:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
@@ -9480,6 +9500,9 @@ components:
         carry:
           description: "Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`)"
           type: boolean
+        multiline_cursor:
+          description: "With `carry`, a text result may have several lines (`nl help carry`)"
+          type: boolean
         empty_on_exit:
           description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
           type: integer
@@ -11995,6 +12018,11 @@ components:
             - $ref: "#/components/schemas/Placeholder"
         carry:
           description: "Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`)"
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
+        multiline_cursor:
+          description: "With `carry`, a text result may have several lines (`nl help carry`)"
           anyOf:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"

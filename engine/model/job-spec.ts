@@ -49,6 +49,8 @@ export type JobSpec = {
   readonly interactive: boolean;
   /** Output is held until the submitting `nl run` has read it, instead of being truncated. */
   readonly held: boolean;
+  /** `nl run` has not passed on its pipe or file, so the task must not read an empty input instead. */
+  readonly lacksInput: boolean;
   /** Written before the task starts. */
   readonly files: readonly SpecFile[];
   /** The hash of the uploaded directory; empty = none. */
@@ -59,6 +61,8 @@ export type JobSpec = {
   readonly outputs: "" | "required" | "optional";
   /** Globs of files to keep. `keepsFiles` and `keptPatterns` also cover `outputs`. */
   readonly artifacts: readonly string[];
+  /** A job file writes it as `outputs: optional`, next to `artifacts`. */
+  readonly mayLackArtifacts: boolean;
   /** Only in stored specs, where the rules of level 14 read it. Validation rejects it. */
   readonly resumes?: boolean | undefined;
   /** Devices of the node, such as /dev/fuse. */
@@ -115,6 +119,7 @@ export type JobSpec = {
   readonly allowFailure: boolean;
   /** Its result is passed to the next run of its schedule, if the whole run succeeds. */
   readonly carry: boolean;
+  readonly multilineCursor: boolean;
   /** The exit code with which the job is skipped because it had nothing to do; 0 = none. */
   readonly emptyOnExit: number;
   /** A step under `finally`: it runs after all other steps of its flow, whatever their outcome. */

@@ -44,6 +44,9 @@ export function debugSpec(job: Job, spec: JobSpec, withSecrets: boolean): JobSpe
     interactive: true,
     once: true,
     held: false,
+    lacksInput: false,
+    mayLackArtifacts: false,
+    multilineCursor: false,
     secrets: withSecrets ? spec.secrets : [],
     // The node that ran the job has the same image, and its inputs.
     prefer: job.run?.nodeId ? [`node=${job.run.nodeId}`] : spec.prefer,

@@ -12,6 +12,7 @@ const NEUTRAL: ReadonlySet<string> = new Set([
   ...["retries", "onLost", "once", "resumes"],
   ...["require", "prefer", "placement", "priority"],
   ...["labels", "notify", "description", "held"],
+  ...["lacksInput", "mayLackArtifacts", "multilineCursor"],
   ...["oversubscribe", "mailto", "killMode"],
 ]);
 

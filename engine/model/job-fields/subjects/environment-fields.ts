@@ -102,6 +102,12 @@ export const ENVIRONMENT_FIELDS = {
     level: 2,
     description: "Standard input is streamed from the submitter",
   },
+  lacksInput: {
+    type: "boolean",
+    default: false,
+    level: 15,
+    description: "The submitter has not passed on its standard input, so reading it fails",
+  },
   held: {
     type: "boolean",
     default: false,

@@ -118,6 +118,13 @@ export const FLOW_FIELDS = {
     description:
       "Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`)",
   },
+  multilineCursor: {
+    type: "boolean",
+    name: "multiline_cursor",
+    default: false,
+    level: 15,
+    description: "With `carry`, a text result may have several lines (`nl help carry`)",
+  },
   emptyOnExit: {
     type: "number",
     name: "empty_on_exit",

@@ -251,6 +251,8 @@ export interface RerunOptions {
   current: boolean;
   /** Only return the plan. */
   dryRun: boolean;
+  /** Repeat the steps as they ran, although the schedule now defines them differently. */
+  original?: boolean | undefined;
 }
 
 function createBaseSubmitFlowRequest(): SubmitFlowRequest {
@@ -1955,7 +1957,15 @@ export const RerunFlowRequest: MessageFns<RerunFlowRequest> = {
 };
 
 function createBaseRerunOptions(): RerunOptions {
-  return { fromSteps: [], onlyStep: "", jobs: [], description: undefined, current: false, dryRun: false };
+  return {
+    fromSteps: [],
+    onlyStep: "",
+    jobs: [],
+    description: undefined,
+    current: false,
+    dryRun: false,
+    original: undefined,
+  };
 }
 
 export const RerunOptions: MessageFns<RerunOptions> = {
@@ -1977,6 +1987,9 @@ export const RerunOptions: MessageFns<RerunOptions> = {
     }
     if (message.dryRun !== false) {
       writer.uint32(48).bool(message.dryRun);
+    }
+    if (message.original !== undefined) {
+      writer.uint32(1680).bool(message.original);
     }
     return writer;
   },
@@ -2042,6 +2055,14 @@ export const RerunOptions: MessageFns<RerunOptions> = {
             message.dryRun = reader.bool();
             continue;
           }
+          case 210: {
+            if (tag !== 1680) {
+              break;
+            }
+
+            message.original = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2065,6 +2086,7 @@ export const RerunOptions: MessageFns<RerunOptions> = {
     message.description = object.description ?? undefined;
     message.current = object.current ?? false;
     message.dryRun = object.dryRun ?? false;
+    message.original = object.original ?? undefined;
     return message;
   },
 };

@@ -567,7 +567,11 @@ export interface RerunJobRequest {
    * The highest feature level that the client knows. If absent, that of the newest field in `spec`:
    * any `kill_mode` shows level 14.
    */
-  clientLevel?: number | undefined;
+  clientLevel?:
+    | number
+    | undefined;
+  /** Repeat the job as it ran, although its schedule now defines it differently. */
+  original?: boolean | undefined;
 }
 
 export interface DebugJobRequest {
@@ -5089,7 +5093,15 @@ export const HoldJobResponse: MessageFns<HoldJobResponse> = {
 };
 
 function createBaseRerunJobRequest(): RerunJobRequest {
-  return { jobId: "", newJobId: "", spec: undefined, onlyFailed: false, current: undefined, clientLevel: undefined };
+  return {
+    jobId: "",
+    newJobId: "",
+    spec: undefined,
+    onlyFailed: false,
+    current: undefined,
+    clientLevel: undefined,
+    original: undefined,
+  };
 }
 
 export const RerunJobRequest: MessageFns<RerunJobRequest> = {
@@ -5111,6 +5123,9 @@ export const RerunJobRequest: MessageFns<RerunJobRequest> = {
     }
     if (message.clientLevel !== undefined) {
       writer.uint32(48).uint32(message.clientLevel);
+    }
+    if (message.original !== undefined) {
+      writer.uint32(1680).bool(message.original);
     }
     return writer;
   },
@@ -5176,6 +5191,14 @@ export const RerunJobRequest: MessageFns<RerunJobRequest> = {
             message.clientLevel = reader.uint32();
             continue;
           }
+          case 210: {
+            if (tag !== 1680) {
+              break;
+            }
+
+            message.original = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5199,6 +5222,7 @@ export const RerunJobRequest: MessageFns<RerunJobRequest> = {
     message.onlyFailed = object.onlyFailed ?? false;
     message.current = object.current ?? undefined;
     message.clientLevel = object.clientLevel ?? undefined;
+    message.original = object.original ?? undefined;
     return message;
   },
 };

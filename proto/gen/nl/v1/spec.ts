@@ -137,6 +137,15 @@ export interface JobSpec {
   mailto: string;
   /** The job starts at once, and reserves no slot, CPU or memory. */
   oversubscribe: boolean;
+  /**
+   * The following fields require feature level 15.
+   * `outputs: optional` together with `artifacts`: the job completes although no file matches.
+   */
+  mayLackArtifacts: boolean;
+  /** The text that `carry` passes on may have several lines. */
+  multilineCursor: boolean;
+  /** The submitter has not passed on its own standard input, so reading that of the task fails. */
+  lacksInput: boolean;
 }
 
 export interface JobSpec_EnvEntry {
@@ -314,6 +323,9 @@ function createBaseJobSpec(): JobSpec {
     killMode: "",
     mailto: "",
     oversubscribe: false,
+    mayLackArtifacts: false,
+    multilineCursor: false,
+    lacksInput: false,
   };
 }
 
@@ -519,6 +531,15 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.oversubscribe !== false) {
       writer.uint32(928).bool(message.oversubscribe);
+    }
+    if (message.mayLackArtifacts !== false) {
+      writer.uint32(1680).bool(message.mayLackArtifacts);
+    }
+    if (message.multilineCursor !== false) {
+      writer.uint32(1688).bool(message.multilineCursor);
+    }
+    if (message.lacksInput !== false) {
+      writer.uint32(1696).bool(message.lacksInput);
     }
     return writer;
   },
@@ -1078,6 +1099,30 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.oversubscribe = reader.bool();
             continue;
           }
+          case 210: {
+            if (tag !== 1680) {
+              break;
+            }
+
+            message.mayLackArtifacts = reader.bool();
+            continue;
+          }
+          case 211: {
+            if (tag !== 1688) {
+              break;
+            }
+
+            message.multilineCursor = reader.bool();
+            continue;
+          }
+          case 212: {
+            if (tag !== 1696) {
+              break;
+            }
+
+            message.lacksInput = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1184,6 +1229,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.killMode = object.killMode ?? "";
     message.mailto = object.mailto ?? "";
     message.oversubscribe = object.oversubscribe ?? false;
+    message.mayLackArtifacts = object.mayLackArtifacts ?? false;
+    message.multilineCursor = object.multilineCursor ?? false;
+    message.lacksInput = object.lacksInput ?? false;
     return message;
   },
 };
