@@ -3,10 +3,10 @@ import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { down } from "./down.ts";
 
-test("interrupting the shutdown explains what happens to the stopping jobs", async () => {
+test("interrupting the shutdown does not promise that the jobs stop", async () => {
   const env = { NL_DATA_DIR: `/none/${crypto.randomUUID()}` };
   const world = { env, err: () => {}, interrupted: AbortSignal.abort() } as unknown as World;
   const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
 
-  await expect(down.start(invocation, world)).rejects.toThrow("immediately: nl down --now");
+  await expect(down.start(invocation, world)).rejects.toThrow("jobs may still be running");
 });

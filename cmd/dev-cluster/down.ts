@@ -46,10 +46,9 @@ async function runDown(invocation: Invocation, world: World): Promise<number> {
     });
   });
   const stopped = await createWaitLimit(world.interrupted).within(stopping);
+  // The task hosts are signalled last, so they may not have been yet.
   if (stopped === null)
-    throw new Interrupted(
-      "the shutdown continues in the background; to stop immediately: nl down --now",
-    );
+    throw new Interrupted("jobs may still be running; to stop them, repeat the command");
   if (!read.ok && stopped.nodes.length === 0) throw new NlFailure(read.error);
   if (stopped.nodes.length === 0) rejectClusterElsewhere(root);
   reportStopped(stopped, cluster, world);
