@@ -12,6 +12,7 @@ const JOB_FLAGS: Groups = {
   Failures: "once on-lost lost-after grace",
   "Container and sandbox": "driver entrypoint workdir user network pull rm",
   "Cron's rules": "oversubscribe mailto kill-mode",
+  Notifications: "notify notify-when",
   Templates: "type param payload",
   Identity: "label id idempotency-key",
 };

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { listCommands } from "../../tests/surface/command-tree.ts";
 import { tree } from "../tree.ts";
 import { GLOBAL_ARGS, isLeaf, resolve } from "./command.ts";
+import { dispatch } from "./dispatch.ts";
 import { SECTIONS } from "./help-sections.ts";
 import { asTyped } from "./program-name.ts";
 import { renderHelp } from "./render-help.ts";
@@ -38,7 +39,8 @@ test("nl --help fits a screen, lists only existing commands and points to nl hel
 test("a command's help lists each of its flags once, in groups that fit a screen", async () => {
   for (const { path, definition } of await listCommands()) {
     if (!isLeaf(definition)) continue;
-    const help = await renderHelp(definition, { ...helpContext, path: path.split(" ") });
+    const options = { ...helpContext, path: path.split(" "), isComplete: true };
+    const help = await renderHelp(definition, options);
 
     const groups = help
       .split("\n\n")
@@ -49,6 +51,22 @@ test("a command's help lists each of its flags once, in groups that fit a screen
     expect(Math.max(...groups.map(({ length }) => length)), path).toBeLessThanOrEqual(24);
     expect(help, path).toMatch(/\nGlobal flags: .*\n$/);
   }
+});
+
+test("nl run --help fits 50 lines, and --help --all has the rest", async () => {
+  const helpOf = async (...words: readonly string[]): Promise<string> => {
+    const found = await dispatch(tree, words);
+    return found.kind === "help" ? renderHelp(found.command, { ...helpContext, ...found }) : "";
+  };
+
+  const brief = await helpOf("run", "--help");
+  const complete = await helpOf("run", "--help", "--all");
+
+  expect(brief.trimEnd().split("\n").length).toBeLessThanOrEqual(50);
+  expect(brief).toContain("--here");
+  expect(brief).toContain("nl run --help --all");
+  expect(brief).not.toContain("--priority");
+  expect(complete).toContain("--priority");
 });
 
 test("nl help lists every visible command once, under a title", async () => {

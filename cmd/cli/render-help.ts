@@ -7,7 +7,7 @@ import { FIRST_COMMANDS, SECTIONS } from "./help-sections.ts";
 type HelpOptions = {
   readonly path: readonly string[];
   readonly columns: number;
-  /** For the root command: list every command, global flag and page, as `nl help` does. */
+  /** List every flag and example. For the root command, list every command and page. */
   readonly isComplete?: boolean | undefined;
   /** Replaces `nl` in a line with the name that the program was started by. */
   readonly asTyped: (line: string) => string;
@@ -36,13 +36,18 @@ export function usageLine(command: NlCommand, path: readonly string[]): string {
 }
 
 function leafHelp(command: NlCommand, options: HelpOptions): readonly string[] {
-  const { examples } = command.strict;
   const own = Object.keys(command.args).filter((name) => !(name in GLOBAL_ARGS));
   const flagsOf = (names: readonly string[]) =>
     flagLines(
       names.map((name) => [name, command.args[name] ?? {}] as const),
       options,
     );
+  const all = [...groupFlags(own)];
+  const isBrief = all.length > 1 && !options.isComplete;
+  const groups = isBrief ? all.slice(0, 1) : all;
+  const examples = command.strict.examples.slice(0, isBrief ? BRIEF_EXAMPLES_MAX : undefined);
+  const omitted = all.slice(groups.length).map(([title]) => title);
+  const more = `${options.path.join(" ")} --help --all also lists: ${omitted.join(", ")}`;
   return [
     "Usage",
     options.asTyped(`  ${usageLine(command, options.path)}`),
@@ -50,7 +55,8 @@ function leafHelp(command: NlCommand, options: HelpOptions): readonly string[] {
     ...(examples.length > 0
       ? ["Examples", ...examples.map((line) => options.asTyped(`  ${line}`)), ""]
       : []),
-    ...[...groupFlags(own)].flatMap(([title, names]) => [title, ...flagsOf(names), ""]),
+    ...groups.flatMap(([title, names]) => [title, ...flagsOf(names), ""]),
+    ...(isBrief ? wrap(options.asTyped(more), options.columns) : []),
     options.asTyped("Global flags: -o FORMAT, -q, -y, --context NAME and others; see nl help"),
   ];
 }
@@ -73,6 +79,7 @@ function briefHelp({ columns, asTyped }: HelpOptions): readonly string[] {
   ];
 }
 
+const BRIEF_EXAMPLES_MAX = 6;
 const FLAG_COLUMNS = 30;
 const NAME_COLUMNS = 18;
 

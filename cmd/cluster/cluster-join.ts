@@ -54,7 +54,7 @@ export const clusterJoin = command({
     const isLocal = addresses.every(isLoopback);
     if (isLocal) world.err(`! ${LOOPBACK_ONLY}; ${asTyped(listenHint(), world.env)}\n`);
     world.err(
-      `run this on ${isLocal ? "the same" : "the new"} machine (see nl agent --help for its ` +
+      `run this on ${isLocal ? "the same" : "the new"} machine (see nl agent --help --all for its ` +
         "directory, address and labels):\n\n",
     );
     printRecord(
