@@ -1,6 +1,7 @@
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { resolveNodeId } from "../nodes/resolve-node-id.ts";
 
@@ -8,12 +9,18 @@ export const transferLeader = command({
   name: "transfer-leader",
   summary: "Transfer leadership to another node without failing writes",
   operation: "Cluster.TransferLeader",
-  examples: ["nl transfer-leader", "nl transfer-leader --to n2"],
+  examples: ["nl transfer-leader", "nl transfer-leader n2"],
   args: {
-    to: valueFlag("NODE", "Target node (default: the most up-to-date one)"),
+    to: valueFlag("NODE", "The same as the argument (default: the most up-to-date server)"),
   },
+  positionals: { name: "NODE", min: 0, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
-    const target = await resolveNodeId(client, invocation.text("to") ?? "");
+    const [named = "", other = named] = [
+      ...invocation.positionals,
+      invocation.text("to") ?? [],
+    ].flat();
+    if (other !== named) throw new UsageError(`the target is given twice: ${named} and ${other}`);
+    const target = await resolveNodeId(client, named);
     const { leaderId, term, warning } = orFail(await client.transferLeader(target));
     if (warning) world.err(`warning: ${cleanLine(warning)}\n`);
     world.err(`${cleanLine(leaderId)} is the leader, term ${term}\n`);

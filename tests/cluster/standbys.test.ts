@@ -54,7 +54,7 @@ function secondMachine(): void {
 
   test.each([
     ["promoted", ["cluster", "promote", "promoted"], "voter"],
-    ["named", ["transfer-leader", "--to", "named"], "leader"],
+    ["named", ["transfer-leader", "named"], "leader"],
     ["unnamed", ["transfer-leader"], "leader"],
   ])("gets a vote on request, with a warning: %s", async (name, words, expected) => {
     await joinStandby(name);

@@ -173,7 +173,7 @@ export function transferDialog(nodeId: string, model: Model): Dialog | string {
   if (obstacle !== null) return `${nodeId} cannot lead: ${obstacle}`;
   return confirmDialog(
     isLeader ? `Transfer leadership from ${leader}?` : `Transfer leadership to ${nodeId}?`,
-    isLeader ? "nl transfer-leader" : `nl transfer-leader --to ${nodeId}`,
+    isLeader ? "nl transfer-leader" : `nl transfer-leader ${nodeId}`,
     { kind: "transfer", nodeId: isLeader ? "" : nodeId },
     [
       `current leader: ${leader === "" ? "none" : leader}, term ${model.status?.term ?? 0}`,

@@ -41,7 +41,7 @@ export const undrain = (id: string): void =>
 export const makeLeader = (id: string): Question => ({
   title: `Transfer leadership to ${id}?`,
   facts: ["Writes pause for a fraction of a second. Jobs are not affected."],
-  command: `nl transfer-leader --to ${id}`,
+  command: `nl transfer-leader ${id}`,
   verb: "Transfer",
   onYes: () => void post("/v1/transfer-leader", `${id} is now the leader`, { to: id }),
 });
