@@ -36,7 +36,7 @@ export class ItemScript {
   readonly #source: string;
   readonly #quoted: string;
   readonly text: string;
-  /** The program and its options, which come before `-c` and the text. */
+  /** The program and its options, which come before `-ec` and the text. */
   readonly shell: readonly string[];
 
   /** Throws if a value would be evaluated in spite of the quotes. */
@@ -64,7 +64,7 @@ export class ItemScript {
     if (this.#needsVariables || this.shell.join() !== "sh") {
       const all = Object.entries({ NL_ARRAY_ITEM: element.item, ...values });
       const assignments = all.map(([name, value]) => `${name}=${quoteWord(value)}`);
-      return [...assignments, ...this.shell.map(quoteWord), "-c", quoteWord(this.text)].join(" ");
+      return [...assignments, ...[...this.shell, "-ec", this.text].map(quoteWord)].join(" ");
     }
     return this.#render((variables, isBare, next) => {
       const texts = variables.flatMap((name) => values[name] ?? []);
@@ -130,14 +130,14 @@ export class ItemScript {
   }
 }
 
-function shellOf(source: string, { width, placeholders }: Options): readonly string[] {
+function shellOf(source: string, { width }: Options): readonly string[] {
   const { words = ["sh"], shellIndex } = readInterpreter(source) ?? {};
   const names = (pattern: RegExp): boolean => words.some((word) => pattern.test(word));
   // zsh splits fields only on request.
   if (names(/(?:^|\/)zsh$/)) return width > 1 ? [...words, "-o", "shwordsplit"] : words;
   if (shellIndex !== null || names(/(?:^|\/)(?:m?k)?sh$/)) return words;
-  placeholders.warn(`#!${words.join(" ")} is not a POSIX shell, so sh runs the script`);
-  return ["sh"];
+  const hint = "save the script as a file, and run that without --shell";
+  throw invalid(`starts with #!${words.join(" ")}, which is not a POSIX shell`, hint);
 }
 
 function variablesFor({ column, form }: Placeholder, width: number): readonly string[] {

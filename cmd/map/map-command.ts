@@ -11,7 +11,8 @@ import {
   quoteWord,
 } from "../../engine/model/job-fields/item-values.ts";
 import type { ArraySpec } from "../../engine/model/job-spec.ts";
-import { nameOfProgram } from "../../engine/model/jobs/default-name.ts";
+import { literalCommand, nameOfProgram } from "../../engine/model/jobs/default-name.ts";
+import { ITEM_SCRIPT } from "../../engine/model/jobs/script-file.ts";
 import { ItemScript } from "./item-script.ts";
 import type { MapInput } from "./map-input.ts";
 import type { WrittenPlaceholders } from "./written-placeholders.ts";
@@ -33,7 +34,7 @@ type Options = {
 
 const ITEM_AS_SCRIPT: MapCommand = {
   name: "sh",
-  words: ["sh", "-c", 'eval "$NL_ARRAY_ITEM"'],
+  words: ["sh", "-ec", ITEM_SCRIPT],
   // It has none, but this marks the array as a map for the scheduler.
   array: { placeholders: true },
   preview: (item) => item,
@@ -50,7 +51,7 @@ function scriptCommand(source: string, { layout: given, ...options }: Options): 
   const layout = hasLayout(given) ? given : { columns: 1 };
   return {
     name: nameOfProgram(source),
-    words: [...script.shell, "-c", script.text],
+    words: [...script.shell, "-ec", script.text],
     array: layout,
     preview: (item, index) => script.preview({ item, index, layout }),
   };
@@ -77,5 +78,5 @@ function programCommand(written: readonly string[], { layout, placeholders }: Op
     return [...assignments, ...withItem(words, element).map(quoteWord)].join(" ");
   };
   const name = nameOfProgram(written[0] ?? "");
-  return { name, words, array: { ...layout, placeholders: true }, preview };
+  return { name, words: literalCommand(words), array: { ...layout, placeholders: true }, preview };
 }

@@ -54,7 +54,7 @@ test.each([
   [
     "--shell¦#!/bin/bash -u\ncd {}",
     "a\n",
-    `NL_ARRAY_ITEM=a NL_ITEM_1=a /bin/bash -u -c '#!/bin/bash -u\ncd "\${NL_ITEM_1}"'\n`,
+    `NL_ARRAY_ITEM=a NL_ITEM_1=a /bin/bash -u -ec '#!/bin/bash -u\ncd "\${NL_ITEM_1}"'\n`,
   ],
   ["curl¦-w¦%{url}¦{1}", "a\n", "curl -w '%{url}' a\n"],
 ])("%s prints its commands without a warning", async (line, input, out) => {
@@ -69,7 +69,6 @@ test.each([
   ["echo¦{sample}", "echo '{sample}' x", "names need --header"],
   ["--header¦echo¦{sampel}¦:::¦sample¦x", "echo '{sampel}' x", "the columns are sample"],
   ["--header¦echo¦{sample.}¦:::¦Sample¦x", "echo '{sample.}' x", "did you mean {Sample.}?"],
-  ["--shell¦#!/usr/bin/perl\necho {}", "#!/usr/bin/perl\necho x", "so sh runs the script"],
   ["-e¦A={/}¦echo", "echo x", "{/} in the variable A stays text"],
   ["--shell¦echo a{1} {}", "echo a{1} x", "{1} stays text"],
 ])("%s warns once about what stays text", async (line, command, warning) => {
@@ -105,6 +104,7 @@ test.each(
     ["--shell¦cat <<E\n{/}\nE", "a\n", "NL_ITEM_1_BASE"],
     ["--shell¦-n2¦ssh {} uptime", "a\n", "where ssh would evaluate"],
     ["--shell¦-n2¦IFS=,; ls {}", "a\n", "sets IFS"],
+    ["--shell¦#!/usr/bin/perl\necho {}", "a\n", "is not a POSIX shell"],
     ["--shell¦cd /tmp;", "a\n", "the item would start a command"],
     ["--here", "a\n", "nl map --shell"],
     ["-I{}¦echo", "", "the placeholder is always {}"],

@@ -1,6 +1,7 @@
 import { statSync } from "node:fs";
 import { plainSpec } from "../../engine/documents/jobs/plain-spec.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { literalCommand } from "../../engine/model/jobs/default-name.ts";
 import { shellWord } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 
@@ -14,7 +15,7 @@ export function typedSpec(words: readonly string[]): JobSpec {
       `nl submit ${lines}-f ${shellWord(file)}`,
     );
   }
-  return plainSpec(words);
+  return plainSpec(literalCommand(words));
 }
 
 /** An executable file is a program, whatever its extension. */

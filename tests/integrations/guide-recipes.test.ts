@@ -84,10 +84,9 @@ test.skipIf(isMissing("postgres"))(
     );
     writeFileSync(lab.path("postgres", "pg_hba.conf"), "local all all scram-sha-256\n");
     postgres.reload();
-    const lines = ["#!/bin/bash", "pipefail", "pg_dump"].map((one) => recipe("job-settings", one));
     const job = {
       here: ".",
-      run: `${lines.join("\n")} >dump.gz`,
+      run: "pg_dump | gzip >dump.gz",
       env: { ...postgres.env, PGUSER: "shop" },
       secrets: ["db-password:PGPASSWORD"],
     };

@@ -1,4 +1,5 @@
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
+import { scriptOf } from "../../../engine/model/jobs/default-name.ts";
 import type { StoredDefinition } from "../../schedules/stored-definitions.ts";
 
 /** Returns what an upgrade says about a schedule. Schedules with the same text share a line. */
@@ -14,6 +15,13 @@ const ofSteps =
  * next apply. The fields that the upgrade writes are in `former-defaults.ts`.
  */
 export const NEW_RULES: readonly NewRule[] = [
+  ofSteps(
+    "a pipe in run will fail if any part fails, and needs bash or an sh with pipefail",
+    ({ command }) => /^(?!#!).*(?<!\|)\|(?!\|)/s.test(scriptOf(command) ?? ""),
+  ),
+  ofSteps("a step will fail where the shell of its #! line is not installed", ({ command }) =>
+    /^#!.*\b(?:ba|da|a)sh\b/.test(scriptOf(command) ?? ""),
+  ),
   ofSteps(
     "an interrupted step will fail instead of starting again, unless it gets retries",
     ({ here, driver, retries, once, onLost, machine }) =>

@@ -10,6 +10,7 @@ import {
   type SpecFile,
   WHENS,
 } from "../../model/job-spec.ts";
+import { literalCommand } from "../../model/jobs/default-name.ts";
 import { NOTIFICATION_FORMATS } from "../../model/notifications/notification-format.ts";
 import type { Written } from "../document-error.ts";
 import { parseAfter, parseArray, parseConcurrency, parseNotify } from "./relation-syntax.ts";
@@ -129,7 +130,7 @@ function parseCommand(
   if (command !== undefined && run !== undefined) {
     return err(specError("run", "cannot be used with command", "keep one of command and run"));
   }
-  if (command !== undefined) return ok(command);
+  if (command !== undefined) return ok(literalCommand(command));
   if (run === undefined) return err(specError("command", "is missing", "run: echo hello"));
   return run.trim() === ""
     ? err(specError("run", "is empty", "run: echo hello"))

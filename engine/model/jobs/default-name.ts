@@ -10,6 +10,12 @@ export function nameOfProgram(line: string): string {
 export const scriptOf = ([shell, flags, script, ...rest]: readonly string[]): string | undefined =>
   shell === "sh" && flags === "-ec" && rest.length === 0 ? script : undefined;
 
+/** Arguments that a user wrote, in a form that no node takes for a script with rules for its pipes. */
+export function literalCommand(words: readonly string[]): readonly string[] {
+  const script = scriptOf(words) ?? "";
+  return script.includes("|") && !script.startsWith("#!") ? ["sh", "-e", "-c", script] : words;
+}
+
 type Named = { readonly name: string; readonly command: readonly string[] };
 
 /** Whether the name says no more than the command. A spec does not record who chose its name. */

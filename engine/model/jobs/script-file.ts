@@ -10,6 +10,9 @@ export type Interpreter = {
 export const SHELL = /(?:^|\/)(?:ba|da|a)?sh$/;
 const ENV = /(?:^|\/)env$/;
 
+/** The script of a map whose items are scripts. The task host treats each item like a `run`. */
+export const ITEM_SCRIPT = 'eval "$NL_ARRAY_ITEM"';
+
 /** Null if the script does not start with `#!` and a program. */
 export function readInterpreter(script: string): Interpreter | null {
   const [, program, rest = ""] = /^#![ \t]*(\S+)(.*)/.exec(script) ?? [];

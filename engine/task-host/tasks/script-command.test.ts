@@ -1,41 +1,50 @@
-import { afterAll, expect, test } from "bun:test";
+import { afterAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import fc from "fast-check";
 import type { AttemptId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import { literalCommand } from "../../model/jobs/default-name.ts";
+import { ITEM_SCRIPT } from "../../model/jobs/script-file.ts";
 import { EMPTY_SANDBOX, type TaskLaunch } from "../drivers/task-driver.ts";
 import { withInterpreter } from "./script-command.ts";
 
 const attemptId = `testscript.${process.pid}` as AttemptId;
-const onlySh = mkdtempSync(join(tmpdir(), "nl-path-"));
-symlinkSync("/bin/sh", join(onlySh, "sh"));
+const directory = mkdtempSync(join(tmpdir(), "nl-script-"));
 afterAll(() => {
-  for (const path of [onlySh, `/tmp/nl-task-${attemptId}`])
+  for (const path of [directory, `/tmp/nl-task-${attemptId}`])
     rmSync(path, { recursive: true, force: true });
 });
 
-const launchFor = (command: readonly string[]): TaskLaunch => ({
+/** A directory for `PATH`, whose `sh` is that shell. */
+function withSh(shell: string): string {
+  const path = mkdtempSync(join(directory, "path-"));
+  symlinkSync(Bun.which(shell) ?? shell, join(path, "sh"));
+  return path;
+}
+
+const SYSTEM = "/usr/bin:/bin";
+const onlySh = withSh("sh");
+
+const launchFor = (command: readonly string[], env = {}): TaskLaunch => ({
   attemptId,
   fence: 1,
   clusterId: "c",
   directory: "",
-  env: {},
+  env,
   spec: { ...SPEC_DEFAULTS, name: "", command, image: "", env: {}, labels: {} },
   onOutput: () => undefined,
   ...EMPTY_SANDBOX,
 });
 
-function run(script: string, path = "/usr/bin:/bin") {
-  const notes: string[] = [];
-  const options = { hasSandbox: false, onNote: (note: string) => void notes.push(note) };
-  const { spec, onOutput } = withInterpreter(launchFor(["sh", "-ec", script]), options);
-  const { exitCode, stdout, stderr } = Bun.spawnSync([...spec.command], {
-    env: { PATH: path, NL_JOB_ID: "testscript", NL_ATTEMPT: `${process.pid}` },
-    stdin: Buffer.from("input"),
-  });
-  void onOutput("stderr", stderr);
-  return { exitCode, stdout: stdout.toString(), notes };
+async function run(script: string, variables: Readonly<Record<string, string>> = {}) {
+  const env = { PATH: SYSTEM, NL_JOB_ID: "testscript", NL_ATTEMPT: `${process.pid}`, ...variables };
+  const launch = launchFor(["sh", "-ec", script], env);
+  const { spec } = await withInterpreter(launch, { hasSandbox: false });
+  const options = { env, cwd: directory, stdin: Buffer.from("input") };
+  const { exitCode, stdout } = Bun.spawnSync([...spec.command], options);
+  return { exitCode, stdout: stdout.toString() };
 }
 
 test.each([
@@ -46,35 +55,31 @@ test.each([
   "#!/elsewhere/bash",
   "#!/usr/bin/env bash",
   "#!/usr/bin/env -S A=1 bash --norc -u",
-])("%j runs the script in bash, with -e", (line) => {
-  const ran = run(`${line}\necho {1..3} $#; false; echo unreached`);
+])("%j runs the script in bash, with -e", async (line) => {
+  const ran = await run(`${line}\necho {1..3} $#; false; echo unreached`);
 
-  expect(ran).toEqual({ exitCode: 1, stdout: "1 2 3 0\n", notes: [] });
+  expect(ran).toEqual({ exitCode: 1, stdout: "1 2 3 0\n" });
 });
 
-test("the options of the shell apply", () => {
-  expect(run("#!/bin/bash -uo pipefail\nfalse | true").exitCode).toBe(1);
-});
-
-test("sh replaces a missing shell, with a note", () => {
-  expect(run("#!/usr/bin/env bash\necho ran; false; echo unreached", onlySh)).toEqual({
-    exitCode: 1,
-    stdout: "ran\n",
-    notes: ["sh ran the script, because bash of its #! line is not installed"],
-  });
+test("a shell of the #! line gets its own options, and no rules for pipes", async () => {
+  expect(await run("#!/bin/bash -uo pipefail\nfalse | true")).toMatchObject({ exitCode: 1 });
+  expect(await run("#!/bin/sh\nfalse | true")).toMatchObject({ exitCode: 0 });
 });
 
 test.each(["#!/usr/bin/perl -w", "#!/usr/bin/env perl -w", "#!/usr/bin/env -S perl -w"])(
   "%j gets the input, no arguments, and a script that its children can read",
-  (line) => {
-    const ran = run(`${line}\nprint <STDIN>, 0 + @ARGV, $^W, \`head -c 2 $0\`; exit 3`);
+  async (line) => {
+    const ran = await run(`${line}\nprint <STDIN>, 0 + @ARGV, $^W, \`head -c 2 $0\`; exit 3`);
 
-    expect(ran).toEqual({ exitCode: 3, stdout: "input01#!", notes: [] });
+    expect(ran).toEqual({ exitCode: 3, stdout: "input01#!" });
   },
 );
 
-test("a missing interpreter that is no shell fails the job", () => {
-  expect(run("#!/no/such/python\necho ran")).toMatchObject({ exitCode: 127, stdout: "" });
+test.each([
+  ["#!/usr/bin/env bash", onlySh],
+  ["#!/no/such/python", SYSTEM],
+])("%j fails the job if it is not installed", async (line, path) => {
+  expect(await run(`${line}\necho ran`, { PATH: path })).toEqual({ exitCode: 127, stdout: "" });
 });
 
 test.each([
@@ -82,8 +87,146 @@ test.each([
   [["sh", "-ec", "#!\necho"]],
   [["sh", "-c", "#!/bin/bash\necho"]],
   [["sh", "-ec", "#!/bin/bash\necho", "name"]],
-])("%j runs as it is", (command) => {
+  [["sh", "-ec", "a || b 'c | d' # e | f\ncase $1 in g|h) ;; esac"]],
+  [["sh", "-c", "a | b"]],
+  [literalCommand(["sh", "-ec", "a | b"])],
+])("%j runs as it is", async (command) => {
   const launch = launchFor(command);
 
-  expect(withInterpreter(launch, { hasSandbox: true, onNote: () => undefined })).toBe(launch);
+  expect(await withInterpreter(launch, { hasSandbox: true })).toBe(launch);
 });
+
+test("an item that is a script has the same rules", async () => {
+  const codeOf = async (item: string) => (await run(ITEM_SCRIPT, { NL_ARRAY_ITEM: item })).exitCode;
+
+  expect(await codeOf("false; true")).toBe(1);
+  expect(await codeOf("false | true")).toBe(1);
+  expect(await codeOf("yes | head -1")).toBe(0);
+});
+
+test("without a shell that has pipefail, a script with a pipe does not start", async () => {
+  const hasOption = Bun.spawnSync(["sh", "-c", "set -o pipefail"]).success;
+
+  const ran = await run("echo ran; : | :", { PATH: onlySh });
+
+  expect(ran).toEqual(hasOption ? { exitCode: 0, stdout: "ran\n" } : { exitCode: 127, stdout: "" });
+});
+
+/** `gives` says whether the part prints lines with a 1, if it reads some. */
+type Part = { readonly text: string; readonly gives: boolean; readonly fails?: true | "untested" };
+
+const PRELUDE = `# Größe 😀 | pipefail
+broken() { false; true; }
+many() { while :; do echo 1; done; }`;
+
+const FIRST: readonly Part[] = [
+  { text: "echo 'é|1 😀'", gives: true },
+  { text: "LC_ALL=C seq 30000", gives: true },
+  { text: "printf '1%0999d\\n' $(seq 99 | cat)", gives: true },
+  { text: "for n in 1 2; do seq 20000; done", gives: true },
+  { text: "cat <<END", gives: true },
+  { text: "grep absent /dev/null", gives: false },
+  { text: "grep 1 /no/such/file", gives: false, fails: true },
+  { text: "grep 1 </no/such/file", gives: false, fails: true },
+  { text: "sh -c 'exit 3'", gives: false, fails: true },
+  { text: "{ false | cat; }", gives: false, fails: true },
+  // A shell ignores -e in a condition.
+  { text: "broken", gives: false, fails: "untested" },
+];
+const MIDDLE: readonly Part[] = [
+  { text: "cat", gives: true },
+  { text: "head -1", gives: true },
+  { text: "LC_ALL=C grep 1", gives: true },
+  { text: "grep 'ab\\\\sent'", gives: false },
+  { text: "false", gives: false, fails: true },
+];
+const LAST = [
+  "cat >/dev/null",
+  "head -1 >out",
+  "false",
+  "grep -q 1",
+  "grep 1 >/dev/null",
+  "grep 1 >out",
+  "grep -q 1 >out",
+] as const;
+
+/** Each prints `ok` if the pipe succeeds. A here-document of the pipe is in `body`. */
+const CONTEXTS: readonly {
+  readonly write: (pipe: string, body: string) => string;
+  readonly isTested?: true;
+}[] = [
+  { write: (pipe, body) => `${pipe}${body}\necho ok` },
+  { write: (pipe, body) => `x=$(${pipe}${body}\n)\necho ok` },
+  { write: (pipe, body) => `x=\`${pipe}${body}\n\`\necho ok` },
+  { write: (pipe, body) => `f() { ${pipe}${body}\n}\nf\necho ok` },
+  { write: (pipe, body) => `if ${pipe}; then echo ok; fi${body}`, isTested: true },
+  { write: (pipe, body) => `${pipe} && echo ok${body}`, isTested: true },
+  { write: (pipe, body) => `! ${pipe} || echo ok${body}`, isTested: true },
+  { write: (pipe, body) => `f() { ${pipe}${body}\n}\ng() { f; }\ng && echo ok`, isTested: true },
+  { write: (pipe, body) => `cat <<OUT\n$(${pipe} && echo ok${body}\n)\nOUT`, isTested: true },
+];
+
+const pipes = fc.record({
+  first: fc.constantFrom(...FIRST),
+  middle: fc.array(fc.constantFrom(...MIDDLE), { maxLength: 2 }),
+  last: fc.constantFrom(...LAST),
+  bar: fc.constantFrom("|", " | ", " |\n  ", " \\\n | ", " | # ü\n"),
+  context: fc.constantFrom(...CONTEXTS),
+});
+
+/** The rule, as the manual states it. */
+function succeeds(before: readonly Part[], last: string, isTested: boolean): boolean {
+  const isGrep = last.startsWith("grep");
+  const lastSucceeds = isGrep ? before.every(({ gives }) => gives) : last !== "false";
+  if (isGrep && !last.endsWith(">out") && (isTested || last.includes("-q"))) return lastSucceeds;
+  return lastSucceeds && !before.some(({ fails }) => fails === true || (fails && !isTested));
+}
+
+for (const shell of ["dash", "bash", "busybox"]) {
+  describe.skipIf(Bun.which(shell) === null)(`where sh is ${shell}`, () => {
+    const env = { PATH: `${withSh(shell)}:${SYSTEM}` };
+
+    test("a pipe fails exactly if the rule says so", async () => {
+      const property = fc.asyncProperty(pipes, async ({ first, middle, last, bar, context }) => {
+        const body = first.text.includes("<<") ? "\n1 | ü\nEND" : "";
+        const before = [first, ...middle];
+        const pipe = [...before.map(({ text }) => text), last].join(body ? " | " : bar);
+        const script = context.write(pipe, body);
+        // BusyBox also ignores -e in a command substitution.
+        fc.pre(!(shell === "busybox" && first.fails === "untested" && script.startsWith("x=")));
+
+        const { stdout } = await run(`${PRELUDE}\n${script}`, env);
+
+        expect(stdout.trim()).toBe(succeeds(before, last, context.isTested ?? false) ? "ok" : "");
+      });
+
+      await fc.assert(property, { seed: shell.charCodeAt(1) + shell.charCodeAt(0), numRuns: 50 });
+    });
+
+    test.each([
+      ["sh -c 'exit 3' | gzip >out; echo unreached", 3, ""],
+      ["many | head -1", 0, "1\n"],
+      ["broken() { false; echo late; }; broken | cat", 1, ""],
+      ["set +e; (exit 7); echo $? | cat; false | cat; echo $?", 0, "7\n1\n"],
+      ["sh -c 'echo down; exit 3' | grep -q down", 0, ""],
+      ["sh -c 'echo -q; exit 3' | grep -e -q", 3, "-q\n"],
+      ["f() { sh -c 'echo a; exit 3' | grep a; }; f >out && echo uploaded", 3, ""],
+      ["set +o pipefail; false | true", 0, ""],
+      ["set -o pipefail; yes | head -1", 141, "y\n"],
+      ["cat | wc -c; echo $0 $#", 0, "5\nsh 0\n"],
+      ["false | true\nif", 1, ""],
+    ])("%j exits with %d", async (script, exitCode, stdout) => {
+      expect(await run(`${PRELUDE}\n${script}`, env)).toEqual({ exitCode, stdout });
+    });
+
+    test("a pipe changes neither the output nor the line numbers of other commands", async () => {
+      const script = `alias say=echo\nsay -n {1..2} "a\\tb"\necho "$(false; echo late)"
+{ no-such-program || true; } 2>&1 | tr -cd 0-9`;
+      const plain = Bun.spawnSync(["sh", "-ec", script], { env });
+
+      const { stdout } = await run(script, env);
+
+      expect(stdout).toBe(plain.stdout.toString());
+    });
+  });
+}

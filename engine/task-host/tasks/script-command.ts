@@ -1,4 +1,7 @@
+import { scriptOf } from "../../model/jobs/default-name.ts";
 import {
+  type Interpreter,
+  ITEM_SCRIPT,
   PRIVATE_DIRECTORY,
   readInterpreter,
   runScriptFile,
@@ -9,46 +12,44 @@ import type { TaskLaunch } from "../drivers/task-driver.ts";
 /** Every sandbox and container has its own, and unlike /tmp it is never kept or shared. */
 const SANDBOX_DIRECTORY = "/dev/shm/nl";
 
+/** With these options, bash reads no startup file, and treats a script as dash does. */
+const BASH_AS_SH = "bash --norc -p +B -O xpg_echo -O inherit_errexit -O expand_aliases";
+
+const NO_PIPEFAIL =
+  "nl: the script has a pipe, but sh lacks the option pipefail and bash is not installed: " +
+  "install bash, or start the script with #!/bin/sh to check only the last part of each pipe";
+
 /**
- * Makes a job file's `run`, which arrives as `sh -ec SCRIPT`, obey its `#!` line. Only a shell inside
- * the sandbox can find out whether the line's shell is installed. If not, it prints a note, which
- * is also passed to `onNote`.
+ * Makes a script, which arrives as `sh -ec SCRIPT`, obey its `#!` line or else the rules for pipes.
+ * Only a shell inside the sandbox can find out which shells are installed.
  */
-export function withInterpreter(
+export async function withInterpreter(
   launch: TaskLaunch,
-  { hasSandbox, onNote }: { readonly hasSandbox: boolean; readonly onNote: (note: string) => void },
-): TaskLaunch {
-  const [program, flags, script = "", ...rest] = launch.spec.command;
-  const isScript = program === "sh" && flags === "-ec" && rest.length === 0;
-  const interpreter = isScript ? readInterpreter(script) : null;
-  if (interpreter === null) return launch;
-  const { words, shellIndex } = interpreter;
-  const running = (code: string): TaskLaunch => ({
+  { hasSandbox }: { readonly hasSandbox: boolean },
+): Promise<TaskLaunch> {
+  const written = scriptOf(launch.spec.command);
+  if (written === undefined) return launch;
+  const running = (code: string, text: string): TaskLaunch => ({
     ...launch,
-    spec: { ...launch.spec, command: ["sh", "-c", code, "nl", script] },
+    spec: { ...launch.spec, command: ["sh", "-c", code, "nl", text] },
   });
-  if (shellIndex === null) {
-    const directory = hasSandbox ? SANDBOX_DIRECTORY : PRIVATE_DIRECTORY;
-    return running(
-      runScriptFile({ directory, print: 'printf %s "$1"; shift', interpreter: words }),
-    );
-  }
-  const note = `sh ran the script, because ${words[shellIndex]} of its #! line is not installed`;
-  let isFirst = true;
-  return {
-    ...running(runShell(words, shellIndex, note)),
-    onOutput(stream, bytes) {
-      if (stream === "stderr" && isFirst) {
-        isFirst = false;
-        if (Buffer.from(bytes).includes(note)) onNote(note);
-      }
-      return launch.onOutput(stream, bytes);
-    },
-  };
+  const script = written === ITEM_SCRIPT ? (launch.env["NL_ARRAY_ITEM"] ?? "") : written;
+  const interpreter = readInterpreter(script);
+  if (interpreter !== null) return running(runInterpreter(interpreter, hasSandbox), script);
+  if (!script.includes("|")) return launch;
+  const { withPipeRules } = await import("./pipe-rules.ts");
+  const piped = withPipeRules(script);
+  return piped === null ? launch : running(runWithPipefail(piped.needsPipefail), piped.text);
+}
+
+function runInterpreter({ words, shellIndex }: Interpreter, hasSandbox: boolean): string {
+  if (shellIndex !== null) return runShell(words, shellIndex);
+  const directory = hasSandbox ? SANDBOX_DIRECTORY : PRIVATE_DIRECTORY;
+  return runScriptFile({ directory, print: 'printf %s "$1"; shift', interpreter: words });
 }
 
 /** A shell that is not at its path may be elsewhere, as bash is in /usr/local/bin in some images. */
-function runShell(words: readonly string[], shellIndex: number, note: string): string {
+function runShell(words: readonly string[], shellIndex: number): string {
   const path = words[shellIndex] ?? "";
   const candidates = [path, path.slice(path.lastIndexOf("/") + 1)].map(shellQuote);
   const wrapper = words.slice(0, shellIndex).map(shellQuote);
@@ -58,6 +59,15 @@ function runShell(words: readonly string[], shellIndex: number, note: string): s
   return `for nl_shell in ${candidates.join(" ")}; do
   command -v "$nl_shell" >/dev/null && exec ${command.join(" ")} -ec "$1"
 done
-printf '%s\\n' ${shellQuote(`nl: ${note}`)} >&2
-exec sh -ec "$1"`;
+${notFound(`nl: ${path} of the script's #! line is not installed: install it, or remove that line`)}`;
 }
+
+/** `command` keeps an unknown option from ending the shell. */
+function runWithPipefail(isSet: boolean): string {
+  const rest = `${isSet ? "-o pipefail " : ""}-ec "$1"`;
+  return `command set -o pipefail 2>/dev/null && exec sh ${rest}
+command -v bash >/dev/null && exec ${BASH_AS_SH} ${rest} sh
+${notFound(NO_PIPEFAIL)}`;
+}
+
+const notFound = (message: string): string => `printf '%s\\n' ${shellQuote(message)} >&2; exit 127`;

@@ -197,10 +197,10 @@ test("a node's failure to prepare the files does not name the driver", async () 
 });
 
 test("the detail of a task that succeeds has all its notes", async () => {
-  const { task, driver, running, run } = await started({ command: ["sh", "-ec", "#!/bin/bash"] });
-  const note = "sh ran the script, because /bin/bash of its #! line is not installed";
+  const { task, driver, running, run } = await started({});
+  const note = "a note of the driver";
 
-  await driver.launch?.onOutput("stderr", Buffer.from(`nl: ${note}\n`));
+  driver.launch?.onNote?.(note);
   running.exit({ killedProcesses: ["sort"] });
   await run;
 

@@ -57,6 +57,9 @@ function parseVariables(text: string): Readonly<Record<string, string>> {
 }
 
 export function draftCommandLine(draft: JobDraft): string {
+  // Only `run` has the rules for pipes.
+  if (draft.run.includes("|"))
+    return `printf %s ${shellWord(JSON.stringify(draftDocument(draft)))} | nl submit --wait -f -`;
   const flags = [
     ["name", draft.name],
     ["image", draft.image],

@@ -7,6 +7,7 @@ import {
 import { JobSpec as SpecMessage } from "../../../../proto/gen/nl/v1/spec.ts";
 import { decodeSpec, encodeSpec } from "../../../state/jobs/spec-codec.ts";
 import { specOf } from "../../testing/live-cluster.ts";
+import { isRepeatedWork } from "./former-script.ts";
 import {
   decodeSubmission,
   readStreamRequest,
@@ -87,3 +88,18 @@ function attempt<T>(work: () => T): T | null {
     return null;
   }
 }
+
+test.each([
+  [["sh", "-ec", "a | b"], ["sh", "-e", "-c", "a | b"], true],
+  [["sh", "-c", "cp a b"], ["sh", "-ec", "cp a b"], true],
+  [["bash", "-c", "#!bash\na"], ["bash", "-ec", "#!bash\na"], true],
+  [["sh", "-c", "cp a b"], ["sh", "-ec", "cp a c"], false],
+])("the map %j of 1.6.0 is repeated by %j: %p", (before, now, isRepeated) => {
+  const mapOf = (words: string[]) =>
+    encodeSpec({
+      ...specOf(...words),
+      array: { count: 1, items: ["a"], maxParallel: 0, only: [] },
+    });
+
+  expect(isRepeatedWork(mapOf(before), mapOf(now))).toBe(isRepeated);
+});
