@@ -101,6 +101,11 @@ export const LIMIT_ROWS = {
     counts: "Days of usage, of all users and of all labels",
     atLimit: EVICTS,
   },
+  removedUsers: {
+    value: 10_000,
+    counts: "Names of removed users",
+    atLimit: "The oldest is forgotten. Its listed credentials stay revoked",
+  },
   formerNodes: {
     value: 1_024,
     counts: "Names of removed nodes",

@@ -3,6 +3,7 @@ import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import type { LimitName } from "../../engine/model/limits.ts";
 import { CREDENTIAL } from "../../engine/state/access/credential.ts";
+import { REMOVED_USER } from "../../engine/state/access/removed-user.ts";
 import { TEAM } from "../../engine/state/access/team.ts";
 import { USER } from "../../engine/state/access/user.ts";
 import { FORMER_NODE } from "../../engine/state/cluster/former-node.ts";
@@ -67,6 +68,7 @@ export const OTHER_TABLES = {
     archives: [uploadBlob("a".repeat(64))],
   })),
   users: table(USER, (name) => ({ kind: "set-user", name, role: "viewer", disabled: null })),
+  removedUsers: table(REMOVED_USER, (name) => ({ kind: "remove-user", name })),
   teams: table(TEAM, (name) => ({ kind: "set-team", name, members: [] })),
   defaultReceivers: {
     add(cluster, i) {

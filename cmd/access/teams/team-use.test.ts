@@ -64,10 +64,10 @@ test("does not replace a context that the user added", async () => {
   expect((await nl("team use ops")).err).toContain("the context prod.ops exists");
 });
 
-test("nl user rm says that it has revoked an invitation", async () => {
+test("nl user rm accepts a user who is only invited", async () => {
   await nl("--context prod user invite dan");
 
-  expect((await nl("--context prod user rm dan")).err).toContain("revoked 1 open invitation");
+  expect((await nl("--context prod user rm dan")).err).toContain("removed dan");
 });
 
 test.each(["team set web --members ann", "user disable bea", "user rm bea", "team rm web"])(

@@ -103,7 +103,7 @@ export const ACCESS_OPERATIONS: readonly Operation[] = [
   write(AccessService.removeUser, removeUser, {
     roles: ADMINS,
     route: "DELETE /v1/users/{id}",
-    summary: "Remove a user record; the role in the user's credentials applies again",
+    summary: "Remove a user, and end all of the user's credentials",
     request: ({ id }) => ({ name: id }),
     response: done,
   }),

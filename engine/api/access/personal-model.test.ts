@@ -271,7 +271,7 @@ test("once she is no administrator, any of her credentials lifts the mark", asyn
   expect(office.start()).toEqual(["stored"]);
 });
 
-test("nl user rm accepts every listed user, and removes her worker", async () => {
+test("nl user rm accepts every listed user but the last administrator, and removes her worker", async () => {
   const { office } = await history("join", "", "");
   const { cluster } = office;
   const admin = cluster.personal("ann", "admin", 1e10);
@@ -283,6 +283,6 @@ test("nl user rm accepts every listed user, and removes her worker", async () =>
   const accepted = await Promise.all([...others.map(({ name }) => name), "nobody"].map(remove));
 
   expect(others.map(({ name }) => name)).toEqual(["ann", "bea", "carl"]);
-  expect(accepted).toEqual([true, true, true, false]);
+  expect(accepted).toEqual([false, true, true, false]);
   expect(cluster.machine.state.nodes.get("w1" as NodeId)?.seat ?? "leaving").toBe("leaving");
 });

@@ -23,6 +23,8 @@ const emptyModel = () => ({
   roles: new Map<string, Role>(),
   disabled: new Set<string>(),
   revoked: new Set<string>(),
+  /** Their personal certificates are not listed, so none works any more. */
+  removed: new Set<string>(),
   live: new Set<string>(),
 });
 
@@ -72,6 +74,7 @@ class World {
     const { roles, disabled, revoked, live } = this.model;
     const isRevoked = [idOf(one), ...one.parents].some((id) => revoked.has(id));
     if (isRevoked || disabled.has(one.person) || one.until <= this.cluster.now) return null;
+    if (one.team === "" && this.model.removed.has(one.person)) return null;
     if (one.team !== "" && !live.has(idOf(one))) return null;
     const role = atMost(roles.get(one.person) ?? one.role, "submitter");
     return one.holder.credential.kind === "token" ? atMost(role, one.role) : role;
@@ -157,7 +160,10 @@ const ACTIONS: Readonly<Record<string, readonly [number, (world: World) => unkno
     1,
     async (world) => {
       const name = world.pick(PEOPLE);
-      await world.cluster.administer(AccessService.removeUser, { name });
+      const { cluster } = world;
+      const admin = cluster.personal("root", "admin", DAY_MILLIS);
+      if ((await cluster.call(admin, AccessService.removeUser, { name })).ok)
+        world.model.removed.add(name);
       world.model.roles.delete(name);
       world.model.disabled.delete(name);
       for (const [team, members] of world.model.members) {

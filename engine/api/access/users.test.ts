@@ -49,7 +49,7 @@ test("an unlisted certificate counts for its user's role from its first call", a
 });
 
 describe("a user's record", () => {
-  test("overrides a certificate's role on every node until it is removed", async () => {
+  test("overrides a certificate's role on every node, and its removal ends the certificate", async () => {
     const clients = await Promise.all(
       addresses.map((address) =>
         cluster.client({ addresses: [address], user: "bob", role: "viewer" }),
@@ -65,10 +65,27 @@ describe("a user's record", () => {
       expect(await submit(client)).toMatchObject({ ok: true });
     }
     value(await admin.removeUser("bob"));
-    for (const client of clients) {
-      expect(await client.whoAmI()).toMatchObject({ value: { role: "viewer" } });
-      expect(await submit(client)).toMatchObject(code("forbidden"));
-    }
+    for (const client of clients)
+      expect(await client.whoAmI()).toMatchObject(code("unauthenticated"));
+  });
+
+  test("of a disabled user is removed without enabling her, and she returns with new credentials only", async () => {
+    const unlisted = await cluster.client({ user: "dora", role: "submitter" });
+    const create = async () =>
+      value(await admin.createToken({ user: "dora", role: "submitter", lifetimeMillis: 0 })).token;
+    const before = await create();
+    value(await admin.setUser({ name: "dora", role: "", disabled: true }));
+
+    value(await admin.removeUser("dora"));
+    const after = await create();
+    value(await admin.setUser({ name: "dora", role: "submitter" }));
+
+    expect(await submit(unlisted)).toMatchObject(code("unauthenticated"));
+    const { webAddress } = value(await admin.getStatus());
+    const statusWith = async (token: string) =>
+      (await fetch(`${webAddress}/v1/whoami`, { headers: { authorization: `Bearer ${token}` } }))
+        .status;
+    expect([await statusWith(before), await statusWith(after)]).toEqual([401, 200]);
   });
 
   test("can lower a token's role, but never raise it", async () => {

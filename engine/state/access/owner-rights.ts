@@ -3,6 +3,7 @@ import type { Validity } from "../../model/users/credential-validity.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isUserOf, type Secret } from "../secrets/secret.ts";
 import { FORMER_ADMIN } from "./former-admin.ts";
+import { isRemovedUser } from "./removed-user.ts";
 import { roleOfCredentials } from "./role-of-user.ts";
 import { USER } from "./user.ts";
 
@@ -18,7 +19,7 @@ type Users = Pick<ClusterView, "records" | "appliedAt">;
 export function ownerRights(view: Users, principal: string): OwnerRights {
   const name = principal.replace("user/", "");
   const user = view.records(USER).get(name);
-  if (user?.disabled) return { maySubmit: false, mayBeAdmin: false };
+  if (user?.disabled || isRemovedUser(view, name)) return { maySubmit: false, mayBeAdmin: false };
   const hasLostAdmin = view.appliedAt >= (view.records(FORMER_ADMIN).get(name)?.endsAt ?? Infinity);
   // Without a role on record, the credential that created the work decides. It may have expired
   // since, or may never have been listed, so the lack of a valid one takes nothing away.

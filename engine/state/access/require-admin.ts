@@ -1,5 +1,6 @@
 import type { Applying } from "../applying.ts";
 import type { Rejection } from "../command.ts";
+import { isRemovedUser } from "./removed-user.ts";
 import { USER, type UserRecord } from "./user.ts";
 
 /**
@@ -12,9 +13,10 @@ export function requireAdmin(
   after: UserRecord | null,
 ): Rejection | null {
   const users = state.records(USER);
-  const author = users.get(principal.replace("user/", ""));
-  if (author !== undefined && !mayBeAdmin(author)) {
-    return { kind: "not-an-admin", name: author.id };
+  const authorName = principal.replace("user/", "");
+  const author = users.get(authorName);
+  if ((author !== undefined && !mayBeAdmin(author)) || isRemovedUser(state, authorName)) {
+    return { kind: "not-an-admin", name: authorName };
   }
   if (principal !== `user/${name}` || (after !== null && mayBeAdmin(after))) return null;
   for (const other of users.values()) {

@@ -18,7 +18,7 @@ type Among = Validity & {
 export const roleOfUser = (view: Users, name: string, among: Among): Role | undefined =>
   view.records(USER).get(name)?.role || roleOfCredentials(view, name, among);
 
-/** What `roleOfUser` returns once the user's record is removed. */
+/** What `roleOfUser` returns for a user without a record. */
 export function roleOfCredentials(view: Users, name: string, among: Among): Role | undefined {
   const held = [...view.records(CREDENTIAL).values()].filter(
     (one) => one.user === name && isValid(one, among) && !among.except?.(one),

@@ -6,6 +6,7 @@ import type { LogCommand } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { revokeFormerMembers } from "./membership.ts";
 import { removeWorkers } from "./remove-workers.ts";
+import { readmitUser } from "./removed-user.ts";
 import { requireAdmin } from "./require-admin.ts";
 import { USER, type UserRecord } from "./user.ts";
 
@@ -49,6 +50,7 @@ function applySetUser(applying: Applying, { name, role, disabled }: SetUser): Ou
   const rejection = requireAdmin(applying, name, after);
   if (rejection !== null) return applying.reject(rejection);
   applying.put(USER, after);
+  readmitUser(applying, name);
   if (after.disabled) revokeFormerMembers(applying);
   if (after.disabled || after.role === "viewer") removeWorkers(applying, name);
   return applying.done(before !== undefined);

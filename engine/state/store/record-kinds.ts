@@ -1,5 +1,6 @@
 import { CREDENTIAL } from "../access/credential.ts";
 import { FORMER_ADMIN } from "../access/former-admin.ts";
+import { REMOVED_USER } from "../access/removed-user.ts";
 import { TEAM } from "../access/team.ts";
 import { USER } from "../access/user.ts";
 import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
@@ -93,7 +94,14 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   SCHEDULE_CHANGE,
   UPLOAD_LIST,
   FORMER_ADMIN,
+  REMOVED_USER,
 ];
 
 /** The kinds that decide whether a credential is accepted, and which rights its user has. */
-export const ACCESS_KINDS: readonly RecordKind[] = [USER, CREDENTIAL, TEAM, FORMER_ADMIN];
+export const ACCESS_KINDS: readonly RecordKind[] = [
+  USER,
+  CREDENTIAL,
+  TEAM,
+  FORMER_ADMIN,
+  REMOVED_USER,
+];

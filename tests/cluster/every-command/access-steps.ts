@@ -33,11 +33,7 @@ export async function manageUsers(r: Runner): Promise<void> {
 
   await r.nl(`certs revoke ${serial}`, "revoked");
   await r.nl("certs ls -o wide", new RegExp(`${serial}.*revoked`));
-  // She stays among the users without a stored role, because her first certificate is still valid.
-  await r.remove("user rm ann", '"ann"', async () => {
-    const listed = await r.client.listUsers();
-    return listed.ok ? { ...listed, value: listed.value.users } : listed;
-  });
+  await r.remove("user rm ann", '"ann"', () => r.client.listUsers());
 }
 
 export async function manageCredentials(r: Runner, issuer: LoopbackIssuer): Promise<void> {

@@ -221,7 +221,7 @@ describe("a submit stream", () => {
     const api = createApi(node.context);
     api.start();
     const opened = api.submitStream({ ...node.caller, principal: bob }, channel);
-    node.apply({ kind: "remove-user", name: "bob" });
+    node.apply({ kind: "set-user", name: "bob", role: "viewer", disabled: null });
 
     value(opened).receive({ sequence: 1, jobs: [{ jobId: id(1), spec }] });
     await until(node, () => channel.answers.length === 1);
