@@ -2312,7 +2312,7 @@ paths:
       operationId: removeUser
       tags:
         - users
-      summary: "Remove a user record; the role in the user's credentials applies again"
+      summary: "Remove a user, and end all of the user's credentials"
       parameters:
         - name: id
           in: path
@@ -2486,7 +2486,13 @@ paths:
       tags:
         - snapshot
       summary: "Download a snapshot of the cluster state, for nl snapshot restore"
-      parameters: []
+      parameters:
+        - name: noSecrets
+          in: query
+          required: false
+          description: "accept that a restore lacks the cluster's secrets"
+          schema:
+            type: boolean
       responses:
         2XX:
           description: done

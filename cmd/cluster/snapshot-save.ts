@@ -8,6 +8,7 @@ import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import type { Index, PeerId, Term } from "../../engine/model/ids.ts";
 import { savedUploads } from "../../engine/model/wire/backup-manifest.ts";
+import { SNAPSHOT_LACKS_SECRETS } from "../../engine/model/wire/plain-snapshot.ts";
 import { createEncrypter, writeBackupFile } from "../../engine/offline/backup-file.ts";
 import { writeSnapshotFile } from "../../engine/offline/snapshot-file.ts";
 import { counted } from "../../engine/ui/view/format.ts";
@@ -26,13 +27,14 @@ export const snapshotSave = command({
   summary: "Save a snapshot or an encrypted, complete backup of a running cluster",
   operation: { "": "Cluster.SaveSnapshot", "--recipient": "Cluster.SaveBackup" },
   examples: [
-    "nl snapshot save monday.snap",
     "nl snapshot save monday.age --passphrase-file -",
-    "nl snapshot save - | ssh backup 'cat >nl.snap'",
+    "nl snapshot save - --passphrase-file ~/nl-passphrase | ssh backup 'cat >nl.age'",
+    "nl snapshot save monday.snap --no-secrets",
   ],
   args: {
     force: switchFlag("Overwrite the file if it exists"),
     ...ENCRYPT_ARGS,
+    "no-secrets": switchFlag("Save a plain snapshot, although a restore from it lacks the secrets"),
   },
   repeat: ["recipient"],
   positionals: { name: "FILE", min: 1, max: 1 },
@@ -40,12 +42,16 @@ export const snapshotSave = command({
     const name = invocation.first();
     const mayReplace = invocation.isSet("force");
     checkTarget(name, mayReplace, world);
+    const noSecrets = invocation.isSet("no-secrets");
+    const keyFlag = Object.keys(ENCRYPT_ARGS).find((flag) => invocation.isGiven(flag));
+    if (noSecrets && keyFlag !== undefined)
+      throw new UsageError(`--no-secrets cannot be used with --${keyFlag}`, "choose one of them");
     const key = await encryptionKey(invocation, world);
     const encrypter = key === null ? null : orFail(await createEncrypter(key));
     return withClient({ invocation, world }, (client) => {
       const saveTo = (path: string): Promise<number> => {
         const saving = { client, path, name, mayReplace, world };
-        return encrypter === null ? save(saving) : saveBackup(saving, encrypter);
+        return encrypter === null ? save(saving, noSecrets) : saveBackup(saving, encrypter);
       };
       return name === "-" ? saveToOutput(saveTo, world) : saveTo(name);
     });
@@ -132,8 +138,12 @@ async function saveBackup(saving: Saving, encrypter: Encrypter): Promise<number>
   return EXIT_PARTLY_FAILED;
 }
 
-async function save({ client, path, name, mayReplace, world }: Saving): Promise<number> {
-  const chunks = client.saveSnapshot(world.interrupted)[Symbol.asyncIterator]();
+async function save(saving: Saving, noSecrets: boolean): Promise<number> {
+  const { client, path, name, mayReplace, world } = saving;
+  // The backup before an upgrade comes from servers of 1.6.0, which do not check this.
+  const listed = noSecrets ? null : await client.listSecrets();
+  if (listed?.ok && listed.value.secrets.length > 0) throw new NlFailure(SNAPSHOT_LACKS_SECRETS);
+  const chunks = client.saveSnapshot(world.interrupted, { noSecrets })[Symbol.asyncIterator]();
   const first = await chunks.next();
   if (world.interrupted.aborted) throw new Interrupted("nothing was saved");
   const snapshot = snapshotHeader(first.done === true ? null : orFail(first.value));
@@ -146,9 +156,8 @@ async function save({ client, path, name, mayReplace, world }: Saving): Promise<
   });
   progress.clear();
   orFail(written);
-  world.err(`saved ${name}: all acknowledged writes, ${snapshot.bytes} bytes, verified\n`);
   world.err(
-    "a restore from it lacks users, uploads and, without the CA key, secrets: nl help backups\n",
+    `saved ${name}: plain snapshot without users and uploads, ${snapshot.bytes} bytes, verified\n`,
   );
   return 0;
 }

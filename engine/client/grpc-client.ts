@@ -82,7 +82,7 @@ export function connect(options: ConnectOptions): GrpcClient {
     },
     saveBackup: (signal) =>
       oneStream(pool, { rpc: ClusterService.saveBackup, request: {}, signal }),
-    saveSnapshot: (signal) => saveSnapshot(pool, signal),
+    saveSnapshot: (signal, options) => saveSnapshot(pool, signal, options),
     readArtifacts: (request, signal) =>
       readArtifacts(pool, request, { signal, patienceMillis: timeoutMillis }),
     submitStream: () => new SubmitStream(pool, calls.levels),

@@ -66,7 +66,7 @@ describe.skipIf(isMissing("sandbox"))("after the loss of every node", () => {
     await nl("schedule rm removed");
     await nl("flow run f.yaml");
     await nl("wait build sign");
-    await nl("snapshot save plain.snap");
+    await nl("snapshot save plain.snap --no-secrets");
     expect((await nl("snapshot save complete.age", ...PASSPHRASE)).stderr).toContain(" 3 uploads,");
     await nl("certs rotate --authority");
     await nl("certs rotate --authority --finish");

@@ -250,7 +250,7 @@ function firstMonth(): void {
 
   test("the long job never stopped, and no file of the cluster has an invitation", async () => {
     const signatures = links.map((link) => `-e ${link.slice(-40)}`).join(" ");
-    await run(ann, "nl snapshot save state.snap");
+    await run(ann, "nl snapshot save state.snap --no-secrets");
 
     const found = await ann.shell(`grep -rlaF ${signatures} .`);
 

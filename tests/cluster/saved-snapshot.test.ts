@@ -56,7 +56,7 @@ describe("nl snapshot save", () => {
 
     await load.stop();
     acked.push(...before);
-    expect(saved.stderr).toContain("all acknowledged writes");
+    expect(saved.stderr).toContain("plain snapshot");
     expect(saved.code).toBe(0);
     const inspected = await old.nl(["snapshot", "inspect", file, "-o", "json"]);
     const found = JSON.parse(inspected.stdout);

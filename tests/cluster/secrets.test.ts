@@ -32,7 +32,7 @@ describe.skipIf(isMissing("sandbox"))("a secret", () => {
       "both are shown",
       async () => (await cluster.nl(["logs", id])).stdout === sum + sum,
     );
-    const saved = await cluster.nl(["snapshot", "save", lab.path("saved.snap")]);
+    const saved = await cluster.nl(["snapshot", "save", lab.path("saved.snap"), "--no-secrets"]);
 
     expect(saved.code).toBe(0);
     expect(filesWith("/run/secrets/db", lab.directory)).not.toEqual([]);

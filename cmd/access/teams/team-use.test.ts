@@ -65,9 +65,9 @@ test("does not replace a context that the user added", async () => {
 });
 
 test("nl user rm accepts a user who is only invited", async () => {
-  await nl("--context prod user invite dan");
+  await nl("--context prod user invite dex");
 
-  expect((await nl("--context prod user rm dan")).err).toContain("removed dan");
+  expect((await nl("--context prod user rm dex")).err).toContain("removed dex");
 });
 
 test.each(["team set web --members ann", "user disable bea", "user rm bea", "team rm web"])(

@@ -10,6 +10,7 @@ import { jobPages } from "../../jobs/select/job-pages.ts";
 import { storedDefinitions } from "../../schedules/stored-definitions.ts";
 import { describePersonal } from "../../worker/describe-personal.ts";
 import { changedSchedules } from "./changed-schedules.ts";
+import { savesPlainSnapshot } from "./saves-plain-snapshot.ts";
 
 /** A task host from before 1.6.0 that has jobs. */
 export type OldTaskHost = { readonly nodeId: string; readonly directory: string };
@@ -34,6 +35,7 @@ type Obstacle = {
 /** Each `find` must work with the servers of the previous release. */
 const OBSTACLES: readonly Obstacle[] = [
   { subject: "schedules", find: ({ client }) => scheduleObstacles(client) },
+  { subject: "backup schedules", find: ({ client }) => backupObstacles(client) },
   { subject: "unfinished jobs", find: ({ client }) => jobObstacles(client) },
   { subject: "personal workers", find: ({ client }) => workerObstacles(client) },
   { subject: "task hosts", find: ({ oldTaskHosts }) => oldTaskHosts.map(describeTaskHost) },
@@ -70,6 +72,17 @@ export async function scheduleObstacles(client: Client): Promise<readonly string
       return text === null ? [] : cleanLine(`schedule ${name}: ${job.name} will fail: ${text}`);
     }),
   );
+}
+
+/** A line for each stored step that saves a plain snapshot, which fails once the cluster has a secret. */
+export async function backupObstacles(client: Client): Promise<readonly string[]> {
+  return orFail(await storedDefinitions(client))
+    .filter(({ jobs }) => jobs.some(({ spec }) => savesPlainSnapshot(spec)))
+    .map(
+      ({ name }) =>
+        `schedule ${name}: nl snapshot save will fail if the cluster has secrets; ` +
+        "add --passphrase-file or --recipient, or --no-secrets after the upgrade",
+    );
 }
 
 /** What cannot be checked is an obstacle too. */

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { SavedPiece } from "../../../proto/gen/nl/v1/cluster.ts";
+import { SecretsService, SetSecretRequest } from "../../../proto/gen/nl/v1/secrets.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
@@ -65,9 +66,22 @@ describe("saving a snapshot", () => {
 
     expect((await save(client)).error).toBeNull();
   });
+
+  test("of a cluster with secrets is rejected, unless the caller does without them", async () => {
+    const client = await cluster.client();
+    value(
+      await client.call(
+        SecretsService.setSecret,
+        SetSecretRequest.fromPartial({ name: "key", value: Buffer.from("x") }),
+      ),
+    );
+
+    expect((await save(client)).error?.hint).toContain("--no-secrets");
+    expect((await save(client, { noSecrets: true })).error).toBeNull();
+  });
 });
 
-async function save(client: GrpcClient) {
+async function save(client: GrpcClient, options = {}) {
   const chunks: Uint8Array[] = [];
   const found: { head: Extract<SavedPiece["kind"], { $case: "snapshot" }>["value"] | null } = {
     head: null,
@@ -75,6 +89,7 @@ async function save(client: GrpcClient) {
   let error: NlError | null = null;
   const reading: AsyncIterable<Result<SavedPiece, NlError>> = client.saveSnapshot(
     new AbortController().signal,
+    options,
   );
   for await (const chunk of reading) {
     if (!chunk.ok) error = chunk.error;

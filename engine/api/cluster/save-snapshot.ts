@@ -1,8 +1,10 @@
-import type { SavedPiece } from "../../../proto/gen/nl/v1/cluster.ts";
+import type { SavedPiece, SaveSnapshotRequest } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { SNAPSHOT_LACKS_SECRETS } from "../../model/wire/plain-snapshot.ts";
 import type { StorageError } from "../../platform/log-store.ts";
 import type { HeldSnapshot, HoldFailure } from "../../replica/snapshots/snapshot-holds.ts";
+import { SECRET } from "../../state/secrets/secret.ts";
 import type { Caller, Reader } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { raftStopped } from "../pipeline/errors.ts";
@@ -14,7 +16,12 @@ const CHUNK_BYTES = 256 * 1024;
 export async function* saveSnapshot(
   context: ApiContext,
   caller: Reader,
+  { noSecrets = false }: SaveSnapshotRequest,
 ): AsyncGenerator<Result<SavedPiece, NlError>> {
+  const read = await readView(context, caller, false);
+  if (!read.ok) return yield read;
+  if (!noSecrets && read.value.view.records(SECRET).size > 0)
+    return yield err(SNAPSHOT_LACKS_SECRETS);
   const held = await holdSnapshot(context, caller);
   if (!held.ok) return yield held;
   try {

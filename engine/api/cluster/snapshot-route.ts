@@ -4,9 +4,14 @@ import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { encodeSnapshotHead } from "../../model/wire/snapshot-head.ts";
 import { begin } from "../http/begin.ts";
+import { flag } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
-import type { RouteDeclaration } from "../http/route.ts";
+import { type RouteDeclaration, withQuery } from "../http/route.ts";
 import { orAbort, streamOf } from "../http/stream-of.ts";
+
+const query = z.strictObject({
+  noSecrets: flag.default(false).describe("accept that a restore lacks the cluster's secrets"),
+});
 
 export const snapshotRoute: RouteDeclaration = {
   route: "GET /v1/snapshot",
@@ -14,8 +19,9 @@ export const snapshotRoute: RouteDeclaration = {
   response: {
     "application/octet-stream": z.string().describe("verify it with nl snapshot inspect"),
   },
-  async handle(call) {
-    const chunks = await begin(call, call.deps.api.saveSnapshot(call.caller));
+  query,
+  handle: withQuery(query, async (call, request) => {
+    const chunks = await begin(call, call.deps.api.saveSnapshot(call.caller, request));
     if (!chunks.ok) return problemResponse(chunks.error);
     call.lastsLong();
     const headers = {
@@ -23,7 +29,7 @@ export const snapshotRoute: RouteDeclaration = {
       "content-disposition": 'attachment; filename="nl.snap"',
     };
     return new Response(streamOf(fileOf(chunks.value)), { headers });
-  },
+  }),
 };
 
 async function* fileOf(

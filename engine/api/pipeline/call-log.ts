@@ -78,7 +78,10 @@ export class CallLog {
         api.readLocalArtifacts,
       ),
       saveBackup: this.#reading(ClusterService.saveBackup.path, api.saveBackup),
-      saveSnapshot: this.#reading(ClusterService.saveSnapshot.path, api.saveSnapshot),
+      saveSnapshot: (caller, request) =>
+        this.#reading(ClusterService.saveSnapshot.path, (reader: typeof caller) =>
+          api.saveSnapshot(reader, request),
+        )(caller),
       watch: (caller, request, sink) =>
         this.#unary(
           this.#begin(WatchService.watch.path, caller, request),

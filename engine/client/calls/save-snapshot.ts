@@ -1,4 +1,8 @@
-import { ClusterService, type SavedPiece } from "../../../proto/gen/nl/v1/cluster.ts";
+import {
+  ClusterService,
+  type SavedPiece,
+  type SaveSnapshotRequest,
+} from "../../../proto/gen/nl/v1/cluster.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { NodePool } from "../node-pool.ts";
@@ -7,5 +11,6 @@ import { oneStream } from "../one-stream.ts";
 export const saveSnapshot = (
   pool: NodePool,
   signal: AbortSignal,
+  request: SaveSnapshotRequest = {},
 ): AsyncGenerator<Result<SavedPiece, NlError>> =>
-  oneStream(pool, { rpc: ClusterService.saveSnapshot, request: {}, signal });
+  oneStream(pool, { rpc: ClusterService.saveSnapshot, request, signal });

@@ -97,7 +97,7 @@ export async function stopAndRestore(r: Runner): Promise<void> {
     "schedule add saved --every 1000h --cert bea/client.pem --key bea/client-key.pem -- true",
     "saved",
   );
-  await r.nl("snapshot save state.snap", "state.snap");
+  await r.nl("snapshot save state.snap --no-secrets", "state.snap");
   await r.nl("snapshot inspect state.snap", /^sha256 +\w{64} \(verified\)/m);
   await r.nl("down", "stopped");
   expect(r.cluster.processes()).toEqual([]);

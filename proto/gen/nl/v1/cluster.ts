@@ -576,6 +576,8 @@ export interface BackupChunk {
 }
 
 export interface SaveSnapshotRequest {
+  /** The caller accepts that a restore lacks the secrets. Required if the cluster has any. */
+  noSecrets?: boolean | undefined;
 }
 
 export interface SavedPiece {
@@ -5732,11 +5734,14 @@ export const BackupChunk: MessageFns<BackupChunk> = {
 };
 
 function createBaseSaveSnapshotRequest(): SaveSnapshotRequest {
-  return {};
+  return { noSecrets: undefined };
 }
 
 export const SaveSnapshotRequest: MessageFns<SaveSnapshotRequest> = {
-  encode(_: SaveSnapshotRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: SaveSnapshotRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.noSecrets !== undefined) {
+      writer.uint32(8).bool(message.noSecrets);
+    }
     return writer;
   },
 
@@ -5753,6 +5758,14 @@ export const SaveSnapshotRequest: MessageFns<SaveSnapshotRequest> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.noSecrets = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5768,8 +5781,9 @@ export const SaveSnapshotRequest: MessageFns<SaveSnapshotRequest> = {
   create(base?: DeepPartial<SaveSnapshotRequest>): SaveSnapshotRequest {
     return SaveSnapshotRequest.fromPartial(base ?? {});
   },
-  fromPartial(_: DeepPartial<SaveSnapshotRequest>): SaveSnapshotRequest {
+  fromPartial(object: DeepPartial<SaveSnapshotRequest>): SaveSnapshotRequest {
     const message = createBaseSaveSnapshotRequest();
+    message.noSecrets = object.noSecrets ?? undefined;
     return message;
   },
 };

@@ -161,7 +161,7 @@ export class OldTeamWork {
   /** The leader deletes a job only minutes after its end, so this applies its rule to a snapshot. */
   async #keptAmong(jobIds: readonly string[]): Promise<readonly string[]> {
     const path = this.#cluster.lab.path("upgraded.snapshot");
-    await output(this.#cluster.now, ["snapshot", "save", path]);
+    await output(this.#cluster.now, ["snapshot", "save", path, "--no-secrets"]);
     const saved = await readSnapshotFile(path);
     if (!saved.ok) throw new Error(saved.error.message);
     const view = saved.value.state;
