@@ -7311,6 +7311,9 @@ components:
                     type: string
                   message:
                     type: string
+                  hasDefaultDeadline:
+                    description: "No user chose the deadline, so it stops only jobs that start again"
+                    type: boolean
                 required:
                   - startedAt
                   - principal
@@ -7442,7 +7445,7 @@ components:
       type: object
       properties:
         deadline:
-          description: "time for running jobs to finish, or none; default: 1h, or the current deadline"
+          description: "time for running jobs to finish, or none; default: the current deadline, or 1h for jobs that start again"
           anyOf:
             - type: string
               const: none

@@ -2,7 +2,7 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
-import { drainRequest } from "../../engine/model/node/drain-request.ts";
+import { drainRequest, isDefaultDeadline } from "../../engine/model/node/drain-request.ts";
 import type { NodeConfig } from "../../engine/model/node/node-config.ts";
 import type { NodeLogger } from "../../engine/node/bun-platform.ts";
 import { isWorkerOnly, KnownServers } from "../../engine/node/known-servers.ts";
@@ -111,7 +111,7 @@ async function startDrain(client: Draining, node: OwnNode, millis: number): Prom
   const { drain, drainDeadlineAt } = own;
   const deadlineMillis = jobDeadlineMillis(millis);
   if (drain === undefined) writeFileSync(markerPath(directory), "", { mode: 0o600 });
-  else if (drainDeadlineAt > 0 && drainDeadlineAt <= Date.now() + deadlineMillis) return;
+  else if (!isDefaultDeadline(own, null) && drainDeadlineAt <= Date.now() + deadlineMillis) return;
   // Another user's drain keeps its message, so the next start does not undo it.
   const message = drain === undefined ? EXIT_MESSAGE : null;
   orFail(

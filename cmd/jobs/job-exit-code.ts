@@ -14,7 +14,8 @@ export function jobExitCode(job: Job): number {
     return (job.reason === "skipped" && job.exitCode) || EXIT_TERMINATED;
   return failureExitCode({
     reason: job.reason,
-    exitCode: job.exitCode ?? null,
+    // A task that nl has stopped can exit with 0.
+    exitCode: job.exitCode || null,
     signal: job.signal,
   });
 }

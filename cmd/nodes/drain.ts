@@ -6,6 +6,7 @@ import {
   type DrainChange,
   deadlineText,
   drainRequest,
+  isDefaultDeadline,
   quorumWarning,
 } from "../../engine/model/node/drain-request.ts";
 import { machineId } from "../../engine/model/node/machine-id.ts";
@@ -35,7 +36,7 @@ export const drain = command({
   args: {
     deadline: valueFlag(
       "TIME",
-      "Time for running jobs to finish, or none (default 1h, or unchanged)",
+      "Time until all jobs are stopped, or none (default 1h for jobs that start again)",
     ),
     message: valueFlag("TEXT", "Reason for the drain, shown to other users"),
     detach: switchFlag("Start the drain and return without waiting", "d"),
@@ -86,7 +87,12 @@ async function startDrain(
   const details = [deadlineText(deadlineMillis), cleanLine(request.message)].filter(Boolean);
   world.err(`${node.id} is draining (${details.join(": ")}); ${undoing(node.id, world)}\n`);
   if (deadlineMillis === null) return;
-  await limit.within(reportRunningJobs(client, { nodeId: node.id, deadlineMillis }, world));
+  const started = {
+    nodeId: node.id,
+    deadlineMillis,
+    isDefaultDeadline: isDefaultDeadline(node, change.deadline),
+  };
+  await limit.within(reportRunningJobs(client, started, world));
 }
 
 /** A drain often precedes a reboot, which would also stop the jobs of these workers. */

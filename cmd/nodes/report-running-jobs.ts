@@ -3,12 +3,16 @@ import { formatDuration } from "../../engine/lib/time/format-duration.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import type { World } from "../cli/world.ts";
 
-type Drain = { readonly nodeId: string; readonly deadlineMillis: number };
+type Drain = {
+  readonly nodeId: string;
+  readonly deadlineMillis: number;
+  readonly isDefaultDeadline: boolean;
+};
 
 /** Names the jobs that a drain stops unless they finish in time. The drain does not depend on it. */
 export async function reportRunningJobs(
   client: Pick<Client, "getLiveUsage">,
-  { nodeId, deadlineMillis }: Drain,
+  { nodeId, deadlineMillis, isDefaultDeadline }: Drain,
   world: Pick<World, "err">,
 ): Promise<void> {
   // Unlike the list of jobs, this has the elements of arrays.
@@ -18,7 +22,8 @@ export async function reportRunningJobs(
     : [];
   if (ids.length === 0) return;
   const deadline = formatDuration(deadlineMillis);
-  world.err(
-    `${counted(ids.length, "job")} on ${nodeId} will be stopped unless finished within ${deadline}: ${ids.join(" ")}\n`,
-  );
+  const fate = isDefaultDeadline
+    ? `can finish; after ${deadline}, those that may start again are moved`
+    : `will be stopped unless finished within ${deadline}`;
+  world.err(`${counted(ids.length, "job")} on ${nodeId} ${fate}: ${ids.join(" ")}\n`);
 }

@@ -29,6 +29,7 @@ const BY_FAILURE: Readonly<Record<string, SlurmState>> = {
   "oom-killed": "OUT_OF_MEMORY",
   "node-lost": "NODE_FAIL",
   "lost-too-often": "NODE_FAIL",
+  interrupted: "NODE_FAIL",
   "agent-fault": "NODE_FAIL",
   dependency: "CANCELLED",
 };

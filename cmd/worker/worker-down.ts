@@ -16,7 +16,7 @@ import { findMember } from "./plan-worker.ts";
 import { WORKER_DIR_ARG, workerCommand, workerDirectory } from "./worker-directory.ts";
 
 const STOPPED_JOBS =
-  "a stopped job can stay listed as running, and start again with your worker; to prevent that: nl cancel JOB";
+  "a stopped job can stay listed as running until your worker returns; to end it now: nl cancel JOB";
 
 export const workerDown = command({
   name: "down",

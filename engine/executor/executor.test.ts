@@ -175,7 +175,7 @@ describe("a job on a single node", () => {
     const cluster = new WorkCluster(1);
     cluster.settle();
     setRunMillis(cluster, 60_000);
-    cluster.submit(JOB);
+    cluster.submit(JOB, { isOnLostExplicit: true });
     cluster.world.advanceUntil(() => stateOf(cluster) === "running");
     const { host } = runsOnFirst(cluster);
 
@@ -226,7 +226,7 @@ describe("a job on three nodes", () => {
     cluster.settle();
     setRunMillis(cluster, 300_000);
     const leader = cluster.leadingNode();
-    cluster.submit(JOB);
+    cluster.submit(JOB, { isOnLostExplicit: true });
     cluster.world.advanceUntil(() => stateOf(cluster) === "running");
     const first = runsOn(cluster, FIRST);
 
@@ -360,16 +360,19 @@ describe("a job on three nodes", () => {
     expect(drained.host.stops).toEqual([]);
   });
 
-  test("a drain's deadline stops what still runs, and it runs again elsewhere", () => {
+  test("a drain's default deadline stops only what runs again elsewhere", () => {
     const cluster = new WorkCluster(3);
     cluster.settle();
     setRunMillis(cluster, 300_000);
-    cluster.submit(JOB);
+    cluster.submit(JOB, { isOnLostExplicit: true });
     cluster.world.advanceUntil(() => stateOf(cluster) === "running");
     const node = runsOn(cluster, FIRST);
 
     const { nodeId } = node;
-    cluster.proposeSoon({ kind: "drain-node", nodeId, deadlineMillis: 2_000, message: "" });
+    cluster.submit("0000000000zz" as JobId, { driver: "plain", require: [`node=${nodeId}`] });
+    cluster.world.advanceUntil(() => node.host.tasks.size === 2);
+    const deadline = { deadlineMillis: 2_000, isDefaultDeadline: true };
+    cluster.proposeSoon({ kind: "drain-node", nodeId, ...deadline, message: "" });
     cluster.world.advance(1_500);
     expect(node.host.stops).toEqual([]);
     cluster.world.advance(3_000);

@@ -15,6 +15,8 @@ export type WantedAttempt = {
   readonly phase: "live" | "awaited" | "over";
   readonly isCancelling: boolean;
   readonly graceMillis: number;
+  /** The deadline of a drain does not stop it. */
+  readonly outlastsDrain?: boolean;
 };
 
 export type ReconcileInput = {
@@ -194,8 +196,8 @@ function reportablePhase(attempt: Attempt, task: TaskStatus): "starting" | "runn
 
 function stopReason(input: ReconcileInput, wanted: WantedAttempt): StopReason | null {
   if (wanted.isCancelling) return "cancelled";
-  if (input.drain !== null && input.now >= input.drain.deadlineAt) return "drain";
-  return null;
+  const isPastDeadline = input.drain !== null && input.now >= input.drain.deadlineAt;
+  return isPastDeadline && !wanted.outlastsDrain ? "drain" : null;
 }
 
 /** Handles a task whose attempt is finished or unknown. Killing it requires an up-to-date state. */

@@ -2,6 +2,7 @@ import type { AttemptId, NodeId } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
 import type { Attempt, ClusterView, Job, SpecRecord } from "../state/cluster-state.ts";
+import { outlastsDrain } from "../state/jobs/attempts/restart-rules.ts";
 import type { WantedAttempt } from "./reconcile.ts";
 
 type Local = {
@@ -24,6 +25,7 @@ export function wantedAttempts(
       phase: isLive ? "live" : isAwaited(attempt, job) ? "awaited" : "over",
       isCancelling: job.run?.attempt === attempt.number && job.run.cancelRequestedAt !== null,
       graceMillis: local.specOf(job.spec).killGraceMillis,
+      outlastsDrain: outlastsDrain(view, attempt),
     });
   };
   for (const attempt of view.liveAttempts(local.nodeId)) add(attempt, true);

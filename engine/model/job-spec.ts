@@ -103,7 +103,7 @@ export type JobSpec = {
   readonly givenLimits: readonly string[];
   /** Fields that the cluster's job defaults must not replace. Empty once the job is admitted. */
   readonly explicit: readonly string[];
-  /** The same for `onLost`, which 1.6.0 rejects in `explicit`. */
+  /** A user or the job defaults chose `on_lost: rerun`. It is stored from `INTERRUPTION_LEVEL` on. */
   readonly isOnLostExplicit: boolean;
   /** The submitted `resources.memoryBytes` once the cluster has raised it; otherwise 0. */
   readonly submittedMemoryBytes: number;

@@ -20,6 +20,9 @@ const drain = z.strictObject({
   startedAt: number,
   principal: text,
   message: text,
+  hasDefaultDeadline: boolean
+    .optional()
+    .describe("No user chose the deadline, so it stops only jobs that start again"),
 } satisfies ShapeOf<Drain>);
 
 const latency = z

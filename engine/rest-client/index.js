@@ -567,6 +567,7 @@ var needsNoGuess = ({ detail, spec }) => Boolean(spec.here) || detail !== "" && 
 
 // engine/model/notes/job-notes.ts
 var KILLED = "did not exit within its grace period (--grace), and was killed with SIGKILL";
+var NOT_REPEATED = "a second start without a sandbox could repeat its work; to allow that, set retries or on_lost: rerun";
 function jobNotes(job, hasLocalFile = () => false) {
   const outcome = outcomeText(job);
   const notes = job.attemptNotes?.notes ?? attemptNotes(job);
@@ -591,6 +592,8 @@ function attemptNotes(job) {
   if (last.driver === "plain" && reason !== "not-started" && !spec?.here) {
     notes.push(note("isolation", "ran as a plain process, without isolation"));
   }
+  if (reason === "interrupted")
+    return [...notes, note("hint", NOT_REPEATED)];
   const hints = spec ? notFoundHints({ ...job, spec, driver: last.driver }) : [];
   return [...notes, ...hints.map((hint) => ({ kind: "hint", ...hint }))];
 }

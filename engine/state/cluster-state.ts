@@ -47,6 +47,8 @@ export type JobReason =
   | "node-lost"
   | "agent-fault"
   | "lost-too-often"
+  /** It was stopped or lost while it ran without a sandbox, and may not start again. */
+  | "interrupted"
   /** A dependency finished with a result other than the required one. */
   | "dependency"
   /** A step that did not run because its condition was not met. Its state is `cancelled`. */
@@ -207,6 +209,8 @@ export type NodeRecord = {
   readonly owner?: string | undefined;
   /** The registered instance was rejected as a copy. The next registration clears this. */
   readonly isCopy?: boolean | undefined;
+  /** No user chose the deadline of its drain, so that stops only jobs that start again. */
+  readonly hasDefaultDeadline?: boolean | undefined;
 };
 
 export type DrainIntent = {

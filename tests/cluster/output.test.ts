@@ -100,6 +100,7 @@ test("a slow reader on another node gets every byte, with bounded memory", async
 test("a new attempt replaces the earlier output in a file; with a pipe the run fails", async () => {
   const [file, piped] = [lab.path("file"), lab.path("piped")];
   writeFileSync(file, "before\n");
+  await cluster.client().setJobDefaults({ onLost: "rerun" });
   const script = "echo attempt $NL_ATTEMPT; [ $NL_ATTEMPT = 2 ] || sleep 60";
   const intoFile = shell(`RUN '${script}' >>${file}`);
   const intoPipe = shell(`{ RUN '${script}'; echo "exit $?"; } | tee ${piped}`);

@@ -99,7 +99,13 @@ async function startOnEachNode(
 ): Promise<readonly string[]> {
   const run = witness.script(`while [ ! -e ${stop} ]; do sleep 0.2; done`);
   const startOn = async (node: string): Promise<string> => {
-    const job = newJob({ run, resources: { cpu: 0.1 }, prefer: { node }, ...fields });
+    const job = newJob({
+      run,
+      on_lost: "rerun",
+      resources: { cpu: 0.1 },
+      prefer: { node },
+      ...fields,
+    });
     await client.submitJob(job);
     await until(`a job runs on ${node}`, async () => {
       const found = await client.getJob(job.jobId);

@@ -39,7 +39,7 @@ beforeAll(async () => {
     "exit 7",
   ]);
   acked.push(finished.stdout.trim().split("\n")[0] ?? "");
-  const running = await old.nl(["run", "-d", "--", "sleep", "600"]);
+  const running = await old.nl(["run", "-d", "--on-lost=rerun", "--", "sleep", "600"]);
   runningId = running.stdout.trim();
   acked.push(runningId);
   await until("the job runs", async () => (await fetchState(old, runningId)) === "running");

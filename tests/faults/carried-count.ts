@@ -11,6 +11,7 @@ const STORED_MIN = 3;
 /** A schedule whose runs return the value that they received plus one. Some fail, or are empty. */
 export const COUNTER: Fields = {
   driver: "plain",
+  on_lost: "rerun",
   command: [
     "bash",
     "-c",

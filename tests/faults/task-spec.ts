@@ -41,6 +41,7 @@ export const createTaskSpec =
       : { driver: "plain", command: ["bash", `${witness}/task.sh`] }),
     resources: TASK_RESOURCES,
     kill_grace: "1s",
+    on_lost: "rerun",
     env: taskVariables(orders),
     ...(orders.repeats === "once" && { once: true }),
     ...(orders.fileBytes !== undefined && { artifacts: ["file"] }),

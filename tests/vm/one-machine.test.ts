@@ -61,7 +61,7 @@ describe("an ordinary user", () => {
     const { stdout, stderr } = await guest.run(
       "ada",
       `${UP}
-      nl submit --name long --here -- ${SLEEPING}
+      nl submit --name long --on-lost rerun --here -- ${SLEEPING}
       ${untilSleeping(1)}
       nl schedule add tick --every 1m --here -- sh -c 'cat /proc/sys/kernel/random/boot_id >>ticks'
       nl up --at-boot
@@ -123,7 +123,7 @@ describe("an ordinary user", () => {
 
   test("a reboot interrupts twenty jobs after their grace periods, and all run again", async () => {
     const kinds = [SLEEPING, trapping(0, 0), trapping(1, 1), trapping(12, 7)];
-    const submits = ["--here", "-m 32Mi"].flatMap((flag) =>
+    const submits = ["--here --on-lost rerun", "-m 32Mi"].flatMap((flag) =>
       kinds.map((command, kind) => ({ flag, command, count: kind < 2 ? 3 : 2 })),
     );
     const lines = submits.flatMap(({ flag, command, count }) =>

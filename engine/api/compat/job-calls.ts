@@ -2,6 +2,7 @@ import { type Job, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { COMPAT_LABEL } from "../../model/jobs/foreign-job.ts";
 import { parseTraceParent, TRACE_VARIABLE } from "../../model/jobs/trace-ids.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
 import { type CompatCall, callNativeApi, withTimeout } from "./call-api.ts";
@@ -46,8 +47,12 @@ export const submissionError = (error: NlError): NlError =>
       }
     : error;
 
-/** Makes the caller's span the parent of the job's trace. */
-export const inCallersTrace = ({ traceParent }: CompatCall, spec: JobSpec): JobSpec =>
-  traceParent !== undefined && parseTraceParent(traceParent) !== null
-    ? { ...spec, env: { ...spec.env, [TRACE_VARIABLE]: traceParent } }
-    : spec;
+/** Marks the job as foreign, and makes the caller's span the parent of its trace. */
+export function compatSpec({ traceParent }: CompatCall, spec: JobSpec): JobSpec {
+  const isTraced = traceParent !== undefined && parseTraceParent(traceParent) !== null;
+  return {
+    ...spec,
+    labels: { ...spec.labels, [COMPAT_LABEL]: "true" },
+    env: { ...spec.env, ...(isTraced && { [TRACE_VARIABLE]: traceParent }) },
+  };
+}

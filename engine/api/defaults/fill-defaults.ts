@@ -15,8 +15,15 @@ import {
 } from "../../state/defaults/job-defaults.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 
-/** `dropsExplicit`: a job with this id exists, and was stored without its `explicit` timeout. */
-export type SubmissionDefaults = DefaultValues & { readonly dropsExplicit?: boolean };
+export type SubmissionDefaults = DefaultValues & {
+  /** A job with this id exists, and was stored without its `explicit` timeout. */
+  readonly dropsExplicit?: boolean;
+  /** The same for `isOnLostExplicit`. */
+  readonly dropsOnLost?: boolean;
+};
+
+/** Which choices of a built-in default the stored spec still shows. */
+export type KeptChoices = { readonly timeout: boolean; readonly onLost: boolean };
 
 /**
  * The defaults for a submission. If they changed after a job with its id was created, they are that
@@ -27,27 +34,27 @@ export function defaultsFor(view: ClusterView, jobId?: JobId): SubmissionDefault
   const job = jobId === undefined ? undefined : view.jobs.get(jobId);
   if (job === undefined) return current ?? NO_DEFAULTS;
   const spec = specOf(job.spec);
-  const dropsExplicit = spec.explicit.length === 0;
+  const drops = { dropsExplicit: spec.explicit.length === 0, dropsOnLost: !spec.isOnLostExplicit };
   if (current === undefined || job.submittedAt > current.updatedAt) {
-    return { ...(current ?? NO_DEFAULTS), dropsExplicit };
+    return { ...(current ?? NO_DEFAULTS), ...drops };
   }
   const memoryBytes = spec.submittedMemoryBytes || spec.resources.memoryBytes;
-  return { ...spec, memoryBytes, dropsExplicit };
+  return { ...spec, memoryBytes, ...drops };
 }
 
 /**
  * The spec to store. A default that conflicts with the job's own fields, such as an image with
  * `driver: process`, is left out. A job with `here` has no limits unless it sets them.
- * With `keepsExplicit`, the spec still shows a timeout that was set to the built-in default, because
- * it then counts on temporary workers.
+ * A timeout that was set to the built-in default counts on temporary workers, and a chosen
+ * `on_lost: rerun` also applies without a sandbox.
  */
 export function fillDefaults(
   submitted: JobSpec,
   defaults: DefaultValues,
-  keepsExplicit = false,
+  kept: KeptChoices,
 ): JobSpec {
-  const explicit = keepsExplicit ? explicitTimeout(submitted) : [];
-  let spec: JobSpec = { ...submitted, explicit, isOnLostExplicit: false };
+  const explicit = kept.timeout ? explicitTimeout(submitted) : [];
+  let spec: JobSpec = { ...submitted, explicit };
   for (const [field, change] of changesOf(submitted, defaults)) {
     if (!acceptsDefault(submitted, field)) continue;
     if (change.driver === "process" && needsContainer(spec)) continue;
@@ -55,8 +62,11 @@ export function fillDefaults(
     const changed = validateSpec({ ...spec, ...change });
     if (changed.ok) spec = changed.value;
   }
-  return spec;
+  return { ...spec, isOnLostExplicit: isRerunChosen(spec, defaults, kept) };
 }
+
+const isRerunChosen = (spec: JobSpec, defaults: DefaultValues, kept: KeptChoices): boolean =>
+  kept.onLost && spec.onLost === "rerun" && (spec.isOnLostExplicit || defaults.onLost === "rerun");
 
 const explicitTimeout = (spec: JobSpec): readonly string[] =>
   spec.explicit.includes("timeout") && hasBuiltInValue(spec, "timeout") ? ["timeout"] : [];

@@ -88,7 +88,7 @@ test("on_lost and lost_after apply also with here, unless the job sets its own",
   expect(await admitted({ here: "/home/alice" })).toMatchObject({ ...BUILT_IN, ...defaults });
   expect(await admitted({ here: "/home/alice", on_lost: "rerun" })).toMatchObject({
     onLost: "rerun",
-    isOnLostExplicit: false,
+    isOnLostExplicit: true,
   });
   expect(await admitted({ lost_after: "1m" })).toMatchObject({
     onLost: "rerun",

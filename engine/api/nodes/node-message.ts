@@ -35,7 +35,7 @@ export function nodeMessage(
     version: node.version,
     resources: [],
     lowDisk: contact?.lowOnDisk ?? false,
-    drain: node.drain ?? undefined,
+    drain: node.drain ? { ...node.drain, hasDefaultDeadline: node.hasDefaultDeadline } : undefined,
     uncopiedData: uncopiedData(view, node) || undefined,
     temporary: node.isTemporary || undefined,
     owner: node.owner,

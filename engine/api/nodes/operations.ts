@@ -66,7 +66,9 @@ export const NODE_OPERATIONS: readonly Operation[] = [
       deadline: z
         .union([z.literal("none"), duration])
         .optional()
-        .describe("time for running jobs to finish, or none; default: 1h, or the current deadline"),
+        .describe(
+          "time for running jobs to finish, or none; default: the current deadline, or 1h for jobs that start again",
+        ),
       message: z.string().optional().describe("the reason; default: the current one"),
     }),
     request: ({ id, body }) => ({

@@ -11,6 +11,7 @@ import type { PresentedCredential } from "../../security/presented-credential.ts
 import { accessOf } from "../../security/roles.ts";
 import { wasRemoved } from "../../state/cluster/worker-names.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
+import { outlastsDrain } from "../../state/jobs/attempts/restart-rules.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { permissionDenied } from "./permission-denied.ts";
@@ -158,7 +159,9 @@ const EVACUATION_MILLIS = 3_600_000;
 function ignoresRemoval(view: ClusterView, node: NodeRecord, now: number): boolean {
   const isLeaving = node.owner !== undefined && node.seat === "leaving";
   if (!isLeaving || node.drain === null) return false;
-  const hasTasks = view.liveAttempts(node.id).length > 0;
+  const live = view.liveAttempts(node.id);
+  if (live.some((attempt) => outlastsDrain(view, attempt))) return false;
+  const hasTasks = live.length > 0;
   return now > node.drain.deadlineAt + (hasTasks ? STOP_MILLIS : EVACUATION_MILLIS);
 }
 

@@ -23,7 +23,9 @@ export class RemoveTemporaryWorkers {
     // A lost node would be removed without a copy of its data. This heartbeat revives it.
     if (node?.liveness !== "alive") return;
     const now = replica.time();
-    const allowedMillis = Math.max(0, (node.drain?.deadlineAt ?? Number.POSITIVE_INFINITY) - now);
+    // The worker's own deadline stops every job, so it replaces a default one.
+    const deadlineAt = node.hasDefaultDeadline ? undefined : node.drain?.deadlineAt;
+    const allowedMillis = Math.max(0, (deadlineAt ?? Number.POSITIVE_INFINITY) - now);
     const withinMillis = Math.min(agent.leaveWithinMillis, allowedMillis, DEADLINE_MILLIS_MAX);
     const isEarlier = withinMillis + settings.watchMillis < allowedMillis;
     if (node.seat !== "leaving" || isEarlier) this.#remove(node, withinMillis, "it is finished");

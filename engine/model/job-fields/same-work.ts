@@ -9,7 +9,7 @@ const NEUTRAL: ReadonlySet<string> = new Set([
   ...["resources", "tmpBytes", "shmBytes", "outputKeepBytes", "givenLimits", "reserve"],
   ...["timeoutMillis", "startTimeoutMillis", "pendingTimeoutMillis", "killGraceMillis"],
   ...["flowTimeoutMillis", "submittedMemoryBytes", "concurrency"],
-  ...["retries", "onLost", "once", "resumes"],
+  ...["retries", "onLost", "isOnLostExplicit", "once", "resumes"],
   ...["require", "prefer", "placement", "priority"],
   ...["labels", "notify", "description", "held"],
   ...["lacksInput", "mayLackArtifacts", "multilineCursor"],

@@ -4,7 +4,9 @@ import { formatDuration } from "../../lib/time/format-duration.ts";
 type Node = {
   readonly id: string;
   readonly drainDeadlineAt: number;
-  readonly drain?: { readonly message: string } | undefined;
+  readonly drain?:
+    | { readonly message: string; readonly hasDefaultDeadline?: boolean | undefined }
+    | undefined;
 };
 
 export type DrainRequest = {
@@ -52,6 +54,10 @@ export function leaveMillis(node: Node, deadline: number | null, now: number): n
   const kept = allowedMillis(node, drainRequest(node, { deadline, message: null }, now));
   return deadline ?? Math.min(kept ?? Number.POSITIVE_INFINITY, LEAVE_DEADLINE_MILLIS_MAX);
 }
+
+/** Whether no user has chosen the deadline that the node has after this change. */
+export const isDefaultDeadline = (node: Node, deadline: DrainChange["deadline"]): boolean =>
+  deadline === null && (node.drainDeadlineAt === 0 || node.drain?.hasDefaultDeadline === true);
 
 export const deadlineText = (millis: number | null): string =>
   millis === null ? "no deadline" : `deadline in ${formatDuration(millis)}`;

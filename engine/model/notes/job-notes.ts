@@ -30,6 +30,9 @@ type NotedAttempt = AttemptEnding & { readonly number: number };
 
 const KILLED = "did not exit within its grace period (--grace), and was killed with SIGKILL";
 
+const NOT_REPEATED =
+  "a second start without a sandbox could repeat its work; to allow that, set retries or on_lost: rerun";
+
 /** All notes of a finished job. Every command and client that reports on a job calls this. */
 export function jobNotes(
   job: NotedJob,
@@ -61,6 +64,7 @@ export function attemptNotes(job: NotedJob): Note[] {
   if (last.driver === "plain" && reason !== "not-started" && !spec?.here) {
     notes.push(note("isolation", "ran as a plain process, without isolation"));
   }
+  if (reason === "interrupted") return [...notes, note("hint", NOT_REPEATED)];
   const hints = spec ? notFoundHints({ ...job, spec, driver: last.driver }) : [];
   return [...notes, ...hints.map((hint) => ({ kind: "hint", ...hint }))];
 }

@@ -1,5 +1,7 @@
+import { INTERRUPTION_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
+import type { NodeRecord } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 
@@ -13,6 +15,8 @@ type DrainNode = {
   readonly keepMessage?: boolean | undefined;
   /** Replaces `deadlineMillis`. */
   readonly noDeadline?: boolean | undefined;
+  /** No user chose `deadlineMillis`. */
+  readonly isDefaultDeadline?: boolean | undefined;
 };
 
 /** The deadline of a drain that stops no job: the latest time that a `Date` can hold. */
@@ -41,16 +45,27 @@ function applyDrainNode(applying: Applying, command: DrainNode): Outcome {
     : ((at + command.deadlineMillis) as UnixMillis);
   const { message, principal } =
     command.keepMessage && drain ? drain : { ...command, principal: applying.principal };
+  const keepsDeadline = command.keepDeadline && drain;
   applying.putNode({
-    ...node,
+    ...(keepsDeadline ? node : withDeadlineKind(applying, node, command)),
     drain: {
       startedAt: drain?.startedAt ?? at,
-      deadlineAt: command.keepDeadline && drain ? drain.deadlineAt : deadlineAt,
+      deadlineAt: keepsDeadline ? drain.deadlineAt : deadlineAt,
       message,
       principal,
     },
   });
   return applying.done(drain !== null);
+}
+
+/** Records whether a user chose the deadline that the node is about to get. */
+export function withDeadlineKind(
+  { state }: Applying,
+  { hasDefaultDeadline: _, ...node }: NodeRecord,
+  { isDefaultDeadline }: Pick<DrainNode, "isDefaultDeadline">,
+): NodeRecord {
+  const isDefault = isDefaultDeadline && state.featureLevel >= INTERRUPTION_LEVEL;
+  return isDefault ? { ...node, hasDefaultDeadline: true } : node;
 }
 
 function describeDrain(command: DrainNode): string {

@@ -1,4 +1,10 @@
-import { COPY_LEVEL, MACHINES_LEVEL, PERSONAL_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  COPY_LEVEL,
+  INTERRUPTION_LEVEL,
+  MACHINES_LEVEL,
+  PERSONAL_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { DrainIntent, NodeRecord, NodeRole } from "../cluster-state.ts";
 import {
   choice,
@@ -85,6 +91,7 @@ const kind = recordKind<NodeRecord>({
     owner: omittable(PERSONAL_LEVEL, word()),
     adoptedBackupKeep: omittable(MACHINES_LEVEL, number()),
     isCopy: omittable(COPY_LEVEL, flag()),
+    hasDefaultDeadline: omittable(INTERRUPTION_LEVEL, flag()),
   },
   hashedAs: {
     tag: 3,

@@ -44,6 +44,7 @@ function applyRegisterNode(applying: Applying, command: RegisterNodeBody): Outco
     registered: true,
     isTemporary,
     endsAt: isTemporary && timeLeftMillis !== undefined ? applying.at + timeLeftMillis : 0,
+    ...(known?.hasDefaultDeadline && { hasDefaultDeadline: true }),
     ...(known?.isPromoted && { isPromoted: true }),
     ...(known && stillAdopted(known, node.labels)),
     ...(known?.owner !== undefined && personalFields(known.owner)),

@@ -25,6 +25,7 @@ function applyUndrainNode(applying: Applying, command: UndrainNode): Outcome {
   if (node.seat === "leaving") return applying.reject({ kind: "leaving", nodeId });
   if (node.drain === null && command.hasFailures) return applying.done();
   if (node.drain === null) return applying.reject({ kind: "not-draining", nodeId });
-  applying.putNode({ ...node, drain: null });
+  const { hasDefaultDeadline: _, ...undrained } = node;
+  applying.putNode({ ...undrained, drain: null });
   return applying.done();
 }

@@ -56,6 +56,7 @@ export const REASON_NUMBERS: Readonly<Record<JobReason, number>> = {
   dependency: 19,
   elements: 20,
   skipped: 21,
+  interrupted: 23,
 };
 
 export const CAUSE_NUMBERS: Readonly<Record<AttemptCause, number>> = {

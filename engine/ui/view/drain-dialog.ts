@@ -5,6 +5,7 @@ import {
   type DrainChange,
   deadlineText,
   drainRequest,
+  isDefaultDeadline,
   quorumWarning,
 } from "../../model/node/drain-request.ts";
 import { namedNode } from "../../model/node/named-node.ts";
@@ -66,7 +67,9 @@ function consequences(
   return {
     facts: [
       ...(nodes.length > NODE_LINES_MAX ? [counted(active, "active job")] : lines),
-      "jobs move at the deadline; none start until nl undrain",
+      nodes.every((node) => isDefaultDeadline(node, change.deadline))
+        ? "restartable jobs move then; none start until nl undrain"
+        : "jobs stop at the deadline; none start until nl undrain",
       ...(ids.includes(status?.leaderId ?? "") ? ["leadership moves to another node"] : []),
     ],
     warnings: [

@@ -27,7 +27,7 @@ async function post(path: string, done: string, body?: object): Promise<boolean>
 export const drain = (id: string, running: number): Question => ({
   title: `Drain ${id}?`,
   facts: [
-    "The node stops accepting jobs. Jobs still running after one hour are rescheduled.",
+    "The node stops accepting jobs. After one hour, jobs that may start again are rescheduled. The others can finish.",
     running === 1 ? "1 task is running." : `${running} tasks are running.`,
   ],
   command: `nl drain ${id}`,

@@ -62,7 +62,7 @@ async function fillNodes(
 ): Promise<readonly Job[]> {
   const onTerm = `kill $!; ${witness.line("end")}; exit 143`;
   const run = witness.script(`sleep 600 & trap '${onTerm}' TERM; wait`);
-  const common = { run, driver: "plain", resources: { cpu: 0.1 } };
+  const common = { run, driver: "plain", on_lost: "rerun", resources: { cpu: 0.1 } };
   const jobs = nodeIds.flatMap((node) =>
     ["again", "once"].map((name) =>
       newJob({ ...common, name, once: name === "once", prefer: { node } }),

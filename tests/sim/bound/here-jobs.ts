@@ -53,7 +53,13 @@ export class HereJobs implements Checker {
     const jobs = wanted.map(({ script, ...fields }) => {
       const jobId = mintJobId((n) => this.#random.below(n));
       const command = scriptCommand(script);
-      const spec = specWith({ here: "/home", driver: "plain", command, ...fields });
+      const spec = specWith({
+        here: "/home",
+        driver: "plain",
+        isOnLostExplicit: true,
+        command,
+        ...fields,
+      });
       const isFenced = spec.onLost === "fail" || spec.lostAfterMillis > 0;
       const hasOneMachine = !spec.machine.includes(",") && spec.machine !== this.#exemptMachine;
       const mustContinue = hasOneMachine && !isFenced;

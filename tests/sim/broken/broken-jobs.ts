@@ -25,6 +25,7 @@ function brokenJobs(random: SimRandom): Submission {
     env: { [how]: random.pick(["n1", "n2", "n3"]) },
     labels: {},
     driver: "plain",
+    isOnLostExplicit: true,
     command: scriptCommand({ runMillis: random.pick([20, 200]), exitCode: 0, exitsOnTerm: true }),
     resources: { ...SPEC_DEFAULTS.resources, cpuMillis: 2_000 },
     retries: { ...SPEC_DEFAULTS.retries, count: 1, backoffMillis: 20 },

@@ -112,6 +112,12 @@ class CarriedCount implements ScheduleWorkload {
 
   #step(name: string, change: Partial<JobSpec>) {
     const script = { runMillis: this.#random.pick([5, 50]), exitCode: 0, exitsOnTerm: true };
-    return scheduledJob({ name, driver: "plain", command: scriptCommand(script), ...change });
+    return scheduledJob({
+      name,
+      driver: "plain",
+      isOnLostExplicit: true,
+      command: scriptCommand(script),
+      ...change,
+    });
   }
 }

@@ -53,7 +53,7 @@ export class WrongClocks implements ScheduleWorkload {
 
   start(): void {
     const command = scriptCommand({ runMillis: 5, exitCode: 0, exitsOnTerm: true });
-    const spec = encodeSpec(specWith({ driver: "plain", command }));
+    const spec = encodeSpec(specWith({ driver: "plain", isOnLostExplicit: true, command }));
     const order: ScheduleSpec = {
       when: { kind: "every", everyMillis: EVERY_MILLIS },
       timezone: "UTC",

@@ -94,6 +94,7 @@ function submit({ client, random, hasBoundJobs }: Scene): void {
   const isBound = hasBoundJobs && random.chance(0.7);
   const spec = specWith({
     driver: "plain",
+    isOnLostExplicit: true,
     command: scriptCommand({ runMillis, exitCode: 0, exitsOnTerm: random.chance(0.5) }),
     killGraceMillis: 200,
     ...(isBound ? { here: "/srv", machine: HOST } : { require: [`${SITE_LABEL}=${HOST}`] }),

@@ -14,7 +14,9 @@ export function startBackfill(commands: RepeatedCommands, random: SimRandom): vo
   const when = { kind: "every", everyMillis } as const;
   const timing = { when, timezone: "UTC", startsAt: 0 as UnixMillis };
   const script = { runMillis: random.pick([5, 50, 400]), exitCode: 0, exitsOnTerm: true };
-  const spec = encodeSpec(specWith({ name, driver: "plain", command: scriptCommand(script) }));
+  const spec = encodeSpec(
+    specWith({ name, driver: "plain", isOnLostExplicit: true, command: scriptCommand(script) }),
+  );
   const jobs = [{ name, spec, secrets: [] }];
   const order = { ...timing, overlap: random.pick(OVERLAPS), catchUpMax: 0, jitterMillis: 0, jobs };
   const range = { from: everyMillis as UnixMillis, to: (total * everyMillis) as UnixMillis, total };

@@ -22,6 +22,7 @@ export function growingJob(random: SimRandom): Submission {
   const spec = encodeSpec({
     ...base,
     driver: "plain",
+    isOnLostExplicit: true,
     command: scriptCommand(script),
     resources: { ...base.resources, memoryBytes: 1.5 * GIB, memoryMaxBytes },
     retries: { ...base.retries, count: random.below(2), backoffMillis: 50, maxBackoffMillis: 50 },

@@ -159,6 +159,7 @@ export function shortSpec(random: SimRandom): JobSpec {
     env: {},
     labels: {},
     driver: "plain",
+    isOnLostExplicit: true,
     command: scriptCommand(script),
     killGraceMillis: 50,
   };

@@ -35,6 +35,7 @@ export const claimingSpecs = (random: SimRandom): readonly JobSpec[] =>
     specWith({
       name: "claiming",
       driver: "plain",
+      isOnLostExplicit: true,
       command: scriptCommand({
         runMillis: random.pick([50, 300, 300, 700, 1_200, 4_000]),
         exitCode: random.chance(0.8) ? 0 : 1,
@@ -54,6 +55,7 @@ export const holdingSpec = (): JobSpec =>
   specWith({
     name: "holding",
     driver: "plain",
+    isOnLostExplicit: true,
     command: scriptCommand({ runMillis: OUTLASTING_MILLIS, exitCode: 0, exitsOnTerm: false }),
     reserve: ["db"],
     killGraceMillis: 1_000,

@@ -77,6 +77,7 @@ const shortSpec = (random: SimRandom): JobSpec => ({
   env: {},
   labels: {},
   driver: "plain",
+  isOnLostExplicit: true,
   command: script(random.pick([10, 20, 40]), 0),
   resources: { ...SPEC_DEFAULTS.resources, cpuMillis: 2_000 },
   killGraceMillis: 50,

@@ -107,6 +107,7 @@ export class Workload {
     const bytes = encodeSpec({
       ...spec,
       driver: "plain",
+      isOnLostExplicit: true,
       command,
       onLost,
       notify,

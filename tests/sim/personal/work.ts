@@ -34,7 +34,7 @@ export class Work {
   submit(user: string, change: Partial<JobSpec> = {}): JobId {
     const jobId = mintJobId((n) => this.#random.below(n));
     const base = dataSpec(this.#random, { filesBytes: [1_000], outputBytes: [0], upload: null });
-    const spec = encodeSpec({ ...base, onLost: "rerun", ...change });
+    const spec = encodeSpec({ ...base, onLost: "rerun", isOnLostExplicit: true, ...change });
     this.#owners.set(jobId, user);
     new FleetClient(this.#fleet, user).write({ kind: "submit-jobs", jobs: [{ jobId, spec }] });
     return jobId;

@@ -185,7 +185,12 @@ export class EditedSchedules {
   #spec(name: string): JobSpec {
     const exitCode = Number(this.#random.chance(0.35));
     const script = { runMillis: this.#random.pick([5, 50, 200]), exitCode, exitsOnTerm: true };
-    return specWith({ name, driver: "plain", command: scriptCommand(script) });
+    return specWith({
+      name,
+      driver: "plain",
+      isOnLostExplicit: true,
+      command: scriptCommand(script),
+    });
   }
 
   #mint(): JobId {

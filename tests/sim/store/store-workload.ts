@@ -75,6 +75,7 @@ export function dataSpec(random: SimRandom, { filesBytes, outputBytes, upload }:
   return specWith({
     name: "single",
     driver: "plain",
+    isOnLostExplicit: true,
     command: runsFor(random.pick([5, 50])),
     env,
     artifacts: ["out"],

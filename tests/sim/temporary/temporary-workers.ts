@@ -159,6 +159,7 @@ export class TemporaryWorkers {
     const runMillis = random.pick([5, 50, 300, 900]);
     const spec = specWith({
       driver: "plain",
+      isOnLostExplicit: true,
       command: scriptCommand({ runMillis, exitCode: 0, exitsOnTerm: true }),
       killGraceMillis: 50,
       ...random.pick([{}, {}, {}, { timeoutMillis: 60_000 }, { lostAfterMillis: 2_500 }]),

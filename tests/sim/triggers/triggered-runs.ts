@@ -164,7 +164,9 @@ export class TriggeredRuns {
 
   #spec(exitCode: number): Uint8Array {
     const script = { runMillis: this.#random.pick([5, 50, 400]), exitCode, exitsOnTerm: true };
-    return encodeSpec(specWith({ driver: "plain", command: scriptCommand(script) }));
+    return encodeSpec(
+      specWith({ driver: "plain", isOnLostExplicit: true, command: scriptCommand(script) }),
+    );
   }
 
   #mint(): JobId {

@@ -38,6 +38,7 @@ const exclusiveSpec = (nodeId = "n1"): JobSpec =>
   specWith({
     name: "exclusive",
     driver: "plain",
+    isOnLostExplicit: true,
     command: scriptCommand({ runMillis: EVERY_MILLIS, exitCode: 0, exitsOnTerm: true }),
     resources: { ...specWith().resources, cpuMillis: NODE_SIZE.cpuMillis },
     require: [`node=${nodeId}`],

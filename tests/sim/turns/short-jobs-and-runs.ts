@@ -28,6 +28,7 @@ const shortSpec = (runMillis: number): JobSpec =>
   specWith({
     name: SHORT,
     driver: "plain",
+    isOnLostExplicit: true,
     command: scriptCommand({ runMillis, exitCode: 0, exitsOnTerm: true }),
     resources: { ...specWith().resources, cpuMillis: NODE_SIZE.cpuMillis },
     require: ["node=n1"],

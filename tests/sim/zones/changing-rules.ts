@@ -71,7 +71,11 @@ export class ChangingRules implements ScheduleWorkload {
       catchUpMax: this.#random.pick([0, 1, CATCH_UP_ALL]),
       jitterMillis: 0,
       jobs: [
-        { name: "main", spec: encodeSpec(specWith({ driver: "plain", command })), secrets: [] },
+        {
+          name: "main",
+          spec: encodeSpec(specWith({ driver: "plain", isOnLostExplicit: true, command })),
+          secrets: [],
+        },
       ],
     };
     this.#put(order, { at: this.#firstAt, offsetMillis });

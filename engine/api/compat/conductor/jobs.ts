@@ -17,8 +17,8 @@ import { type CompatCall, type ConductorHandler, callNativeApi } from "../call-a
 import {
   cancelAndWait,
   cancelMessage,
+  compatSpec,
   fetchJob,
-  inCallersTrace,
   submissionError,
 } from "../job-calls.ts";
 import { conductorJob, conductorJobWithResult, conductorPriority, referencedJob } from "./job.ts";
@@ -70,7 +70,7 @@ async function submitAgain(
   }
   const before = specFromMessage(message);
   if (!before.ok) return failWith("invalid_spec", before.error);
-  const spec = specToMessage(inCallersTrace(compatCall, withOptions(before.value, request)));
+  const spec = specToMessage(compatSpec(compatCall, withOptions(before.value, request)));
   const newJobId = mintJobId((n) => compatCall.platform.random.below(n));
   const rerun = { jobId, newJobId, spec, onlyFailed: false, clientLevel: FEATURE_LEVEL };
   const again = await callNativeApi(compatCall, JobsService.rerunJob, rerun);
@@ -95,7 +95,7 @@ function networkOf({ network, labels, env }: JobSpec): JobSpec["network"] {
 
 async function submit(compatCall: CompatCall, spec: JobSpec): Promise<Result<JobId, NlError>> {
   const jobId = mintJobId((n) => compatCall.platform.random.below(n));
-  const jobs = [{ jobId, spec: specToMessage(inCallersTrace(compatCall, spec)) }];
+  const jobs = [{ jobId, spec: specToMessage(compatSpec(compatCall, spec)) }];
   const request = { jobs, featureLevel: levelOfSpec(spec) };
   const submitted = await callNativeApi(compatCall, JobsService.submitNewer, request);
   if (!submitted.ok) return submitted;

@@ -8,8 +8,8 @@ import { callForNumbers, callNativeApi, type NomadHandler } from "../call-api.ts
 import {
   cancelAndWait,
   cancelMessage,
+  compatSpec,
   fetchJob,
-  inCallersTrace,
   submissionError,
 } from "../job-calls.ts";
 import { jobIdOf, uuidOf } from "../job-uuid.ts";
@@ -30,7 +30,7 @@ export const submitNomadJob: NomadHandler<"submitJob"> = async (
   const { random, clock } = compatCall.platform;
   const jobId = mintJobId((n) => random.below(n));
   const spec = specToMessage(
-    inCallersTrace(compatCall, { ...plainSpec(["sh", "-c", command]), image }),
+    compatSpec(compatCall, { ...plainSpec(["sh", "-c", command]), image }),
   );
   const submitted = await callNativeApi(compatCall, JobsService.submitJob, { jobId, spec });
   if (!submitted.ok) return err(asTheyKnowIt(submissionError(submitted.error), jobId));

@@ -42,7 +42,8 @@ export const SUBMISSION_FIELDS = {
     default: false,
     // A version that ignores this field has no default for `on_lost` either.
     level: 1,
-    description: "The cluster's job defaults must not replace the submission's `on_lost`",
+    description:
+      "`on_lost: rerun` was chosen: the job defaults do not replace it, and it also applies without a sandbox",
   },
   submittedMemoryBytes: {
     type: "size",

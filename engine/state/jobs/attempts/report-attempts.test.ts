@@ -17,7 +17,7 @@ const retries = (change: Partial<RetryPolicy>): RetryPolicy => ({
 describe("report-attempts: the attempt lifecycle", () => {
   test.each([
     [{ isOverruled: true, outputAtLeast: true }, "failed"],
-    [{ isOverruled: true }, "pending"],
+    [{ isOverruled: true }, "failed"],
     [{ outputAtLeast: true }, "pending"],
   ] as const)("a job with a retry and the failure %j is %s", (facts, state) => {
     const cluster = new TestCluster({ nodes: 1 });
@@ -342,7 +342,7 @@ describe("report-attempts: failures not caused by the program", () => {
   test.each([
     ["agent-fault", "failed"],
     ["lease-lost", "failed"],
-    ["drained", "pending"],
+    ["drained", "failed"],
   ] as const)("on_lost fail: %s leaves the job %s", (end, state) => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.start(1, { onLost: "fail" });

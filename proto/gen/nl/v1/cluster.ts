@@ -259,8 +259,10 @@ export interface PromoteMemberResponse {
 
 export interface RemoveMemberRequest {
   nodeId: string;
-  /** Time allowed for running jobs to finish; 0 = one hour. */
+  /** Time allowed for running jobs to finish; 0 = one hour, which stops only jobs that start again. */
   deadlineMillis: number;
+  /** No user chose `deadline_millis`, so it too stops only jobs that start again. */
+  isDefaultDeadline?: boolean | undefined;
 }
 
 export interface RemoveMemberResponse {
@@ -2775,7 +2777,7 @@ export const PromoteMemberResponse: MessageFns<PromoteMemberResponse> = {
 };
 
 function createBaseRemoveMemberRequest(): RemoveMemberRequest {
-  return { nodeId: "", deadlineMillis: 0 };
+  return { nodeId: "", deadlineMillis: 0, isDefaultDeadline: undefined };
 }
 
 export const RemoveMemberRequest: MessageFns<RemoveMemberRequest> = {
@@ -2785,6 +2787,9 @@ export const RemoveMemberRequest: MessageFns<RemoveMemberRequest> = {
     }
     if (message.deadlineMillis !== 0) {
       writer.uint32(16).uint64(message.deadlineMillis);
+    }
+    if (message.isDefaultDeadline !== undefined) {
+      writer.uint32(1640).bool(message.isDefaultDeadline);
     }
     return writer;
   },
@@ -2818,6 +2823,14 @@ export const RemoveMemberRequest: MessageFns<RemoveMemberRequest> = {
             message.deadlineMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 205: {
+            if (tag !== 1640) {
+              break;
+            }
+
+            message.isDefaultDeadline = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2837,6 +2850,7 @@ export const RemoveMemberRequest: MessageFns<RemoveMemberRequest> = {
     const message = createBaseRemoveMemberRequest();
     message.nodeId = object.nodeId ?? "";
     message.deadlineMillis = object.deadlineMillis ?? 0;
+    message.isDefaultDeadline = object.isDefaultDeadline ?? undefined;
     return message;
   },
 };

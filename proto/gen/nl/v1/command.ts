@@ -551,7 +551,11 @@ export interface DrainNode {
   /** Since feature level 8; see `DrainNodeRequest`. */
   keepDeadline?: boolean | undefined;
   keepMessage?: boolean | undefined;
-  noDeadline?: boolean | undefined;
+  noDeadline?:
+    | boolean
+    | undefined;
+  /** No user chose the deadline. Ignored below feature level 15. */
+  isDefaultDeadline?: boolean | undefined;
 }
 
 export interface UndrainNode {
@@ -622,6 +626,8 @@ export interface SetSeat {
 export interface LeaveNode {
   nodeId: string;
   deadlineMillis: number;
+  /** No user chose the deadline. Ignored below feature level 15. */
+  isDefaultDeadline?: boolean | undefined;
 }
 
 /** The last step of a removal: the record is deleted, and neither id is ever reused. */
@@ -6311,6 +6317,7 @@ function createBaseDrainNode(): DrainNode {
     keepDeadline: undefined,
     keepMessage: undefined,
     noDeadline: undefined,
+    isDefaultDeadline: undefined,
   };
 }
 
@@ -6333,6 +6340,9 @@ export const DrainNode: MessageFns<DrainNode> = {
     }
     if (message.noDeadline !== undefined) {
       writer.uint32(336).bool(message.noDeadline);
+    }
+    if (message.isDefaultDeadline !== undefined) {
+      writer.uint32(1640).bool(message.isDefaultDeadline);
     }
     return writer;
   },
@@ -6398,6 +6408,14 @@ export const DrainNode: MessageFns<DrainNode> = {
             message.noDeadline = reader.bool();
             continue;
           }
+          case 205: {
+            if (tag !== 1640) {
+              break;
+            }
+
+            message.isDefaultDeadline = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6421,6 +6439,7 @@ export const DrainNode: MessageFns<DrainNode> = {
     message.keepDeadline = object.keepDeadline ?? undefined;
     message.keepMessage = object.keepMessage ?? undefined;
     message.noDeadline = object.noDeadline ?? undefined;
+    message.isDefaultDeadline = object.isDefaultDeadline ?? undefined;
     return message;
   },
 };
@@ -7070,7 +7089,7 @@ export const SetSeat: MessageFns<SetSeat> = {
 };
 
 function createBaseLeaveNode(): LeaveNode {
-  return { nodeId: "", deadlineMillis: 0 };
+  return { nodeId: "", deadlineMillis: 0, isDefaultDeadline: undefined };
 }
 
 export const LeaveNode: MessageFns<LeaveNode> = {
@@ -7080,6 +7099,9 @@ export const LeaveNode: MessageFns<LeaveNode> = {
     }
     if (message.deadlineMillis !== 0) {
       writer.uint32(16).uint64(message.deadlineMillis);
+    }
+    if (message.isDefaultDeadline !== undefined) {
+      writer.uint32(1640).bool(message.isDefaultDeadline);
     }
     return writer;
   },
@@ -7113,6 +7135,14 @@ export const LeaveNode: MessageFns<LeaveNode> = {
             message.deadlineMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 205: {
+            if (tag !== 1640) {
+              break;
+            }
+
+            message.isDefaultDeadline = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7132,6 +7162,7 @@ export const LeaveNode: MessageFns<LeaveNode> = {
     const message = createBaseLeaveNode();
     message.nodeId = object.nodeId ?? "";
     message.deadlineMillis = object.deadlineMillis ?? 0;
+    message.isDefaultDeadline = object.isDefaultDeadline ?? undefined;
     return message;
   },
 };

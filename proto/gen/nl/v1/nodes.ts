@@ -112,11 +112,13 @@ export interface Drain {
   /** The caller that requested the drain. */
   principal: string;
   message: string;
+  /** No user chose the deadline, so it stops only jobs that start again. */
+  hasDefaultDeadline?: boolean | undefined;
 }
 
 export interface DrainNodeRequest {
   nodeId: string;
-  /** Time allowed for running jobs to finish; 0 = one hour. */
+  /** Time allowed for running jobs to finish; 0 = one hour, which stops only jobs that start again. */
   deadlineMillis: number;
   message: string;
   /** A node that is already draining keeps its deadline, or its message. Ignored below feature level 8. */
@@ -760,7 +762,7 @@ export const Node_LabelsEntry: MessageFns<Node_LabelsEntry> = {
 };
 
 function createBaseDrain(): Drain {
-  return { startedAt: 0, principal: "", message: "" };
+  return { startedAt: 0, principal: "", message: "", hasDefaultDeadline: undefined };
 }
 
 export const Drain: MessageFns<Drain> = {
@@ -773,6 +775,9 @@ export const Drain: MessageFns<Drain> = {
     }
     if (message.message !== "") {
       writer.uint32(26).string(message.message);
+    }
+    if (message.hasDefaultDeadline !== undefined) {
+      writer.uint32(1640).bool(message.hasDefaultDeadline);
     }
     return writer;
   },
@@ -814,6 +819,14 @@ export const Drain: MessageFns<Drain> = {
             message.message = reader.string();
             continue;
           }
+          case 205: {
+            if (tag !== 1640) {
+              break;
+            }
+
+            message.hasDefaultDeadline = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -834,6 +847,7 @@ export const Drain: MessageFns<Drain> = {
     message.startedAt = object.startedAt ?? 0;
     message.principal = object.principal ?? "";
     message.message = object.message ?? "";
+    message.hasDefaultDeadline = object.hasDefaultDeadline ?? undefined;
     return message;
   },
 };

@@ -114,7 +114,10 @@ export interface JobSpec {
    * feature level 7.
    */
   lostAfterMillis: number;
-  /** Like an entry in `explicit`, where earlier servers would reject it. */
+  /**
+   * `on_lost` "rerun" was chosen: the job defaults do not replace it, and it also applies without a
+   * sandbox.
+   */
   isOnLostExplicit: boolean;
   /**
    * The following fields require feature level 7. If `result` is /dev/stdout, how the output is

@@ -1,5 +1,7 @@
+import { INTERRUPTION_LEVEL } from "../../../../engine/model/feature-level.ts";
 import { type AttemptId, type JobId, parseAttemptId } from "../../../../engine/model/ids.ts";
-import type { AttemptState } from "../../../../engine/state/cluster-state.ts";
+import { ABANDONED_ENDS } from "../../../../engine/model/jobs/run-facts.ts";
+import type { AttemptState, ClusterView } from "../../../../engine/state/cluster-state.ts";
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
 import { type Checker, must } from "../../checker.ts";
 import { isUnconfirmedCancel } from "./unconfirmed-cancel.ts";
@@ -11,7 +13,8 @@ const FINISHED: ReadonlySet<AttemptState> = new Set(["exited", "declined", "lost
 /**
  * The log records an attempt as finished only when its task is not running and never will be (S19), and a
  * declined attempt never ran. Dependent jobs, reruns, cancellation and removal all rely on this.
- * The only exception is a cancellation whose record says so.
+ * The only exception is a cancellation whose record says so. A job without a sandbox that may not
+ * start again gets no attempt after one that was reported to run.
  */
 export function tasksEndFirst(): Checker {
   const started = new Set<AttemptId>();
@@ -33,6 +36,7 @@ export function tasksEndFirst(): Checker {
       }
     },
     onAttemptState: (attemptId, state, view) => {
+      if (state === "assigned") checkRestart(view, attemptId);
       if (!FINISHED.has(state)) return;
       const isTrue = !running.has(attemptId) || isUnconfirmedCancel(view, attemptId);
       must(isTrue, NAME, () => `${attemptId} is ${state} while its task runs`);
@@ -53,4 +57,15 @@ export function tasksEndFirst(): Checker {
       running.delete(attemptId);
     },
   };
+}
+
+function checkRestart(view: ClusterView, attemptId: AttemptId): void {
+  const job = view.jobs.get(parseAttemptId(attemptId).jobId);
+  if (job === undefined || view.featureLevel < INTERRUPTION_LEVEL) return;
+  const { driver, retries, isOnLostExplicit, machine } = specOf(job.spec);
+  if (driver !== "plain" || retries.count > 0 || isOnLostExplicit || machine.includes(",")) return;
+  const before = view.attemptsOf(job.id).findLast(({ id }) => id !== attemptId);
+  if (before === undefined || before.startedAt === null) return;
+  const wasInterrupted = before.end === null || ABANDONED_ENDS.has(before.end);
+  must(!wasInterrupted, NAME, () => `${attemptId} repeats the interrupted ${before.id}`);
 }
