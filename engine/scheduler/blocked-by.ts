@@ -5,11 +5,14 @@ import { runningStep } from "../state/flows/advance-flow.ts";
 import { isStepFinished, type Step, stepDependencies } from "../state/flows/flow-progress.ts";
 import { isJobFinished } from "../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
+import { jobAhead } from "../state/schedules/delivery-turns.ts";
 
 /** What a blocked job waits for: its dependencies, then approval, then the job that holds its key. */
 export function blockedBy(view: ClusterView, job: Job): string {
   const { after, concurrency, approve } = specOf(job.spec);
   if (awaitsApproval(job)) return `waits for approval (nl approve ${job.id}): ${approve}`;
+  const ahead = jobAhead(view, job);
+  if (ahead !== undefined) return `waits for ${named(ahead)}, an earlier run of its schedule`;
   const open = after.flatMap(({ job: id }) => {
     const before = view.jobs.get(id as JobId);
     return before === undefined || isJobFinished(before) ? [] : [before];

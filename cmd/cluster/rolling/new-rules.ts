@@ -1,5 +1,6 @@
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { scriptOf } from "../../../engine/model/jobs/default-name.ts";
+import { queuesDeliveries } from "../../../engine/model/schedules/former-defaults.ts";
 import type { StoredDefinition } from "../../schedules/stored-definitions.ts";
 
 /** Returns what an upgrade says about a schedule. Schedules with the same text share a line. */
@@ -15,6 +16,10 @@ const ofSteps =
  * next apply. The fields that the upgrade writes are in `former-defaults.ts`.
  */
 export const NEW_RULES: readonly NewRule[] = [
+  (schedule) =>
+    queuesDeliveries(schedule) && schedule.hasTimes
+      ? ["deliveries will wait for earlier runs"]
+      : [],
   ofSteps(
     "a pipe in run will fail if any part fails, and needs bash or an sh with pipefail",
     ({ command }) => /^(?!#!).*(?<!\|)\|(?!\|)/s.test(scriptOf(command) ?? ""),

@@ -31,5 +31,9 @@ export function checkScheduleCarry({ jobs, overlap, webhook }: Ruled): SpecError
     return specError("overlap", "cannot be allow with carry", "use skip, queue or replace");
   return webhook === undefined
     ? null
-    : specError("webhook", "cannot be used with carry, because deliveries overlap", "remove one");
+    : specError(
+        "webhook",
+        "cannot be used with carry, because a delivery is submitted before the earlier run ends",
+        "remove one",
+      );
 }

@@ -8,7 +8,7 @@ import { NOTIFICATION, storedContent } from "../../state/notifications/notificat
 import { SCHEDULE, type ScheduleSpec } from "../../state/schedules/schedule.ts";
 import { restoreState } from "../../state/snapshot/restore-state.ts";
 import { job, nodeInfo } from "../../state/testing/test-cluster.ts";
-import { minute } from "../../state/testing/test-schedule.ts";
+import { minute, putNightly } from "../../state/testing/test-schedule.ts";
 import { step, Watched } from "../../state/testing/watched.ts";
 import { nextReviewAt, reviewSchedule } from "./due-alerts.ts";
 
@@ -437,4 +437,27 @@ test("a job that an outage has interrupted is stuck only an hour after the outag
   cluster.reviewAt(3 * HOUR);
 
   expect(cluster.messages).toContain("stuck firing");
+});
+
+test("a delivery that has waited a day for an earlier run raises stuck, until the queue is empty", () => {
+  const cluster = new Reviewed();
+  const hook = { when: { kind: "none" }, webhook: { verify: "bearer", secret: "hook" } } as const;
+  cluster.run({ ...putNightly(hook), nextAt: null });
+  const { id: name, revision } = cluster.schedule;
+  const delivery = { name, revision, body: new Uint8Array(), cause: "webhook" } as const;
+  for (const runId of [job(1), job(2)]) cluster.run({ kind: "start-delivery", runId, ...delivery });
+  cluster.assign(1);
+  cluster.report(1, { phase: "running", startedAt: cluster.now });
+  const alertsAt = (number: number) => {
+    cluster.reviewAt(number);
+    return cluster.health.alerts.map(({ kind, detail }) => `${kind}: ${detail}`);
+  };
+
+  const [early, late] = [alertsAt(DAY - 1), alertsAt(DAY + 1)];
+  cluster.finish(1, 0);
+  cluster.exit(2);
+
+  expect(early).toEqual([]);
+  expect(late).toEqual([expect.stringMatching(/^stuck: .* is waiting for an earlier run/)]);
+  expect(alertsAt(DAY + 2)).toEqual([]);
 });

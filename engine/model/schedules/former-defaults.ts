@@ -53,7 +53,17 @@ export const FORMER_STEP_DEFAULTS: readonly StepDefault[] = [
   },
 ];
 
-export const FORMER_SCHEDULE_DEFAULTS: readonly ScheduleDefault[] = [];
+export const FORMER_SCHEDULE_DEFAULTS: readonly ScheduleDefault[] = [
+  {
+    summary: "overlap: allow is added, so that deliveries still start at once",
+    options: { overlap: "allow" },
+    // The field would also let the schedule's own times overlap.
+    appliesTo: (schedule) => queuesDeliveries(schedule) && !schedule.hasTimes,
+  },
+];
+
+export const queuesDeliveries = ({ hasWebhook, overlap, jobs }: ScheduleFacts): boolean =>
+  hasWebhook && overlap !== "allow" && jobs.every(({ spec }) => spec.concurrency === null);
 
 export const leavesDriverOpen = ({ driver, image, here }: JobSpec): boolean =>
   driver === "auto" && image === "" && here === "";

@@ -32,7 +32,7 @@ export function* overdueForNeeds(review: Review): Generator<OwedTime> {
   }
 }
 
-/** A manual run, a backfill or a delivery counts once it can hold up a due time. */
+/** A manual run, a backfill or a delivery counts once it can hold up a due time, or waits in the queue. */
 export function* overdueJobs(review: Review, waits: readonly JobWait[]): Generator<OwedTime> {
   const { view, schedule } = review;
   const isIdle = !waits.some(({ kind }) => kind === "running");
@@ -40,7 +40,8 @@ export function* overdueJobs(review: Review, waits: readonly JobWait[]): Generat
     const { job } = wait;
     if (job.hasOwnValues) continue;
     const at = job.scheduled?.at ?? job.submittedAt;
-    const counts = isDue(job) || (isIdle && schedule.lastAt > job.submittedAt);
+    const counts =
+      isDue(job) || wait.kind === "run" || (isIdle && schedule.lastAt > job.submittedAt);
     if (!isJobOverdue(review, wait, at) || !counts) continue;
     yield {
       at,

@@ -12,6 +12,8 @@ import { endJob } from "../jobs/end-job.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { addNotifications } from "../notifications/add-notifications.ts";
 import { recordJobEnd } from "../runs/follow-run.ts";
+import { jobAhead, jobsInTurn, setFlowDeadline } from "../schedules/delivery-turns.ts";
+import type { ScheduleKey } from "../schedules/scheduled-jobs.ts";
 import { wasWithdrawn } from "../schedules/withdraw-run.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { advanceFlow, type FlowChange, runningStep } from "./advance-flow.ts";
@@ -61,6 +63,18 @@ function followEnd(applying: Applying, job: StoredJob, changedSteps: ChangedStep
   if (!isSkipped(job) && !wasWithdrawn(applying.state, job))
     addNotifications(applying, job, isAlerted);
   followDependents(applying, job);
+  const { scheduled } = job;
+  if (scheduled)
+    passTurnOn(applying, { id: scheduled.schedule, createdIndex: scheduled.createdIndex });
+}
+
+/** Call when a job of the schedule has finished, or its definition has changed. */
+export function passTurnOn(applying: Applying, schedule: ScheduleKey): void {
+  for (const { id } of jobsInTurn(applying, schedule)) {
+    setFlowDeadline(applying, id);
+    const job = applying.state.jobs.get(id);
+    if (job?.reason === "blocked") reconsider(applying, job);
+  }
 }
 
 const mayFail = ({ spec }: StoredJob): boolean => spec.relates && specOf(spec).allowFailure;
@@ -109,7 +123,7 @@ export function reconsider(applying: Applying, job: StoredJob): void {
     });
     return;
   }
-  if (obstacle !== null) return;
+  if (obstacle !== null || (job.run === null && jobAhead(state, job))) return;
   if (isInUnneededBranch(state, spec.after, running)) {
     skipStep(applying, job, "all of its dependencies were skipped");
   } else if (lacksApproval(job)) requestApproval(applying, job);

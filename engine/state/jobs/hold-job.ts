@@ -4,6 +4,7 @@ import type { Outcome } from "../command.ts";
 import { reasonToWait, reconsider } from "../flows/follow-jobs.ts";
 import { isElement } from "../flows/job-relations.ts";
 import type { LogCommand } from "../log-command.ts";
+import { jobAhead, setFlowDeadline } from "../schedules/delivery-turns.ts";
 
 type HoldJob = { readonly kind: "hold-job"; readonly jobId: JobId };
 
@@ -43,10 +44,12 @@ function applyReleaseJob(applying: Applying, { jobId }: ReleaseJob): Outcome {
     return applying.reject({ kind: "not-waiting", jobId, state: job.state });
   }
   if (job.reason !== "held") return applying.done(true);
-  const relates = job.spec.relates && !isElement(job);
+  const relates =
+    (job.spec.relates || jobAhead(applying.state, job) !== undefined) && !isElement(job);
   const reason = relates ? "blocked" : reasonToWait(job, applying.at);
   const released = { ...job, reason, updatedIndex: applying.index } as const;
   applying.putJob(released);
+  if (job.runCause === "webhook") setFlowDeadline(applying, jobId);
   if (relates) reconsider(applying, released);
   return applying.done();
 }

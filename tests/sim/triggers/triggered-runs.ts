@@ -74,6 +74,10 @@ export class TriggeredRuns {
     if (revision > this.#hookRevision) this.#hookRevision = revision;
     for (const job of jobs) this.#noteResult(job);
     for (const job of jobs) this.#checkStart(job, view);
+    const live = [...view.scheduledJobs({ id: "hook" }).unfinished].filter(
+      (id) => view.jobs.get(id)?.reason !== "blocked",
+    );
+    must(live.length <= 1, NAME, () => `the deliveries ${live.join(" and ")} overlap`);
   }
 
   /** Empty when every time of `etl` that `report` has seen has its run. */
