@@ -3,7 +3,7 @@ import { isJobId } from "../../engine/model/ids.ts";
 import { formatCount } from "../../engine/ui/view/format.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { createWaitLimit, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
-import { orFail } from "../cli/nl-failure.ts";
+import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
@@ -109,7 +109,7 @@ async function waitForIds(
 type Awaiting = Pick<Waiting, "invocation" | "amended"> & { readonly ids: readonly string[] };
 
 async function jobsToWaitFor(client: Waiter, context: Waiting): Promise<Awaiting> {
-  const { invocation, world } = context;
+  const { invocation } = context;
   const ids: string[] = [];
   const amended = new Map<string, Selected>();
   for await (const page of selectedJobs(client, context, { states: [], marksReplaced: true })) {
@@ -118,10 +118,7 @@ async function jobsToWaitFor(client: Waiter, context: Waiting): Promise<Awaiting
       if (one.replaced !== undefined) amended.set(one.id, one);
     }
   }
-  if (ids.length === 0 && isSelection(invocation)) {
-    await checkStepName(client, invocation);
-    world.err("no jobs match\n");
-  }
+  if (ids.length === 0 && isSelection(invocation)) await rejectUnmatched(client, context);
   const [only = ""] = ids;
   if (ids.length === 1 && invocation.positionals[0] === "-" && (await isFlowId(client, only))) {
     const ofFlow = invocation.withPositionals([]).with(new Map([["flow", only]]));
@@ -133,6 +130,19 @@ async function jobsToWaitFor(client: Waiter, context: Waiting): Promise<Awaiting
     isJobId(id) ? id : (orFail(await client.getJob(id)).job?.id ?? id),
   );
   return { invocation, amended, ids: [...new Set(await Promise.all(whole))] };
+}
+
+/** A batch that has finished has no running jobs, but a mistyped filter has none in any state. */
+async function rejectUnmatched(client: Waiter, { invocation, world }: Waiting): Promise<void> {
+  const filter = invocation.without("state").without("all");
+  if (!Object.keys(SELECT_ARGS).some((flag) => filter.isGiven(flag))) return;
+  if (invocation.isGiven("state")) {
+    for await (const page of selectedJobs(client, { invocation: filter, world }, { states: [] })) {
+      if (page.length > 0) return;
+    }
+  }
+  await checkStepName(client, invocation);
+  throw nlFailure("not_found", "no jobs match", "to list all jobs: nl ps --all");
 }
 
 /** `nl rerun` prints the id of a flow if it repeats a schedule's run that has several steps. */
