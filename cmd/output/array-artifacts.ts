@@ -77,11 +77,10 @@ async function eachElement(reading: Reading, list: boolean, take: Take): Promise
   const missing = new ElementProblems();
   const progress = new ProgressLine(world);
   const stop = new AbortController();
-  const counts = { elements: 0, files: 0, unsuccessful: 0 };
+  const counts = { elements: 0, files: 0 };
   const work = async (elements: AsyncIterable<Job>): Promise<void> => {
     for await (const element of elements) {
       progress.show(++counts.elements / created, `${counts.elements}/${created} elements`);
-      counts.unsuccessful += Number(element.state !== "completed");
       if (element.startedAt === 0) continue;
       const request = { jobId: element.id, attempt: 0, path, list, allKinds: !list };
       const files = await take(element, client.readArtifacts(request, stop.signal)).catch((cause) =>
@@ -97,9 +96,6 @@ async function eachElement(reading: Reading, list: boolean, take: Take): Promise
   stop.abort();
   progress.clear();
   for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
-  // A partial rerun that completed has no note about the elements of other runs.
-  if (array.state === "completed" && counts.unsuccessful > 0)
-    world.err(`nl: ${counts.unsuccessful} of ${created} elements did not complete\n`);
   const deleted = Math.max(0, created - counts.elements);
   if (deleted > 0) world.err(`nl: ${deleted} of ${created} elements ${absence}\n`);
   if (missing.count > 0)

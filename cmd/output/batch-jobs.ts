@@ -1,7 +1,7 @@
-import type { Client, Job } from "../../engine/client/client.ts";
+import type { Client, FlowInfo, Job } from "../../engine/client/client.ts";
 import { err, type Result } from "../../engine/lib/result.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
-import { counted, formatCount } from "../../engine/ui/view/format.ts";
+import { counted } from "../../engine/ui/view/format.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
@@ -16,6 +16,7 @@ import { unknownFilterWarnings } from "../jobs/select/unknown-filters.ts";
 import { outputFormat } from "../print/print.ts";
 import { deletedStepNotes } from "./deleted-notes.ts";
 import { expandArrays, expandGroups } from "./expand-arrays.ts";
+import { rejectIncompleteBatch } from "./reject-incomplete.ts";
 import { withJobId } from "./with-job-id.ts";
 
 /** The jobs and array elements from which `nl cp` or `nl result` collects, oldest first. */
@@ -29,6 +30,12 @@ type Collecting<T> = CommandContext & {
   readonly read: (job: Job) => Promise<Result<T, NlError>>;
   /** The text for standard output. */
   readonly line: (value: T) => string;
+};
+
+type Listed = {
+  readonly jobs: readonly Selected[];
+  readonly invocation: Invocation;
+  readonly flow: FlowInfo | undefined;
 };
 
 const READS_MAX = 8;
@@ -57,6 +64,7 @@ export async function selectBatch(
   const jobs = all.flatMap(({ job }) =>
     job !== null && (states.length === 0 || states.includes(job.state)) ? job : [],
   );
+  rejectIncompleteBatch(jobs, listed.flow, context.invocation);
   printRepairNotes([...notes, ...gaps], world);
   if (listed.jobs.length === 0 || (all.length > 0 && jobs.length === 0)) {
     world.err(await unknownFilterWarnings(client, context.invocation));
@@ -81,13 +89,6 @@ export async function collect<T>(batch: Batch, collecting: Collecting<T>): Promi
   const format = outputFormat(invocation);
   const waves = [[...jobs.keys()].map((id) => ({ id }))];
   const code = await callEach({ waves, call, line, inFlightMax: READS_MAX, format, world });
-  const failed = batch.jobs.filter(({ state }) => state === "failed" || state === "cancelled");
-  if (failed.length > 0) {
-    const count = `${formatCount(failed.length)} of ${counted(jobs.size, "job")}`;
-    world.err(
-      `nl: ${count} did not complete, so their files may be incomplete; to omit them, add --state completed\n`,
-    );
-  }
   return code === 0 && batch.hasGaps ? EXIT_PARTLY_FAILED : code;
 }
 
@@ -97,16 +98,15 @@ function asResult(cause: unknown): Result<never, NlError> {
 }
 
 /** In all states, because `--state` selects among the elements of an array. */
-async function listedJobs(
-  client: Client,
-  context: CommandContext,
-): Promise<{ readonly jobs: readonly Selected[]; readonly invocation: Invocation }> {
+async function listedJobs(client: Client, context: CommandContext): Promise<Listed> {
   const run = await selectRun(client, context);
   const { invocation } = run ?? context;
-  if (run?.jobs) return { jobs: run.jobs, invocation };
+  const word = invocation.text("flow");
+  const flow = run?.run.flow ?? (word ? orFail(await client.getFlow(word)).flow : undefined);
+  if (run?.jobs) return { jobs: run.jobs, invocation, flow };
   const wanted = { states: [], selects: { states: [], withStanding: true }, marksReplaced: true };
   const pages = selectedJobs(client, { ...context, invocation }, wanted);
-  return { jobs: (await Array.fromAsync(pages)).flat(), invocation };
+  return { jobs: (await Array.fromAsync(pages)).flat(), invocation, flow };
 }
 
 /** An element that was never created has no state, so `--state` does not select it. */

@@ -21,7 +21,7 @@ import { copyBatchArtifacts, listBatchArtifacts } from "./batch-artifacts.ts";
 import { selectBatch } from "./batch-jobs.ts";
 import { mayHaveNoFiles } from "./may-have-no-files.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
-import { noteUnsuccessful } from "./note-unsuccessful.ts";
+import { rejectIncomplete } from "./reject-incomplete.ts";
 import { noArtifacts, writeArtifacts, writeFiles } from "./write-artifacts.ts";
 
 export const cp = command({
@@ -68,8 +68,8 @@ export const cp = command({
       { invocation, world },
     );
     const { job } = orFail(await client.getJob(jobId));
+    await rejectIncomplete(client, job, { invocation, word, isByName });
     noteNewerRun(job, world);
-    await noteUnsuccessful(client, job, world);
     printRepairNotes([outOfDateNote(job)], world);
     const copying = {
       client,

@@ -14,7 +14,7 @@ import { hasFilter } from "../jobs/select/run-selection.ts";
 import { SELECT_ARGS, SELECT_REPEAT } from "../jobs/select/selection.ts";
 import { printBatchResults } from "./batch-results.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
-import { noteUnsuccessful } from "./note-unsuccessful.ts";
+import { rejectIncomplete } from "./reject-incomplete.ts";
 
 type Spec = Parameters<typeof resultName>[0];
 
@@ -51,10 +51,10 @@ async function printResult(client: Client, { invocation, world }: CommandContext
   const word = given ?? (isSchedule ? null : name) ?? "";
   const fits = (spec: Spec): boolean => resultName(spec) !== "";
   const wanted = { word, step: name, fits, stepForm: "--name STEP" };
-  const { id } = await resolveStep(client, wanted, { invocation, world });
+  const { id, isByName } = await resolveStep(client, wanted, { invocation, world });
   const { job } = orFail(await client.getJob(id));
+  await rejectIncomplete(client, job, { invocation, word, isByName });
   noteNewerRun(job, world);
-  await noteUnsuccessful(client, job, world);
   printRepairNotes([outOfDateNote(job)], world);
   const path = job?.spec === undefined ? "" : resultName(job.spec);
   if (job === undefined || path === "") throw new NlFailure(NO_RESULT);

@@ -82,15 +82,9 @@ const UNSUCCESSFUL: Readonly<Record<string, string>> = {
   cancelled: "was cancelled",
 };
 
-/** `the run of sales for 2026-12-24 02:00 failed`; null if it completed or has not started. */
-export function unsuccessfulText(flow: FlowInfo | undefined): string | null {
-  const outcome = flow?.schedule && UNSUCCESSFUL[flow.state];
-  return flow && outcome ? `${runName(flow)} ${outcome}` : null;
-}
-
 export function noteOutcome(flow: FlowInfo | undefined, world: World): void {
-  const text = unsuccessfulText(flow);
-  if (text !== null) world.err(`nl: ${text}\n`);
+  const outcome = flow?.schedule && UNSUCCESSFUL[flow.state];
+  if (flow && outcome) world.err(`nl: ${runName(flow)} ${outcome}\n`);
 }
 
 /**

@@ -88,7 +88,7 @@ test("nl explain names the cause of a held cursor, and succeeds", async () => {
   expect(code).toBe(0);
 });
 
-test("reading a failed run says so, and last-success selects the good one", async () => {
+test("the files of a failed run are rejected, and last-success selects the good one", async () => {
   const run = 'echo "\\"$NL_SCHEDULED_DATE\\"" >day.json; test $NL_SCHEDULED_DATE = 2024-03-01';
   await apply("dump", { ...DRIVERS.sandbox, cron: "0 2 1,2 3 *", run, result: "day.json" });
   await nl("schedule backfill dump --from 2024-03-01 --to 2024-03-02 --wait");
@@ -98,6 +98,7 @@ test("reading a failed run says so, and last-success selects the good one", asyn
     expect(last.stderr).toContain("the run of dump for 2024-03-02 02:00 failed");
     expect(good).toMatchObject({ code: 0, stderr: expect.not.stringContaining("failed") });
     if (line === "logs dump") continue;
+    expect(last).toMatchObject({ code: 4, stdout: "" });
     expect(last.stderr).toContain("use --date last-success");
     expect(good.stdout).toContain("2024-03-01");
   }
@@ -108,6 +109,10 @@ test("reading a failed run says so, and last-success selects the good one", asyn
       "nl-run-state",
     );
   expect([await stateOf("last"), await stateOf("last-success")]).toEqual(["failed", "completed"]);
+  const read = async (query: string) =>
+    (await fetch(`${webAddress}/v1/jobs/dump/artifacts/day.json?${query}`, { headers })).status;
+  const queries = ["date=last", "date=last&attempt=1", "date=last-success"];
+  expect(await Promise.all(queries.map(read))).toEqual([409, 200, 200]);
 });
 
 const SQLITE = 'sqlite3 -cmd ".timeout 60000"';

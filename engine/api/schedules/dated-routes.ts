@@ -2,6 +2,7 @@ import { z } from "zod";
 import { type GetRunResponse, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { cleanLine, clip } from "../../lib/text/clean-text.ts";
 import { nlError } from "../../model/error-code.ts";
+import { incompleteWork } from "../../model/jobs/incomplete-work.ts";
 import { flowRecord, stepRecord } from "../../records/flow-record.ts";
 import { cancelSteps } from "../flows/flow-routes.ts";
 import { invalid } from "../http/input.ts";
@@ -33,9 +34,9 @@ const HANDLERS: Readonly<Record<string, Handle>> = {
   "get /v1/jobs/{id}": forwardToStep,
   "get /v1/jobs/{id}/wait": forwardToStep,
   "get /v1/jobs/{id}/output": forwardToStep,
-  "get /v1/jobs/{id}/result": forwardToStep,
-  "get /v1/jobs/{id}/artifacts": forwardToStep,
-  "get /v1/jobs/{id}/artifacts/{path}": forwardToStep,
+  "get /v1/jobs/{id}/result": forwardIfComplete,
+  "get /v1/jobs/{id}/artifacts": forwardIfComplete,
+  "get /v1/jobs/{id}/artifacts/{path}": forwardIfComplete,
   "post /v1/jobs/{id}/rerun": rerunJob,
 };
 
@@ -57,7 +58,7 @@ export function withDateParameter(route: Route): Route {
     const forward = (id: string): Promise<Response> =>
       route.handle({ ...call, id, keyScope, request: new Request(url.href, call.request) });
     const response = await handleRun({ call, run: found.value, step, forward });
-    // The files and output of a failed run look like those of any other.
+    // The output of a failed run looks like that of any other.
     response.headers.set("nl-run-state", found.value.flow?.state ?? "");
     return response;
   };
@@ -88,6 +89,23 @@ function rerunFlow({ call, run, forward }: Dated): ReturnType<Handle> {
 function rerunJob(dated: Dated): ReturnType<Handle> {
   const { run, step, forward } = dated;
   return run.wholeJobId !== "" && step === null ? forward(run.wholeJobId) : forwardToStep(dated);
+}
+
+/** Only an id or an attempt chooses work that has not completed. */
+function forwardIfComplete(dated: Dated): ReturnType<Handle> {
+  const { call, run } = dated;
+  if (Number(new URL(call.request.url).searchParams.get("attempt")) > 0) return forwardToStep(dated);
+  const forward = async (id: string): Promise<Response> => {
+    const states = [
+      [`the run of ${call.id} for ${run.date}`, run.flow?.state],
+      [`job ${id}`, run.steps.find(({ job }) => job?.id === id)?.job?.state],
+    ] as const;
+    const [subject, state = ""] = states.find((one) => one[1] !== "completed") ?? [];
+    if (subject === undefined) return dated.forward(id);
+    const hint = `to read them anyway, use the id ${id}; for a successful run, use date=last-success`;
+    return problemResponse(incompleteWork(subject, state, hint));
+  };
+  return forwardToStep({ ...dated, forward });
 }
 
 function forwardToStep({ run, step, forward }: Dated): ReturnType<Handle> {
