@@ -99,18 +99,18 @@ test.each([
   await expect(wait([], { flow: "etl", name }, FAN_OUT)).rejects.toThrow(message);
 });
 
-test.each([{ flow: "etl", name: "x*" }, { name: "prat" }, { label: "a=b", state: "running" }])(
+test.each([{ flow: "etl", name: "x*" }, { name: "prat" }, { name: "a", state: "running" }])(
   "the filter %j, which matches no job in any state, is rejected",
   async (flags: Readonly<Record<string, string>>) => {
     await expect(wait([], flags, FAN_OUT)).rejects.toThrow("no jobs match");
   },
 );
 
-test.each([{ label: "a=b", state: "running" }, { state: "running" }, { all: true }])(
+test.each([{ name: "a", state: "running" }, { state: "running" }, { all: true }])(
   "%j succeeds if nothing is left to wait for",
   async (flags: Readonly<Record<string, string | boolean>>) => {
-    const listJobs: Waiter["listJobs"] = async ({ states = [], labels = [] }) => {
-      const jobs = states.length === 0 && labels.length > 0 ? [end(ONE, 0)] : [];
+    const listJobs: Waiter["listJobs"] = async ({ states = [], name = "" }) => {
+      const jobs = states.length === 0 && name !== "" ? [end(ONE, 0)] : [];
       return ok({ jobs, nextCursor: "", total: 0, index: 1, ageMillis: 0, filtered: true });
     };
 

@@ -23,7 +23,9 @@ export async function rejectIncomplete(
   if (job === undefined || !isByName || invocation.isGiven("attempt")) return;
   const flow = await selectedFlow(client, job, { invocation, word });
   if (flow && isChosenById(flow, invocation.text("flow"))) return;
-  const success = job.schedule ? `; for a successful run of ${job.schedule}, use --date last-success` : "";
+  const success = job.schedule
+    ? `; for a successful run of ${job.schedule}, use --date last-success`
+    : "";
   const reject = (subject: string, state: string): void => {
     if (state === "completed") return;
     const hint = `to read them anyway, use the id ${job.id}${success}`;

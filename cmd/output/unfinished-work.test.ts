@@ -22,8 +22,10 @@ const isRejected = async (line: string): Promise<boolean> => {
 };
 
 test("a failed job is read only by its id, an attempt or its state", async () => {
-  const id = (await nl("submit --name dump -l b=1 --result r.json --wait -- fail")).out.trim();
-  await nl("submit --name good -l b=1 --result r.json --wait -- work");
+  const submit = (name: string, run: string) =>
+    nl("submit -f - -l b=1 --wait", `{name: ${name}, run: ${run}, result: r.json}`);
+  const id = (await submit("dump", "fail")).out.trim();
+  await submit("good", "work");
 
   const implied = ["cp dump:r.json -", "result dump", "cp --ls -l b=1", "result -l b=1"];
   const chosen = [

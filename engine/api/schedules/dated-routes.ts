@@ -94,7 +94,8 @@ function rerunJob(dated: Dated): ReturnType<Handle> {
 /** Only an id or an attempt chooses work that has not completed. */
 function forwardIfComplete(dated: Dated): ReturnType<Handle> {
   const { call, run } = dated;
-  if (Number(new URL(call.request.url).searchParams.get("attempt")) > 0) return forwardToStep(dated);
+  if (Number(new URL(call.request.url).searchParams.get("attempt")) > 0)
+    return forwardToStep(dated);
   const forward = async (id: string): Promise<Response> => {
     const states = [
       [`the run of ${call.id} for ${run.date}`, run.flow?.state],
