@@ -13,6 +13,8 @@ type PrinterOptions = LineOptions & {
   readonly jobId: string;
   /** The user requested this attempt, so other attempts are not mentioned. */
   readonly isChosen: boolean;
+  /** Missing output is not noted, and `gap` describes it instead. */
+  readonly failsAtGap?: boolean;
 };
 
 /**
@@ -27,6 +29,7 @@ export class LogPrinter {
   /** Null if bytes are passed through unchanged. */
   readonly #lines: LogLines | null;
   #attempt = 0;
+  #gap: string | null = null;
 
   constructor(options: PrinterOptions, world: World, targets: Targets) {
     const { jobId, label, showsTimes, since } = options;
@@ -38,8 +41,17 @@ export class LogPrinter {
     this.#lines = isPlain ? null : new LogLines(options, targets);
   }
 
+  /** With `failsAtGap`: which of the requested output is missing, or null. */
+  get gap(): string | null {
+    return this.#gap;
+  }
+
   async print(chunk: OutputChunk): Promise<void> {
-    if (hasGap(chunk)) this.#note(`${this.#options.label}at this point, ${gapSentence(chunk)}`);
+    const { label, since, failsAtGap } = this.#options;
+    if (hasGap(chunk) && failsAtGap) this.#gap = gapSentence(chunk);
+    else if (hasGap(chunk)) this.#note(`${label}at this point, ${gapSentence(chunk)}`);
+    // What is missing before such a line is older than the requested output.
+    if (chunk.written.some(({ at }) => at > 0 && at < since)) this.#gap = null;
     if (chunk.data.length === 0) return;
     if (chunk.attempt > this.#attempt) {
       await this.#lines?.end();

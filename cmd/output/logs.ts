@@ -197,6 +197,7 @@ function readLogOptions(invocation: Invocation, world: World): LogOptions {
     tailBytes: tailBytes ?? 0,
     showsTimes: invocation.isSet("times"),
     since: timeFlag("since", invocation, world),
+    failsAtGap: !world.outIsTerminal,
   };
 }
 

@@ -16,7 +16,12 @@ const ALL: LogOptions = {
   since: 0,
 };
 
-type Wrote = { readonly text: string; readonly at?: number; readonly attempt?: number };
+type Wrote = {
+  readonly text: string;
+  readonly at?: number;
+  readonly attempt?: number;
+  readonly skipped?: number;
+};
 
 /** Serves a job's chunks as a node does: from an offset, or only the last bytes. */
 function fakeClient(
@@ -44,12 +49,16 @@ function fakeClient(
   };
 }
 
-const chunkOf = ({ at, attempt = 1 }: Wrote, offset: number, data: Buffer): OutputChunk => ({
+const chunkOf = (
+  { at, attempt = 1, skipped = 0 }: Wrote,
+  offset: number,
+  data: Buffer,
+): OutputChunk => ({
   offset,
   data,
   attempt,
   stream: 1,
-  skippedBytes: 0,
+  skippedBytes: skipped,
   skippedCause: "",
   nodeId: "",
   at: 0,
@@ -156,4 +165,22 @@ test("an attempt that was recalled before it started is not mentioned", async ()
   const jobs = { recalled: [{ text: "x", attempt: 2 }] };
 
   expect((await printed(jobs, {}, [{ id: "recalled", label: "" }])).err).toBe("");
+});
+
+test.each([
+  [{}, 1],
+  [{ since: NOW + 1 }, 1],
+  [{ since: NOW + 3 }, 0],
+  [{ tailBytes: 2 }, 0],
+  [{ failsAtGap: false }, 0],
+])("with %j, output whose middle was dropped gives exit code %d", async (change, code) => {
+  const a = [
+    { text: "a\n", at: NOW },
+    { text: "y\n", at: NOW + 2, skipped: 9 },
+    { text: "z\n", at: NOW + 4 },
+  ];
+
+  const seen = await printed({ a }, { failsAtGap: true, ...change });
+
+  expect([seen.code, seen.out.at(-2)]).toEqual([code, "z"]);
 });

@@ -1,6 +1,6 @@
 import type { Client, OutputChunk } from "../../engine/client/client.ts";
 import { ok, type Result } from "../../engine/lib/result.ts";
-import { ERROR_CODES, type NlError } from "../../engine/model/error-code.ts";
+import { ERROR_CODES, type NlError, nlError } from "../../engine/model/error-code.ts";
 import { counted, formatCount } from "../../engine/ui/view/format.ts";
 import { EXIT_PARTLY_FAILED, reportError } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
@@ -24,6 +24,8 @@ export type LogOptions = {
   readonly since: number;
   /** A job that the user may not read is an error only if all are. */
   readonly skipsDenied?: boolean;
+  /** It is an error if requested output was not kept. */
+  readonly failsAtGap?: boolean;
 };
 
 export const WHOLE_LOG: LogOptions = {
@@ -49,6 +51,8 @@ type Reading = { readonly options: LogOptions; readonly format: Format; readonly
 const FOLLOWED_MAX = 100;
 /** The number of jobs to prefetch while one is printed. */
 const AHEAD_MAX = 16;
+
+const GAP_HINT = "to read only the end, add --lines or --since";
 
 /** Prints the output of these jobs in sequence, or live with `follow`. Returns the exit code. */
 export async function readLogs(
@@ -149,7 +153,7 @@ async function printAll(chunks: Chunks, printer: LogPrinter): Promise<NlError | 
     await printer.print(chunk.value);
   }
   await printer.end();
-  return null;
+  return printer.gap === null ? null : nlError("output_incomplete", printer.gap, GAP_HINT);
 }
 
 /** Serialises writes: a pipe may accept half of one, and the rest must precede the next job's. */

@@ -74,8 +74,8 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
       const { followNodes } = await import("../../map/follow-nodes.ts");
       return await followNodes(client, jobId, { invocation, world });
     }
-    const mayRepeat = invocation.isGiven("retries") || invocation.isGiven("on-lost");
-    const output = new RunOutput({ client, jobId, world, mayRepeat });
+    const expectsRestart = whole.retries.count > 0 || invocation.text("on-lost") === "rerun";
+    const output = new RunOutput({ client, jobId, world, expectsRestart });
     const following = { client, jobId, world, output, invocation };
     const job = await followWithInput(following, existed);
     const code = await reportExit(job, client, world);
@@ -230,11 +230,13 @@ async function follow(following: Following, input: BufferedInput | null): Promis
       });
     await copying;
     await output.beginAttempt(lastStarted(ended.value));
+    await output.release("stdout");
     return ended.value;
   } finally {
     hasStarted();
     interrupts();
     letGo.abort();
+    await output.release("stderr");
   }
 }
 

@@ -21,7 +21,7 @@ const chunk = (attempt: number, text: string, gap: Partial<OutputChunk> = {}): O
 });
 
 /** A run whose stdout is a truncatable file or a pipe. */
-function runInto(kind: "file" | "pipe", mayRepeat = false, firstState = "lost") {
+function runInto(kind: "file" | "pipe" | "terminal", expectsRestart = false, firstState = "lost") {
   const seen = { stdout: "", stderr: "" };
   const target = (stream: "stdout" | "stderr"): OutputTarget => ({
     write: async (bytes) => {
@@ -32,10 +32,11 @@ function runInto(kind: "file" | "pipe", mayRepeat = false, firstState = "lost") 
       return kind === "file";
     },
   });
-  const world = { target, err: (text: string) => (seen.stderr += text) } as unknown as World;
+  const err = (text: string) => (seen.stderr += text);
+  const world = { target, err, outIsTerminal: kind === "terminal" } as unknown as World;
   const job = { attempts: [{ number: 1, state: firstState }] };
   const client = { getJob: async () => ok(GetJobResponse.fromPartial({ job })) };
-  return { seen, output: new RunOutput({ client, jobId: "aaaaaaaaaaaa", world, mayRepeat }) };
+  return { seen, output: new RunOutput({ client, jobId: "aaaaaaaaaaaa", world, expectsRestart }) };
 }
 
 describe("output of a restarted job", () => {
@@ -59,10 +60,7 @@ describe("output of a restarted job", () => {
     expect(seen.stdout).toBe("");
   });
 
-  test("is not appended to partial output in a pipe, unless retries were requested", async () => {
-    const explicit = runInto("pipe", true);
-    await explicit.output.pass(chunk(1, "one "));
-    await explicit.output.pass(chunk(2, "two"));
+  test("is not appended to partial output in a pipe", async () => {
     const { seen, output } = runInto("pipe");
     await output.pass(chunk(1, "half of the du"));
 
@@ -70,7 +68,31 @@ describe("output of a restarted job", () => {
 
     expect(failure.error).toMatchObject({ code: "output_incomplete" });
     expect(seen.stdout).toBe("half of the du");
-    expect(explicit.seen.stdout).toBe("one two");
+  });
+
+  test.each([
+    ["file", 1],
+    ["pipe", 1],
+    ["pipe", 5_000_000],
+  ] as const)("with retries, a %s gets only the last attempt, of %d rows", async (kind, rows) => {
+    const { seen, output } = runInto(kind, true);
+    const [first, last] = ["one\n".repeat(rows), "two\n".repeat(rows)];
+    await output.pass(chunk(1, first));
+    for (const text of ["head\n", last, "tail\n"]) await output.pass(chunk(2, text));
+
+    await output.release("stdout");
+
+    expect(seen.stdout === `head\n${last}tail\n`).toBe(true);
+    expect(seen.stderr.startsWith(`${first}nl: `)).toBe(true);
+  });
+
+  test("with retries, a terminal shows each attempt at once", async () => {
+    const { seen, output } = runInto("terminal", true);
+
+    await output.pass(chunk(1, "one "));
+    await output.pass(chunk(2, "two"));
+
+    expect(seen.stdout).toBe("one two");
   });
 });
 
