@@ -25,6 +25,7 @@ const end = (id: string, exitCode: number) =>
   }) as Job;
 const [ONE, TWO, THREE] = ["01j9xk5aaaaa", "01j9xk5bbbbb", "01j9xk5ccccc"];
 
+type Flags = Readonly<Record<string, string | boolean | string[]>>;
 type Waiter = Parameters<typeof waitForJobs>[0];
 
 /** Jobs finish one at a time, in reverse order. */
@@ -46,7 +47,7 @@ const client: Waiter = {
 
 async function wait(
   positionals: readonly string[],
-  flags: Readonly<Record<string, string | boolean>>,
+  flags: Flags,
   { outIsTerminal = false, ...overrides }: Partial<Waiter & Pick<World, "outIsTerminal">> = {},
 ) {
   let [out, stderr] = ["", ""];
@@ -99,16 +100,16 @@ test.each([
   await expect(wait([], { flow: "etl", name }, FAN_OUT)).rejects.toThrow(message);
 });
 
-test.each([{ flow: "etl", name: "x*" }, { name: "prat" }, { name: "a", state: "running" }])(
+test.each<Flags>([{ flow: "etl", name: "x*" }, { name: "prat" }, { name: "a", state: ["running"] }])(
   "the filter %j, which matches no job in any state, is rejected",
-  async (flags: Readonly<Record<string, string>>) => {
+  async (flags: Flags) => {
     await expect(wait([], flags, FAN_OUT)).rejects.toThrow("no jobs match");
   },
 );
 
-test.each([{ name: "a", state: "running" }, { state: "running" }, { all: true }])(
+test.each<Flags>([{ name: "a", state: ["running"] }, { state: ["running"] }, { all: true }])(
   "%j succeeds if nothing is left to wait for",
-  async (flags: Readonly<Record<string, string | boolean>>) => {
+  async (flags: Flags) => {
     const listJobs: Waiter["listJobs"] = async ({ states = [], name = "" }) => {
       const jobs = states.length === 0 && name !== "" ? [end(ONE, 0)] : [];
       return ok({ jobs, nextCursor: "", total: 0, index: 1, ageMillis: 0, filtered: true });
