@@ -6,6 +6,8 @@ COPY dist/nl /usr/local/bin/nl
 RUN mkdir -p /var/lib/nl /run/nl && chown 7171:7171 /var/lib/nl /run/nl
 USER 7171:7171
 ENV HOME=/var/lib/nl NL_DATA_DIR=/var/lib/nl/own
+# Where the kernel lacks Landlock too, the container is all that confines a job.
+ENV NL_PLAIN_FALLBACK=on
 VOLUME /var/lib/nl
 EXPOSE 7171 7181
 # The base has no program that speaks HTTP, but nl contains one.

@@ -4,7 +4,8 @@ x-node: &node
   build: .
   restart: unless-stopped
   entrypoint: [sh, -c]
-  environment: {NL_ADDR: "n1:7171,n2:7171,n3:7171"}
+  # On a host that still denies user namespaces, jobs are confined by Landlock, or else only by the container.
+  environment: {NL_ADDR: "n1:7171,n2:7171,n3:7171", NL_ALLOW: plain, NL_PLAIN_FALLBACK: "on"}
   # Jobs run in sandboxes made of user namespaces, which Docker forbids unless it is told otherwise.
   security_opt: ["seccomp:unconfined", "apparmor:unconfined", "systempaths=unconfined"]
 

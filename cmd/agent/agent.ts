@@ -283,6 +283,7 @@ async function createTaskHosts({ directory, config, logger }: Serving, nodeId: s
     permissions: withSealed(config.permissions, directory),
     settings: {
       ...config.drivers,
+      hasPlainFallback: config.plainFallback === "on",
       get minFreeBytes() {
         return config.minFreeBytes;
       },

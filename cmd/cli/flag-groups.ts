@@ -19,7 +19,7 @@ const JOB_FLAGS: Groups = {
 
 const NODE_FLAGS: Groups = {
   [COMMON_TITLE]: "dir config name join listen roles slots label",
-  Jobs: "driver image container-reuse sandbox-reuse allow owner account folder shared volume sandbox-etc gpu placement",
+  Jobs: "driver plain-fallback image container-reuse sandbox-reuse allow owner account folder shared volume sandbox-etc gpu placement",
   "Temporary workers": "drain-on-exit idle-exit lifetime",
   Network: "bind http web https-cert https-key dashboard-url proxy-url call-rate",
   "Job data": "keep-jobs min-free copy-limit upload-limit artifact-limit store store-limit store-*",

@@ -60,14 +60,20 @@ export function printNodes(
   for (const warning of mergedWarnings(others)) steps.warn(warning);
 }
 
+const SURROUNDINGS: Readonly<Record<string, string>> = {
+  docker: "Docker containers",
+  landlock: "their own directories, confined by Landlock",
+};
+
 function describeSandbox(
   drivers: readonly string[],
   fallback: Extract<Fallback, { kind: "sandbox" }> | undefined,
 ): { readonly where: string; readonly lacks: readonly string[] } {
-  const isDocker = (fallback?.driver ?? drivers[0]) === "docker";
+  const driver = fallback?.driver ?? drivers[0] ?? "";
   return {
-    where: isDocker ? "Docker containers" : "a sandbox, with this machine's programs",
+    where: SURROUNDINGS[driver] ?? "a sandbox, with this machine's programs",
     lacks: [
+      ...(driver === "landlock" ? ["no full sandbox"] : []),
       ...(drivers.includes("docker") ? [] : ["no container images"]),
       ...(fallback?.hasLimits === false ? ["no limits on CPU and memory"] : []),
     ],

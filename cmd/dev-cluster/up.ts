@@ -15,7 +15,7 @@ import { requireLinux } from "../cli/process/require-linux.ts";
 import { asTyped, shellWord } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { VERSION } from "../cli/version.ts";
-import type { World } from "../cli/world.ts";
+import type { CommandContext, World } from "../cli/world.ts";
 import { changeOfUp, reportOutdatedServers } from "../cluster/outdated-servers.ts";
 import { FORCE_ARG } from "../cluster/rolling/upgrade-obstacles.ts";
 import { noteStoppedLines } from "../crontab/note-stopped-lines.ts";
@@ -42,6 +42,7 @@ import { createLocalCluster, nodeCount, portBase } from "./create-cluster.ts";
 import { checkHost, splitListenFlag } from "./listen-host.ts";
 import { moveAside } from "./move-aside.ts";
 import { moveCluster, nodesOnPorts } from "./move-cluster.ts";
+import { promptForConsent, withRunnableDriver } from "./plain-consent.ts";
 import { COLUMNS_MAX, printEndpoints, warnOfOtherCluster } from "./print-endpoints.ts";
 import { withLocalClient } from "./roll-locally.ts";
 import {
@@ -121,7 +122,7 @@ async function runUp(typed: Invocation, world: World): Promise<number> {
     if (known?.nodes.length === 0) return reportMovedAway(invocation, starting);
     return start({ invocation, world: starting, root, known, isAtBoot });
   });
-  return invocation.command.length === 0 ? 0 : runFirst(invocation, world);
+  return invocation.command.length === 0 ? 0 : runFirst(root, { invocation, world });
 }
 
 function reportMovedAway(invocation: Invocation, world: World): void {
@@ -161,7 +162,8 @@ async function start(options: {
   const { interrupted } = world;
   const steps = new Steps(world, COLUMNS_MAX);
   const gpus = invocation.isGiven("gpu") ? { NL_GPU: gpuFlag(invocation).join(",") } : {};
-  const settings = savedSettings({ ...world.env, ...gpus }, known?.settings);
+  const consent = await promptForConsent(known, { invocation, world });
+  const settings = savedSettings({ ...world.env, ...gpus, ...consent }, known?.settings);
   requireFile(settings, world.env);
   const configured = { ...world, env: { ...world.env, ...settings } };
   // Invalid settings are reported before a node starts or they are saved.
@@ -283,8 +285,10 @@ function requireSameSize(known: LocalCluster | null, invocation: Invocation): vo
   }
 }
 
-async function runFirst(invocation: Invocation, world: World): Promise<number> {
+async function runFirst(root: string, context: CommandContext): Promise<number> {
+  const { world } = context;
   const { runJob } = await import("../jobs/submit/run-job.ts");
   world.err("\n");
+  const invocation = await withRunnableDriver(root, context);
   return runJob({ invocation, world, detach: false });
 }

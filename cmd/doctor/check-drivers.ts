@@ -1,6 +1,7 @@
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
 import {
   isExcluded,
+  plainEffect,
   runsOnlyWithoutFiles,
   runsUnnamed,
 } from "../../engine/task-host/drivers/driver-fallback.ts";
@@ -13,6 +14,8 @@ const LIMITS = ["memory", "cpu", "pids"] as const;
 
 const WITHOUT_INIT =
   "works, but cannot run nl's init, so a job's background processes are killed without a note (nl help jobs)";
+
+const CONFINED = "run confined by Landlock, without a full sandbox (nl help confinement)";
 
 type Drivers = readonly DriverStatus[];
 
@@ -58,8 +61,9 @@ export const hasSandbox = (drivers: Drivers): boolean =>
   drivers.some((driver) => driver.usable && isSandbox(driver));
 
 function jobsFinding(first: DriverStatus | undefined, drivers: Drivers, fix: string): Finding {
+  if (first?.name === "landlock") return warning("jobs", CONFINED, fix);
   if (first !== undefined && first.name !== "plain") return fine("jobs", `run in ${first.name}`);
-  const how = first === undefined ? "cannot run" : "run as plain processes, without isolation";
+  const how = first === undefined ? "cannot run" : plainEffect(drivers);
   if (drivers.some(runsOnlyWithoutFiles)) {
     return warning("jobs", `run in docker, but those with files ${how}`, fix);
   }
@@ -76,6 +80,7 @@ function driverFinding(status: DriverStatus, drivers: Drivers, machine: Machine)
   if (runsUnnamed(status))
     return fine(name, detail || `works, limits ${limits.join(", ") || "none"}`);
   if (name === "docker") return warning(name, detail, dockerFix(status, machine));
+  if (name === "landlock" && hasSandbox(drivers)) return fine(name, `not needed (${detail})`);
   if (!isSandbox(status)) return warning(name, detail);
   if (hasSandbox(drivers)) return fine(name, `not needed, as the other sandbox works (${detail})`);
   // One fix serves both.

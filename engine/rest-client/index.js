@@ -589,9 +589,6 @@ function attemptNotes(job) {
   }
   if (last.end === "cancelled" && job.signal === "SIGKILL")
     notes.push(note("outcome", KILLED));
-  if (last.driver === "plain" && reason !== "not-started" && !spec?.here) {
-    notes.push(note("isolation", "ran as a plain process, without isolation"));
-  }
   if (reason === "interrupted")
     return [...notes, note("hint", NOT_REPEATED)];
   const hints = spec ? notFoundHints({ ...job, spec, driver: last.driver }) : [];
@@ -626,7 +623,7 @@ var note = (kind, text) => ({ kind, text, localFile: "" });
 var LISTED_MAX = 3;
 var GROUPS_MAX = 100;
 var OVERFLOW = "";
-var REPORTED_ONCE = ["hint", "isolation", "driver"];
+var REPORTED_ONCE = ["hint", "driver"];
 
 class NoteGroups {
   #groups = new Map;

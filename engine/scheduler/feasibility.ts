@@ -1,5 +1,6 @@
 import { firstLack, type Need } from "../model/jobs/constraints.ts";
 import { isFull } from "../model/limits.ts";
+import { driverKind } from "../model/node/driver-capabilities.ts";
 import { isPlainReserved } from "../model/node/plain-access.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import { mayReceive } from "../state/nodes/personal-workers.ts";
@@ -108,7 +109,7 @@ export function hasDriver({ node }: Capacity, requirements: NodeRequirements): b
   if (!mayReceive(node, requirements)) return false;
   if (drivers.length > 0) return drivers.some((driver) => node.drivers.includes(driver));
   if (!isRestricted || !isPlainReserved(node.labels)) return node.drivers.length > 0;
-  return node.drivers.some((driver) => driver !== "plain");
+  return node.drivers.some((driver) => driverKind(driver) !== "plain");
 }
 
 export function missingFrom(

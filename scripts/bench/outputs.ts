@@ -1,12 +1,9 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { orNull } from "../../engine/lib/result.ts";
-import { withDescendants } from "../../tests/cluster/harness/processes.ts";
-import { childrenCpuMillis, processCpuMillis } from "./lab/cpu-meter.ts";
 import type { Lab } from "./lab/lab.ts";
 import { median } from "./lab/statistics.ts";
 import { requireTargets } from "./lab/targets.ts";
-import { nlCommand, run, type UpCluster, up } from "./lab/up-cluster.ts";
+import { nlCommand, run, treeCpuMillis, type UpCluster, up } from "./lab/up-cluster.ts";
 import type { BenchOptions } from "./options.ts";
 
 type Side = {
@@ -78,18 +75,9 @@ export async function benchOutputs(
 async function itemMillis({ binary, cluster, words }: Side, directory: string): Promise<number> {
   const items = Array.from({ length: JOBS }, (_, at) => `${at}`);
   const map = nlCommand(binary, "map", "--data", cluster.root, "--here", ...words, ":::", ...items);
-  const before = cpuMillis(cluster);
+  const before = treeCpuMillis(cluster);
   const { exitCode, output } = await run(["env", "-C", directory, ...map], RUN_MILLIS_MAX);
   if (exitCode !== 0) throw new Error(`nl map failed:\n${output}`);
   await Bun.sleep(SETTLE_MILLIS);
-  return (cpuMillis(cluster) - before) / JOBS;
-}
-
-/** A starter that still runs has not passed the time of its elements on to the task host. */
-function cpuMillis({ nodes }: UpCluster): number {
-  const pids = new Set(withDescendants(nodes.flatMap(({ agent, host }) => [agent, host])));
-  return [...pids].reduce(
-    (sum, pid) => sum + (orNull(() => processCpuMillis(pid) + childrenCpuMillis(pid)) ?? 0),
-    0,
-  );
+  return (treeCpuMillis(cluster) - before) / JOBS;
 }

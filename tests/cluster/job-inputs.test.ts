@@ -41,7 +41,7 @@ test("a repeated idempotency key accepts only the same piped input", async () =>
   const inputs = ["one\n", "two\n", "one\nmore\n", "on"];
   const [same, ...others] = await Promise.all(inputs.map((input) => run(words, input)));
 
-  const machineNotes = /^nl: .*(without isolation|still trying)\n/gm;
+  const machineNotes = /^nl: .*still trying\n/gm;
   for (const ran of [first, same]) {
     expect(ran).toMatchObject({ code: 0, stdout: "one\n" });
     expect(ran?.stderr.replace(machineNotes, "")).toBe("");

@@ -29,10 +29,9 @@ test("a step gets its upload, and the artifacts and the result of its dependency
 
   expect(flow).toMatchObject({ code: 0 });
   expect(logs.stdout).toBe("100 7 uploaded\n");
-  expect(flow.stderr.match(/without isolation/g)).toHaveLength(1);
 });
 
-test("each element has a private directory until it ends, and one note covers all", async () => {
+test("each element has a private directory until it ends", async () => {
   const script = 'rm a.txt && test -O . && test "$(stat -c %a .)" = 700 && pwd';
   const words = ["map", ...upload, "--", "sh", "-c", script, "{}"];
 
@@ -41,7 +40,6 @@ test("each element has a private directory until it ends, and one note covers al
   const directories = [...new Set(map.stdout.trim().split("\n"))];
   expect(map).toMatchObject({ code: 0 });
   expect(directories).toHaveLength(5);
-  expect(map.stderr.match(/without isolation/g)).toHaveLength(1);
   await until("the directories are removed", async () => !directories.some(existsSync));
 });
 

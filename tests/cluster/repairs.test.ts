@@ -72,7 +72,7 @@ test("every reader notes an out-of-date step, with a command that updates it", a
   expect(await followNote(readers[0])).toMatchObject({ code: 0 });
   const updated = await nl("result --flow stale publish");
   expect(updated).toMatchObject({ code: 0, stdout: "1\n" });
-  expect(updated.stderr.replace(/^nl: .* without isolation\n/, "")).toBe("");
+  expect(updated.stderr).toBe("");
 });
 
 test("nl dlq retry of a step names the steps that remain", async () => {

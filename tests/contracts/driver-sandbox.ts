@@ -21,7 +21,7 @@ import type { DriverLab } from "./driver-lab.ts";
 const sh = (script: string): readonly string[] => ["sh", "-c", script];
 
 /** The command options of a job mean the same in every driver. */
-export function honorsTheCommand(lab: DriverLab): void {
+export function honorsTheCommand(lab: DriverLab, isConfined = false): void {
   test("puts the entrypoint before the command, and ignores an empty one", async () => {
     const named = await lab.run(["b"], { entrypoint: ["echo", "a"] });
     const none = await lab.run(["echo", "b"], { entrypoint: [""] });
@@ -30,9 +30,11 @@ export function honorsTheCommand(lab: DriverLab): void {
   });
 
   test("starts in the workdir, creating it where the job may write", async () => {
+    const ownDirectories = isConfined ? ["/tmp"] : [];
     const workdir = `/tmp/nl-workdir-${process.pid}/deep`;
 
-    const { stdout } = await lab.run(sh("pwd; rmdir $PWD $(dirname $PWD)"), { workdir });
+    const script = sh("pwd; rmdir $PWD $(dirname $PWD)");
+    const { stdout } = await lab.run(script, { workdir }, { ownDirectories });
 
     expect(stdout).toBe(`${workdir}\n`);
   });

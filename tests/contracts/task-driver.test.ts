@@ -3,11 +3,13 @@ import { readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
 import { Cgroups } from "../../engine/task-host/drivers/process/cgroups.ts";
+import { landlockSandbox } from "../../engine/task-host/drivers/process/landlock-sandbox.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import { isRoot, type Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
 import { isMissing } from "../support/requirements.ts";
 import { runsTier } from "../support/tier.ts";
+import { confinementContract } from "./driver-confinement.ts";
 import { ARRAY, ReusingDriver } from "./reusing-driver.ts";
 import { SANDBOXES } from "./sandboxes.ts";
 import { type DriverTraits, taskDriverContract } from "./task-driver.ts";
@@ -96,4 +98,15 @@ function testEveryDriver(): void {
     processDriver(() => plainSandbox()),
     { ...plain, limitsMemory: false, array: "a" },
   );
+  describe.skipIf(isMissing("landlock"))("without namespaces", testLandlock);
+}
+
+/** Limits do not depend on the version, so only one checks them. */
+function testLandlock(): void {
+  const confined = { ...plain, limitsMemory: false, isConfined: true };
+  const upTo = (version: number) => processDriver(() => landlockSandbox(undefined, "", version));
+  taskDriverContract("landlock", upTo(6), { ...confined, limitsMemory });
+  taskDriverContract("landlock 4", upTo(4), confined);
+  taskDriverContract("landlock 2", upTo(2), confined);
+  for (const version of [2, 4, 6]) confinementContract(version, upTo(version));
 }

@@ -21,6 +21,8 @@ import { commandLines } from "./process-list.ts";
 export type DriverTraits = {
   /** Tasks cannot see or change the machine they run on. */
   readonly isSandbox: boolean;
+  /** Tasks see the machine, but cannot write to it or use its network. */
+  readonly isConfined?: boolean;
   readonly limitsMemory: boolean;
   /** Tasks outlive their host, so another host can adopt them. */
   readonly isAdoptable: boolean;
@@ -68,9 +70,9 @@ export function taskDriverContract(
     waitsForBackground(lab);
     if (traits.limitsMemory) limitsMemory(lab);
     runsPrograms(lab, traits);
-    findsNoServer(lab, traits.isSandbox);
+    findsNoServer(lab, traits);
     if (traits.isSandbox) isolates(lab);
-    if (traits.obeys !== "nothing") honorsTheCommand(lab);
+    if (traits.obeys !== "nothing") honorsTheCommand(lab, traits.isConfined);
     if (traits.obeys === "all") {
       providesEnvironment(lab);
       givesArtifacts(lab);
@@ -163,7 +165,8 @@ function runsCommands(lab: DriverLab): void {
     Reflect.deleteProperty(process.env, "NL_TEST_SECRET");
     const names = stdout.split("\n").map((line) => line.split("=")[0] ?? "");
     const own = ["NL_JOB_ID", "NL_ATTEMPT", "NL_FENCE", "PATH", "HOME"];
-    const known = [...Object.keys(env), ...own];
+    const added = lab.driver.name === "landlock" ? ["TMPDIR", "GIT_CONFIG_NOSYSTEM"] : [];
+    const known = [...Object.keys(env), ...own, ...added];
     const harmless = ["PWD", "OLDPWD", "HOSTNAME", "SHLVL", "_", ""];
     expect(names.filter((word) => !harmless.includes(word)).sort()).toEqual(known.sort());
     expect(stdout).toContain("GREETING=it's $5\n");
@@ -364,15 +367,16 @@ const connect = (port: number) =>
   `command -v nc >/dev/null && exec nc -w 1 127.0.0.1 ${port} </dev/null
   exec bash -c 'exec 3<>/dev/tcp/127.0.0.1/${port}'`;
 
-function findsNoServer(lab: DriverLab, isSandbox: boolean): void {
-  test(`a task ${isSandbox ? "does not reach" : "reaches"} a server of this machine`, async () => {
+function findsNoServer(lab: DriverLab, { isSandbox, isConfined }: DriverTraits): void {
+  const isOffline = isSandbox || isConfined;
+  test(`a task ${isOffline ? "does not reach" : "reaches"} a server of this machine`, async () => {
     const socket = { data: () => undefined, open: (one: Socket) => void one.end() };
     const server = Bun.listen({ hostname: "127.0.0.1", port: 0, socket });
 
     const { exit } = await lab.run(sh(connect(server.port)));
 
     server.stop();
-    expect(exit.exitCode).toBe(isSandbox ? 1 : 0);
+    expect(exit.exitCode).toBe(isOffline ? 1 : 0);
   });
 }
 

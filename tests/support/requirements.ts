@@ -15,7 +15,7 @@ export type Tool = {
 };
 
 /** A tool, driver or privilege that a test needs. `sandbox` is either process sandbox. */
-export type Requirement = keyof typeof TOOLS | "unshare" | "sandbox" | "root";
+export type Requirement = keyof typeof TOOLS | "unshare" | "landlock" | "sandbox" | "root";
 
 /** The reason for each requirement that is not met. */
 export type MissingRequirements = Readonly<Record<string, string>>;

@@ -149,7 +149,9 @@ function usesItsDrivers(sh: Shell, drivers: readonly string[]): void {
 
   const hasSandbox = drivers.some((name) => name !== "plain");
   test(`a job runs ${hasSandbox ? "in" : "without"} a sandbox`, async () => {
-    const output = await sh("nl run -- sh -c 'test -d /srv/source && echo open || echo closed'");
+    const output = await sh(
+      "nl run -- sh -c 'ls /srv/source >/dev/null && echo open || echo closed'",
+    );
 
     expect(output.split("\n")).toContain(hasSandbox ? "closed" : "open");
   });

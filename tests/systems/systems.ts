@@ -33,8 +33,9 @@ const WRITABLE_CGROUPS =
   'for path in $(findmnt -nlo TARGET -t cgroup,cgroup2); do mount -o remount,bind,rw "$path"; done';
 const SERVER = [WRITABLE_CGROUPS, `dpkg --install ${SPARE_PACKAGES}/server/*.deb`];
 
-const ALL = ["bubblewrap", "unshare", "plain"] as const;
-const BUILT_IN = ["unshare", "plain"] as const;
+const ALL = ["bubblewrap", "unshare", "landlock", "plain"] as const;
+const BUILT_IN = ["unshare", "landlock", "plain"] as const;
+const CONFINED = ["landlock", "plain"] as const;
 
 const STORE = "/nix/store/programs";
 
@@ -44,13 +45,22 @@ export const SYSTEMS: readonly System[] = [
     name: "container",
     options: () => [],
     setup: [],
-    drivers: { root: ["plain"], user: ["plain"] },
+    drivers: { root: CONFINED, user: CONFINED },
   },
   {
     name: "no-user-namespaces",
     options: () => machine(join(import.meta.dir, "deny-user-namespaces.json")),
     setup: SERVER,
-    drivers: { root: ALL, user: ["plain"] },
+    drivers: { root: ALL, user: CONFINED },
+  },
+  {
+    name: "no-landlock",
+    options: () => [
+      `--security-opt=seccomp=${join(import.meta.dir, "deny-landlock.json")}`,
+      "--env=NL_PLAIN_FALLBACK=on",
+    ],
+    setup: [],
+    drivers: { root: ["plain"], user: ["plain"] },
   },
   {
     name: "busybox",

@@ -3,6 +3,7 @@ import { plainSpec } from "../../../engine/documents/jobs/plain-spec.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { TEST_JOB_NAME } from "../../../engine/model/jobs/test-job.ts";
+import { driverKind } from "../../../engine/model/node/driver-capabilities.ts";
 import { type NodeChange, settingFlags } from "../../../engine/model/node/node-change.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
 import { type NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
@@ -107,11 +108,11 @@ async function requireDriver(job: Job, node: Node, { readDrivers }: TestJob): Pr
   if (node.drivers.some(fits)) return;
   const drivers = ((await readDrivers()) ?? []).filter(({ name }) => fits(name));
   if (drivers.length === 0 || drivers.some(({ usable }) => usable)) return;
-  const causes = drivers.filter(({ name }) => name !== "plain");
+  const causes = drivers.filter(({ name }) => driverKind(name) !== "plain");
   throw nlFailure(
     "refused",
     `the host has no sandbox: ${causes.map(({ name, detail }) => `${name}: ${detail}`).join("; ")}`,
-    "fix one of these, add the host as root, or allow jobs without a sandbox: --allow plain",
+    "fix one of these, add the host as root, or allow jobs without a sandbox: --allow plain (nl help confinement)",
   );
 }
 

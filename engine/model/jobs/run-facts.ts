@@ -45,7 +45,7 @@ export type RunFacts = MeasuredUse & {
   readonly stderrBytes: number;
   /** Whether the totals are a lower bound, because the task ran while its host was down. */
   readonly outputAtLeast: boolean;
-  /** docker, bubblewrap, unshare, plain; empty before one was chosen. */
+  /** docker, bubblewrap, unshare, landlock, plain; empty before one was chosen. */
   readonly driver: string;
   /** The ID of the container image, as `sha256:HEX`; absent = none, or unknown. */
   readonly imageDigest?: string | undefined;

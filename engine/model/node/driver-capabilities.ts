@@ -11,6 +11,7 @@ export type DriverKind = "docker" | "process" | "plain";
 /** Each text completes "has no". */
 export const CAPABILITIES = {
   sandbox: "sandbox",
+  confinement: "sandbox or Landlock",
   container: "container driver",
   bridge: "bridge network in its process sandbox",
   root: "root user in its process sandbox",
@@ -44,8 +45,11 @@ const NEVER: Readonly<Record<DriverKind, readonly Capability[]>> = {
 export const SYSTEM_DIRECTORY =
   /^\/(?:(?:usr|bin|sbin|lib\w*|proc|dev|sys)(?:\/.*)?|etc(?:\/ld\.so.*)?)?$/;
 
-export const driverKind = (name: string): DriverKind =>
-  name === "docker" || name === "plain" ? name : "process";
+/** A job that Landlock confines is a plain process, with the same permission and without mounts. */
+export function driverKind(name: string): DriverKind {
+  if (name === "landlock") return "plain";
+  return name === "docker" || name === "plain" ? name : "process";
+}
 
 const isCapability = (name: string): name is Capability => Object.hasOwn(CAPABILITIES, name);
 
@@ -79,6 +83,7 @@ export function neededCapabilities(spec: JobSpec): readonly Capability[] {
     sandbox:
       spec.driver !== "plain" &&
       (spec.user !== "" || (sandboxOption(spec) ?? needsSandbox(spec)) !== null),
+    confinement: spec.driver === "auto",
     container:
       spec.devices.length > 0 ||
       isImageUser(spec.user) ||

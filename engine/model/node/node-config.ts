@@ -55,6 +55,8 @@ export type NodeConfig = {
   readonly idleExitMillis: number | null;
   /** A temporary worker leaves the cluster this long after its agent has started. */
   readonly lifetimeMillis: number | null;
+  /** `on` lets `auto` choose `plain`, for the users who may use it, if no other driver works. */
+  readonly plainFallback: "on" | "off";
   /** `off` gives every element of an array a new container. */
   readonly containerReuse: "on" | "off";
   readonly sandboxReuse: SandboxReuse;
@@ -131,7 +133,7 @@ type SnapshotSettings = {
 
 type DriverPolicy = {
   readonly choice: "auto" | "docker" | "process" | "plain";
-  /** Whose jobs may use `plain`, which has no sandbox, explicitly or as the fallback of `auto`. */
+  /** Whose jobs may run without a sandbox: as plain processes, or confined by Landlock. */
   readonly plainFor: PlainAccess;
   /** The image for jobs that do not specify one. */
   readonly defaultImage: string;

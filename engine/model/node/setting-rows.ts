@@ -1,6 +1,7 @@
 import { defaultSizeLimit } from "../blobs/store-limits.ts";
-import { DEFAULT_IMAGE, DRIVERS, PLACEMENTS } from "../job-spec.ts";
+import { PLACEMENTS } from "../job-spec.ts";
 import { NO_NOTIFICATIONS } from "../notifications/notification-settings.ts";
+import { DRIVER_SETTING_ROWS } from "./driver-setting-rows.ts";
 import { LOG_LEVELS, type NodeConfig, PROFILES, type Profile, ROLE_SETS } from "./node-config.ts";
 import { NO_PERMISSIONS } from "./permissions.ts";
 import { ROLES } from "./user-role.ts";
@@ -104,37 +105,7 @@ export const SETTING_ROWS = {
     default: null,
     reloads: true,
   },
-  drivers: {
-    flags: {
-      driver: {
-        valueHint: "NAME",
-        description: `Task driver: ${DRIVERS.join(", ")}`,
-        format: ({ drivers }) => drivers.choice,
-      },
-      image: {
-        valueHint: "IMAGE",
-        description: `Image for Docker jobs that do not specify one (default ${DEFAULT_IMAGE})`,
-        format: ({ drivers }) => drivers.defaultImage,
-      },
-    },
-    default: { choice: "auto", plainFor: "nobody", defaultImage: DEFAULT_IMAGE },
-  },
-  containerReuse: {
-    flag: "container-reuse",
-    valueHint: "on|off",
-    description: "Reuse Docker containers for short elements of an array (nl help docker)",
-    type: { kind: "choice", values: ["on", "off"] },
-    default: "on",
-    reloads: true,
-  },
-  sandboxReuse: {
-    flag: "sandbox-reuse",
-    valueHint: "auto|on|off",
-    description: "Reuse process sandboxes for a user's short separate jobs (nl help sandbox)",
-    type: { kind: "choice", values: ["auto", "on", "off"] },
-    default: "auto",
-    reloads: true,
-  },
+  ...DRIVER_SETTING_ROWS,
   slots: {
     flag: "slots",
     valueHint: "N",

@@ -37,7 +37,6 @@ test.each<[Partial<NotedJob>, string]>([
   [{ state: "failed", reason: "signal", signal: "SIGBUS" }, "a was terminated by SIGBUS"],
   [{ attempts: [attempt(1), attempt(2)] }, "a was restarted, and ended with attempt 2"],
   [{ attempts: [{ ...attempt(1), end: "drained" }, attempt(2)] }, "a was restarted"],
-  [{ attempts: [attempt(1, "plain")] }, "a ran as a plain process, without isolation"],
   [notFound(["ls -l | wc"]), "nl run -- sh -c LINE"],
   [notFound(["job.yaml"]), "-f FILE"],
   [notFound(["job.sbatch"]), "-f FILE"],

@@ -3,7 +3,7 @@ import { type HintSpec, notFoundHints } from "./not-found-hints.ts";
 
 /** Something that the owner of a finished job should know, and that its exit code does not show. */
 export type Note = {
-  /** `outcome`, `restart`, `isolation`, `driver` or `hint`. A newer server may send others. */
+  /** `outcome`, `restart`, `driver` or `hint`. A newer server may send others. */
   readonly kind: string;
   /** A hint is a whole sentence. Any other text continues a sentence that starts with the job. */
   readonly text: string;
@@ -61,9 +61,6 @@ export function attemptNotes(job: NotedJob): Note[] {
   }
   // The exit code of a cancelled job is 143 in any case.
   if (last.end === "cancelled" && job.signal === "SIGKILL") notes.push(note("outcome", KILLED));
-  if (last.driver === "plain" && reason !== "not-started" && !spec?.here) {
-    notes.push(note("isolation", "ran as a plain process, without isolation"));
-  }
   if (reason === "interrupted") return [...notes, note("hint", NOT_REPEATED)];
   const hints = spec ? notFoundHints({ ...job, spec, driver: last.driver }) : [];
   return [...notes, ...hints.map((hint) => ({ kind: "hint", ...hint }))];

@@ -6,7 +6,7 @@ const LISTED_MAX = 3;
 const GROUPS_MAX = 100;
 const OVERFLOW = "";
 /** These kinds describe the command or the node, so a repetition adds nothing. */
-const REPORTED_ONCE: readonly string[] = ["hint", "isolation", "driver"];
+const REPORTED_ONCE: readonly string[] = ["hint", "driver"];
 
 type Group = { count: number; firstUnlisted: string };
 

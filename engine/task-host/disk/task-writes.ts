@@ -1,4 +1,5 @@
 import type { JobSpec } from "../../model/job-spec.ts";
+import { driverKind } from "../../model/node/driver-capabilities.ts";
 import { workDirectories } from "../artifacts/artifact-directories.ts";
 import type { WritablePaths } from "./task-meter.ts";
 
@@ -6,5 +7,5 @@ import type { WritablePaths } from "./task-meter.ts";
 export function mayFillDisk(spec: JobSpec, driver: string, files: WritablePaths): boolean {
   if (spec.here !== "") return spec.outputs !== "";
   const hasWorkDirectory = (): boolean => workDirectories(spec, files.directory).length > 0;
-  return driver === "plain" || files.cacheDirectory !== undefined || hasWorkDirectory();
+  return driverKind(driver) === "plain" || files.cacheDirectory !== undefined || hasWorkDirectory();
 }

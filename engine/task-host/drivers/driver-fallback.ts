@@ -7,6 +7,7 @@ import { allowedBy, NO_PLAIN, OTHER_CHOICE } from "./driver-ladder.ts";
 export const UNSEEN_FILES = "the daemon cannot see nl's files, such as uploads and artifacts";
 
 const PLAIN_EFFECT = "run as plain processes, without isolation";
+const NO_CONSENT_EFFECT = "run only with --here or --driver plain";
 const NO_DRIVER_EFFECT = "cannot run here";
 
 /** An ordinary user can create cgroups only where their service manager delegates them. */
@@ -57,7 +58,7 @@ export type Fallback =
 /** Null for any other warning. A node's status has only the text. */
 export function readFallback(warning: string): Fallback | null {
   const [effect = ""] = warning.split(" (");
-  if (effect.endsWith(PLAIN_EFFECT) || effect.endsWith(NO_DRIVER_EFFECT))
+  if ([PLAIN_EFFECT, NO_CONSENT_EFFECT, NO_DRIVER_EFFECT].some((one) => effect.endsWith(one)))
     return { kind: "none", effect };
   if (!effect.startsWith(SANDBOX_HINT)) return null;
   const driver = effect.slice(SANDBOX_HINT.length).trim();
@@ -66,10 +67,21 @@ export function readFallback(warning: string): Fallback | null {
 
 function effectWithoutSandbox(drivers: readonly DriverStatus[], hasPlain: boolean): string {
   const [jobs, effect] = hasPlain
-    ? ["jobs", PLAIN_EFFECT]
+    ? ["jobs", plainEffect(drivers)]
     : ["jobs without an image", NO_DRIVER_EFFECT];
   return `${drivers.some(runsOnlyWithoutFiles) ? "jobs with files" : jobs} ${effect}`;
 }
+
+/** How jobs run on a node that has only the plain driver for them. Continues "jobs". */
+export const plainEffect = (drivers: readonly DriverStatus[]): string =>
+  drivers.some(lacksConsent) ? NO_CONSENT_EFFECT : PLAIN_EFFECT;
+
+const lacksConsent = ({ lacks }: DriverStatus): boolean => lacks?.includes("confinement") === true;
+
+/** Whether the node rejects a job that leaves its driver open, but would run it with `plain`. */
+export const needsConsent = (drivers: readonly DriverStatus[]): boolean =>
+  drivers.some(lacksConsent) &&
+  !drivers.some((one) => one.name === "docker" && (runsUnnamed(one) || runsOnlyWithoutFiles(one)));
 
 /** A usable Docker driver with a detail runs images, but did not pass the probe job. */
 export const runsUnnamed = ({ name, usable, detail }: DriverStatus): boolean =>

@@ -35,12 +35,16 @@ function driver(name: DriverStatus["name"], works: Works): TaskDriver {
 
 const ALLOWED: DriverPolicy = { choice: "auto", plainFor: "everyone" };
 
-function ladder(works: Record<DriverStatus["name"], Works>, policy = ALLOWED): DriverLadder {
-  const { docker, unshare, bubblewrap, plain } = works;
+type Working = Partial<Record<DriverStatus["name"], Works>>;
+
+function ladder(works: Working, policy = ALLOWED): DriverLadder {
+  const { docker = false, unshare = false, bubblewrap = false } = works;
+  const { landlock = false, plain = false } = works;
   const drivers = [
     driver("docker", docker),
     driver("unshare", unshare),
     driver("bubblewrap", bubblewrap),
+    driver("landlock", landlock),
     driver("plain", plain),
   ];
   return new DriverLadder(drivers, policy);
@@ -61,13 +65,42 @@ test.each([
   ["docker when it is there", ALL, "docker"],
   ["unshare without the default image", { ...ALL, docker: "without-image" }, "unshare"],
   ["bubblewrap without unshare", { ...ALL, docker: false, unshare: false }, "bubblewrap"],
-  [
-    "plain as the last step",
-    { docker: false, unshare: false, bubblewrap: false, plain: true },
-    "plain",
-  ],
+  ["Landlock without namespaces", { landlock: true, plain: true }, "landlock"],
 ] as const)("an ordinary job runs with %s", async (_name, works, expected) => {
   expect(await chosen(ladder(works), job())).toBe(expected);
+});
+
+test.each<[string, Working, Partial<DriverPolicy>, Partial<JobSpec>, string]>([
+  ["no consent", {}, {}, {}, "not-started"],
+  ["the job's", {}, {}, { driver: "plain" }, "plain"],
+  ["here", {}, {}, { here: "/home" }, "plain"],
+  ["the node's driver", {}, { choice: "plain" }, {}, "plain"],
+  ["the fallback", {}, { hasPlainFallback: true }, {}, "plain"],
+  ["the fallback, and Landlock", { landlock: true }, { hasPlainFallback: true }, {}, "landlock"],
+  ["a job that needs a sandbox", { landlock: true }, {}, { driver: "process" }, "not-started"],
+])("consent to run unconfined: %s", async (_name, works, policy, spec, expected) => {
+  const steps = ladder({ ...works, plain: true }, { ...ALLOWED, ...policy });
+
+  expect(await chosen(steps, job(spec))).toBe(expected);
+});
+
+test("a node reports that it lacks consent, so that jobs avoid it", async () => {
+  const labels = async (works: Working, hasPlainFallback: boolean) =>
+    capabilityLabels(await ladder(works, { ...ALLOWED, hasPlainFallback }).statuses());
+
+  expect(await labels({ plain: true }, false)).toEqual({ "nl.lacks/plain": "confinement" });
+  expect(await labels({ plain: true }, true)).toEqual({});
+  expect(await labels({ plain: true, landlock: true }, false)).toEqual({});
+});
+
+test("a job from before the upgrade stays unconfined, unless there is a sandbox", async () => {
+  const former = { ...byAlice(job()), mayBeUnconfined: true } as const;
+  const choose = (works: Working) => ladder(works).choose(former, signal);
+
+  expect(await choose({ landlock: true, plain: true })).toMatchObject({ value: { name: "plain" } });
+  expect(await choose({ unshare: true, plain: true })).toMatchObject({
+    value: { name: "unshare" },
+  });
 });
 
 test("plain is never chosen where it is not allowed", async () => {
@@ -99,7 +132,13 @@ test("the node's driver setting restricts the job's", async () => {
 
   expect(await chosen(steps, job())).toBe("unshare");
   expect(await chosen(steps, job({ driver: "docker" }))).toBe("no-docker");
-  expect((await steps.statuses()).map(({ usable }) => usable)).toEqual([false, true, true, false]);
+  expect((await steps.statuses()).map(({ usable }) => usable)).toEqual([
+    false,
+    true,
+    true,
+    false,
+    false,
+  ]);
 });
 
 test("if no driver works, the error gives the reason for each", async () => {
@@ -187,10 +226,9 @@ test.each<[DriverPolicy["plainFor"], boolean, boolean]>([
   ["user/bob", false, false],
   ["nobody", false, false],
 ])(
-  "plain for %s: alice with the admin role %p, without it %p",
+  "plain and Landlock for %s: alice with the admin role %p, without it %p",
   async (plainFor, asAdmin, without) => {
-    const onlyPlain = { docker: false, unshare: false, bubblewrap: false, plain: true } as const;
-    const steps = ladder(onlyPlain, { choice: "auto", plainFor });
+    const steps = ladder({ landlock: true, plain: true }, { choice: "auto", plainFor });
     const runs = async (spec: JobSpec) => (await steps.choose(byAlice(spec), signal)).ok;
 
     for (const spec of [job({ driver: "plain" }), job()]) {
@@ -282,7 +320,7 @@ describe("with a Docker that failed the probe job", () => {
     ["a job on a node that chooses Docker", true, {}, { choice: "docker" }, "docker"],
     ["a job on a node with its own image", true, {}, { defaultImage: "python" }, "docker"],
     ["a job with a secret variable", false, secret("KEY"), {}, "docker"],
-    ["a job with files", false, files, {}, "plain"],
+    ["a job with files", false, files, { hasPlainFallback: true }, "plain"],
     ["a job with files that may not be plain", false, files, { plainFor: "nobody" }, "docker"],
   ])("chooses for %s (process sandbox: %p)", async (...row) => {
     const [, hasSandbox, spec, policy, expected] = row;

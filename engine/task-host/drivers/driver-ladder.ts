@@ -3,7 +3,12 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { DEFAULT_IMAGE, type DriverChoice, type JobSpec } from "../../model/job-spec.ts";
 import { sandboxRemedy } from "../../model/jobs/needs-sandbox.ts";
 import { privilegedPrincipal } from "../../model/jobs/restricted.ts";
-import { autoOrder, type Capability, needsOwnFiles } from "../../model/node/driver-capabilities.ts";
+import {
+  autoOrder,
+  type Capability,
+  driverKind,
+  needsOwnFiles,
+} from "../../model/node/driver-capabilities.ts";
 import { mayRunPlain, type PlainAccess } from "../../model/node/plain-access.ts";
 import type { DriverStatus, TaskRequest } from "../../platform/task-host.ts";
 import type { DriverProbe, StartFailure, TaskDriver } from "./task-driver.ts";
@@ -15,6 +20,8 @@ export type DriverPolicy = {
   /** `auto` allows all drivers; any other choice allows only that one. */
   readonly choice: DriverChoice;
   readonly plainFor: PlainAccess;
+  /** `auto` may choose `plain` if no other driver works. */
+  readonly hasPlainFallback?: boolean | undefined;
   readonly defaultImage?: string;
 };
 
@@ -31,14 +38,18 @@ export const OTHER_CHOICE = "this node is configured to run jobs with the driver
 export const NO_PLAIN =
   "jobs without a sandbox are not allowed by this node's configuration: nl agent --allow plain";
 
-type Chooser = Pick<TaskRequest, "spec" | "principal">;
+const NO_CONSENT =
+  "plain: a job runs unconfined only with consent: give the job --here or --driver plain, " +
+  "or start the node with --driver plain, as in nl up --driver plain (nl help confinement)";
+
+type Chooser = Pick<TaskRequest, "spec" | "principal" | "mayBeUnconfined">;
 
 /** `at` is when the probe ended. */
 type Known = { readonly probe: DriverProbe; readonly at: number };
 
 /**
  * Chooses the driver for a job: Docker if it specifies an image, otherwise the first of Docker,
- * unshare, bubblewrap and plain that works and is allowed.
+ * unshare, bubblewrap and landlock that works and is allowed. Plain follows only with consent.
  */
 export class DriverLadder {
   readonly #drivers: ReadonlyMap<DriverName, TaskDriver>;
@@ -87,7 +98,18 @@ export class DriverLadder {
       const lacks = status.usable ? [...lacksOf(probe), ...(driver.lacks?.() ?? [])] : [];
       return lacks.length === 0 ? status : { ...status, lacks };
     });
-    return Promise.all(statuses);
+    return this.#withConsent(await Promise.all(statuses));
+  }
+
+  /** Lets jobs avoid a node on which they would need the plain driver, and not get it. */
+  #withConsent(statuses: readonly DriverStatus[]): readonly DriverStatus[] {
+    const best = statuses.find(({ name, usable }) => usable && name !== "docker");
+    if (best?.name !== "plain" || this.#hasConsent()) return statuses;
+    return statuses.map((one) => (one === best ? { ...one, lacks: ["confinement"] } : one));
+  }
+
+  #hasConsent(): boolean {
+    return this.#policy.choice === "plain" || this.#policy.hasPlainFallback === true;
   }
 
   /**
@@ -143,7 +165,8 @@ export class DriverLadder {
     const hasOwnImage = (this.#policy.defaultImage ?? DEFAULT_IMAGE) !== DEFAULT_IMAGE;
     if (hasOwnImage && !needsOwnFiles(spec)) return ["docker"];
     const order = autoOrder(spec, ["files"]);
-    return order.slice(0, order.indexOf("docker") + 1).flatMap(allowedBy);
+    const kinds = order.slice(0, order.indexOf("docker") + 1);
+    return kinds.flatMap((kind) => allowedBy("auto").filter((name) => driverKind(name) === kind));
   }
 
   /** A job with `here` needs an account instead of a driver permission: see `prepareSandbox`. */
@@ -162,6 +185,7 @@ export class DriverLadder {
   ): Promise<Result<TaskDriver, readonly StartFailure[]>> {
     const failures: StartFailure[] = [];
     for (const name of steps) {
+      if (name === "landlock" && job.mayBeUnconfined) continue;
       const tried = await this.#try(name, job, signal);
       if (tried.ok) return tried;
       failures.push(tried.error);
@@ -177,7 +201,8 @@ export class DriverLadder {
     const { spec } = job;
     const kind = name === "docker" ? "no-docker" : "not-started";
     const rejection =
-      this.#rejection(name) ?? (name === "plain" ? this.#plainRejection(job) : null);
+      this.#rejection(name) ??
+      (driverKind(name) === "plain" ? this.#plainRejection(name, job) : null);
     if (rejection !== null) return err({ kind, detail: rejection });
     const driver = this.#drivers.get(name);
     if (driver === undefined) return err({ kind, detail: `this node has no driver ${name}` });
@@ -193,15 +218,19 @@ export class DriverLadder {
     if (!allowedBy(choice).includes(name)) {
       return `${OTHER_CHOICE} ${choice} only`;
     }
-    if (name === "plain" && this.#policy.plainFor === "nobody") {
+    if (driverKind(name) === "plain" && this.#policy.plainFor === "nobody") {
       return NO_PLAIN;
     }
     return null;
   }
 
-  #plainRejection({ spec, principal }: Chooser): string | null {
+  /** Landlock does not keep a job from other users, so it needs the same permission as plain. */
+  #plainRejection(name: DriverName, { spec, principal, mayBeUnconfined }: Chooser): string | null {
     const { plainFor } = this.#policy;
-    if (mayRunPlain(plainFor, privilegedPrincipal(spec, principal))) return null;
+    if (mayRunPlain(plainFor, privilegedPrincipal(spec, principal))) {
+      const isChosen = name !== "plain" || spec.driver === "plain" || mayBeUnconfined;
+      return isChosen || this.#hasConsent() ? null : NO_CONSENT;
+    }
     const subject = plainFor === "admins" ? "users" : `its owner, ${plainFor},`;
     return `this node runs jobs without a sandbox only for ${subject} with the admin role: ${sandboxRemedy(spec)}`;
   }
@@ -270,7 +299,7 @@ const lacksOf = ({ runsUnnamed, isImpaired }: DriverProbe): readonly Capability[
 export function allowedBy(choice: DriverChoice): readonly DriverName[] {
   switch (choice) {
     case "auto":
-      return ["docker", "unshare", "bubblewrap", "plain"];
+      return ["docker", "unshare", "bubblewrap", "landlock", "plain"];
     case "docker":
       return ["docker"];
     case "process":

@@ -81,6 +81,8 @@ export type TaskLaunch = {
   readonly etcPaths?: readonly string[] | undefined;
   /** Paths of the node that no task may see, such as nl's own directories. */
   readonly sealed?: readonly string[];
+  /** For a task without mounts: where its upload, inputs and artifacts are on the node. */
+  readonly ownDirectories?: readonly string[];
   /** Set by the process driver: the paths of its sandbox that are covered. */
   readonly hiddenPaths?: readonly string[];
   /** Set by the process driver, so that the sandbox can show the task its CPU limit. */

@@ -1,3 +1,4 @@
+import { driverKind } from "../../model/node/driver-capabilities.ts";
 import { type ProbedDriver, runProbeJob } from "./probe-job.ts";
 import type { TaskDriver, TaskLaunch } from "./task-driver.ts";
 
@@ -12,7 +13,7 @@ export async function tryFeatures(driver: TaskDriver, directory: string): Promis
   const signal = AbortSignal.timeout(TRIAL_MILLIS);
   const errorOf = async (adapt: (launch: TaskLaunch) => TaskLaunch): Promise<string> => {
     const probed: ProbedDriver = {
-      hasMounts: driver.name !== "plain",
+      hasMounts: driverKind(driver.name) !== "plain",
       start: (launch) => driver.start(adapt(launch), { mayStart: () => true, signal }),
       remove: (attemptId) => driver.remove(attemptId),
     };

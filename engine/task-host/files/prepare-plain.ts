@@ -12,6 +12,7 @@ import { assert } from "../../lib/assert.ts";
 import { err, ok, orNull, type Result, succeeds } from "../../lib/result.ts";
 import { outputsMount, usesWork, WORK_DIRECTORY } from "../../model/files/artifact-paths.ts";
 import { plainPath } from "../../model/files/plain-path.ts";
+import { INPUTS_VARIABLE } from "../../model/job-spec.ts";
 import { needsSandbox } from "../../model/jobs/needs-sandbox.ts";
 import type { StartFailure } from "../drivers/task-driver.ts";
 import { hostKeyOf } from "../server/host-key.ts";
@@ -86,7 +87,11 @@ async function startInWork(preparing: Preparing): Promise<Prepared> {
   chmodSync(work.source, 0o700);
   const workdir = join(work.source, plainPath(spec.workdir).slice(WORK_DIRECTORY.length));
   const others = mounts.filter((one) => one !== work && one.target !== outputsMount(spec));
-  return ok({ ...prepared.value, spec: { ...spec, workdir }, mounts: others });
+  const ownDirectories = [
+    ...mounts.filter((one) => !others.includes(one)).map(({ source }) => source),
+    prepared.value.variables[INPUTS_VARIABLE] ?? work.source,
+  ];
+  return ok({ ...prepared.value, spec: { ...spec, workdir }, mounts: others, ownDirectories });
 }
 
 const prefixOf = (hostDirectory: string): string => `nl-work-${hostKeyOf(hostDirectory)}-`;

@@ -50,12 +50,19 @@ export async function failureHint(ended: Ended): Promise<string> {
   const disk = lacksSpace ? fullDiskHint(ended.output.directory) : "";
   if (disk !== "") return disk;
   if (ended.driver === "plain") return "";
+  if (ended.driver === "landlock") return confinedHint(spec);
   return (
     spaceHint(ended, matching(NO_SPACE)) ||
     readOnlyHint(ended, matching(READ_ONLY)) ||
     networkHint(spec, matching) ||
     absenceHint(ended, matching(NO_FILE))
   );
+}
+
+/** Needs no sign in the output, because programs report a denied access in many ways, or not at all. */
+function confinedHint({ network }: JobSpec): string {
+  const offline = network === "none" ? " and had no network (--network host)" : "";
+  return `the job was confined to its own directories${offline}: write to $TMPDIR instead of /tmp, use --here for your files, or run nl doctor on the node to get a full sandbox`;
 }
 
 /** The job's files are still there, so a disk that they have filled is still full. */

@@ -14,8 +14,11 @@ import { livingProcess } from "../../../cmd/data-root/process-file.ts";
 import { stopCluster } from "../../../cmd/dev-cluster/stop-cluster.ts";
 import type { Client } from "../../../engine/client/client.ts";
 import { connect } from "../../../engine/client/grpc-client.ts";
+import { orNull } from "../../../engine/lib/result.ts";
 import { isHostDirectory } from "../../../engine/model/node/host-directories.ts";
 import { CERTIFICATE_FILES } from "../../../engine/security/certificates/certificate-files.ts";
+import { withDescendants } from "../../../tests/cluster/harness/processes.ts";
+import { childrenCpuMillis, processCpuMillis } from "./cpu-meter.ts";
 import { DELAYED_HOST, delayPort } from "./delay-port.ts";
 import type { Lab } from "./lab.ts";
 import { need } from "./running-cluster.ts";
@@ -60,6 +63,15 @@ export async function run(argv: readonly string[], millisMax = COMMAND_MILLIS_MA
   return { millis, exitCode, output: `${out}${err}`.trim() };
 }
 
+/** A starter that still runs has not passed the time of its elements on to the task host. */
+export function treeCpuMillis({ nodes }: UpCluster): number {
+  const pids = new Set(withDescendants(nodes.flatMap(({ agent, host }) => [agent, host])));
+  return [...pids].reduce(
+    (sum, pid) => sum + (orNull(() => processCpuMillis(pid) + childrenCpuMillis(pid)) ?? 0),
+    0,
+  );
+}
+
 /** Runs `nl up` in the lab's directory; stopped with the lab, or by `down`. */
 export async function up(
   lab: Lab,
@@ -72,6 +84,8 @@ export async function up(
     readonly roundTripMillis?: number;
     /** Node settings, as NAME=VALUE. */
     readonly variables?: readonly string[];
+    /** A command that runs its arguments. */
+    readonly wrapper?: readonly string[];
   },
 ): Promise<UpCluster> {
   const root = join(lab.directory, options.name);
@@ -85,10 +99,10 @@ export async function up(
   lab.onClose(down);
   const words = ["up", "--data", root, "--port-base", `${port}`, "--driver", options.driver];
   if (options.nodes !== undefined) words.push("--nodes", `${options.nodes}`);
-  const { roundTripMillis = 0, variables = [] } = options;
+  const { roundTripMillis = 0, variables = [], wrapper = [] } = options;
   const isDelayed = roundTripMillis > 0;
   const start = async (...settings: readonly string[]): Promise<number> => {
-    const ran = await run(["env", ...settings, ...nlCommand(options.binary, ...words)]);
+    const ran = await run([...wrapper, "env", ...settings, ...nlCommand(options.binary, ...words)]);
     if (ran.exitCode !== 0) throw new Error(`nl up failed (${ran.exitCode}):\n${ran.output}`);
     return ran.millis;
   };

@@ -97,8 +97,8 @@ function runOnce(source: Source, isWritable: boolean): void {
 }
 
 /** Blocks, so it is only for a plan of a few calls that tests the machine. */
-export const planSucceeds = (plan: Plan): boolean =>
-  withLauncherFiles(encodePlan(plan), spawnAndWait).success;
+export const planExitCode = (plan: Plan): number | null =>
+  withLauncherFiles(encodePlan(plan), spawnAndWait).exitCode;
 
 const spawnAndWait = (fds: readonly number[]): Bun.SyncSubprocess =>
   Bun.spawnSync([LAUNCHER_PATH], {

@@ -1,4 +1,4 @@
-import { planSucceeds } from "./launcher-files.ts";
+import { planExitCode } from "./launcher-files.ts";
 import { CAP, ERRNO, PR } from "./linux.ts";
 import { Plan } from "./plan.ts";
 
@@ -62,7 +62,7 @@ export function kernelHasFilters(): boolean {
     // A kernel with filters answers the null pointer with EFAULT.
     plan.expectError(ERRNO.EINVAL, "prctl", PR.SET_SECCOMP, SECCOMP_MODE_FILTER, 0);
     plan.call("exit", 0);
-    lacksFilters = planSucceeds(plan);
+    lacksFilters = planExitCode(plan) === 0;
   }
   return !lacksFilters;
 }

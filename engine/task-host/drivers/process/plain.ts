@@ -8,13 +8,26 @@ import {
   withPrivateDirectory,
 } from "../../../model/jobs/script-file.ts";
 import { isImageUser } from "../../../model/node/driver-capabilities.ts";
+import type { Plan } from "../launcher/plan.ts";
 import { becomeUser } from "../launcher/privileges.ts";
 import { closeLauncherFiles, dieWithParent } from "../launcher/processes.ts";
 import type { TaskLaunch } from "../task-driver.ts";
 import { accountEntry, accountPlan } from "./account-entry.ts";
 import { elementRequest, runMainProgram } from "./main-program.ts";
 import { PrivateDirectories } from "./private-directories.ts";
-import { isRoot, type Sandbox, type SandboxEntry } from "./sandbox.ts";
+import { isRoot, type Sandbox, type SandboxEntry, type StarterRules } from "./sandbox.ts";
+
+/** Restricts a task without `here`, after it has got its user. */
+export type Confinement = {
+  /** Its whole environment. */
+  variables(launch: TaskLaunch, home: string): TaskLaunch["env"];
+  restrictCalls(plan: Plan, launch: TaskLaunch): void;
+  restrictPaths(plan: Plan, launch: TaskLaunch, own: Reach): void;
+  /** A starter restricts the paths of each element itself. It is reused while `key` is equal. */
+  forStarter(launch: TaskLaunch): StarterRules & { readonly key: string };
+};
+
+type Reach = { readonly directories: readonly string[]; readonly hasTerminal: boolean };
 
 const REJECTED_STEP = "srun rejected a step, which did not run: the job's output has the reason";
 
@@ -22,21 +35,36 @@ const REJECTED_STEP = "srun rejected a step, which did not run: the job's output
  * No sandbox: a process group in a task directory, only if the configuration allows it. If nl runs
  * as root, the task runs as `nobody` unless the node allows root.
  */
-export function plainSandbox(mayBeRoot: () => boolean = () => false, hostKey = ""): Sandbox {
+export function plainSandbox(
+  mayBeRoot: () => boolean = () => false,
+  hostKey = "",
+  confinement?: Confinement,
+): Sandbox {
   const directories = new PrivateDirectories(hostKey);
   const isGivenUp = (): boolean => isRoot() && !mayBeRoot();
   const homeOf = (launch: TaskLaunch): string =>
     isGivenUp() ? directories.pathOf(launch.attemptId) : join(launch.directory, "work");
+  const ownOf = (launch: TaskLaunch): readonly string[] =>
+    ownDirectories(launch, homeOf(launch), directories.pathOf(launch.attemptId));
+  const complete = (requested: TaskLaunch): TaskLaunch => {
+    const launch = withDirectory(requested, directories);
+    return confinement ? { ...launch, env: confinement.variables(launch, homeOf(launch)) } : launch;
+  };
+  /** A starter has no `reach`. */
   const entryOf =
-    (launch: TaskLaunch): SandboxEntry =>
+    (launch: TaskLaunch, reach?: Reach): SandboxEntry =>
     (plan) => {
       closeLauncherFiles(plan);
       if (isGivenUp()) becomeUser(plan, launch);
       dieWithParent(plan, process.pid);
+      confinement?.restrictCalls(plan, launch);
+      if (reach !== undefined) confinement?.restrictPaths(plan, launch, reach);
       runMainProgram(plan, launch, homeOf(launch));
     };
-  const entryAsOwner = (launch: TaskLaunch): SandboxEntry =>
-    launch.account === undefined ? entryOf(launch) : accountEntry(launch, launch.account);
+  const entryAsOwner = (launch: TaskLaunch, hasTerminal = false): SandboxEntry =>
+    launch.account === undefined
+      ? entryOf(launch, { directories: ownOf(launch), hasTerminal })
+      : accountEntry(launch, launch.account);
   const prepare = (launch: TaskLaunch): void => {
     const { account, attemptId, spec } = launch;
     const isNobody = account === undefined && isGivenUp();
@@ -54,26 +82,29 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false, hostKey = "
     ownLimits: [],
     programs: [],
     enter(requested) {
-      const launch = withDirectory(requested, directories);
+      const launch = complete(requested);
       const error = launch.account === undefined ? plainError(launch) : null;
       if (error !== null) return err(`${error}: ${sandboxRemedy(launch.spec)}`);
       prepare(requested);
       return ok(entryAsOwner(launch));
     },
     warm(requested) {
-      const launch = withDirectory(requested, directories);
+      const launch = complete(requested);
       const own = { prepare: () => prepare(requested) };
       if (launch.account !== undefined) return { ...accountPlan(launch, launch.account), ...own };
       if (plainError(launch) !== null) return null;
+      const landlock = confinement?.forStarter(launch);
+      const element = elementRequest(launch, homeOf(launch));
       return {
-        enter: entryOf,
+        enter: (starter) => entryOf(starter),
         isolation: null,
-        element: elementRequest(launch, homeOf(launch)),
-        identity: isGivenUp() ? "task user" : "own user",
+        landlock,
+        element: landlock ? { ...element, ownDirectories: ownOf(launch) } : element,
+        identity: `${isGivenUp() ? "task user" : "own user"} ${landlock?.key}`,
         ...own,
       };
     },
-    join: entryAsOwner,
+    join: (launch, { hasTerminal }) => entryAsOwner(complete(launch), hasTerminal),
     onExit({ attemptId, onNote }) {
       const file = join(directories.pathOf(attemptId), REJECTED_STEP_FILE);
       if (existsSync(file)) onNote?.(REJECTED_STEP);
@@ -81,6 +112,11 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false, hostKey = "
     remove: (attemptId) => directories.remove(attemptId),
     sweep: () => directories.sweep(),
   };
+}
+
+function ownDirectories(launch: TaskLaunch, home: string, script: string): readonly string[] {
+  const hasScript = launch.spec.command.some((word) => word.includes(script));
+  return [...new Set([home, ...(hasScript ? [script] : []), ...(launch.ownDirectories ?? [])])];
 }
 
 function withDirectory(launch: TaskLaunch, directories: PrivateDirectories): TaskLaunch {

@@ -115,7 +115,7 @@ export class ProcessDriver implements TaskDriver {
     const { isNamespace } = this.#sandbox;
     const withGpus = await withGpuAccess(launch, { hasOwnDevices: isNamespace });
     if (!withGpus.ok) return withGpus;
-    if (!isNamespace) return withAccountGroups(withGpus.value);
+    if (this.name === "plain") return withAccountGroups(withGpus.value);
     const searching = withHiddenPaths(withGpus.value);
     return unlessAborted(signal, searching).catch((error: unknown) => err(String(error)));
   }

@@ -3,6 +3,7 @@ import type { Result } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import type { DriverStatus } from "../../../platform/task-host.ts";
+import type { PathRule } from "../launcher/landlock.ts";
 import type { Plan } from "../launcher/plan.ts";
 import type { ArgumentRule } from "../seccomp/seccomp-rules.ts";
 import type { Mount, TaskLaunch } from "../task-driver.ts";
@@ -40,12 +41,17 @@ export type WarmPlan = {
   readonly enter: (starter: TaskLaunch) => SandboxEntry;
   /** Null if the starter already runs as its elements do. */
   readonly isolation: Isolation | null;
+  /** Set if the starter confines each element with Landlock. */
+  readonly landlock?: StarterRules | undefined;
   readonly element: ElementRequest;
   /** Whatever `enter` depends on besides the launch. */
   readonly identity?: string;
   /** Creates what the element needs outside the sandbox, and `remove` removes. */
   readonly prepare?: () => void;
 };
+
+/** The Landlock version, and the rules that all elements have. */
+export type StarterRules = { readonly version: number; readonly rules: readonly PathRule[] };
 
 /** What a starter sets up for each element. */
 export type Isolation = {
@@ -67,6 +73,8 @@ export type ElementRequest = {
   readonly directory: string;
   readonly env: Readonly<Record<string, string>>;
   readonly command: readonly string[];
+  /** Where it may write. Set exactly if its starter has `StarterRules`. */
+  readonly ownDirectories?: readonly string[];
 };
 
 export type Joined = {

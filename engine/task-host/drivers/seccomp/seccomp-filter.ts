@@ -22,7 +22,8 @@ type Instruction = {
 
 /**
  * The seccomp filter as the instructions that the kernel takes. It checks the architecture first:
- * system call numbers differ between architectures, so a foreign call kills the task.
+ * system call numbers differ between architectures, so a foreign call kills the task. One of
+ * `moreRules` replaces the usual rule for its call.
  */
 export function seccompFilter(
   machine: FilterMachine,
@@ -33,7 +34,7 @@ export function seccompFilter(
     ifEqual(AUDIT_ARCH[machine], 1, 0),
     answer(KILL_PROCESS),
     load(NUMBER_OFFSET),
-    ...search(rangesOf(machine, [...ARGUMENT_RULES, ...moreRules])),
+    ...search(rangesOf(machine, [...moreRules, ...ARGUMENT_RULES])),
   ];
   return encode(program);
 }
@@ -88,7 +89,11 @@ function argumentTest({ test, errno }: ArgumentRule): readonly Instruction[] {
         answer(reject(errno)),
       ];
     case "none-of":
-      return [...valueTests(test.values, reject(errno)), answer(ALLOW)];
+      return [
+        ...(test.mask === undefined ? [] : [keepBits(test.mask)]),
+        ...valueTests(test.values, reject(errno)),
+        answer(ALLOW),
+      ];
     case "no-bits":
       return [ifAnyBit(test.mask, 0, 1), answer(reject(errno)), answer(ALLOW)];
     default:
@@ -119,6 +124,7 @@ const reject = (errno: number): number => 0x00050000 | errno;
 
 const load = (offset: number): Instruction => instruction(0x20, offset);
 const loadArgument = (position: number): Instruction => load(ARGUMENTS_OFFSET + 8 * position);
+const keepBits = (mask: number): Instruction => instruction(0x54, mask);
 const answer = (action: number): Instruction => instruction(0x06, action);
 const ifEqual = (constant: number, ifTrue: number, ifFalse: number): Instruction => ({
   ...instruction(0x15, constant),

@@ -9,7 +9,7 @@ export type ArgumentRule = {
   readonly argument: number;
   readonly test:
     | { readonly kind: "one-of"; readonly values: readonly number[]; readonly also?: Combination }
-    | { readonly kind: "none-of"; readonly values: readonly number[] }
+    | { readonly kind: "none-of"; readonly values: readonly number[]; readonly mask?: number }
     | { readonly kind: "no-bits"; readonly mask: number };
   readonly errno: number;
 };
@@ -35,6 +35,15 @@ const ROUTING_SOCKET: Combination = {
   value: AF_NETLINK,
   other: { argument: 2, value: NETLINK_ROUTE },
 };
+
+export const socketRule = (families: readonly number[], errno: number): ArgumentRule => ({
+  name: "socket",
+  x64: 41,
+  arm64: 198,
+  argument: 0,
+  errno,
+  test: { kind: "one-of", values: families, also: ROUTING_SOCKET },
+});
 
 /** CLONE_NEWNS, NEWCGROUP, NEWUTS, NEWIPC, NEWUSER, NEWPID, NEWNET. */
 const NAMESPACE_FLAGS = 0x7e020000;
@@ -69,14 +78,7 @@ export const ARGUMENT_RULES: readonly ArgumentRule[] = [
     errno: EPERM,
     test: { kind: "no-bits", mask: NAMESPACE_FLAGS },
   },
-  {
-    name: "socket",
-    x64: 41,
-    arm64: 198,
-    argument: 0,
-    errno: EAFNOSUPPORT,
-    test: { kind: "one-of", values: [AF_UNIX, AF_INET, AF_INET6], also: ROUTING_SOCKET },
-  },
+  socketRule([AF_UNIX, AF_INET, AF_INET6], EAFNOSUPPORT),
   {
     name: "personality",
     x64: 135,

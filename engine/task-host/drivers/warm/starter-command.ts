@@ -1,4 +1,5 @@
-import type { Isolation } from "../process/sandbox.ts";
+import { handledRights, RIGHTS, scopesOf } from "../launcher/landlock.ts";
+import type { Isolation, StarterRules } from "../process/sandbox.ts";
 import { type FilterMachine, seccompFilter } from "../seccomp/seccomp-filter.ts";
 import { type ArgumentRule, EPERM } from "../seccomp/seccomp-rules.ts";
 import { ALLOWED_CALLS, PRIVILEGED_CALLS } from "../seccomp/system-calls.ts";
@@ -25,12 +26,25 @@ const PROGRAM_WORDS = new Set(program.match(/(?<=["{])\w+(?=["}])/g));
 export function starterCommand(
   machine: FilterMachine,
   isolation: Isolation | null,
+  landlock?: StarterRules,
 ): readonly string[] {
   const calls = [...ALLOWED_CALLS, ...PRIVILEGED_CALLS]
     .filter(({ name }) => PROGRAM_WORDS.has(name))
     .flatMap((call) => [call.name, `${call[machine]}`]);
   const settings = isolation === null ? [] : isolationSettings(machine, isolation);
-  return ["perl", "-f", "-e", program, "--", ...calls, ...settings];
+  const rules = landlock === undefined ? [] : landlockSettings(landlock);
+  return ["perl", "-f", "-e", program, "--", ...calls, ...settings, ...rules];
+}
+
+/** The name of a rule is its path. */
+function landlockSettings({ version, rules }: StarterRules): readonly string[] {
+  const handled = handledRights(version);
+  return [
+    ...Object.entries({ handled, scopes: scopesOf(version), own: RIGHTS.own & handled }),
+    ...rules.map(({ path, rights }) => [path, rights & handled]),
+  ]
+    .flat()
+    .map(String);
 }
 
 function isolationSettings(machine: FilterMachine, isolation: Isolation): readonly string[] {

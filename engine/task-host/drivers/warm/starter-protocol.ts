@@ -52,9 +52,11 @@ export function encodeSignal(number: number, toAll: boolean): Uint8Array {
 }
 
 /** A length, then words separated by NUL. Null if a word contains that byte. */
-export function encodeElement({ directory, env, command }: ElementRequest): Uint8Array | null {
+export function encodeElement(element: ElementRequest): Uint8Array | null {
+  const { directory, env, command, ownDirectories } = element;
+  const own = ownDirectories ? [`${ownDirectories.length}`, ...ownDirectories] : [];
   const variables = Object.entries(env).flat();
-  const words = [directory, `${variables.length}`, ...variables, ...command];
+  const words = [...own, directory, `${variables.length}`, ...variables, ...command];
   if (words.some((word) => word.includes("\0"))) return null;
   const bytes = Buffer.from(`size${words.join("\0")}`);
   bytes.writeUInt32LE(bytes.length - 4);

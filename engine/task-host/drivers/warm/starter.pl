@@ -19,7 +19,9 @@ sub BACKGROUND () { 4 }
 sub MOUNTED () { 5 }
 sub CHUNK_BYTES () { 65536 }
 
+sub ENOENT () { 2 }
 sub ENOEXEC () { 8 }
+sub EACCES () { 13 }
 sub SIGKILL () { 9 }
 sub SIGCHLD () { 17 }
 sub SIG_BLOCK () { 0 }
@@ -29,6 +31,9 @@ sub FIONREAD () { 0x541b }
 sub FS_IOC_GETFLAGS () { 0x80086601 }
 sub O_NONBLOCK () { 04000 }
 sub O_CLOEXEC () { 02000000 }
+sub O_PATH () { 010000000 }
+sub AT_FDCWD () { -100 }
+sub RULE_PATH_BENEATH () { 1 }
 sub WNOHANG () { 1 }
 sub WAIT_ALL () { 0x40000000 }
 sub CLONE_VFORK () { 0x4000 }
@@ -57,6 +62,8 @@ my %scratch_bytes = ("/tmp" => $setting{tmp}, "/dev/shm" => $setting{shm});
 # For an ordinary user, the elements own these and can change their modes.
 my @terminal_paths = ("/dev/pts", "/dev/pts/ptmx");
 my ($signals, $host, %scratch, %fresh, $terminal_modes, $traffic, $no_traffic, $session_priority);
+# The Landlock rules that every element has.
+my @rules;
 
 # The running element: its process, its wait status, and what its processes have used.
 my ($main, $status, $cpu_micros, $peak_kibibytes);
@@ -81,6 +88,9 @@ sub set_up {
   open $signals, "<&=", call("signalfd4", -1, $child_signal, 8, O_CLOEXEC) or die "signalfd: $!\n";
   open $host, ">&", STDOUT and fcntl $host, F_SETFL, O_NONBLOCK or die "output: $!\n";
   chdir "/" or die "/: $!\n";
+  for my $path (grep { index($_, "/") == 0 } keys %setting) {
+    push @rules, map { pack "Q l", $setting{$path}, $_ } open_path($path);
+  }
   return unless $is_isolated;
   $$ == 1 or die "not in a process namespace\n";
   # For an ordinary user, bubblewrap's mounts belong to an outer user namespace.
@@ -154,7 +164,10 @@ sub mount_work {
 # arguments are prepared here, and it makes plain system calls. The starter waits meanwhile.
 sub spawn {
   my ($request, $stdin, $stdout, $stderr) = @_;
-  my ($directory, $count, @words) = split /\0/, substr($request, 4), -1;
+  my @words = split /\0/, substr($request, 4), -1;
+  my $own_count = $setting{handled} ? shift @words : 0;
+  my $ruleset = $setting{handled} ? create_ruleset(splice @words, 0, $own_count) : -1;
+  my ($directory, $count) = splice @words, 0, 2;
   my @pairs = splice @words, 0, $count;
   my @variables = map { "$pairs[2 * $_]=$pairs[2 * $_ + 1]" } 0 .. $count / 2 - 1;
   my @programs = program_paths($words[0], \@variables);
@@ -162,8 +175,10 @@ sub spawn {
   my $host_fd = fileno $host;
   my $pid = syscall $setting{clone}, $clone_flags, 0, 0, 0, 0;
   die "fork: $!\n" if $pid == -1;
+  call "close", $ruleset if $pid && $ruleset >= 0;
   return $pid if $pid;
   isolate() if $is_isolated;
+  $ruleset < 0 or syscall($setting{landlock_restrict_self}, $ruleset, 0) == 0 or die "Landlock: $!\n";
   syscall($setting{chdir}, $directory) == 0 or die "$directory: $!\n";
   # In a new sandbox, a job leads no session, so it can create one or a process group.
   syscall($setting{prctl}, PR_SET_PDEATHSIG, SIGKILL) == 0
@@ -185,6 +200,26 @@ sub spawn {
   %ENV = @pairs;
   exec "/bin/sh", "-c", 'exec "$@"', "nl", @words;
   exit 126;
+}
+
+# As in the launcher, a path that is out of reach gets no rule.
+sub open_path {
+  my $fd = syscall $setting{openat}, AT_FDCWD, "$_[0]", O_PATH | O_CLOEXEC;
+  return $fd if $fd >= 0;
+  $! == ENOENT or $! == EACCES or die "$_[0]: $!\n";
+  return;
+}
+
+# The launcher has already set the filter, which the elements inherit.
+sub create_ruleset {
+  my $attributes = pack "Q3", $setting{handled}, 0, $setting{scopes};
+  my $ruleset = call "landlock_create_ruleset", $attributes, length $attributes, 0;
+  my @fds = map { open_path($_) } @_;
+  my $add_rule = $setting{landlock_add_rule};
+  syscall($add_rule, $ruleset, RULE_PATH_BENEATH, $_, 0) == 0 or die "Landlock: $!\n"
+    for @rules, map { pack "Q l", $setting{own}, $_ } @fds;
+  call "close", $_ for @fds;
+  return $ruleset;
 }
 
 # In the order of execvp(3).

@@ -72,7 +72,7 @@ export function sandboxKey(
   work: Mount | null | undefined,
   identity: unknown,
 ): string {
-  const { attemptId, fence, directory, env, spec, mounts, ...shared } = launch;
+  const { attemptId, fence, directory, env, spec, mounts, ownDirectories, ...shared } = launch;
   const { name, command, workdir, env: variables, ...options } = spec;
   // These differ between separate jobs, and no driver's isolation depends on them.
   const { labels, description, after, notify, retries, timeoutMillis, explicit, ...sharedSpec } =

@@ -158,7 +158,7 @@ export class WarmSandbox {
   /** The starter gets nothing that the job supplied, except its mounts. */
   #starterLaunch(): TaskLaunch {
     const { name, plan, launch, handover } = this.#options;
-    const command = starterCommand(MACHINE, plan.isolation);
+    const command = starterCommand(MACHINE, plan.isolation, plan.landlock);
     return {
       ...launch,
       spec: { ...launch.spec, entrypoint: [], command, workdir: "/", killGraceMillis: 0 },

@@ -351,7 +351,7 @@ export interface JobNotes {
 }
 
 export interface JobNote {
-  /** restart, isolation, driver, hint */
+  /** restart, driver, hint */
   kind: string;
   /** A hint is a whole sentence. Any other text continues a sentence that starts with the job. */
   text: string;
