@@ -1482,6 +1482,12 @@ paths:
           required: true
           schema:
             type: string
+        - name: noCatchUp
+          in: query
+          required: false
+          description: start none of the paused times
+          schema:
+            type: boolean
       responses:
         2XX:
           description: done
@@ -8911,6 +8917,11 @@ components:
           format: date-time
           pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
           description: Runs up to this time may be missing from the history
+        startsOnResume:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+          description: The paused time that a resumption would start; only with the default catch_up
       required:
         - name
         - description
@@ -9552,7 +9563,7 @@ components:
           description: "Time of a single run, such as 2026-12-24 18:00; use instead of `cron`"
           type: string
         timezone:
-          description: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)"
+          description: "Time zone of `cron` and `at`, such as Europe/Paris"
           type: string
         needs:
           description: "Schedules, yours or those with the same `team`, whose latest runs must succeed first; without `cron`, the first sets the times"
@@ -11160,6 +11171,9 @@ components:
           minimum: 0
           maximum: 9007199254740991
           description: 0 for the built-in default
+        timezone:
+          type: string
+          description: for new schedules that name none; empty for none
       required:
         - image
         - driver
@@ -11195,6 +11209,9 @@ components:
           minimum: 0
           maximum: 9007199254740991
           description: 0 for the built-in default
+        timezone:
+          type: string
+          description: for new schedules that name none; empty for none
       additionalProperties: false
     SetJobDefaultsResponse:
       type: object
@@ -11223,6 +11240,9 @@ components:
           minimum: 0
           maximum: 9007199254740991
           description: 0 for the built-in default
+        timezone:
+          type: string
+          description: for new schedules that name none; empty for none
       required:
         - image
         - driver

@@ -2,6 +2,7 @@ import type { CallResult, Client, Watching } from "../engine/client/client.ts";
 import { ok } from "../engine/lib/result.ts";
 import type { JobId } from "../engine/model/ids.ts";
 import type { Effect, Message } from "../engine/ui/view/ui-state.ts";
+import { catchUpDialog } from "./catch-up-dialog.ts";
 import { changeJobs } from "./change-jobs.ts";
 import { changeSchedule } from "./change-schedule.ts";
 import { checkRun } from "./check-run.ts";
@@ -142,11 +143,8 @@ function change(host: Host, effect: Change): Promise<Message> {
       const call = client.runSchedule(effect.name, newId());
       return report(`${effect.name} triggered`, changeSchedule(client, store, call));
     }
-    case "pause": {
-      const call = client.pauseSchedule(effect.name, effect.paused);
-      const done = `${effect.name} ${effect.paused ? "paused" : "resumed"}`;
-      return report(done, changeSchedule(client, store, call));
-    }
+    case "pause":
+      return pauseOrResume(host, effect);
     case "resume-flow": {
       const { flowId: flow, onlyStep, current = false } = effect;
       const options = { onlyFailed: onlyStep === undefined, onlyStep, current };
@@ -156,6 +154,19 @@ function change(host: Host, effect: Change): Promise<Message> {
     default:
       return effect satisfies never;
   }
+}
+
+async function pauseOrResume(
+  { client, store }: Host,
+  { name, paused, noCatchUp }: Extract<Effect, { kind: "pause" }>,
+): Promise<Message> {
+  const dialog = paused || noCatchUp !== undefined ? null : await catchUpDialog(client, name);
+  if (dialog !== null) {
+    store.showDialog(dialog);
+    return { text: `${name} is still paused`, tone: "plain" };
+  }
+  const call = client.pauseSchedule(name, paused, noCatchUp ? { noCatchUp } : {});
+  return report(`${name} ${paused ? "paused" : "resumed"}`, changeSchedule(client, store, call));
 }
 
 async function runShell({ display, openShell }: Host, jobId: string): CallResult<number> {

@@ -81,6 +81,10 @@ export class TopStore {
     this.#change({ ...this.ui, message });
   }
 
+  showDialog(dialog: NonNullable<UiState["dialog"]>): void {
+    this.#change({ ...this.ui, dialog });
+  }
+
   /** Does nothing if the user has closed the dialog with this command meanwhile. */
   updateDialog(dialog: NonNullable<UiState["dialog"]>): void {
     const open = this.ui.dialog;

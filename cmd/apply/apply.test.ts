@@ -49,7 +49,7 @@ async function nl(...words: readonly string[]): Promise<{ out: string; err: stri
 function apply(schedules: object, ...flags: readonly string[]): ReturnType<typeof nl> {
   const file = join(directory, "schedules.json");
   writeFileSync(file, JSON.stringify({ schedules }));
-  return nl("apply", "-f", file, ...flags);
+  return nl("apply", "-f", file, ...(flags.length > 0 ? flags : ["--no-prune"]));
 }
 
 test("a rejected schedule is not reported as created, and those before it are", async () => {

@@ -1,3 +1,4 @@
+import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { promptYesNo } from "../cli/input/prompt-yes-no.ts";
@@ -9,10 +10,12 @@ import { withScheduleClient } from "../connection/with-schedule-client.ts";
 import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
 import { isForPeople, outputFormat } from "../print/print.ts";
 import { withMachineChecks } from "./check-machines.ts";
-import { readDesiredFiles } from "./desired-set.ts";
+import { type DesiredFiles, readDesiredFiles } from "./desired-set.ts";
 import { plan, type Step } from "./plan.ts";
 import { printSteps } from "./print-steps.ts";
 import { effectLines, withNetEffects } from "./run-effects.ts";
+import { withShells } from "./with-shells.ts";
+import { withZones } from "./with-zones.ts";
 
 const FOR_ENVIRONMENTS = "put the values in a template for each environment: nl help projects";
 const FOR_SUBDIRECTORIES = "name each directory with -f";
@@ -43,13 +46,19 @@ export const apply = command({
       "YAML or JSON file, directory of files, or - for standard input (nl help git)",
       "f",
     ),
-    project: valueFlag("NAME", "Name of this set of files, to which --prune is limited"),
+    project: valueFlag("NAME", "Name of this set of files, which --prune covers"),
     "dry-run": switchFlag("Show the changes with their values, without applying them"),
     "exit-code": switchFlag(`With --dry-run, exit with ${EXIT_DIFFERENT} if anything would change`),
     "take-over": switchFlag(
-      "Take over the resources of other users (operators) and of other projects",
+      "Take over the resources of other files, projects or users (operators)",
     ),
-    prune: switchFlag("Remove your resources of the same project that are not in the files"),
+    prune: {
+      type: "boolean",
+      description: "Remove what these files, directories or this project no longer define",
+      negativeDescription: "Keep the schedules that these files no longer define",
+    },
+    "renew-env": switchFlag("Give schedules with here the PATH, variables and umask of this shell"),
+    "keep-env": switchFlag("Keep the PATH, variables and umask that schedules with here have"),
   },
   repeat: ["file"],
   positionals: { name: "PATH", min: 0, max: 10_000 },
@@ -61,11 +70,13 @@ export const apply = command({
     if (invocation.isSet("exit-code") && !invocation.isSet("dry-run")) {
       throw new UsageError("--exit-code requires --dry-run", "add --dry-run");
     }
+    if (invocation.isSet("renew-env") && invocation.isSet("keep-env")) {
+      throw new UsageError("--renew-env cannot be combined with --keep-env", "omit one of them");
+    }
     const format = outputFormat(invocation);
     const files = await readDesiredFiles(context);
     return withScheduleClient(context, async (client) => {
-      const options = { takeOver: invocation.isSet("take-over"), prune: invocation.isSet("prune") };
-      const planned = await plan(client, files, { ...options, shell: world.env });
+      const planned = await planFiles(client, files, context);
       const isPreview = invocation.isSet("dry-run");
       const { interrupted } = world;
       const steps = await withMachineChecks(client, planned, { isPreview, interrupted });
@@ -83,6 +94,21 @@ export const apply = command({
     });
   },
 });
+
+async function planFiles(
+  client: Client,
+  read: DesiredFiles,
+  context: CommandContext,
+): Promise<Step[]> {
+  const { invocation, world } = context;
+  const { files, unanswered } = await withShells(client, read, context);
+  const options = { takeOver: invocation.isSet("take-over"), prune: invocation.toggle("prune") };
+  const zoned = await withZones(client, files, world);
+  const steps = await plan(client, zoned, { ...options, shell: world.env });
+  // The variables of a schedule that belongs to another file are no question.
+  if (unanswered !== null) throw unanswered;
+  return steps;
+}
 
 const isChange = ({ change }: Step): boolean => change !== "same";
 
@@ -110,6 +136,7 @@ async function takeAll(steps: readonly Step[], context: CommandContext): Promise
   try {
     for (const step of steps) {
       if (context.world.interrupted.aborted) throw new Interrupted("apply again to continue");
+      if (step.hasNewOrigin) await step.take();
       taken.push(isChange(step) ? { ...step, effects: await step.take() } : step);
     }
   } catch (failure) {

@@ -19,8 +19,6 @@ export type Change = {
   /** Set if the resource gets a new owner. */
   readonly previousOwner?: string;
   readonly effects?: readonly RunEffect[] | undefined;
-  /** Of a schedule: its file has times, but names no time zone. */
-  readonly hasDefaultZone?: boolean;
   /** Of a schedule: its jobs that list several machines. */
   readonly failovers?: readonly Failover[];
   /** Of a named resource: the most that one job can reserve afterwards. */
@@ -40,6 +38,8 @@ export type StoredResource = Relations & {
   /** Its owner. */
   readonly principal: string;
   readonly project?: string | undefined;
+  /** Of a schedule: the file that it was applied from, if the caller may see that. */
+  readonly origin?: string | undefined;
   readonly isPaused?: boolean;
   readonly updatedAt?: number;
 };
@@ -47,6 +47,8 @@ export type StoredResource = Relations & {
 export type ApplyOptions = {
   readonly takeOver: boolean;
   readonly project?: string | undefined;
+  /** Of a schedule: its file. Absent leaves it unchanged, and empty removes it. */
+  readonly origin?: string | undefined;
   /** For a plan: the resources of the same section that are applied or removed first. */
   readonly planned?: readonly string[];
   /** Resources of the same section that are applied together, with each of their intervals. */
@@ -98,6 +100,12 @@ export type NamedResource = {
   readonly section: Section;
   readonly name: string;
   readonly resource: DesiredResource;
+  readonly file: string;
+  /** Its part of the document, and that part before its paths were resolved. */
+  readonly value: unknown;
+  readonly asWritten: unknown;
+  /** Reads another value in its place. */
+  readonly withValue: (value: unknown) => Promise<NamedResource>;
   /** Its file and line. Computed on demand, because that reads the file's text. */
   readonly location: () => string;
   /** The templates that it takes from the cluster. */

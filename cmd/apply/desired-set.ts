@@ -18,6 +18,7 @@ import {
   sourcesIn,
 } from "./input-files.ts";
 import { inNeedsOrder } from "./needs-order.ts";
+import { FileOrigins } from "./origins/file-origins.ts";
 import { resourcesIn, templatesIn, withPaths } from "./read-resources.ts";
 
 export type ByName = ReadonlyMap<string, NamedResource>;
@@ -33,6 +34,8 @@ export type DesiredFiles = DesiredSet & {
   readonly uploads: Uploads;
   /** The directories that the command line names. */
   readonly directories: readonly string[];
+  /** Absent for an edit, which leaves a schedule with the file that it has. */
+  readonly origins?: FileOrigins;
   /** One document without a project, whose prune needs no confirmation. */
   readonly isSingleFile: boolean;
   /** False if no job takes values from the caller's shell. Absent if that is unknown. */
@@ -40,10 +43,13 @@ export type DesiredFiles = DesiredSet & {
 };
 
 /** Reads all files of the command line. Throws their errors with the locations. */
-export function readDesiredFiles(context: CommandContext): Promise<DesiredFiles> {
+export async function readDesiredFiles(context: CommandContext): Promise<DesiredFiles> {
   const read = (file: string): Promise<string> => readStream(file, context.world);
   const directories = inputDirectories(context);
-  return readDesired({ files: inputFiles(context), directories, read }, context);
+  const files = inputFiles(context);
+  const desired = await readDesired({ files, directories, read }, context);
+  const inputs = { files: files.map(({ file }) => file), directories };
+  return { ...desired, origins: new FileOrigins(inputs, context.world.env) };
 }
 
 /** Reads a text as if it were that file. */
@@ -82,6 +88,18 @@ async function readDesired(
   const isOne = sources.length === 1 && !files.some(({ isInDirectory }) => isInDirectory);
   const isSingleFile = isOne && set.project === undefined;
   return { ...set, uploads, directories, isSingleFile, usesShell: hasUsedShell(invocation) };
+}
+
+/** The same files, in which some resources have been read again. */
+export function withResources(
+  files: DesiredFiles,
+  changed: readonly NamedResource[],
+): DesiredFiles {
+  const sections = new Map(
+    [...files.sections].map(([section, named]) => [section, new Map(named)]),
+  );
+  for (const one of changed) sections.get(one.section)?.set(one.name, one);
+  return { ...files, sections };
 }
 
 /** Checks what no single resource shows: duplicates, cycles, and the name of the project. */

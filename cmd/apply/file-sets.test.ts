@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { Repository } from "./testing/repository.ts";
@@ -11,13 +11,22 @@ beforeAll(async () => {
 
 afterAll(() => repository.stop());
 
+// Each test writes the same directory, which would otherwise lack the schedules of earlier ones.
+afterEach(async () => {
+  for (let left = await names(); left !== ""; left = await names())
+    for (const name of left.trim().split("\n")) await repository.nl(["schedule", "rm", name]);
+});
+
 type Files = Readonly<Record<string, string>>;
 
 const one = (name: string, fields = "run: 'true'"): string =>
   `schedules:\n  ${name}: {cron: 0 2 1 1 *, ${fields}}\n`;
 
 const apply = (files: Files, ...flags: readonly string[]) =>
-  repository.nl(["apply", "-f", repository.write("d", files), ...flags]);
+  repository.nl([
+    ...["apply", "-f", repository.write("d", files), ...flags],
+    ...(flags.includes("--prune") ? [] : ["--no-prune"]),
+  ]);
 
 const names = async (): Promise<string> => (await repository.nl(["schedule", "ls", "-q"])).out;
 
@@ -182,14 +191,14 @@ describe("--prune", () => {
   });
 
   test("without a name leaves projects alone, and a single file stays in its project", async () => {
-    await apply(project("kept", "member"));
-    await repository.nl(["apply", "-"], {
-      stdin: one("member", "run: changed") + one("loose").slice(11),
-    });
+    const directory = repository.write("d", project("kept", "member", "other"));
+    await repository.nl(["apply", directory]);
+    repository.write("d", { "member.yaml": one("member", "run: changed") });
 
-    await repository.nl(["apply", "--prune", "-"], { stdin: "schedules: {}", inIsTerminal: true });
+    const { out } = await repository.nl(["apply", "--prune", `${directory}/member.yaml`]);
 
-    expect(await names()).toMatch(/^(?![\s\S]*loose)[\s\S]*member/);
+    expect(out).toMatch(/changed +schedule +member +jobs/);
+    expect(await names()).toBe("member\nother\n");
   });
 
   test("a schedule changes its project only with --take-over", async () => {
@@ -238,7 +247,6 @@ test("a set can reverse needs that lead through a schedule outside it", async ()
   const { err } = await apply({ "a.yaml": needing("head", "outside"), "b.yaml": one("tail") });
 
   expect(err).toContain("2 changed");
-  for (const name of ["head", "outside", "tail"]) await repository.nl(["schedule", "rm", name]);
 });
 
 describe("a preview", () => {
@@ -248,7 +256,14 @@ describe("a preview", () => {
     });
     const first = repository.write("d", { ...files(1), "w.yaml": one("w") });
     await repository.nl(["apply", first], { env: { PATH: "/venv:/bin", VIRTUAL_ENV: "/venv" } });
-    const words = ["apply", "--prune", "--dry-run", "--exit-code", repository.write("d", files(2))];
+    const words = [
+      "apply",
+      "--prune",
+      "--renew-env",
+      "--dry-run",
+      "--exit-code",
+      repository.write("d", files(2)),
+    ];
 
     const text = await repository.nl(words, { env: { PATH: "/bin" } });
     const json = await repository.nl([...words, "-o", "json"], { env: { PATH: "/bin" } });

@@ -5,47 +5,19 @@ import { listedMachines } from "../../engine/model/jobs/machine-list.ts";
 import { isProxyVariable } from "../../engine/model/node/proxy-variables.ts";
 import type { RunEffect } from "../../engine/records/schedule-record.ts";
 import type { World } from "../cli/world.ts";
-import { ownUmask } from "../jobs/submit/here.ts";
-import { linkEffects } from "./link-effects.ts";
 
 /** The fields of a schedule, or of one of its jobs. */
 type Versions = { readonly before: Values; readonly after: Values };
 
-const KEEP_VARIABLES =
-  "this shell differs, so apply from the earlier shell, or set env in the file; for Python, run .venv/bin/python";
 const WRITE_VARIABLES =
   "a job with machine takes nothing from your shell, so set what it needs in the file";
-const KEEP_UMASK = "new files get other permissions; to keep them, write that line in the file";
-const KEEP_DIRECTORY = "to keep it there, apply the files in the earlier directory";
 
-/**
- * A job with `here` takes its directory from the location of the file, and variables from the
- * caller's shell. An unchanged file can therefore break a schedule, and no review shows it.
- */
-export function hereEffects(
-  schedule: string,
-  fields: Versions,
-  { shell, usesShell }: { readonly shell: World["env"]; readonly usesShell: boolean },
-): RunEffect[] {
-  const all = hereJobs(fields);
-  const jobs = all.filter(({ before }) => before["here"]);
-  const newDirectories = all.flatMap(({ before, after: { here } }) =>
-    here === before["here"] ? [] : String(here),
-  );
-  const effect = (kind: string, verb: string, parts: readonly string[], remedy: string) => {
-    const message = `schedule ${schedule} ${verb} ${[...new Set(parts)].join(", ")}; ${remedy}`;
-    return parts.length === 0 ? [] : [{ kind, schedule, instants: [], message }];
-  };
-  // A job that names its machine has only the values of the file, even if the shell has the same.
-  const inheriting = usesShell ? jobs : [];
-  const lost = inheriting.flatMap((job) => lostVariables(job, shell));
-  return [
-    ...effect("moved", "moves", jobs.flatMap(moves), KEEP_DIRECTORY),
-    ...effect("environment", "loses", lost, KEEP_VARIABLES),
-    ...effect("umask", "loses", inheriting.flatMap(lostUmask), KEEP_UMASK),
-    ...effect("machine", "no longer gets your", jobs.flatMap(lostWithList), WRITE_VARIABLES),
-    ...linkEffects(schedule, newDirectories, shell),
-  ];
+/** A job that gets a list of machines loses what it had taken from the caller's shell. */
+export function machineEffects(schedule: string, fields: Versions): RunEffect[] {
+  const jobs = hereJobs(fields).filter(({ before }) => before["here"]);
+  const lost = [...new Set(jobs.flatMap(lostWithList))].join(", ");
+  const message = `schedule ${schedule} no longer gets your ${lost}; ${WRITE_VARIABLES}`;
+  return lost === "" ? [] : [{ kind: "machine", schedule, instants: [], message }];
 }
 
 /**
@@ -98,35 +70,4 @@ function lostWithList({ before, after }: Versions): readonly string[] {
     .filter((name) => INHERITED_VARIABLE.test(name) || isProxyVariable(name))
     .filter((name) => !(name in mapping(after["env"])));
   return before["umask"] && !after["umask"] ? [...variables, "umask"] : variables;
-}
-
-function moves({ before, after }: Versions): readonly string[] {
-  const isSameMachine = machinesOf(before)[0] === machinesOf(after)[0];
-  const [from, to] = [before, after].map(({ here, machine }) =>
-    isSameMachine || !machine ? here : `${machine}:${here}`,
-  );
-  return from === to ? [] : [`from ${from} to ${to}`];
-}
-
-function lostVariables({ before, after }: Versions, shell: World["env"]): readonly string[] {
-  const env = mapping(after["env"]);
-  return Object.entries(mapping(before["env"])).flatMap(([name, was]) => {
-    // A value that is not the shell's was written in the file.
-    if (was === env[name] || env[name] !== shell[name]) return [];
-    // The address of a proxy can contain a password.
-    if (isProxyVariable(name)) return [`its ${name}`];
-    if (name !== "PATH") return INHERITED_VARIABLE.test(name) ? [`${name}=${was}`] : [];
-    return lostPath(`${was}`, shell[name]);
-  });
-}
-
-function lostUmask({ before, after }: Versions): readonly string[] {
-  const [was, now] = [before, after].map(({ umask = "" }) => umask);
-  const isFromShell = now === ownUmask() && machinesOf(after).length < 2;
-  return was !== "" && was !== now && isFromShell ? [`umask: "${was}"`] : [];
-}
-
-function lostPath(before: string, after = ""): readonly string[] {
-  const lost = before.split(":").filter((one) => !after.split(":").includes(one));
-  return lost.length === 0 ? [] : [`${lost.join(":")} from PATH`];
 }

@@ -12,13 +12,18 @@ import { readDocument, readText } from "../jobs/submit/spec-file.ts";
 export type InputFile = { readonly file: string; readonly isInDirectory: boolean };
 
 /** One document, and the file to which its paths are relative. */
-export type FileDocument = { readonly file: string; readonly document: SpecDocument };
+export type FileDocument = {
+  readonly file: string;
+  readonly document: SpecDocument;
+  /** Once its paths are resolved: its value before that. */
+  readonly asWritten?: unknown;
+};
 
 /** Each document of a stream also has its own limit. */
 export const STREAM_BYTES_MAX = 16 * 1024 ** 2;
 
 /** Editors leave hidden files next to those that they have open. */
-const DOCUMENT_NAME = /^[^.].*\.(?:ya?ml|json)$/i;
+export const DOCUMENT_NAME = /^[^.].*\.(?:ya?ml|json)$/i;
 
 /** The files that `-f` and the arguments name, each once. A directory stands for the files in it. */
 export function inputFiles(context: CommandContext): readonly InputFile[] {

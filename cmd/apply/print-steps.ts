@@ -3,7 +3,6 @@ import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { effectsField } from "../../engine/records/schedule-record.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
-import { noteDefaultZone, setsZone } from "../schedules/note-default-zone.ts";
 import type { FieldChange } from "./field-changes.ts";
 import type { PrintedStep } from "./plan.ts";
 import { effectLines, withNetEffects } from "./run-effects.ts";
@@ -16,10 +15,6 @@ export function printSteps(
   const { invocation, world, withValues = invocation.isSet("dry-run") } = context;
   const steps = withNetEffects(all);
   printRows(steps, printing(world), context);
-  noteDefaultZone(
-    steps.filter((step) => step.hasDefaultZone && setsZone(step)).map(({ name }) => name),
-    world,
-  );
   const warnings = effectLines(steps.flatMap(({ effects = [] }) => effects));
   if (!withValues || !isForPeople(outputFormat(invocation))) {
     world.err(warnings);

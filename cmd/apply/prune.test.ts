@@ -17,7 +17,7 @@ const prune = (files: Readonly<Record<string, string>>) =>
   repository.nl(["apply", "--prune", repository.write("d", { "p.yaml": "project: p", ...files })]);
 
 const as = (user: "ci" | "ann", stdin: string, ...flags: readonly string[]) =>
-  repository.nl(["apply", "--prune", "-", ...flags], { user, stdin });
+  repository.nl(["apply", "--prune", "--project", "team", "-", ...flags], { user, stdin });
 
 const BACKUP = "schedules: {backup: {cron: '@yearly', run: x}}";
 
@@ -61,13 +61,13 @@ test.each([
 const shared = (amount: number): string =>
   `resources: {pool: ${amount}}\ntemplates: {common: {run: echo ${amount}}}`;
 
-test.each([[[]], [["--project", "team"]]])("a new value keeps the owner: %j", async (flags) => {
-  await as("ci", shared(1), ...flags);
-  const changed = await as("ann", shared(2), ...flags);
+test("a new value keeps the owner", async () => {
+  await as("ci", shared(1));
+  const changed = await as("ann", shared(2));
   await repository.nl(["resource", "set", "pool=3"], { user: "ann" });
 
-  const byOther = await as("ann", "schedules: {}", ...flags);
-  const byOwner = await as("ci", "schedules: {}", ...flags);
+  const byOther = await as("ann", "schedules: {}");
+  const byOwner = await as("ci", "schedules: {}");
 
   expect([byOther.err, byOwner.err]).toEqual(["nothing to change\n", "2 changed\n"]);
   expect(changed.out).toContain("belongs to ci");

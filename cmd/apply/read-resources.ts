@@ -33,7 +33,8 @@ export async function withPaths(
   { uploads, world }: { readonly uploads: Uploads; readonly world: World },
 ): Promise<FileDocument> {
   checkParameters(document, inputName(file), world);
-  return { file, document: await uploads.packDocument(document, file, { parts: APPLY_PARTS }) };
+  const packed = await uploads.packDocument(document, file, { parts: APPLY_PARTS });
+  return { file, document: packed, asWritten: document.value };
 }
 
 export const templatesOf = ({ document }: FileDocument): Readonly<Record<string, unknown>> =>
@@ -104,10 +105,12 @@ function entriesOf(source: FileDocument): readonly Entry[] {
 }
 
 async function readEntry(
-  { section, name, value, keyPath }: Entry,
-  { document, file }: FileDocument,
+  entry: Entry,
+  source: FileDocument,
   templates: FindTemplate,
 ): Promise<NamedResource> {
+  const { section, name, value, keyPath } = entry;
+  const { document, file } = source;
   const where = inputName(file);
   const storedTemplates = new Set<string>();
   const find: FindTemplate = async (type) => {
@@ -124,7 +127,9 @@ async function readEntry(
   const resource = orLocate(read, document, { where, keyPath });
   const location = (): string =>
     where + lineSuffix(document, keyPath.length > 0 ? keyPath : ["name"]);
-  return { section, name, resource, location, storedTemplates };
+  const asWritten = keyPath.reduce((outer, key) => mapping(outer)[key], source.asWritten);
+  const withValue = (other: unknown) => readEntry({ ...entry, value: other }, source, templates);
+  return { section, name, resource, file, value, asWritten, withValue, location, storedTemplates };
 }
 
 function unknownPart(part: string, { document, file }: FileDocument): NlFailure {

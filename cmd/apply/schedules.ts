@@ -1,6 +1,5 @@
 import type { Client, Schedule } from "../../engine/client/client.ts";
 import { assert } from "../../engine/lib/assert.ts";
-import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
 import { ok } from "../../engine/lib/result.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
 import { LIMITS } from "../../engine/model/limits.ts";
@@ -26,11 +25,11 @@ export const schedules: Section = {
     const { readSchedule } = await import("../../engine/documents/schedules/read-schedule.ts");
     const read = await readSchedule(name, value, reading);
     if (!read.ok) return read;
-    return (await rejectDependencies(read.value)) ?? ok(desiredFor(read.value, namesNoZone(value)));
+    return (await rejectDependencies(read.value)) ?? ok(desiredFor(read.value));
   },
   list: async (client) =>
     orFail(await client.listSchedules()).schedules.flatMap(
-      ({ definition, principal, updatedAt }) => {
+      ({ definition, principal, origin, updatedAt }) => {
         if (definition === undefined) return [];
         const { name, project, triggers, paused = false } = definition;
         const when = whenFromWire(definition);
@@ -38,6 +37,7 @@ export const schedules: Section = {
           name,
           principal,
           project,
+          origin,
           needs: triggers?.needs,
           when,
           isPaused: paused,
@@ -66,10 +66,7 @@ export async function willBePaused(
   return stored.ok && stored.value.schedule?.definition?.paused === true;
 }
 
-const namesNoZone = (file: unknown): boolean =>
-  isMapping(file) && (file["cron"] ?? file["at"]) !== undefined && file["timezone"] === undefined;
-
-const desiredFor = (schedule: ScheduleDefinition, hasDefaultZone: boolean): DesiredResource => ({
+const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
   needs: schedule.needs,
   when: schedule.when,
   reserves: schedule.jobs.flatMap(({ spec }) => spec.reserve),
@@ -84,7 +81,6 @@ const desiredFor = (schedule: ScheduleDefinition, hasDefaultZone: boolean): Desi
       change: planned.change as Change["change"],
       fields,
       effects,
-      hasDefaultZone,
       failovers: failoversOf(schedule),
       after: preview && fieldsOf(preview),
     };

@@ -1,6 +1,6 @@
 import type { Client } from "../../engine/client/client.ts";
 import { NUMBER_PARSERS } from "../../engine/documents/jobs/number-parsers.ts";
-import { DEFAULTABLE, type Defaultable } from "../../engine/model/job-fields/explicit-fields.ts";
+import { DEFAULTABLE } from "../../engine/model/job-fields/explicit-fields.ts";
 import { formatNumber } from "../../engine/model/job-fields/format-value.ts";
 import { SPEC_DEFAULTS } from "../../engine/model/job-fields/spec-defaults.ts";
 import { command } from "../cli/command.ts";
@@ -12,7 +12,10 @@ import { usingClient, withClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
 type Changes = Parameters<Client["setJobDefaults"]>[0];
-type Row = { readonly name: Defaultable; readonly value: string; readonly isSet: boolean };
+type Name = (typeof NAMES)[number];
+type Row = { readonly name: Name; readonly value: string; readonly isSet: boolean };
+
+const NAMES = [...DEFAULTABLE, "timezone"] as const;
 
 export const defaultsLs = command({
   name: "ls",
@@ -26,10 +29,10 @@ export const defaultsLs = command({
 
 export const defaultsSet = command({
   name: "set",
-  summary: "Set the default image, driver, memory, timeout, on_lost or lost_after",
+  summary: "Set the default image, driver, memory, timeout, on_lost, lost_after or timezone",
   operation: "Shares.SetJobDefaults",
-  examples: ["nl defaults set memory=1Gi timeout=6h", "nl defaults set lost_after=10m"],
-  positionals: { name: "FIELD=VALUE", min: 1, max: DEFAULTABLE.length },
+  examples: ["nl defaults set memory=1Gi timeout=6h", "nl defaults set timezone=Europe/Paris"],
+  positionals: { name: "FIELD=VALUE", min: 1, max: NAMES.length },
   run: (invocation, world) => {
     const changes = invocation.positionals.map((text) => {
       const [, name, value] = /^([^=]+)=(.+)$/.exec(text) ?? [];
@@ -45,32 +48,31 @@ export const defaultsRm = command({
   summary: "Remove job defaults, which restores the built-in values",
   operation: "Shares.SetJobDefaults",
   examples: ["nl defaults rm memory timeout"],
-  positionals: { name: "FIELD", min: 1, max: DEFAULTABLE.length },
+  positionals: { name: "FIELD", min: 1, max: NAMES.length },
   run: (invocation, world) => {
     const changes = invocation.positionals.map((name) => REMOVALS[fieldNamed(name)]);
     return send(changes, invocation, world);
   },
 });
 
-const REMOVALS: Readonly<Record<Defaultable, Changes>> = {
+const REMOVALS: Readonly<Record<Name, Changes>> = {
   image: { image: "" },
   driver: { driver: "" },
   memory: { memoryBytes: 0 },
   timeout: { timeoutMillis: 0 },
   on_lost: { onLost: "" },
   lost_after: { lostAfterMillis: 0 },
+  timezone: { timezone: "" },
 };
 
-function fieldNamed(name: string): Defaultable {
-  const field = DEFAULTABLE.find(
-    (one) => one === name.replace(/^resources\./, "").replace("-", "_"),
-  );
+function fieldNamed(name: string): Name {
+  const field = NAMES.find((one) => one === name.replace(/^resources\./, "").replace("-", "_"));
   if (field !== undefined) return field;
-  throw new UsageError(`"${name}" is not a job default`, `use one of: ${DEFAULTABLE.join(", ")}`);
+  throw new UsageError(`"${name}" is not a job default`, `use one of: ${NAMES.join(", ")}`);
 }
 
-function parseChange(field: Defaultable, text: string): Changes {
-  if (field === "image" || field === "driver") return { [field]: text };
+function parseChange(field: Name, text: string): Changes {
+  if (field === "image" || field === "driver" || field === "timezone") return { [field]: text };
   if (field === "on_lost") return { onLost: text };
   const parsed = NUMBER_PARSERS[field === "memory" ? "size" : "duration"](text);
   if (!parsed.ok) throw new UsageError(`${field}: ${parsed.error}`);
@@ -99,13 +101,17 @@ function defaultsRows(values: Changes): readonly Row[] {
     { name: "timeout", value: `${timeout}`, isSet: Boolean(timeoutMillis) },
     { name: "on_lost", value: onLost || SPEC_DEFAULTS.onLost, isSet: Boolean(onLost) },
     { name: "lost_after", value: `${lostAfter}`, isSet: Boolean(lostAfterMillis) },
+    { name: "timezone", value: values.timezone ?? "", isSet: Boolean(values.timezone) },
   ];
 }
 
 const PRINTING: Printing<Row> = {
   columns: [
     { title: "FIELD", value: ({ name }) => name },
-    { title: "VALUE", value: ({ value }) => value || "(the node's)" },
+    {
+      title: "VALUE",
+      value: ({ name, value }) => value || (name === "timezone" ? "-" : "(the node's)"),
+    },
     { title: "SOURCE", value: ({ isSet }) => (isSet ? "cluster" : "built-in") },
   ],
   name: ({ name }) => name,

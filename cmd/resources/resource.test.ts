@@ -49,12 +49,13 @@ function writeResourceFile(resources: object): string {
 }
 
 test("apply replaces the amounts that a command has set, and prunes", async () => {
-  await nl("resource", "set", "db=3");
+  await nl("apply", writeResourceFile({ db: 3, licence: 1 }), "--project", "p");
   await nl("resource", "set", "licence=1", "--node", "*");
 
-  const applied = await nl("apply", writeResourceFile({ licence: { cluster: 4 } }), "--prune");
+  const file = writeResourceFile({ licence: { cluster: 4 } });
+  const applied = await nl("apply", file, "--project", "p", "--prune");
 
-  expect(applied).toMatch(/changed resource licence nodes\.\* cluster\nremoved resource db/);
+  expect(applied).toMatch(/changed resource licence cluster nodes\.\*\nremoved resource db/);
   expect(JSON.parse(await nl("resource", "ls", "-o", "json"))).toMatchObject([
     { name: "licence", node: "", amount: 4, used: 0 },
   ]);

@@ -1,4 +1,5 @@
 import type { ArgsDef } from "citty";
+import type { Client } from "../../engine/client/client.ts";
 import { parseTime } from "../../engine/documents/parse-time.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
@@ -9,17 +10,18 @@ import {
   type ScheduleField,
 } from "../../engine/model/schedules/schedule-fields.ts";
 import { rejectReplacedLine } from "../apply/crontab-check.ts";
-import { linkEffects } from "../apply/link-effects.ts";
 import { effectLines } from "../apply/run-effects.ts";
 import { willBePaused } from "../apply/schedules.ts";
 import { TO_CHOOSE_MACHINE } from "../cli/alternatives.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { typedPath } from "../cli/input/typed-path.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withScheduleClient } from "../connection/with-schedule-client.ts";
 import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
+import { failureAt } from "../jobs/submit/locate-error.ts";
 import { completeSpec } from "../jobs/submit/run-job.ts";
 import { FIELD_ARGS, SPEC_REPEAT } from "../jobs/submit/spec-flags.ts";
 import { orReject } from "../jobs/submit/spec-values.ts";
@@ -28,7 +30,7 @@ import { zonedTime } from "../print/zoned-time.ts";
 import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "../templates/type-flags.ts";
 import { typedSpec } from "../templates/typed-spec.ts";
 import { Uploads } from "../uploads/uploads.ts";
-import { noteDefaultZone, setsZone } from "./note-default-zone.ts";
+import { chooseZone } from "./choose-zone.ts";
 import { whereItRuns } from "./where-it-runs.ts";
 
 const FLAG_FIELDS = Object.entries<ScheduleField>(SCHEDULE_FIELDS).filter(([, { flag }]) => flag);
@@ -62,14 +64,15 @@ export const scheduleAdd = command({
   takesCommand: true,
   run: async (invocation, world) => {
     const name = invocation.first();
-    const schedule = await readTiming(name, invocation, world.now());
-    const hasDefaultZone = schedule.when.kind !== "every" && !invocation.isGiven("timezone");
+    const timing = await readTiming({ invocation, world }, SCHEDULE_DEFAULTS.timezone);
     const uploads = new Uploads({ invocation, world }, "fixed-times");
     const own = () => commandSpec(invocation);
     const wanted = await wantedSpec({ invocation, world, uploads, own });
     return withScheduleClient({ invocation, world }, async (client) => {
+      const schedule = await inZone(client, timing, { invocation, world });
       const job = await completeSpec(await wanted(client), client, { invocation, world, uploads });
-      const spec = { ...job, name: invocation.text("name") ?? name };
+      const here = job.here === process.cwd() ? typedPath(world.env, ".") : job.here;
+      const spec = { ...job, here, name: invocation.text("name") ?? name };
       const whole = { ...schedule, jobs: [{ name, spec }] };
       const planned = orFail(await client.putSchedule(whole, true));
       if (planned.change === "changed") {
@@ -81,12 +84,36 @@ export const scheduleAdd = command({
       const isPaused = await willBePaused(client, schedule);
       printChange({ ...schedule, change, nextAt, isPaused }, { invocation, world });
       world.err(effectLines(effects));
-      if (change !== "same") printLocation(name, spec, { invocation, world });
-      if (hasDefaultZone && setsZone(planned)) noteDefaultZone([name], world);
+      if (change !== "same") printLocation(spec, { invocation, world });
       if (change === "created") warnUnlessAtBoot({ invocation, world });
     });
   },
 });
+
+async function inZone(
+  client: Client,
+  schedule: ScheduleDefinition,
+  context: CommandContext,
+): Promise<ScheduleDefinition> {
+  const { invocation, world } = context;
+  if (invocation.isGiven("timezone")) return schedule;
+  const [found, defaults] = await Promise.all([
+    client.getSchedule(schedule.name),
+    client.getJobDefaults(),
+  ]);
+  const isNew = !found.ok && found.error.code === "not_found";
+  const choice = {
+    schedule,
+    at: futureTime(invocation.text("at") ?? "", world.now(), schedule.timezone),
+    stored: isNew ? undefined : orFail(found).schedule?.definition,
+    clusterZone: orFail(defaults).timezone,
+    setting: "--timezone",
+  } as const;
+  const zone = await chooseZone(choice, world).catch((failure: unknown) =>
+    Promise.reject(failureAt(`schedule ${schedule.name}`, failure)),
+  );
+  return zone === schedule.timezone ? schedule : readTiming(context, zone);
+}
 
 function requireReplace(name: string, fields: readonly string[], io: CommandContext): void {
   if (io.invocation.isSet("replace")) return;
@@ -114,9 +141,8 @@ function printChange(
   printRows([data], { columns, data: () => data, name: () => name }, io);
 }
 
-function printLocation(name: string, spec: JobSpec, { invocation, world }: CommandContext): void {
+function printLocation(spec: JobSpec, { invocation, world }: CommandContext): void {
   if (isForPeople(outputFormat(invocation))) world.err(`nl: ${cleanLine(whereItRuns(spec))}\n`);
-  world.err(effectLines(linkEffects(name, [spec.here], world.env)));
 }
 
 function commandSpec({ command: words }: Invocation): JobSpec {
@@ -126,23 +152,22 @@ function commandSpec({ command: words }: Invocation): JobSpec {
 
 /** The flags are read as the fields of a schedule file, so both have the same rules. */
 async function readTiming(
-  name: string,
-  invocation: Invocation,
-  now: number,
+  { invocation, world }: CommandContext,
+  fallbackZone: string,
 ): Promise<ScheduleDefinition> {
   if (!["cron", "every", "at"].some((flag) => invocation.isGiven(flag))) {
     throw new UsageError("one of --cron, --every and --at is required", "--cron '15 2 * * *'");
   }
-  const zone = invocation.text("timezone") ?? SCHEDULE_DEFAULTS.timezone;
+  const zone = invocation.text("timezone") ?? fallbackZone;
   const fields = FLAG_FIELDS.flatMap(([field, { options }]) => {
     const text = invocation.text(flagName(field));
     if (text === null) return [];
-    if (field === "at") return [[field, futureTime(text, now, zone)]];
+    if (field === "at") return [[field, futureTime(text, world.now(), zone)]];
     return [[field, options && /^\d+$/.test(text) ? Number(text) : text]];
   });
-  const document = { ...Object.fromEntries(fields), run: "true" };
+  const document = { ...Object.fromEntries(fields), timezone: zone, run: "true" };
   const { parseSchedule } = await import("../../engine/documents/schedules/schedule-document.ts");
-  return orReject(parseSchedule(name, document));
+  return orReject(parseSchedule(invocation.first(), document));
 }
 
 /** An invalid time or an unknown zone is reported with the other fields. */

@@ -18,7 +18,9 @@ test("prints only the definition", async () => {
   const { out, err } = await repository.nl(["schedule", "export", "tidy"]);
 
   expect(err).toBe("");
-  expect(out).toBe('schedules:\n  tidy:\n    cron: "@yearly"\n    command: ["echo","tidied"]\n');
+  expect(out).toBe(
+    'schedules:\n  tidy:\n    cron: "@yearly"\n    timezone: "UTC"\n    command: ["echo","tidied"]\n',
+  );
   expect((await apply(out)).err).toBe("nothing to change\n");
 });
 
@@ -72,6 +74,7 @@ test("prints what all steps share once, and means the same in another shell", as
 
   expect(Bun.YAML.parse(out)).toHaveProperty("schedules.shared", {
     cron: "@yearly",
+    timezone: "UTC",
     defaults: expect.objectContaining({
       here: "/srv",
       env: { A: "1", EMPTY: "", PATH: "/first/bin" },
@@ -108,22 +111,6 @@ test("does not take the path of a passphrase file for a credential", async () =>
     script: {cron: "@yearly", run: "nl snapshot save a --passphrase-file ~/nl-passphrase"}`);
 
   expect((await repository.nl(["schedule", "export", "words", "script"])).err).toBe("");
-});
-
-test("notes once that schedules get UTC on a machine in another zone", async () => {
-  const london = { TZ: "Europe/London" };
-  const file = `schedules:
-    {a: &a {cron: "@yearly", run: a}, b: *a, c: {<<: *a, timezone: UTC}, d: {every: 99d, run: a}}`;
-
-  const [first, second] = [await apply(file, london), await apply(file, london)];
-  const added = await add("e", ["--cron", "@yearly"], london);
-  const inUtc = await add("f", ["--cron", "@yearly"], { TZ: "Etc/UTC" });
-
-  expect(first.err.match(/^note: .*/gm)).toEqual([
-    "note: the times of a, b are in UTC; for this machine's local time, set timezone to Europe/London",
-  ]);
-  expect(added.err).toContain("the times of e are in UTC");
-  expect(second.err + inUtc.err).not.toContain("UTC");
 });
 
 test.each([

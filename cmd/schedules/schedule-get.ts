@@ -59,6 +59,7 @@ export const scheduleGet = command({
         ? [["shared with", sharedText(definition.team, principal)] as const]
         : []),
       ...acceptFields(accept),
+      ...(schedule.origin ? [["source", schedule.origin] as const] : []),
       ...schedule.parameters.map((one) => ["parameter", `${one.name}=${one.default}`] as const),
       ...backfillFields(schedule),
       ["jobs", jobs.map((job) => job.name).join(", ")],

@@ -131,7 +131,7 @@ describe("an entry keeps its cron semantics:", () => {
   ])("%s", async (_, crontab, expected) => {
     const [fields] = Object.values(await importSchedules(`CRON_TZ=UTC\n${crontab}`));
 
-    expect(fields).toEqual({ ...expected, driver: "process" });
+    expect(fields).toEqual({ ...expected, timezone: "UTC", driver: "process" });
   });
 
   test("the time zone is this machine's, or that of a preceding CRON_TZ", async () => {
@@ -223,8 +223,8 @@ test("--set applies to every schedule and is validated first", async () => {
   });
 
   expect(Object.values(schedules)).toEqual([
-    { cron: "@daily", command: sh("a"), driver: "process", network: "bridge" },
-    { cron: "@daily", command: sh("b"), driver: "process", network: "bridge" },
+    { cron: "@daily", timezone: "UTC", command: sh("a"), driver: "process", network: "bridge" },
+    { cron: "@daily", timezone: "UTC", command: sh("b"), driver: "process", network: "bridge" },
   ]);
   await expect(imported("@daily a", { set: ["network=wide"] })).rejects.toThrow("network");
 });
@@ -232,7 +232,13 @@ test("--set applies to every schedule and is validated first", async () => {
 test("--set accepts a directory for nl apply to upload", async () => {
   const { a } = await importSchedules("CRON_TZ=UTC\n@daily a", { set: ["upload=src"] });
 
-  expect(a).toEqual({ cron: "@daily", command: sh("a"), driver: "process", upload: "src" });
+  expect(a).toEqual({
+    cron: "@daily",
+    timezone: "UTC",
+    command: sh("a"),
+    driver: "process",
+    upload: "src",
+  });
 });
 
 const LEGEND = "# *  *  *  *  * user-name  command\n";

@@ -1,4 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
+import { value } from "../../engine/api/testing/live-cluster.ts";
 import { Repository } from "../apply/testing/repository.ts";
 
 const SCHEDULES = `schedules:
@@ -84,4 +85,29 @@ test.each([
 ])("pause %s changes nothing", async (words, code, message) => {
   expect(await nl(`schedule pause ${words}`, code)).toContain(message);
   expect(await pauses()).toEqual([]);
+});
+
+test("a terminal is asked about a paused time, unless catch_up or a flag has answered", async () => {
+  const fields = "every: 1s, paused: true, driver: auto, run: x";
+  const stdin = `schedules: {c: {${fields}, catch_up: 2}, yes: {${fields}}, flag: {${fields}}, script: {${fields}}, no: {${fields}}}`;
+  await repository.nl(["apply", "-"], { stdin });
+  await repository.call(async (client) => {
+    for (const name of ["yes", "flag", "script", "no"])
+      while (!value(await client.getSchedule(name)).startsOnResume) await Bun.sleep(50);
+  });
+  const resume = async (words: string, answer: string | null): Promise<string> => {
+    const inputLines = async function* () {
+      yield answer ?? "";
+    };
+    const world = { inIsTerminal: answer !== null, inputLines };
+    return (await repository.nl(["schedule", "resume", ...words.split(" ")], world)).err;
+  };
+
+  expect(await resume("no -y", "")).toMatch(/start that run now\?.*nothing was resumed/s);
+  expect(await resume("no", "n")).toMatch(/resumed\n.*will stay missed \(no catch-up\)\n$/);
+  expect(await resume("yes", "y")).toMatch(/now\?.*will start late/s);
+  expect(await resume("flag --catch-up", "n")).toMatch(/^schedule flag resumed.*start late/s);
+  expect(await resume("script", null)).toMatch(/^schedule script resumed.*start late/s);
+  expect(await resume("c", "n")).toStartWith("schedule c resumed");
+  for (const name of ["c", "yes", "flag", "script", "no"]) await nl(`schedule rm ${name}`);
 });

@@ -6,6 +6,7 @@ import type { NlError } from "../../engine/model/error-code.ts";
 import { orderByNeeds } from "../../engine/model/triggers/order-by-needs.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { promptLine } from "../cli/input/prompt-line.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
@@ -81,18 +82,19 @@ export const scheduleResume = command({
     all: switchFlag("Resume every paused schedule that you may resume"),
     "catch-up": {
       type: "boolean",
-      description: "Start the paused times that catch_up keeps (default)",
+      description: "Start the paused times that catch_up keeps, without asking",
       negativeDescription: "Start none of the paused times",
     },
   },
   run: usingScheduleClient(async (client, context) => {
     const { invocation } = context;
     const { schedules, names } = await select(client, invocation);
-    const end = invocation.toggle("catch-up") === false ? { noCatchUp: true } : {};
     const chosen = names.filter(
       (name) => !invocation.isSet("all") || isPaused(schedules.get(name)),
     );
+    const missed = await withoutCatchUp(client, chosen, context);
     await changeEach(chosen, context, async (name) => {
+      const end = missed.includes(name) ? { noCatchUp: true } : {};
       const answer = await client.pauseSchedule(name, false, end);
       if (!answer.ok) return answer;
       const { existed, effects } = answer.value;
@@ -104,6 +106,29 @@ export const scheduleResume = command({
     });
   }),
 });
+
+/** Those of `names` that start no paused time. A user may have done that work by hand meanwhile. */
+async function withoutCatchUp(
+  client: Client,
+  names: readonly string[],
+  { invocation, world }: Context,
+): Promise<readonly string[]> {
+  const given = invocation.toggle("catch-up");
+  if (given !== null || !world.inIsTerminal) return given === false ? names : [];
+  const due: string[] = [];
+  for (const name of names) {
+    const { schedule, startsOnResume } = orFail(await client.getSchedule(name));
+    if (startsOnResume === undefined) continue;
+    world.err(`${name} was paused at its time ${zonedTime(startsOnResume, zoneOf(schedule))}\n`);
+    due.push(name);
+  }
+  if (due.length === 0) return [];
+  const question = `start ${due.length === 1 ? "that run" : "these runs"} now? [y/n]`;
+  const answer = await promptLine(question, world);
+  if (/^y(es)?$/i.test(answer)) return [];
+  if (/^no?$/i.test(answer)) return due;
+  throw new UsageError("nothing was resumed", "answer y or n, or add --catch-up or --no-catch-up");
+}
 
 /** Each of `names` follows those that it needs. An unknown name fails before anything changes. */
 async function select(

@@ -34,7 +34,7 @@ export function readRepository(root: string, env: World["env"]): Repository {
 }
 
 /** In a submodule or a linked worktree, .git is a file that points to the directory. */
-function commonDirectory(root: string): string {
+export function commonDirectory(root: string): string {
   const [, linked = ".git"] = /^gitdir: (.+)/.exec(readSmallFile(join(root, ".git"))) ?? [];
   return resolve(root, linked, readSmallFile(resolve(root, linked, "commondir")).trim());
 }

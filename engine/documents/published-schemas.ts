@@ -107,7 +107,7 @@ export const scheduleDocument = z
 
 export const projectField = z
   .string()
-  .describe("Name of the set of files, to which `nl apply --prune` is limited");
+  .describe("Name of the set of files, which `nl apply --prune` covers");
 
 /** The fields of every kind of file, for code that reads a file before its kind is known. */
 export const anyDocument = z.strictObject({

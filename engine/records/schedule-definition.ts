@@ -5,7 +5,9 @@ import { formatNumber } from "../model/job-fields/format-value.ts";
 import { REDACTED } from "../model/jobs/redacted.ts";
 import { SCHEDULE_DEFAULTS } from "../model/schedule.ts";
 import { optionFields } from "../model/schedules/schedule-options.ts";
+import { namesLocalTimes } from "../model/schedules/schedule-zone.ts";
 import { pickTriggers } from "../model/triggers/triggers.ts";
+import { whenFromWire } from "../model/wire/schedule-message.ts";
 import { definitionOf, withoutEmpty } from "./definition.ts";
 import type { ScheduleSettings, SourceRecord } from "./schedule-schema.ts";
 
@@ -52,6 +54,15 @@ export function timingFields(schedule: ScheduleSettings): Values {
     ...optionFields(schedule),
     paused: schedule.paused || undefined,
   });
+}
+
+/** A file without `timezone` can get another zone, so a printed one also names UTC. */
+export function zoneField(schedule: ScheduleSettings): Values {
+  const { cron, everyMillis, at, timezone } = schedule;
+  const times = { cron: cron ?? "", everyMillis: everyMillis ?? 0, at: at ? Date.parse(at) : 0 };
+  const doneBy = schedule.doneBy ?? undefined;
+  const zoned = { ...pickTriggers(schedule), doneBy, when: whenFromWire(times) };
+  return namesLocalTimes(zoned) ? { timezone } : {};
 }
 
 /** Without their source, jobs have lost their placeholders; the hidden defaults make them invalid. */

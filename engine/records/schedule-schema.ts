@@ -163,6 +163,9 @@ export const scheduleWithNextRuns = scheduleFields.extend({
   next: z.array(time),
   waitingRuns: z.array(waitingRun).describe("Runs that wait for their needs or nodes"),
   incompleteUntil: time.describe("Runs up to this time may be missing from the history").optional(),
+  startsOnResume: time
+    .describe("The paused time that a resumption would start; only with the default catch_up")
+    .optional(),
 });
 
 export const backfillTime = z.object({

@@ -66,6 +66,7 @@ import { PAUSE_SCHEDULE } from "./schedules/pause-schedule.ts";
 import { PUT_SCHEDULE } from "./schedules/put-schedule.ts";
 import { REJECT_DELIVERY } from "./schedules/reject-delivery.ts";
 import { REWIND_SCHEDULE } from "./schedules/rewind-schedule.ts";
+import { SET_SCHEDULE_ORIGIN } from "./schedules/set-schedule-origin.ts";
 import { START_DELIVERY } from "./schedules/start-delivery.ts";
 import { WITHDRAW_RUN } from "./schedules/withdraw-run.ts";
 import { REMOVE_SECRET } from "./secrets/remove-secret.ts";
@@ -125,6 +126,7 @@ export const COMMANDS = {
   noteAbsence: NOTE_ABSENCE,
   withdrawRun: WITHDRAW_RUN,
   rewindSchedule: REWIND_SCHEDULE,
+  setScheduleOrigin: SET_SCHEDULE_ORIGIN,
 
   putTemplate: PUT_TEMPLATE,
   removeTemplate: REMOVE_TEMPLATE,

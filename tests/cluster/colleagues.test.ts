@@ -19,7 +19,7 @@ import { until } from "./harness/until.ts";
 const SCHEDULES = `
 x-shared: &shared {team: data, here: ..}
 schedules:
-  deploy: {<<: *shared, cron: "0 0 1 1 *", run: git pull && nl apply -f schedules --prune -y}
+  deploy: {<<: *shared, cron: "0 0 1 1 *", run: git pull && nl apply -f schedules --prune -y --keep-env}
   sales:
     team: data
     cron: "0 0 * * *"

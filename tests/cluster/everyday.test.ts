@@ -15,8 +15,8 @@ afterAll(() => lab.close());
 
 async function apply(name: string, fields: object): Promise<void> {
   const schedules = { [name]: { cron: "@yearly", ...fields } };
-  await Bun.write(lab.path("s.json"), JSON.stringify({ schedules }));
-  expect(await nl("apply -f s.json")).toMatchObject({ code: 0 });
+  await Bun.write(lab.path(`${name}.json`), JSON.stringify({ schedules }));
+  expect(await nl(`apply -f ${name}.json`)).toMatchObject({ code: 0 });
 }
 
 test("the logs of a schedule have every run and attempt, oldest first", async () => {
@@ -92,11 +92,11 @@ test("a new schedule names the link that it will not follow", async () => {
     (await cluster.nl(line.split(" "), { cwd, env: { PWD: cwd } })).stderr;
 
   const added = await warnings("schedule add typed --every 9d --here --timeout 1m docker exec a b");
+  await warnings("apply -f s.yaml");
 
-  expect(added).toContain(`here: ${cwd}`);
   expect(added).toContain("in its container");
-  expect(await warnings("apply -f s.yaml")).toContain(`here: ${cwd}`);
-  expect(await warnings("apply -f s.yaml")).not.toContain(cwd);
+  for (const name of ["typed", "filed"])
+    expect((await nl(`schedule export ${name}`)).stdout).toContain(`here: "${cwd}"`);
 });
 
 test("nl doctor names a schedule whose directory is missing", async () => {

@@ -162,10 +162,9 @@ describe.skipIf(isMissing("sandbox", "curl", "git", "sqlite"))("the guide", () =
 
   test("the schedule deploy does not take a virtual environment from another", async () => {
     await inShop(
-      "PATH=$PWD/.venv/bin:$PATH nl apply -f schedules/stock.yaml",
-      "nl schedule run deploy --wait || true",
+      "PATH=$PWD/.venv/bin:$PATH nl apply -f schedules/stock.yaml --renew-env",
+      "nl schedule run deploy --wait",
       "nl schedule export stock | grep .venv/bin",
-      "nl logs deploy | grep .venv/bin",
     );
   });
 

@@ -36,7 +36,7 @@ describe(`a schedule whose leader is killed ${KILLS} times when it is due`, () =
 
   beforeAll(async () => {
     await cluster.up("--driver", "plain");
-    const applied = await cluster.nl(["apply", "-f", "-"], { stdin: FILE });
+    const applied = await cluster.nl(["apply", "-f", "-", "--project", "p"], { stdin: FILE });
     expect(applied.stderr).toContain("1 changed");
     expect(applied.stderr).toContain("unless the cluster starts at boot: nl up --at-boot");
     const client = cluster.client();
@@ -71,7 +71,7 @@ describe(`a schedule whose leader is killed ${KILLS} times when it is due`, () =
     const dry = await cluster.nl(["apply", "-f", "-", "--dry-run"], { stdin: changed });
     const wrong = FILE.replace("every: 5000ms", 'cron: "0 25 * * *"');
     const rejected = await cluster.nl(["apply", "-f", "-"], { stdin: wrong });
-    const pruned = await cluster.nl(["apply", "-f", "-", "--prune"], { stdin: "schedules: {}" });
+    const pruned = await cluster.nl(["apply", "-f", "-", "--prune"], { stdin: "project: p" });
     const left = await cluster.nl(["schedule", "ls", "-q"]);
 
     expect(same.stderr).toContain("nothing to change");

@@ -71,8 +71,9 @@ export class Repository {
   }
 
   /** Reads the cluster without the code of `nl apply`. */
-  async call(work: (client: Client) => Promise<void>): Promise<void> {
-    const flags = new Map(Object.entries(this.connection()));
+  async call(work: (client: Client) => Promise<void>, user: Options["user"] = "ci"): Promise<void> {
+    const data = join(this.root, `.${user}`);
+    const flags = new Map(Object.entries({ ...this.connection(), data }));
     const invocation = new Invocation({ flags, positionals: [], command: [] });
     const world = { env: {}, interrupted: new AbortController().signal } as World;
     await withClient({ invocation, world }, work);

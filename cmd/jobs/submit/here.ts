@@ -18,6 +18,7 @@ import {
   runScriptFile,
 } from "../../../engine/model/jobs/script-file.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
+import { typedPath } from "../../cli/input/typed-path.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
 import { type CallerContext, callerProxies, writtenVariables } from "./caller-proxies.ts";
@@ -27,6 +28,7 @@ import { rejection, type SpecChange } from "./spec-values.ts";
 /** What the client adds to a job with `here`: its directory, machine, umask and some variables. */
 
 type Fields = Readonly<Record<string, unknown>>;
+type Shell = { readonly variables: Fields; readonly umask: string };
 
 /** The directories of a command's jobs that have taken their machine from the caller. */
 const callersDirectories = new WeakMap<Invocation, Set<string>>();
@@ -103,7 +105,7 @@ export function hereFlag(invocation: Invocation, world: CallerContext["world"]):
 export async function withHere(
   document: unknown,
   file: string,
-  context: CallerContext,
+  { umask = ownUmask(), ...context }: CallerContext & { readonly umask?: string },
 ): Promise<unknown> {
   const isFlagged = context.invocation.isSet("here");
   const names: string[] = [];
@@ -112,13 +114,13 @@ export async function withHere(
     return job;
   });
   // Read on demand, because a file without `here` must cause no warning.
-  let known: Fields | undefined;
-  const variables = (): Fields => (known ??= callerVariables(context, names));
+  let known: Shell | undefined;
+  const shell = (): Shell => (known ??= { variables: callerVariables(context, names), umask });
   const labelled = await eachJob(document, (job, path) => {
     const defaults = mappingAt(document, [...path.slice(0, -2), "defaults"]);
     const isHere = isFlagged || Boolean(job["here"] ?? defaults["here"]);
     const isStep = STEP_PARTS.includes(path.at(-2) ?? "");
-    return isHere && isStep ? withCallerLabel(job, defaults, variables) : job;
+    return isHere && isStep ? withCallerLabel(job, defaults, shell) : job;
   });
   return eachJob(labelled, (job, path) => {
     const defaults = mappingAt(document, [...path.slice(0, -2), "defaults"]);
@@ -127,21 +129,26 @@ export async function withHere(
     const written = job["here"] ?? (wantsFlag ? process.cwd() : "");
     const { env = {} } = job;
     if (typeof written !== "string" || written === "" || !isMapping(env)) return job;
-    // A placeholder is filled in later, and must then be an absolute path.
-    const here = written.startsWith("$") ? written : resolve(dirname(file), written);
+    const here = directoryOf(written, file, path[0] === "schedules" ? context.world.env : {});
     // Next to `jobs`, every added field would be reported as misplaced.
     if ("machine" in job || "machine" in defaults || "jobs" in job) return { ...job, here };
     noteCallersMachine(context.invocation, here);
-    const own = fromCaller(defaults, variables());
+    const own = fromCaller(defaults, shell());
     return { ...own, ...job, here, env: { ...own.env, ...env } };
   });
 }
 
+/** With the `$PWD` of `env`, a schedule follows a link that each deployment moves. */
+function directoryOf(written: string, file: string, env: World["env"]): string {
+  // A placeholder is filled in later, and must then be an absolute path.
+  return written.startsWith("$") ? written : typedPath(env, dirname(file), written);
+}
+
 /** A rerun counts a changed value only if the user wrote it, so a step lists the others. */
-function withCallerLabel(step: Fields, defaults: Fields, variables: () => Fields): Fields {
+function withCallerLabel(step: Fields, defaults: Fields, shell: () => Shell): Fields {
   const { labels = {} } = step;
   if ("machine" in step || "machine" in defaults || !isMapping(labels)) return step;
-  const { env, ...others } = fromCaller(defaults, variables());
+  const { env, ...others } = fromCaller(defaults, shell());
   const names = Object.keys(env).filter((name) => !(name in mappingAt(step, ["env"])));
   if ("umask" in others && !("umask" in step)) names.push("umask");
   const listed = names.sort().join();
@@ -150,11 +157,11 @@ function withCallerLabel(step: Fields, defaults: Fields, variables: () => Fields
 }
 
 /** What a job of a file takes from the caller, unless its flow has a default for it. */
-function fromCaller(defaults: Fields, variables: Fields): Fields & { readonly env: Fields } {
-  const inherited = Object.entries(variables).filter(
+function fromCaller(defaults: Fields, shell: Shell): Fields & { readonly env: Fields } {
+  const inherited = Object.entries(shell.variables).filter(
     ([name]) => !(name in mappingAt(defaults, ["env"])),
   );
-  const umask = "umask" in defaults ? "" : ownUmask();
+  const umask = "umask" in defaults ? "" : shell.umask;
   return { machine: hostname(), env: Object.fromEntries(inherited), ...(umask && { umask }) };
 }
 

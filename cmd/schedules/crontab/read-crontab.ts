@@ -134,7 +134,7 @@ function scheduleFields(entry: CrontabEntry, settings: Settings): Fields {
   const { env, timezone, shell } = settings;
   return {
     cron: entry.when,
-    ...(/^(?:Etc\/)?UTC$/.test(timezone) ? {} : { timezone }),
+    timezone: timezone.replace(/^Etc\/UTC$/, "UTC"),
     ...(Object.keys(env).length === 0 ? {} : { env }),
     // `run:` stops at the first failure, also inside a profile that the line reads.
     command: [shell, "-c", inForeground(entry.command)],

@@ -10,6 +10,7 @@ import { readStream } from "../../apply/input-files.ts";
 import { plan } from "../../apply/plan.ts";
 import { printSteps } from "../../apply/print-steps.ts";
 import { schedules } from "../../apply/schedules.ts";
+import { withZones } from "../../apply/with-zones.ts";
 import { command } from "../../cli/command.ts";
 import { findEditor } from "../../cli/input/run-editor.ts";
 import { NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
@@ -58,7 +59,7 @@ export const scheduleEdit = command({
     try {
       await editUntilValid(edit, { invocation, world, name, file, opened });
     } catch (failure) {
-      if (file.isChanged) world.err(asTyped(keptNote(file.path), world.env));
+      if (file.isChanged) world.err(asTyped(keptNote(file.path, schedule?.origin), world.env));
       else file.remove();
       throw failure;
     }
@@ -66,8 +67,10 @@ export const scheduleEdit = command({
   },
 });
 
-const keptNote = (path: string): string =>
-  `nl: your edit is saved; to apply it later: nl apply -f - <${shellWord(path)}\n`;
+const keptNote = (path: string, origin: string | undefined): string =>
+  origin === undefined
+    ? `nl: your edit is saved; to apply it later: nl apply -f - <${shellWord(path)}\n`
+    : `nl: your edit is saved in ${path}\n`;
 
 /** As in kubectl, an invalid file opens again with its error, until it is saved unchanged. */
 async function editUntilValid(
@@ -96,7 +99,11 @@ async function applyEdit(editing: Editing): Promise<void> {
   requireOnly(name, files);
   await withScheduleClient(editing, async (client) => {
     await requireUnchanged(client, editing);
-    const planned = await plan(client, files, { takeOver: false, prune: false, shell: world.env });
+    const planned = await plan(client, await withZones(client, files, world), {
+      takeOver: false,
+      prune: false,
+      shell: world.env,
+    });
     const { interrupted } = world;
     const [step] = await withMachineChecks(client, planned, { isPreview: false, interrupted });
     await files.uploads.send(client);

@@ -17,26 +17,34 @@ import { maySeeValues, valuesSince } from "../jobs/redact-job.ts";
 import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { removalEffects } from "./edits/edit-effects.ts";
+import { startsOnResume } from "./edits/resume-effects.ts";
 import { missingSchedule, recordedChanges } from "./recorded-changes.ts";
 import { mayListFiles } from "./remark-messages.ts";
 import { scheduleHistory } from "./schedule-history.ts";
 import { scheduleMessage } from "./schedule-message.ts";
+import { visibleOrigin } from "./schedule-origin.ts";
 import { owedRuns, waitingRun } from "./waiting-run.ts";
 
 const NEXT_MAX = 1_000;
 const HISTORY_DEFAULT = 20;
 
-export const listSchedules = withView<"listSchedules">(({ view }) => {
+export const listSchedules = withView<"listSchedules">(({ caller, view }) => {
   const schedules = [...view.records(SCHEDULE).values()]
     .sort((a, b) => (a.id < b.id ? -1 : 1))
-    .map((schedule) => scheduleMessage(schedule, view, "names"));
+    .map((schedule) => ({
+      ...scheduleMessage(schedule, view, "names"),
+      ...visibleOrigin(caller, schedule),
+    }));
   return ok({ schedules, index: view.appliedIndex });
 });
 
 export const getSchedule = withView<"getSchedule">(({ context, caller, view, request }) => {
   const schedule = view.records(SCHEDULE).get(request.name);
   const after = request.after || context.platform.clock.now();
-  const present = schedule && scheduleResponse(view, caller, { ...request, after, schedule });
+  const present = schedule && {
+    ...scheduleResponse(view, caller, { ...request, after, schedule }),
+    startsOnResume: startsOnResume(view, schedule, context.replica.clockTime()),
+  };
   if (!request.withChanges)
     return present ? ok(present) : err(missingSchedule(view, caller, request.name));
   const changes = recordedChanges(context, caller, request.name);
@@ -65,6 +73,7 @@ function scheduleResponse(
   const carried = detail === "all" ? carriedMessage(view, schedule) : undefined;
   const message = {
     ...scheduleMessage(schedule, view, detail),
+    ...visibleOrigin(caller, schedule),
     history,
     carried,
     lacksReceiver: lacksReceiver(view, schedule) || undefined,

@@ -8,14 +8,21 @@ import { undecidedInstant } from "../../calendar/planned-time.ts";
 import { withoutRestriction } from "../../model/jobs/restricted.ts";
 import { type AlertRules, SCHEDULE_DEFAULTS } from "../../model/schedule.ts";
 import { optionsToWire } from "../../model/schedules/schedule-options.ts";
+import { keptZone, takesZone } from "../../model/schedules/schedule-zone.ts";
 import { hasTriggers, triggersToWire } from "../../model/triggers/triggers.ts";
-import { whenToWire } from "../../model/wire/schedule-message.ts";
+import { whenToWire, zonedFromWire } from "../../model/wire/schedule-message.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { BACKFILL } from "../../state/schedules/backfill.ts";
 import { declaredTiming } from "../../state/schedules/needs-graph.ts";
 import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.ts";
-import type { Schedule, ScheduledJob, ScheduleSpec } from "../../state/schedules/schedule.ts";
+import {
+  SCHEDULE,
+  type Schedule,
+  type ScheduledJob,
+  type ScheduleSpec,
+} from "../../state/schedules/schedule.ts";
+import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { specWithoutCommand, specWithoutSecrets } from "../jobs/job-message.ts";
 import { withoutDefault } from "../templates/template-values.ts";
 import { healthMessage } from "./alerts.ts";
@@ -109,9 +116,17 @@ export function backfillMessage(view: ClusterView, name: string): BackfillMessag
 }
 
 /** Fills in the fields that third-party clients omit. */
-export const withDefaults = (message: DefinitionMessage): DefinitionMessage => ({
+export const withDefaults = (message: DefinitionMessage, view: ClusterView): DefinitionMessage => ({
   ...message,
-  timezone: message.timezone || SCHEDULE_DEFAULTS.timezone,
+  timezone: message.timezone || zoneOfRequest(message, view),
   overlap: message.overlap || SCHEDULE_DEFAULTS.overlap,
   catchUpMax: message.catchUpMax ?? SCHEDULE_DEFAULTS.catchUpMax,
 });
+
+function zoneOfRequest(message: DefinitionMessage, view: ClusterView): string {
+  const wanted = zonedFromWire(message);
+  if (!takesZone(wanted)) return SCHEDULE_DEFAULTS.timezone;
+  const stored = view.records(SCHEDULE).get(message.name);
+  const zone = keptZone(stored && { ...stored, when: declaredTiming(stored).when }, wanted);
+  return zone ?? defaultsFor(view).timezone ?? SCHEDULE_DEFAULTS.timezone;
+}

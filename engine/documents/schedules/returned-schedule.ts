@@ -5,6 +5,7 @@ import {
   scheduleDefinition,
   timingFields,
   writtenNumbers,
+  zoneField,
 } from "../../records/schedule-definition.ts";
 import {
   type ScheduleSettings,
@@ -42,7 +43,11 @@ export function returnedScheduleFile(record: Values): Result<ScheduleFile, SpecE
   const { definition = derived } = record;
   if (!Bun.deepEquals(definition, derived)) return err(definitionDiffers("the other fields"));
   return ok({
-    fields: { ...(source ? { ...timingFields(settings), ...source.fields } : derived), paused },
+    fields: {
+      ...(source ? { ...timingFields(settings), ...source.fields } : derived),
+      ...zoneField(settings),
+      paused,
+    },
     written: source ? writtenNumbers(source) : () => null,
     templates: source?.templates ?? {},
   });

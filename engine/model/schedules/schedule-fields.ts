@@ -60,7 +60,7 @@ export const SCHEDULE_FIELDS = {
     flag: "TIME",
   },
   timezone: {
-    description: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)",
+    description: "Time zone of `cron` and `at`, such as Europe/Paris",
     flag: "ZONE",
   },
   needs: {

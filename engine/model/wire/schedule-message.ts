@@ -1,6 +1,7 @@
 import type { UnixMillis } from "../ids.ts";
 import type { ScheduleDefinition, When } from "../schedule.ts";
 import { optionsToWire } from "../schedules/schedule-options.ts";
+import type { ZonedFields } from "../schedules/schedule-zone.ts";
 import { hasTriggers, triggersToWire } from "../triggers/triggers.ts";
 import { specToMessage } from "./spec-message.ts";
 
@@ -35,4 +36,16 @@ export function whenFromWire({ cron, everyMillis, at }: WireWhen): When {
   if (cron !== "") return { kind: "cron", cron };
   if (everyMillis > 0) return { kind: "every", everyMillis };
   return at === 0 ? { kind: "none" } : { kind: "at", at: at as UnixMillis };
+}
+
+type WireTimes = WireWhen &
+  Pick<ZonedFields, "doneBy"> & {
+    readonly timezone: string;
+    readonly triggers?: Pick<ZonedFields, "needs" | "except"> | undefined;
+  };
+
+export function zonedFromWire(message: WireTimes): ZonedFields & { readonly timezone: string } {
+  const { timezone, doneBy, triggers } = message;
+  const { needs, except } = triggers ?? {};
+  return { when: whenFromWire(message), timezone, doneBy, needs, except };
 }

@@ -6,6 +6,7 @@ import {
   MAIL_LEVEL,
   MISS_CAUSE_LEVEL,
   NEEDS_LEVEL,
+  ORIGIN_LEVEL,
   OUTCOMES_LEVEL,
   OWED_TIMES_LEVEL,
   PAUSE_END_LEVEL,
@@ -213,6 +214,8 @@ const FIELDS = {
     OWED_TIMES_LEVEL,
     list(group<EndedPause>({ from: number(), until: number() })),
   ),
+  /** The file that defines it, which users know as its source (ADR-0190). */
+  origin: omittable(ORIGIN_LEVEL, word()),
 };
 
 export const SCHEDULE = recordKind<Schedule>({

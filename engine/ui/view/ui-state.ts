@@ -81,7 +81,7 @@ export type Dialog = {
   readonly fields?: DrainFields;
   /** Facts that speak against the action. */
   readonly warnings?: readonly string[];
-  /** The same rerun with the other definition, which `c` switches to. */
+  /** The other way to confirm, which `c` switches to. */
   readonly alternative?: Pick<Dialog, "cli" | "effect" | "warnings">;
 };
 
@@ -105,7 +105,13 @@ export type Effect =
   | { readonly kind: "cancel" | "hold" | "release" | "drop"; readonly jobIds: readonly string[] }
   | { readonly kind: "approve" | "reject"; readonly jobIds: readonly string[] }
   | { readonly kind: "run"; readonly name: string }
-  | { readonly kind: "pause"; readonly name: string; readonly paused: boolean }
+  /** Without `noCatchUp`, a resumption first asks whether to start a paused time. */
+  | {
+      readonly kind: "pause";
+      readonly name: string;
+      readonly paused: boolean;
+      readonly noCatchUp?: boolean;
+    }
   | { readonly kind: "pause-cluster" | "resume-cluster" }
   | { readonly kind: "shell"; readonly jobId: string }
   /** Shows all output of an attempt in the user's pager. Attempt 0 is the latest. */

@@ -1,8 +1,12 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { lastInstants } from "../../../calendar/instants.ts";
 import { undecidedInstant } from "../../../calendar/planned-time.ts";
+import type { UnixMillis } from "../../../model/ids.ts";
+import { SCHEDULE_DEFAULTS } from "../../../model/schedule.ts";
+import type { ClusterView } from "../../../state/cluster-state.ts";
 import { deferredTimes, surplusTimes } from "../../../state/schedules/deferred-times.ts";
 import { missedBefore } from "../../../state/schedules/pause-schedule.ts";
+import type { Schedule } from "../../../state/schedules/schedule.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 import { catchUp } from "./time-effects.ts";
 
@@ -30,4 +34,15 @@ export function resumeEffects(edit: Edit): readonly RunEffect[] {
     ...effectOn(queued(false), "released", "will start late (queued before the pause)"),
     ...paused,
   ];
+}
+
+/** The paused time that a resumption would start, unless the schedule has chosen its `catch_up`. */
+export function startsOnResume(
+  view: ClusterView,
+  before: Schedule,
+  now: UnixMillis,
+): number | undefined {
+  if (!before.paused || before.catchUpMax !== SCHEDULE_DEFAULTS.catchUpMax) return undefined;
+  const effects = catchUp({ view, now, before, after: { ...before, paused: false } });
+  return effects.find(({ kind }) => kind === "owed")?.instants[0];
 }

@@ -46,7 +46,7 @@ export function SchedulePage({ name, model, now }: SchedulePageProps) {
             onChange={(action) =>
               action === "run" && offersValues(viewer, schedule)
                 ? setForm("run")
-                : void changeSchedule(name, action).then(refresh)
+                : void changeSchedule(name, action, refresh)
             }
           />
           <Allowed to="Schedules.BackfillSchedule" owner={schedule.by} schedule={name}>

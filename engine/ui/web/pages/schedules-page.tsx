@@ -50,7 +50,7 @@ export function SchedulesPage({ now, search, status }: SchedulesPageProps) {
     (schedule: ScheduleRecord, change: Change): void =>
       change === "run" && offersValues(viewer, schedule)
         ? setFormFor(schedule.name)
-        : void changeSchedule(schedule.name, change).then(refresh),
+        : void changeSchedule(schedule.name, change, refresh),
     [refresh, viewer],
   );
   const { value, problem } = useRequest<ScheduleSummariesRecord>(

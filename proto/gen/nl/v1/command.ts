@@ -32,6 +32,7 @@ import {
   ReviewAlerts,
   RewindSchedule,
   SetAlerts,
+  SetScheduleOrigin,
   StartBackfill,
   StartDelivery,
   WithdrawRun,
@@ -124,6 +125,7 @@ export interface Command {
     | { $case: "noteAbsence"; value: NoteAbsence }
     | { $case: "withdrawRun"; value: WithdrawRun }
     | { $case: "rewindSchedule"; value: RewindSchedule }
+    | { $case: "setScheduleOrigin"; value: SetScheduleOrigin }
     | { $case: "maintainRuns"; value: MaintainRuns }
     | { $case: "feedItems"; value: FeedItems }
     | { $case: "recallAttempts"; value: RecallAttempts }
@@ -206,7 +208,11 @@ export interface SetJobDefaults {
     | undefined;
   /** The following fields require feature level 7. */
   onLost?: string | undefined;
-  lostAfterMillis?: number | undefined;
+  lostAfterMillis?:
+    | number
+    | undefined;
+  /** Requires feature level 15. */
+  timezone?: string | undefined;
 }
 
 /** Changes the amounts of a named resource. Without any amount left, the resource is removed. */
@@ -964,6 +970,9 @@ export const Command: MessageFns<Command> = {
       case "rewindSchedule":
         RewindSchedule.encode(message.kind.value, writer.uint32(1914).fork()).join();
         break;
+      case "setScheduleOrigin":
+        SetScheduleOrigin.encode(message.kind.value, writer.uint32(1794).fork()).join();
+        break;
       case "maintainRuns":
         MaintainRuns.encode(message.kind.value, writer.uint32(2322).fork()).join();
         break;
@@ -1595,6 +1604,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "rewindSchedule", value: RewindSchedule.decode(reader, reader.uint32()) };
             continue;
           }
+          case 224: {
+            if (tag !== 1794) {
+              break;
+            }
+
+            message.kind = { $case: "setScheduleOrigin", value: SetScheduleOrigin.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 290: {
             if (tag !== 2322) {
               break;
@@ -2108,6 +2125,12 @@ export const Command: MessageFns<Command> = {
       case "rewindSchedule": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "rewindSchedule", value: RewindSchedule.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "setScheduleOrigin": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "setScheduleOrigin", value: SetScheduleOrigin.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -2816,6 +2839,7 @@ function createBaseSetJobDefaults(): SetJobDefaults {
     timeoutMillis: undefined,
     onLost: undefined,
     lostAfterMillis: undefined,
+    timezone: undefined,
   };
 }
 
@@ -2838,6 +2862,9 @@ export const SetJobDefaults: MessageFns<SetJobDefaults> = {
     }
     if (message.lostAfterMillis !== undefined) {
       writer.uint32(48).uint64(message.lostAfterMillis);
+    }
+    if (message.timezone !== undefined) {
+      writer.uint32(58).string(message.timezone);
     }
     return writer;
   },
@@ -2903,6 +2930,14 @@ export const SetJobDefaults: MessageFns<SetJobDefaults> = {
             message.lostAfterMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2926,6 +2961,7 @@ export const SetJobDefaults: MessageFns<SetJobDefaults> = {
     message.timeoutMillis = object.timeoutMillis ?? undefined;
     message.onLost = object.onLost ?? undefined;
     message.lostAfterMillis = object.lostAfterMillis ?? undefined;
+    message.timezone = object.timezone ?? undefined;
     return message;
   },
 };

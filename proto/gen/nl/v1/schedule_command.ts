@@ -92,7 +92,17 @@ export interface PutSchedule {
     | number
     | undefined;
   /** The wall time that next_at stands for, as if it were in UTC. Since feature level 10. */
-  nextWall?: number | undefined;
+  nextWall?:
+    | number
+    | undefined;
+  /** The file that defines it; absent = unchanged, empty = none. Since feature level 15. */
+  origin?: string | undefined;
+}
+
+/** Changes only the file of a schedule; empty = none. Since feature level 15. */
+export interface SetScheduleOrigin {
+  name: string;
+  origin: string;
 }
 
 export interface DroppedTimes {
@@ -416,6 +426,7 @@ function createBasePutSchedule(): PutSchedule {
     project: undefined,
     timeAheadMillis: undefined,
     nextWall: undefined,
+    origin: undefined,
   };
 }
 
@@ -519,6 +530,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.nextWall !== undefined) {
       writer.uint32(640).uint64(message.nextWall);
+    }
+    if (message.origin !== undefined) {
+      writer.uint32(1762).string(message.origin);
     }
     return writer;
   },
@@ -800,6 +814,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.nextWall = longToNumber(reader.uint64());
             continue;
           }
+          case 220: {
+            if (tag !== 1762) {
+              break;
+            }
+
+            message.origin = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -852,6 +874,74 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.project = object.project ?? undefined;
     message.timeAheadMillis = object.timeAheadMillis ?? undefined;
     message.nextWall = object.nextWall ?? undefined;
+    message.origin = object.origin ?? undefined;
+    return message;
+  },
+};
+
+function createBaseSetScheduleOrigin(): SetScheduleOrigin {
+  return { name: "", origin: "" };
+}
+
+export const SetScheduleOrigin: MessageFns<SetScheduleOrigin> = {
+  encode(message: SetScheduleOrigin, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.origin !== "") {
+      writer.uint32(18).string(message.origin);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetScheduleOrigin {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetScheduleOrigin();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.origin = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetScheduleOrigin>): SetScheduleOrigin {
+    return SetScheduleOrigin.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetScheduleOrigin>): SetScheduleOrigin {
+    const message = createBaseSetScheduleOrigin();
+    message.name = object.name ?? "";
+    message.origin = object.origin ?? "";
     return message;
   },
 };

@@ -37,7 +37,7 @@ export interface ScheduleDefinition {
   everyMillis: number;
   /** The time of a single run, in Unix milliseconds. */
   at: number;
-  /** An IANA name; empty = UTC. */
+  /** An IANA name. Empty in a request = the stored zone, else the cluster's default, else UTC. */
   timezone: string;
   /** "skip" (also when empty), "queue", "replace", "allow" */
   overlap: string;
@@ -154,7 +154,14 @@ export interface PutScheduleRequest {
    * For an undo: the number of the change whose earlier definition this is. Its jobs are stored
    * as they were, without the present job defaults.
    */
-  restores?: number | undefined;
+  restores?:
+    | number
+    | undefined;
+  /**
+   * The file that defines the schedule, as in Schedule. Absent = unchanged, and empty = none. It is
+   * stored even if the definition is unchanged. Ignored below feature level 15.
+   */
+  origin?: string | undefined;
 }
 
 export interface ScheduleNames {
@@ -247,6 +254,8 @@ export interface GetScheduleResponse {
     | undefined;
   /** The times that are owed although nothing of theirs waits or runs, such as those of a held cursor. */
   owedRuns: WaitingRun[];
+  /** The paused time that a resumption would start now. Only with the default `catch_up`. */
+  startsOnResume?: number | undefined;
 }
 
 export interface ScheduleChanges {
@@ -381,7 +390,14 @@ export interface Schedule {
     | number
     | undefined;
   /** Set if no step names a receiver of failures, and its owner has no default. Only from GetSchedule. */
-  lacksReceiver?: boolean | undefined;
+  lacksReceiver?:
+    | boolean
+    | undefined;
+  /**
+   * The file that it was applied from: a repository and a path in it, such as
+   * "example.com/shop/nl.yaml", or an absolute path. Only for a caller that may read the output.
+   */
+  origin?: string | undefined;
 }
 
 export interface CarriedResult {
@@ -1270,6 +1286,7 @@ function createBasePutScheduleRequest(): PutScheduleRequest {
     together: undefined,
     clientLevel: undefined,
     restores: undefined,
+    origin: undefined,
   };
 }
 
@@ -1295,6 +1312,9 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
     }
     if (message.restores !== undefined) {
       writer.uint32(56).uint32(message.restores);
+    }
+    if (message.origin !== undefined) {
+      writer.uint32(1762).string(message.origin);
     }
     return writer;
   },
@@ -1368,6 +1388,14 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
             message.restores = reader.uint32();
             continue;
           }
+          case 220: {
+            if (tag !== 1762) {
+              break;
+            }
+
+            message.origin = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1398,6 +1426,7 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
       : undefined;
     message.clientLevel = object.clientLevel ?? undefined;
     message.restores = object.restores ?? undefined;
+    message.origin = object.origin ?? undefined;
     return message;
   },
 };
@@ -2040,6 +2069,7 @@ function createBaseGetScheduleResponse(): GetScheduleResponse {
     removalEffects: [],
     changes: undefined,
     owedRuns: [],
+    startsOnResume: undefined,
   };
 }
 
@@ -2072,6 +2102,9 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
     }
     for (const v of message.owedRuns) {
       WaitingRun.encode(v!, writer.uint32(1050).fork()).join();
+    }
+    if (message.startsOnResume !== undefined) {
+      writer.uint32(1760).uint64(message.startsOnResume);
     }
     return writer;
   },
@@ -2163,6 +2196,14 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
             message.owedRuns.push(WaitingRun.decode(reader, reader.uint32()));
             continue;
           }
+          case 220: {
+            if (tag !== 1760) {
+              break;
+            }
+
+            message.startsOnResume = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2192,6 +2233,7 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
       ? ScheduleChanges.fromPartial(object.changes)
       : undefined;
     message.owedRuns = object.owedRuns?.map((e) => WaitingRun.fromPartial(e)) || [];
+    message.startsOnResume = object.startsOnResume ?? undefined;
     return message;
   },
 };
@@ -2866,6 +2908,7 @@ function createBaseSchedule(): Schedule {
     pausedAt: undefined,
     pausedUntil: undefined,
     lacksReceiver: undefined,
+    origin: undefined,
   };
 }
 
@@ -2931,6 +2974,9 @@ export const Schedule: MessageFns<Schedule> = {
     }
     if (message.lacksReceiver !== undefined) {
       writer.uint32(1136).bool(message.lacksReceiver);
+    }
+    if (message.origin !== undefined) {
+      writer.uint32(1762).string(message.origin);
     }
     return writer;
   },
@@ -3110,6 +3156,14 @@ export const Schedule: MessageFns<Schedule> = {
             message.lacksReceiver = reader.bool();
             continue;
           }
+          case 220: {
+            if (tag !== 1762) {
+              break;
+            }
+
+            message.origin = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3152,6 +3206,7 @@ export const Schedule: MessageFns<Schedule> = {
     message.pausedAt = object.pausedAt ?? undefined;
     message.pausedUntil = object.pausedUntil ?? undefined;
     message.lacksReceiver = object.lacksReceiver ?? undefined;
+    message.origin = object.origin ?? undefined;
     return message;
   },
 };

@@ -101,6 +101,8 @@ export interface JobDefaults {
   timeoutMillis: number;
   onLost: string;
   lostAfterMillis: number;
+  /** The time zone of new schedules that name none. */
+  timezone?: string | undefined;
 }
 
 /** An absent field keeps its value. Requires feature level 6. */
@@ -113,7 +115,11 @@ export interface SetJobDefaultsRequest {
     | undefined;
   /** The following fields require feature level 7. */
   onLost?: string | undefined;
-  lostAfterMillis?: number | undefined;
+  lostAfterMillis?:
+    | number
+    | undefined;
+  /** Requires feature level 15. */
+  timezone?: string | undefined;
 }
 
 export interface ListResourcesRequest {
@@ -961,7 +967,15 @@ export const GetJobDefaultsRequest: MessageFns<GetJobDefaultsRequest> = {
 };
 
 function createBaseJobDefaults(): JobDefaults {
-  return { image: "", driver: "", memoryBytes: 0, timeoutMillis: 0, onLost: "", lostAfterMillis: 0 };
+  return {
+    image: "",
+    driver: "",
+    memoryBytes: 0,
+    timeoutMillis: 0,
+    onLost: "",
+    lostAfterMillis: 0,
+    timezone: undefined,
+  };
 }
 
 export const JobDefaults: MessageFns<JobDefaults> = {
@@ -983,6 +997,9 @@ export const JobDefaults: MessageFns<JobDefaults> = {
     }
     if (message.lostAfterMillis !== 0) {
       writer.uint32(48).uint64(message.lostAfterMillis);
+    }
+    if (message.timezone !== undefined) {
+      writer.uint32(58).string(message.timezone);
     }
     return writer;
   },
@@ -1048,6 +1065,14 @@ export const JobDefaults: MessageFns<JobDefaults> = {
             message.lostAfterMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1071,6 +1096,7 @@ export const JobDefaults: MessageFns<JobDefaults> = {
     message.timeoutMillis = object.timeoutMillis ?? 0;
     message.onLost = object.onLost ?? "";
     message.lostAfterMillis = object.lostAfterMillis ?? 0;
+    message.timezone = object.timezone ?? undefined;
     return message;
   },
 };
@@ -1083,6 +1109,7 @@ function createBaseSetJobDefaultsRequest(): SetJobDefaultsRequest {
     timeoutMillis: undefined,
     onLost: undefined,
     lostAfterMillis: undefined,
+    timezone: undefined,
   };
 }
 
@@ -1105,6 +1132,9 @@ export const SetJobDefaultsRequest: MessageFns<SetJobDefaultsRequest> = {
     }
     if (message.lostAfterMillis !== undefined) {
       writer.uint32(48).uint64(message.lostAfterMillis);
+    }
+    if (message.timezone !== undefined) {
+      writer.uint32(58).string(message.timezone);
     }
     return writer;
   },
@@ -1170,6 +1200,14 @@ export const SetJobDefaultsRequest: MessageFns<SetJobDefaultsRequest> = {
             message.lostAfterMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1193,6 +1231,7 @@ export const SetJobDefaultsRequest: MessageFns<SetJobDefaultsRequest> = {
     message.timeoutMillis = object.timeoutMillis ?? undefined;
     message.onLost = object.onLost ?? undefined;
     message.lostAfterMillis = object.lostAfterMillis ?? undefined;
+    message.timezone = object.timezone ?? undefined;
     return message;
   },
 };

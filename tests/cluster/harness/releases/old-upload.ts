@@ -45,7 +45,7 @@ export class OldUpload {
 
     const printed = await output(now, ["schedule", "get", "uploaded", "-o", "json"]);
     writeFileSync(lab.path("edited.json"), printed.replaceAll("cat note", "cat note note"));
-    await output(now, ["apply", "-f", "edited.json"]);
+    await output(now, ["apply", "-f", "edited.json", "--take-over"]);
     await output(now, ["schedule", "run", "uploaded"]);
     await output(now, ["wait", "uploaded"]);
     await output(now, ["rerun", "uploaded", "--wait"]);
