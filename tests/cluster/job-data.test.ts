@@ -85,9 +85,9 @@ test("a step gets its inputs from another worker, with links, modes and times", 
   expect(await holders(build, "files")).toEqual(["w1"]);
 });
 
-test("an input with the path of an uploaded file fails the step once, with the cause", async () => {
+test("an input with the name of an uploaded directory fails the step once, with the cause", async () => {
   mkdirSync(lab.path("src/small"), { recursive: true });
-  writeFileSync(lab.path("src/small/f"), "stale");
+  writeFileSync(lab.path("src/small/sample"), "stale");
   const small = await submit("w1", ["--name", "small", "--artifact", "f"], "echo new >f");
 
   const id = await submit("w2", ["--after", small, "--upload", lab.path("src")], "cat small/f");
@@ -97,7 +97,7 @@ test("an input with the path of an uploaded file fails the step once, with the c
   expect(got).toMatchObject({
     value: { job: { reason: "not-started", attempts: [{ number: 1 }] } },
   });
-  expect(got.ok && got.value.job?.detail).toContain('cannot unpack "small/f": the upload');
+  expect(got.ok && got.value.job?.detail).toContain('cannot unpack "small": the upload');
   // The leader orders a third copy if the second server is slow to report its own.
   expect((await holders(id, "upload")).length).toBeGreaterThanOrEqual(2);
 });

@@ -85,16 +85,26 @@ test("a job fails if its own files are in the way", async () => {
   });
 });
 
-test("a step does not find its own files among its inputs", async () => {
+test("$NL_INPUTS has only inputs, and no search of /work finds $NL_OUTPUTS", async () => {
   const write = 'echo 1 >"$NL_OUTPUTS/a"';
-  const after = await submit({ run: write, driver: processDriver() });
-  const run = `${write}; test $(find "$NL_INPUTS" -name a | wc -l) = 1`;
+  const driver = processDriver();
+  const after = await submit({ name: "first", run: write, driver });
+  const withoutFiles = await submit({ run: 'test -n "$NL_INPUTS"', outputs: undefined, driver });
+  const checks = `${write}; touch own; test "$(cd "$NL_INPUTS"; find . -type f)" = ./first/a
+    test "$(find . -name a)" = ./first/a; gzip "$NL_INPUTS/first/a"`;
+  const steps = [driver, "plain"].flatMap((one) => [
+    { driver: one, after, run: checks },
+    {
+      driver: one,
+      after: withoutFiles,
+      run: 'names=$(ls -A "$NL_INPUTS"); test -z "$names"',
+      outputs: undefined,
+    },
+  ]);
 
-  for (const driver of [processDriver(), "plain"]) {
-    const job = await finished(await submit({ run, driver, after }));
+  const jobs = await Promise.all(steps.map(async (step) => finished(await submit(step))));
 
-    expect(job).toMatchObject({ state: "completed" });
-  }
+  for (const job of jobs) expect(job).toMatchObject({ state: "completed" });
 });
 
 test.skipIf(isMissing("sandbox"))("a volume at /work moves the directory", async () => {

@@ -9,15 +9,21 @@ export const WORK_DIRECTORY = "/work";
 const ARTIFACT_ROOTS = [WORK_DIRECTORY, "/tmp"] as const;
 export type ArtifactPath = (typeof ARTIFACT_ROOTS)[number];
 
+/** `$NL_INPUTS` in a sandbox. */
+export const INPUTS_MOUNT = "/run/nl-inputs";
+
+/** `$NL_INPUTS` without dependencies. Unlike an empty value, it never turns a path into one below /. */
+export const NO_INPUTS = "/dev/null/this-job-has-no-inputs";
+
 export const OUTPUTS_NAME = ".nl-outputs";
 
 /**
  * The mount that has `$NL_OUTPUTS` in a sandbox. One of its own prevents the reuse of sandboxes, but
- * a step that searches its inputs must not find its own files. In a task, inputs count as an upload.
+ * a job that searches its upload must not find its own files. In a task, inputs count as an upload.
  */
-export function outputsMount({ volumes, after, upload }: JobSpec): string {
+export function outputsMount({ volumes, upload }: JobSpec): string {
   const isWorkTaken = volumes.some(({ target }) => plainPath(target) === WORK_DIRECTORY);
-  return isWorkTaken || (after.length > 0 && upload !== "") ? "/run/nl-task" : WORK_DIRECTORY;
+  return isWorkTaken || upload !== "" ? "/run/nl-task" : WORK_DIRECTORY;
 }
 
 export const outputsPath = (spec: JobSpec): string => `${outputsMount(spec)}/${OUTPUTS_NAME}`;

@@ -25,9 +25,7 @@ export function createOutputs(
 ): Result<string, string> {
   const path = outputsSource(spec, directory);
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) {
-    return err(
-      `outputs: the job's upload, files or inputs contain ${outputsPath(spec)}: rename that`,
-    );
+    return err(`outputs: the job's files contain ${outputsPath(spec)}: rename that`);
   }
   // A job with `here` owns the parent too, so that it can remove the directory and create it again.
   const own = spec.here === "" ? [path] : [dirname(path), path];

@@ -8,15 +8,19 @@ import {
   readdirSync,
 } from "node:fs";
 import { join } from "node:path";
-import { assert } from "../../lib/assert.ts";
 import { err, ok, orNull, type Result, succeeds } from "../../lib/result.ts";
-import { outputsMount, usesWork, WORK_DIRECTORY } from "../../model/files/artifact-paths.ts";
+import {
+  INPUTS_MOUNT,
+  outputsMount,
+  usesWork,
+  WORK_DIRECTORY,
+} from "../../model/files/artifact-paths.ts";
 import { plainPath } from "../../model/files/plain-path.ts";
-import { INPUTS_VARIABLE } from "../../model/job-spec.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 import { needsSandbox } from "../../model/jobs/needs-sandbox.ts";
 import type { StartFailure } from "../drivers/task-driver.ts";
 import { hostKeyOf } from "../server/host-key.ts";
-import { JobDirectory } from "./job-directory.ts";
+import { type Ids, JobDirectory } from "./job-directory.ts";
 import { type PreparedSandbox, type Preparing, prepareSandbox } from "./prepare-sandbox.ts";
 
 type Prepared = Result<PreparedSandbox, StartFailure>;
@@ -33,7 +37,7 @@ export async function preparePlain(preparing: Preparing): Promise<Prepared> {
   if (request.missing) return prepareSandbox(preparing);
   const detail = needsSandbox(request.spec);
   if (detail !== null) return err({ kind: "not-started", detail });
-  if (!usesWork(request.spec)) return prepareSandbox(preparing);
+  if (!usesWork(request.spec) && request.spec.after.length === 0) return prepareSandbox(preparing);
   if (!isRoot()) return startInWork(preparing);
   return permissions.plainAsRoot
     ? startInWork({ ...preparing, fileOwner: { uid: 0, gid: 0 } })
@@ -81,17 +85,19 @@ async function startInWork(preparing: Preparing): Promise<Prepared> {
   if (!prepared.ok) return prepared;
   const { spec, mounts } = prepared.value;
   const work = mounts.find(({ target }) => target === WORK_DIRECTORY);
-  assert(work !== undefined, "a job with an upload or artifacts has a /work");
-  const { uid, gid } = preparing.fileOwner ?? prepared.value;
-  if (isRoot()) chownSync(work.source, uid, gid);
-  chmodSync(work.source, 0o700);
-  const workdir = join(work.source, plainPath(spec.workdir).slice(WORK_DIRECTORY.length));
-  const others = mounts.filter((one) => one !== work && one.target !== outputsMount(spec));
-  const ownDirectories = [
-    ...mounts.filter((one) => !others.includes(one)).map(({ source }) => source),
-    prepared.value.variables[INPUTS_VARIABLE] ?? work.source,
-  ];
+  const owner = preparing.fileOwner ?? prepared.value;
+  const workdir = work && usesWork(spec) ? enterWork(work.source, spec, owner) : spec.workdir;
+  const own = [INPUTS_MOUNT, ...(usesWork(spec) ? [WORK_DIRECTORY, outputsMount(spec)] : [])];
+  const others = mounts.filter(({ target }) => !own.includes(target));
+  const ownDirectories = mounts.filter((one) => !others.includes(one)).map(({ source }) => source);
   return ok({ ...prepared.value, spec: { ...spec, workdir }, mounts: others, ownDirectories });
+}
+
+/** Gives the job its /work, and returns its working directory on the node. */
+function enterWork(source: string, { workdir }: JobSpec, { uid, gid }: Ids): string {
+  if (isRoot()) chownSync(source, uid, gid);
+  chmodSync(source, 0o700);
+  return join(source, plainPath(workdir).slice(WORK_DIRECTORY.length));
 }
 
 const prefixOf = (hostDirectory: string): string => `nl-work-${hostKeyOf(hostDirectory)}-`;

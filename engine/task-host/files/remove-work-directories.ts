@@ -2,6 +2,7 @@ import { join } from "node:path";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { artifactDirectories } from "../artifacts/artifact-directories.ts";
 import { diskTmpPath, wantsDiskTmp } from "./disk-tmp.ts";
+import { inputsCopyPath } from "./inputs-directory.ts";
 import { JobDirectory } from "./job-directory.ts";
 import type { ExternalFiles } from "./prepare-sandbox.ts";
 import { UPLOAD_DIRECTORY } from "./unpack-upload.ts";
@@ -19,6 +20,7 @@ export async function removeWorkDirectories(
   const paths = [
     ...(wantsDiskTmp(request) ? [diskTmpPath(directory)] : []),
     ...(spec.upload === "" ? [] : [join(directory, UPLOAD_DIRECTORY)]),
+    ...(request.inputs ? [inputsCopyPath(directory)] : []),
     ...(spec.outputs ? artifactDirectories(spec, directory).map(({ source }) => source) : []),
     ...(external === undefined ? [] : [external.directory]),
   ];

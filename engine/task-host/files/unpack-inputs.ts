@@ -1,10 +1,10 @@
-import { futimesSync } from "node:fs";
+import { futimesSync, readdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { type PackedFile, packedFiles } from "../../blobs/formats/files-pack.ts";
 import { PackReader } from "../../blobs/formats/pack.ts";
 import { linkStaysInside } from "../../lib/files/link-stays-inside.ts";
-import { err, type Result } from "../../lib/result.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
 import { type BlobId, blobHash } from "../../model/blobs/blob-id.ts";
 import type { StagedInputs, StagedPart } from "../../model/blobs/manifest.ts";
 import { STDOUT_RESULT_NAME } from "../../model/files/artifact-paths.ts";
@@ -31,24 +31,66 @@ export async function unpackInputs(
   unpacking: Unpacking,
   inputs: BlobId,
 ): Promise<Result<string, string>> {
-  const pathOf = (id: BlobId): string => blobPath(dirname(unpacking.hostDirectory), id);
-  const { index } = await openFile(pathOf(inputs)).index<StagedInputs>();
-  const { upload, parts, directories = [] } = index;
+  const staged = await readStaged(unpacking, inputs);
   const target =
-    upload === null
+    staged.upload === null
       ? createWorkDirectory(unpacking)
-      : await unpackUpload({ ...unpacking, hash: blobHash(upload) });
+      : await unpackUpload({ ...unpacking, hash: blobHash(staged.upload) });
   if (!target.ok) return err(`upload: ${target.error}`);
-  using directory = JobDirectory.open(target.value);
-  for (const part of parts) {
-    const error = await unpackPart({ ...unpacking, directory, packPath: pathOf(part.files) }, part);
+  const taken = new Set(readdirSync(target.value));
+  const clash = requiredNames(staged).find((name) => taken.has(name));
+  if (clash !== undefined) {
+    const why = "the upload has an entry with that name: rename that entry or the job";
+    return err(`inputs: cannot unpack ${privateName(JSON.stringify(clash))}: ${why}`);
+  }
+  const isWanted = (path: string): boolean => !taken.has(topName(path));
+  const unpacked = await unpackInto(unpacking, staged, { path: target.value, isWanted });
+  unpacking.onInputs?.(readdirSync(target.value).filter(isWanted));
+  return unpacked;
+}
+
+/** Unpacks the inputs with these names once more, into a directory that exists. */
+export async function copyInputs(
+  unpacking: Unpacking,
+  inputs: BlobId,
+  { path, names }: { readonly path: string; readonly names: readonly string[] },
+): Promise<Result<string, string>> {
+  const wanted = new Set(names);
+  const isWanted = (one: string): boolean => wanted.has(topName(one));
+  return unpackInto(unpacking, await readStaged(unpacking, inputs), { path, isWanted });
+}
+
+const pathOf = ({ hostDirectory }: Unpacking, id: BlobId): string =>
+  blobPath(dirname(hostDirectory), id);
+
+const readStaged = async (unpacking: Unpacking, inputs: BlobId): Promise<StagedInputs> =>
+  (await openFile(pathOf(unpacking, inputs)).index<StagedInputs>()).index;
+
+const topName = (path: string): string => path.split("/", 1)[0] ?? "";
+
+/** A failure handler starts without the input of a job that did not complete. */
+function requiredNames({ parts, directories = [] }: StagedInputs): readonly string[] {
+  const optional = new Set(parts.flatMap((part) => (part.isOptional ? part.directory : [])));
+  const required = parts.flatMap((part) => (part.isOptional ? [] : part.directory));
+  return [...required, ...directories.filter((path) => !optional.has(path))].map(topName);
+}
+
+async function unpackInto(
+  unpacking: Unpacking,
+  { parts, directories = [] }: StagedInputs,
+  target: { readonly path: string; readonly isWanted: (path: string) => boolean },
+): Promise<Result<string, string>> {
+  using directory = JobDirectory.open(target.path);
+  for (const part of parts.filter((one) => target.isWanted(one.directory))) {
+    const packPath = pathOf(unpacking, part.files);
+    const error = await unpackPart({ ...unpacking, directory, packPath }, part);
     if (error !== null) return err(`inputs: ${error}`);
   }
-  for (const path of directories) {
+  for (const path of directories.filter(target.isWanted)) {
     const error = await errorOf(path, () => directory.makeDirectory(path, creationFor(unpacking)));
     if (error !== null) return err(`inputs: ${error}`);
   }
-  return target;
+  return ok(target.path);
 }
 
 const creationFor = ({ user }: Pick<Unpacking, "user">): Creation => ({
@@ -143,7 +185,7 @@ async function unpack({ directory, user }: Part, file: Member<PackedFile>) {
   const { path, kind, target = "", executable, mode = executable ? 0o755 : 0o644 } = file;
   if (kind === "directory") return directory.makeDirectory(path, creation);
   if (directory.has(path, creation)) {
-    throw new JobPathError("the upload, or another input, has a file with that name");
+    throw new JobPathError("another input has a file with that name");
   }
   if (kind === "link") return directory.createSymlink(path, creation, Buffer.from(target));
   using opened = closing(directory.createFile(path, creation, mode));
