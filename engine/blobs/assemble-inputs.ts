@@ -203,7 +203,7 @@ function rejectIfUsed(spec: JobSpec, input: Input): void {
   const files = spec.files.map(({ content }) => Buffer.from(content, "base64").toString());
   const texts = [...spec.entrypoint, ...spec.command, ...Object.values(spec.env), ...files];
   const hasFile = isUnpacked(input) && (isList || !stdout?.hasOutputs);
-  const parent = spec.here === "" ? directory : `$${INPUTS_VARIABLE}/${directory}`;
+  const parent = `$${INPUTS_VARIABLE}/${directory}`;
   const isNamed = texts.some((text) => text.split(/\W/).includes(variable));
   if (!isNamed && (stdout === undefined || stdout.listsItems || hasFile)) return;
   const remedy =

@@ -36,7 +36,7 @@ export type Input<Part = InputPart> = {
   readonly isRequired: boolean;
   /** The dependency did not complete, so the job starts without the parts that are unusable. */
   readonly isOptional: boolean;
-  /** Set if the dependency's result is its standard output. */
+  /** Set if the dependency's result is its standard output, or all that the job receives. */
   readonly stdout?: StdoutInput | undefined;
 };
 

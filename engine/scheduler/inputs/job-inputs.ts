@@ -86,21 +86,30 @@ export function jobInputs(view: ClusterView, job: Job): readonly JobInput[] {
   return jobSources(view, job).flatMap((source) => {
     const producer = producerJob(source);
     if (producer === undefined || !leavesFiles(specOf(producer.spec))) return [];
-    const directory = inputDirectoryName(source.element ?? source.runs.full.job ?? producer);
-    const isNeeded = source.after.some((dependency) => needsSuccess(view, dependency));
-    const input: Parts = isArray(producer)
-      ? elementParts(view, source, { producer, directory })
-      : {
-          runs: [producer],
-          parts: [partOf(view, producer, directory)],
-          isList: false,
-          // A restore makes a completed job pending again, and it may then fail.
-          isOptional: isJobFinished(producer) && producer.state !== "completed" && !isNeeded,
-        };
     const listsItems = source.after.some(({ job: id }) => id === itemsFrom);
-    const isRequired = !input.isOptional && isAwaited(source);
-    return { ...input, directory, isRequired, stdout: stdoutInput(input, listsItems) };
+    const input = sourceInput(view, source, { producer, listsItems });
+    return { ...input, isRequired: !input.isOptional && isAwaited(source) };
   });
+}
+
+/** What a source that leaves files or a result passes on. */
+export function sourceInput(
+  view: ClusterView,
+  source: Source,
+  { producer, listsItems }: { readonly producer: Job; readonly listsItems: boolean },
+): Omit<JobInput, "isRequired"> {
+  const directory = inputDirectoryName(source.element ?? source.runs.full.job ?? producer);
+  const isNeeded = source.after.some((dependency) => needsSuccess(view, dependency));
+  const input: Parts = isArray(producer)
+    ? elementParts(view, source, { producer, directory })
+    : {
+        runs: [producer],
+        parts: [partOf(view, producer, directory)],
+        isList: false,
+        // A restore makes a completed job pending again, and it may then fail.
+        isOptional: isJobFinished(producer) && producer.state !== "completed" && !isNeeded,
+      };
+  return { ...input, directory, stdout: stdoutInput(input, listsItems) };
 }
 
 /** A skipped job that meets `not_failed` has nothing to pass on. */

@@ -1,16 +1,20 @@
 import { describe, expect, test } from "bun:test";
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
+import { isUnpacked } from "../../model/blobs/manifest.ts";
 import { FEATURE_LEVEL, STORE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
+import { type Dependency, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { elementId } from "../../state/arrays/element-id.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
+import { bindFlow } from "../../state/flows/bind-flow.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { decodeState } from "../../state/snapshot/state-loader.ts";
 import { encodeState } from "../../state/snapshot/state-walk.ts";
 import { job, node, specWith } from "../../state/testing/test-cluster.ts";
 import { itemsSource } from "../items-source.ts";
 import { inputObstacle } from "./input-obstacle.ts";
+import { manifestOf } from "./manifest-of.ts";
 import { BUILD, DEPENDENT, InputsCluster, shards } from "./testing/inputs-cluster.ts";
 
 const deleted = (id: JobId) =>
@@ -333,4 +337,62 @@ test("files that object storage does not find are computed again without waiting
 
   expect(obstacle).toMatchObject({ kind: "away", isNotFound: true });
   expect(cluster.recomputed()).toEqual([job(1)]);
+});
+
+describe("a step after an indirect ancestor", () => {
+  const PRINTS = { result: STDOUT_RESULT, outputs: "optional" } as const;
+  const NAMES = 'echo "$NL_RESULT_COUNT"';
+
+  /** Runs count and check, and returns the results that report receives, or why it does not start. */
+  function received(
+    script: string,
+    { exitCode = 0, change = (_cluster: InputsCluster): void => undefined } = {},
+  ) {
+    const cluster = new InputsCluster();
+    const after = (id: string, when: Dependency["when"]) => ({ after: [{ job: id, when }] });
+    const jobs = [
+      { name: "count", ...PRINTS },
+      { name: "check", ...after("count", "any") },
+      { name: "report", command: ["sh", "-ec", script], ...after("check", "success") },
+    ].map((fields) => ({ name: fields.name, spec: specWith(fields) }));
+    const bound = bindFlow({ flowId: job(1), name: "total", jobs });
+    const flow = bound.ok ? bound.value : expect.unreachable();
+    cluster.run({ kind: "submit-flow", flow, mayUseAll: false });
+    const [count, check, report] = flow.jobs.map(({ jobId }) => jobId) as [JobId, JobId, JobId];
+    cluster.runAttempt(count, exitCode);
+    cluster.runAttempt(check, 0);
+    change(cluster);
+    const situation = { view: cluster.state, now: cluster.now, suspects: new Set<NodeId>() };
+    const step = cluster.state.jobs.get(report) ?? expect.unreachable();
+    const answer = manifestOf(situation, step, () => expect.unreachable());
+    if (answer.status !== "ready") return `${answer.status}: ${answer.detail}`;
+    expect(answer.manifest.inputs.filter(isUnpacked)).toEqual([]);
+    return answer.manifest.inputs.map(({ directory }) => directory);
+  }
+
+  const enlarge = ({ state }: InputsCluster): void => {
+    for (const blob of [...state.records(BLOB).values()])
+      state.table(BLOB).put({ ...blob, sizeBytes: 2 ** 30 });
+  };
+
+  test.each([NAMES, "./report"])("%s receives its result, and none of its files", (script) => {
+    expect(received(script)).toEqual(["count"]);
+  });
+
+  test.each([
+    ["has not completed", { exitCode: 1 }],
+    ["no longer stored", { change: (cluster: InputsCluster) => cluster.loseData() }],
+  ])("fails only if it names a result that %s", (why, how) => {
+    expect(received(NAMES, how)).toMatch(new RegExp(`^missing: .*${why}`));
+    expect(received("./report", how)).toEqual([]);
+  });
+
+  test("may give a default for an ancestor that has not completed", () => {
+    expect(received(`echo \${NL_RESULT_COUNT:-0}`, { exitCode: 1 })).toEqual([]);
+  });
+
+  test("fetches large files only for a result that it names", () => {
+    expect(received(NAMES, { change: enlarge })).toEqual(["count"]);
+    expect(received("./report", { change: enlarge })).toEqual([]);
+  });
 });

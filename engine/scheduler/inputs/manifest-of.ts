@@ -17,6 +17,7 @@ import { predatesRestore } from "../../state/snapshot/restored-index.ts";
 import { uploadList } from "../../state/uploads/upload-list.ts";
 import type { Situation } from "./availability.ts";
 import { liveServers, locationOf } from "./blob-holders.ts";
+import { indirectResults } from "./indirect-results.ts";
 import { inputObstacle, partAvailability } from "./input-obstacle.ts";
 import { type JobInput, jobInputs, type Producer } from "./job-inputs.ts";
 
@@ -65,7 +66,10 @@ function obstacleOf(situation: Situation, job: Job): ManifestAnswer | null {
 
 function collect(situation: Situation, job: Job, findUnrecorded: FindUnrecorded): ManifestAnswer {
   const { upload: hash } = specOf(job.spec);
-  const problems: ManifestAnswer[] = [];
+  const indirect = indirectResults(situation, job);
+  if (!indirect.ok) return { status: "missing", detail: indirect.error };
+  const waiting = indirect.value.flatMap((input) => resultObstacle(situation, input) ?? []);
+  const problems: ManifestAnswer[] = [...waiting];
   const partOf = (input: JobInput, producer: Producer): InputPart => {
     const { directory, isCompleted, result, isAwaited } = producer;
     const part = { directory, isCompleted, result, ...(isAwaited && { isAwaited }) };
@@ -76,7 +80,8 @@ function collect(situation: Situation, job: Job, findUnrecorded: FindUnrecorded)
     if (!isOptionalPart(input, producer) || files.status === "pending") problems.push(files);
     return { ...part, files: null };
   };
-  const inputs = jobInputs(situation.view, job).map((input) => {
+  const usable = waiting.length === 0 ? indirect.value : [];
+  const inputs = [...jobInputs(situation.view, job), ...usable].map((input) => {
     const { directory, isList, isRequired, isOptional, stdout } = input;
     const parts = input.parts.map((producer) => partOf(input, producer));
     return { directory, parts, isList, isRequired, isOptional, ...(stdout && { stdout }) };
@@ -84,6 +89,26 @@ function collect(situation: Situation, job: Job, findUnrecorded: FindUnrecorded)
   const problem = problems.find(({ status }) => status !== "pending") ?? problems[0];
   const upload = locateUpload(situation, hash);
   return problem ?? { status: "ready", manifest: { ...upload, inputs, isLastTry: false } };
+}
+
+/** Only a direct dependency is computed again, so `inputObstacle` does not know these. */
+function resultObstacle(situation: Situation, input: JobInput): ManifestAnswer | null {
+  const kinds = new Set(
+    input.parts.map((part) =>
+      part.isRemoved ? "lost" : partAvailability(situation, input, part).kind,
+    ),
+  );
+  const name = `the result of ${input.directory}`;
+  if (kinds.has("lost") || kinds.has("trimmed") || kinds.has("incomplete"))
+    return {
+      status: "missing",
+      detail: `${name} is no longer stored: rerun the flow from that step`,
+    };
+  if (kinds.has("away"))
+    return { status: "unavailable", detail: `cannot read ${name}: its node is not responding` };
+  return kinds.has("sealing")
+    ? { status: "pending", detail: `waits for ${name} to be stored` }
+    : null;
 }
 
 function leftEmptyOutputs({ view }: Situation, { jobId, isCompleted, attempt }: Producer): boolean {
