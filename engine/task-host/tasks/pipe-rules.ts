@@ -42,6 +42,8 @@ const GREP = /(?:^|\/)[ef]?grep$/;
 /** The letters of the class take a value, which may contain a q. */
 const QUIET_OPTION = /^-[^-efmABCdD]*q|^--(?:quiet|silent)$/;
 const PATTERN_FOLLOWS = /^-[^-efmABCdD]*[ef]$|^--(?:regexp|file)$/;
+/** An expansion that means the same in double quotes. */
+const QUOTABLE = /^\$(?:\w+$|\(|\{[^'"~\\]*$)/;
 const NO_FILE = /^\/dev\/(?:null|stdout|stderr)$/;
 
 /** Null if the script has no pipe. */
@@ -55,7 +57,8 @@ export function withPipeRules(script: string): PipedScript | null {
   if (!needsPipefail) return { text: script, needsPipefail };
   const tested = testedNodes(nodes);
   const insertions = pipes.flatMap((pipe) => insertionsFor(pipe, tested.has(pipe.node)));
-  return { text: FUNCTIONS + inserted(script, insertions), needsPipefail };
+  const quotes = located.flatMap(quotesForTarget);
+  return { text: FUNCTIONS + inserted(script, [...quotes, ...insertions]), needsPipefail };
 }
 
 /** Parents come before their children. */
@@ -147,6 +150,14 @@ function insertionsFor({ node, positionOf }: Located<Pipeline>, isTested: boolea
     const call = isGrep(part) && part.name ? [at(part.name.pos, "nl_grep ")] : [];
     return [at(part.pos, opening), ...call, at(part.end, " ) ) ")];
   });
+}
+
+/** Unlike sh, bash splits the path in `>$file` into words, and then rejects it. */
+function quotesForTarget({ node, positionOf }: Located): Insertion[] {
+  const parts = node.type === "Redirect" && node.operator !== ">&" ? node.target?.parts : [];
+  return (parts ?? [])
+    .filter(({ type, text }) => type.endsWith("Expansion") && QUOTABLE.test(text))
+    .flatMap(({ pos, end }) => [pos, end].map((at) => ({ position: positionOf(at), text: '"' })));
 }
 
 const nameOf = ({ name }: Command): string => name?.value ?? "";

@@ -211,6 +211,7 @@ for (const shell of ["dash", "bash", "busybox"]) {
       ["sh -c 'echo down; exit 3' | grep -q down", 0, ""],
       ["sh -c 'echo -q; exit 3' | grep -e -q", 3, "-q\n"],
       ["f() { sh -c 'echo a; exit 3' | grep a; }; f >out && echo uploaded", 3, ""],
+      ["f='a b'; echo 1 | cat >$f$(echo c d | cat); echo \"`cat <$f'c d' | cat`\"", 0, "1\n"],
       ["set +o pipefail; false | true", 0, ""],
       ["set -o pipefail; yes | head -1", 141, "y\n"],
       ["cat | wc -c; echo $0 $#", 0, "5\nsh 0\n"],
