@@ -1,7 +1,7 @@
 import { err, ok, type Result } from "../../../engine/lib/result.ts";
 import type { BlobId, Holder } from "../../../engine/model/blobs/blob-id.ts";
 import type { SealedBlob } from "../../../engine/model/blobs/blob-sync.ts";
-import type { Input } from "../../../engine/model/blobs/manifest.ts";
+import { type Input, isUnpacked } from "../../../engine/model/blobs/manifest.ts";
 import type { AttemptId } from "../../../engine/model/ids.ts";
 import { resultVariable } from "../../../engine/model/jobs/variable-name.ts";
 import type { BlobStore } from "../../../engine/platform/blob-store.ts";
@@ -142,6 +142,7 @@ export class SimBlobStore implements BlobStore {
   assemble(...[{ upload, inputs }, , done]: Args<"assemble">): void {
     this.#later(done, () => {
       const parts = inputs
+        .filter(isUnpacked)
         .flatMap((input) => input.parts)
         .flatMap(({ directory, files }) => (files === null ? [] : { directory, files: files.id }));
       const staged = { upload: upload?.id ?? null, parts };
