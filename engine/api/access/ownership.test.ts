@@ -354,9 +354,10 @@ describe("ownership", () => {
     expect(job?.spec?.env).toEqual({ PASSWORD: "(hidden)" });
   });
 
-  test("a viewer sees no values and no webhook paths of a template", async () => {
+  test("a viewer sees no command, values or webhook paths of a template", async () => {
     const definition = JSON.stringify({
-      run: "true",
+      run: "mysql -phunter2",
+      array: { items: ["hunter2"] },
       parameters: [{ name: "key", default: "hunter2" }],
       env: { PASSWORD: "hunter2" },
       files: { "/work/a": "hunter2", "/work/b": { text: "hunter2" } },

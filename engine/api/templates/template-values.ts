@@ -8,8 +8,8 @@ import { REDACTED } from "../../model/jobs/redacted.ts";
 import { hideAddress } from "../jobs/job-message.ts";
 
 /**
- * Hides what `specWithoutSecrets` hides of a job, and the defaults of parameters, which become
- * environment values.
+ * Hides what `specWithoutSecrets` and `specWithoutCommand` hide of a job, and the defaults of
+ * parameters, which become environment values.
  */
 export function templateWithoutValues(template: TemplateMessage): TemplateMessage {
   const definition: unknown = JSON.parse(template.definition);
@@ -45,6 +45,11 @@ const hideValues = (value: unknown): unknown => mapFields(value, () => REDACTED)
 const hideParameter = (parameter: unknown): unknown =>
   mapFields(parameter, (name, value) => (name === "default" ? REDACTED : value));
 
+const hideItems = (array: unknown): unknown =>
+  typeof array === "number"
+    ? array
+    : mapFields(array, (name, value) => (/^items(?!_from$)/.test(name) ? REDACTED : value));
+
 /** An address, a mapping with `to`, or a list of either. */
 function hideNotify(notify: unknown): unknown {
   if (typeof notify === "string") return hideAddress(notify);
@@ -53,6 +58,11 @@ function hideNotify(notify: unknown): unknown {
 }
 
 const HIDE = new Map<string, (value: unknown) => unknown>([
+  ["run", () => REDACTED],
+  ["command", () => [REDACTED]],
+  ["entrypoint", () => [REDACTED]],
+  ["array", hideItems],
+  ["mailto", () => REDACTED],
   ["env", hideValues],
   ["files", hideValues],
   ["stdin", () => REDACTED],
