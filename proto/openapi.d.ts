@@ -680,6 +680,7 @@ export type JobSpec = {
   readonly givenLimits: ReadonlyArray<string>;
   readonly explicit: ReadonlyArray<string>;
   readonly isOnLostExplicit: boolean;
+  readonly callerEnv?: string;
   readonly submittedMemoryBytes: number;
   readonly notify: ReadonlyArray<{
     readonly to: string;

@@ -4405,6 +4405,8 @@ components:
             type: string
         isOnLostExplicit:
           type: boolean
+        callerEnv:
+          type: string
         submittedMemoryBytes:
           type: number
         notify:

@@ -1,12 +1,12 @@
 import { createReadStream, existsSync, fstatSync, write as writeLater, writeSync } from "node:fs";
 import { asBuffer } from "../../engine/lib/bytes/as-buffer.ts";
 import { escapeControls } from "../../engine/lib/text/clean-text.ts";
+import { decodeLossless } from "../../engine/lib/text/decode-text.ts";
 import { setLocalZone } from "../../engine/lib/time/local-time.ts";
 import { setZoneRules } from "../../engine/lib/time/zone-rules.ts";
 import { installedRules } from "../../engine/node/zones/installed-rules.ts";
 import { machineTimezone, unknownZoneText } from "../../engine/node/zones/machine-timezone.ts";
 import { type OutputTarget, type OwnWrites, positionInFile } from "../print/output-target.ts";
-import { decodeLossless } from "./input/decode-text.ts";
 import { splitLines } from "./input/read-lines.ts";
 import { readUpTo } from "./input/read-up-to.ts";
 import { isUnreadFile } from "./input/unread-file.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
+import { decodeLossless } from "../../engine/lib/text/decode-text.ts";
 import type { BackupKey } from "../../engine/offline/backup-file.ts";
 import { valueFlag } from "../cli/command.ts";
-import { decodeLossless } from "../cli/input/decode-text.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";

@@ -2,11 +2,11 @@ import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { readJson } from "../../engine/documents/json-document.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
+import { decodeLossless } from "../../engine/lib/text/decode-text.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import type { NodeAddresses } from "../../engine/node/node-addresses.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { fsFailure } from "../cli/fs-failure.ts";
-import { decodeLossless } from "../cli/input/decode-text.ts";
 
 /** A cluster that `nl up` created on this machine: `cluster.json` in its directory. */
 export type LocalCluster = {

@@ -1,3 +1,4 @@
+import { decodeLossless } from "../../engine/lib/text/decode-text.ts";
 import {
   COLUMNS_MAX,
   type ItemLayout,
@@ -5,7 +6,6 @@ import {
 } from "../../engine/model/job-fields/item-values.ts";
 import { ITEM_BYTES_MAX, ITEMS_BLOB_BYTES_MAX } from "../../engine/model/job-fields/items-from.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
-import { decodeLossless } from "../cli/input/decode-text.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { readAll, readItems, tooLarge } from "../uploads/item-list.ts";
 import { hasColumns, type MapInput } from "./map-input.ts";

@@ -34,7 +34,7 @@ export async function planMap(
   if (input.lists.length === 0 && world.inIsTerminal) {
     throw new UsageError("no items specified", "pipe them in, or list them after :::");
   }
-  const withFlags = specFlags(invocation, world);
+  const withFlags = specFlags(invocation, world, "all");
   const isUnsafe = invocation.isSet("unsafe-placeholders");
   const build = (columns: Columns, stored: StoredItems) => {
     const placeholders = new WrittenPlaceholders(columns);

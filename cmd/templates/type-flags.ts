@@ -10,6 +10,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
+import type { Inherited } from "../jobs/submit/here.ts";
 import { specFlags } from "../jobs/submit/spec-flags.ts";
 import { pairs } from "../jobs/submit/spec-values.ts";
 import type { UploadContext } from "../uploads/uploads.ts";
@@ -52,9 +53,10 @@ export const readParameters = (texts: readonly string[]) => pairs("-p", texts, "
  */
 export async function wantedSpec(
   context: UploadContext & { readonly own: () => JobSpec | Promise<JobSpec> },
+  inherited: Inherited = "listed",
 ): Promise<(client: Client) => Promise<JobSpec>> {
   const { invocation, world, own } = context;
-  const change = specFlags(invocation, world);
+  const change = specFlags(invocation, world, inherited);
   const typed = readType(invocation);
   if (typed !== null) return async (client) => change(await specOfType(client, typed, context));
   const spec = change(await own());

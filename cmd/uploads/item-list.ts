@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
+import { decoderForBom } from "../../engine/lib/text/decode-text.ts";
 import { ITEM_BYTES_MAX, ITEMS_BLOB_BYTES_MAX } from "../../engine/model/job-fields/items-from.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
-import { decoderForBom } from "../cli/input/decode-text.ts";
 import { readUpTo } from "../cli/input/read-up-to.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 

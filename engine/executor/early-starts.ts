@@ -1,7 +1,7 @@
 import type { AttemptId } from "../model/ids.ts";
 import type { QueueOrder } from "../platform/host-link.ts";
-import type { TaskRequest, Turn } from "../platform/task-host.ts";
-import type { PendingStarts } from "./pending-starts.ts";
+import type { Turn } from "../platform/task-host.ts";
+import type { PendingStarts, Start } from "./pending-starts.ts";
 import type { TaskTable } from "./task-table.ts";
 
 /** How many queued attempts the task host gets for each slot. */
@@ -22,14 +22,14 @@ export class EarlyStarts {
     this.#pendingStarts = pendingStarts;
   }
 
-  /** `requestOf` returns null for an attempt that must not start. */
-  send(queues: readonly QueueOrder[], requestOf: (id: AttemptId) => TaskRequest | null): void {
+  /** `startOf` returns null for an attempt that must not start. */
+  send(queues: readonly QueueOrder[], startOf: (id: AttemptId) => Start | null): void {
     const before = this.#sent;
     this.#sent = new Set();
     for (const [attemptId, turn] of queues.flatMap((queue) => this.#nextOf(queue))) {
       this.#sent.add(attemptId);
-      const request = before.has(attemptId) ? null : requestOf(attemptId);
-      if (request !== null) this.#pendingStarts.startInTurn(request, turn());
+      const start = before.has(attemptId) ? null : startOf(attemptId);
+      if (start !== null) this.#pendingStarts.startInTurn(start, turn());
     }
   }
 

@@ -247,7 +247,8 @@ export class Executor {
     if (mayAct && this.#tasks.isListed) {
       this.#earlyStarts.send(queues, (id) => {
         const wanted = attempts.get(id);
-        return wanted && mayStart(wanted, drain) ? this.#requestOf(wanted.attempt) : null;
+        const request = wanted && mayStart(wanted, drain) && this.#requestOf(wanted.attempt);
+        return request ? { request } : null;
       });
     }
     this.#removeOutdated();

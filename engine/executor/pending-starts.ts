@@ -5,7 +5,7 @@ import type { Declined, TaskHost, TaskRequest, TaskSecret, Turn } from "../platf
 import type { TaskTable } from "./task-table.ts";
 
 type Options = { readonly taskHost: TaskHost; readonly clock: Clock; readonly logger: Logger };
-type Start = { readonly request: TaskRequest; readonly secrets?: readonly TaskSecret[] };
+export type Start = { readonly request: TaskRequest; readonly secrets?: readonly TaskSecret[] };
 
 /**
  * Starts tasks for both executors, and tracks the calls that have not returned. One may wait minutes
@@ -42,8 +42,8 @@ export class PendingStarts {
     taskHost.startTask(request, done, secrets);
   }
 
-  startInTurn(request: TaskRequest, turn: Turn): void {
-    this.#options.taskHost.startInTurn(request, turn, this.#add(request));
+  startInTurn({ request, secrets }: Start, turn: Turn): void {
+    this.#options.taskHost.startInTurn(request, turn, this.#add(request), secrets);
   }
 
   /** Declines each attempt with a pending start that `isStale` selects, once. */

@@ -1,6 +1,5 @@
 import type { AttemptId } from "../model/ids.ts";
 import type { QueueOrder, TaskStart } from "../platform/host-link.ts";
-import type { TaskRequest } from "../platform/task-host.ts";
 import { type SlotTurns, slotTurns } from "./slot-turns.ts";
 import type { TaskTable } from "./task-table.ts";
 
@@ -63,9 +62,9 @@ export class QueuedStarts {
   }
 
   /** Null for a start that has secrets, which the task host gets only at its turn. */
-  requestOf(attemptId: AttemptId): TaskRequest | null {
-    const request = this.#starts.get(attemptId)?.start.request;
-    return request?.spec.secrets.length === 0 ? request : null;
+  startOf(attemptId: AttemptId): TaskStart | null {
+    const start = this.#starts.get(attemptId)?.start;
+    return start?.request.spec.secrets.length === 0 ? start : null;
   }
 
   drop(attemptId: AttemptId): void {

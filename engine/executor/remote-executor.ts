@@ -174,7 +174,7 @@ export class RemoteExecutor {
   #startQueued(): void {
     if (!this.isLed || !this.#tasks.isListed) return;
     for (const start of this.#queued.takeDue()) this.#startTask(start);
-    this.#earlyStarts.send(this.#queued.queues(), (id) => this.#queued.requestOf(id));
+    this.#earlyStarts.send(this.#queued.queues(), (id) => this.#queued.startOf(id));
   }
 
   #register(): void {

@@ -158,6 +158,7 @@ const SPEC: SpecRecord = {
   bytes: encodeSpec(specWith()),
   hash: "",
   hasMemoryMax: false,
+  hasCallerEnv: false,
   project: "",
   relates: false,
   hasUploads: false,

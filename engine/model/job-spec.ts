@@ -65,6 +65,8 @@ export type JobSpec = {
   readonly mayLackArtifacts: boolean;
   /** Only in stored specs, where the rules of level 14 read it. Validation rejects it. */
   readonly resumes?: boolean | undefined;
+  /** The submitter's environment, which `env` overrides (`jobs/caller-environment.ts`). */
+  readonly callerEnv?: string | undefined;
   /** Devices of the node, such as /dev/fuse. */
   readonly devices: readonly string[];
   /** A number, or `all`; empty = none. */

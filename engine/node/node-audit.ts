@@ -50,6 +50,7 @@ const SIDE_EFFECTS: ReadonlySet<CommandBody["kind"]> = new Set([
   "record-upload-list",
   "reserve-slurm-ids",
   "reseal-secret",
+  "retire-key",
 ]);
 
 const isRequested = ({ principal, body }: Command): boolean =>

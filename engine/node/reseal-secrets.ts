@@ -1,8 +1,18 @@
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
+import { CALLER_ENV_LEVEL } from "../model/feature-level.ts";
 import { keysIn } from "../security/certificates/certificate-files.ts";
-import { deriveSealingKey, type SealingKey, seal, unseal } from "../security/secrets/sealing.ts";
+import {
+  decodeSealingKey,
+  deriveSealingKey,
+  encodeSealingKey,
+  keyName,
+  type SealingKey,
+  seal,
+  unseal,
+} from "../security/secrets/sealing.ts";
 import type { ClusterState } from "../state/create-state.ts";
+import { RETIRED_KEY } from "../state/secrets/retired-key.ts";
 import { SECRET, type Secret } from "../state/secrets/secret.ts";
 
 /**
@@ -18,6 +28,7 @@ export function resealSecrets(
   const known = [...secrets.values()];
   if (oldKeyPem === null) {
     for (const { id } of known) secrets.remove(id);
+    for (const id of [...state.records(RETIRED_KEY).keys()]) state.table(RETIRED_KEY).remove(id);
     return ok(undefined);
   }
   const keys = keysIn(oldKeyPem).flatMap((pem) => deriveSealingKey(pem, state.clusterId) ?? []);
@@ -29,7 +40,21 @@ export function resealSecrets(
     if (!resealed.ok) return err(rejection(resealed.error));
     secrets.put(resealed.value);
   }
+  if (state.featureLevel >= CALLER_ENV_LEVEL) retireOldKeys(state, keys, to);
   return ok(undefined);
+}
+
+/** The environments of the saved jobs stay encrypted with the keys of the old cluster. */
+function retireOldKeys(state: ClusterState, keys: readonly SealingKey[], to: SealingKey): void {
+  const table = state.table(RETIRED_KEY);
+  const earlier = [...table.values()].flatMap((record) => {
+    const from = keys.find(({ id }) => id === record.sealedBy);
+    const opened = from && unseal(from, keyName(record.id), record);
+    return opened?.ok ? decodeSealingKey(record.id, opened.value) : [];
+  });
+  for (const key of [...earlier, ...keys]) {
+    table.put({ id: key.id, ...seal(to, keyName(key.id), encodeSealingKey(key)) });
+  }
 }
 
 function reseal(secret: Secret, from: SealingKey, to: SealingKey): Result<Secret, string> {

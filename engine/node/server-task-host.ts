@@ -1,5 +1,6 @@
 import type { Api } from "../api/pipeline/api.ts";
 import type { DriverChoice } from "../model/job-spec.ts";
+import { needsDecryption } from "../model/jobs/caller-environment.ts";
 import { TASK_HOST_DISCONNECTED } from "../model/node/node-warnings.ts";
 import type { TaskHost } from "../platform/task-host.ts";
 import { driverFallback } from "../task-host/drivers/driver-fallback.ts";
@@ -23,12 +24,17 @@ export function serverTaskHost(host: TaskHost, { api, choice, warnings }: Option
         onEvent(event);
       }),
     startTask: (request, done) => {
-      if (request.spec.secrets.length === 0) host.startTask(request, done);
+      if (!needsDecryption(request.spec)) host.startTask(request, done);
       else void api.openSecrets(request).then((opened) => host.startTask(request, done, opened));
     },
     startInTurn: (request, turn, done) => {
-      if (request.spec.secrets.length === 0) host.startInTurn(request, turn, done);
-      else setImmediate(done);
+      if (!needsDecryption(request.spec)) host.startInTurn(request, turn, done);
+      // The right to use a secret is checked when the task starts.
+      else if (request.spec.secrets.length > 0) setImmediate(done);
+      else
+        void api
+          .openSecrets(request)
+          .then((opened) => host.startInTurn(request, turn, done, opened));
     },
     stopTask: (stop, done) => host.stopTask(stop, done),
     decline: (declined, done) => host.decline(declined, done),

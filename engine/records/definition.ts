@@ -98,6 +98,7 @@ const CUSTOM_PRINTERS: {
   secrets: (secrets) =>
     secrets.map(({ name, variable }) => (variable === "" ? name : `${name}:${variable}`)),
   resumes: () => undefined,
+  callerEnv: () => undefined,
   result: (result, { resultFormat: format }) =>
     result === STDOUT_RESULT ? withoutEmpty({ from: "stdout", format }) : result,
   notify: (notify) =>

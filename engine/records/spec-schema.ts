@@ -17,6 +17,7 @@ const CUSTOM_SCHEMAS: Readonly<Record<CustomKey, z.ZodType>> = {
   volumes: z.array(z.strictObject({ source: text, target: text, readOnly: boolean })),
   secrets: z.array(z.strictObject({ name: text, variable: text })),
   resumes: boolean.optional(),
+  callerEnv: text.optional(),
   result: text,
   notify: z.array(
     z.strictObject({

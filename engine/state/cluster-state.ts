@@ -159,6 +159,7 @@ export type SpecRecord = {
   readonly project: string;
   /** The job's memory may grow, which replaces its spec. */
   readonly hasMemoryMax: boolean;
+  readonly hasCallerEnv: boolean;
   /** The job has dependencies or a concurrency key, or is an array. */
   readonly relates: boolean;
   readonly hasUploads: boolean;

@@ -234,6 +234,10 @@ const EXAMPLES: readonly (readonly [CommandBody, string])[] = [
     { kind: "reseal-secret", name: "db", sealed: "bmV3", sealedBy: "new", was: "b2xk" },
     "re-encrypt secret db",
   ],
+  [
+    { kind: "retire-key", id: "old", sealed: "bmV3", sealedBy: "new" },
+    "re-encrypt the key of an earlier CA",
+  ],
   [{ kind: "set-user", name: "bob", role: "viewer", disabled: null }, "set user bob viewer"],
   [{ kind: "set-user", name: "bob", role: "", disabled: true }, "set user bob disabled"],
   [{ kind: "remove-user", name: "bob" }, "remove user bob"],

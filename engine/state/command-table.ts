@@ -71,6 +71,7 @@ import { START_DELIVERY } from "./schedules/start-delivery.ts";
 import { WITHDRAW_RUN } from "./schedules/withdraw-run.ts";
 import { REMOVE_SECRET } from "./secrets/remove-secret.ts";
 import { RESEAL_SECRET } from "./secrets/reseal-secret.ts";
+import { RETIRE_KEY } from "./secrets/retired-key.ts";
 import { SET_SECRET } from "./secrets/set-secret.ts";
 import { RESERVE_SLURM_IDS } from "./slurm/reserve-slurm-ids.ts";
 import { PUT_TEMPLATE } from "./templates/put-template.ts";
@@ -134,6 +135,7 @@ export const COMMANDS = {
   setSecret: SET_SECRET,
   removeSecret: REMOVE_SECRET,
   resealSecret: RESEAL_SECRET,
+  retireKey: RETIRE_KEY,
 
   setQuota: SET_QUOTA,
   setResource: SET_RESOURCE,

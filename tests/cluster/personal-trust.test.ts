@@ -64,6 +64,16 @@ test("it opens no port, and exchanges files with another worker through a server
   await expect(Bun.connect({ ...address, socket: { data: () => {} } })).rejects.toThrow();
 });
 
+test("it gets the environment of --here, and stores none of it", async () => {
+  const env = { PLANTED: "marker-of-the-environment" };
+  const words = ["map", "--here", "--", "sh", "-c", "printf %s $PLANTED | wc -c", ":::", "a", "b"];
+
+  const ran = await cluster.nl(words, { env });
+
+  expect(ran).toMatchObject({ code: 0, stdout: "25\n25\n" });
+  expect(Bun.spawnSync(["grep", "-rlF", env.PLANTED, lab.directory]).stdout.toString()).toBe("");
+});
+
 test("a renewed certificate has the same names", async () => {
   const path = pathsIn(certificateDirectory(lab.path("w1")), "node").certificate;
   const before = new X509Certificate(readFileSync(path));

@@ -2,9 +2,9 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { decodeLossless } from "../../../engine/lib/text/decode-text.ts";
 import { program } from "../../../tests/cluster/harness/program.ts";
 import { readBatchScript } from "../../jobs/submit/batch/batch-script.ts";
-import { decodeLossless } from "./decode-text.ts";
 
 const NL = program()
   .map((word) => Bun.$.escape(word))

@@ -26,6 +26,16 @@ export function inheritedValue(name: string, env: World["env"]): string | undefi
   throw new UsageError(`the variable ${name} is not valid UTF-8`, HINT);
 }
 
+/** `NAME=VALUE` as this process received it. */
+export function variableBytes(name: string, value: string): Buffer {
+  const text = `${name}=${value}`;
+  const isOriginal = (entry: Buffer): boolean => fold(entry.toString()) === fold(text);
+  return (isSuspect(text) && rawEntries("environ").find(isOriginal)) || Buffer.from(text);
+}
+
+/** Decoders differ in how many bytes one U+FFFD replaces. */
+const fold = (text: string): string => text.replaceAll(/\uFFFD+/g, "\uFFFD");
+
 const isSuspect = (text: string): boolean => text.includes("\uFFFD");
 
 const isIntact = (raw: Buffer | undefined): boolean => raw !== undefined && isUtf8(raw);

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { decodeLossless } from "./decode-text.ts";
+import { decodeLossless } from "../../../engine/lib/text/decode-text.ts";
 import { splitLines } from "./read-lines.ts";
 
 async function linesIn(text: string, chunkBytes: number): Promise<readonly string[]> {

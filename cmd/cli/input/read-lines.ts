@@ -1,4 +1,4 @@
-import { decoderForBom } from "./decode-text.ts";
+import { decoderForBom } from "../../../engine/lib/text/decode-text.ts";
 
 /**
  * Splits a chunked stream into lines. Only a line feed ends a line, because other Unicode line

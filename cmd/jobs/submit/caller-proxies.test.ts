@@ -17,7 +17,6 @@ const fileOf = (document: object): string =>
   join(repository.write("d", { "a.json": JSON.stringify(document) }), "a.json");
 
 test.each<[string, object]>([
-  ["submit --here --idempotency-key daily -- echo", {}],
   ["submit --id aaaaaaaaaaaa -f", JOB],
   ["submit --jsonl -f", { ...JOB, id: "bbbbbbbbbbbb" }],
   ["flow run --id cccccccccccc", { name: "daily", jobs: { one: JOB } }],

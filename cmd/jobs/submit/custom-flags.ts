@@ -5,6 +5,7 @@ import { parseNotify } from "../../../engine/documents/jobs/relation-syntax.ts";
 import { parseSecret, parseVolume } from "../../../engine/documents/jobs/sandbox-syntax.ts";
 import { specError } from "../../../engine/documents/jobs/spec-error.ts";
 import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
+import { decodeLossless } from "../../../engine/lib/text/decode-text.ts";
 import {
   ARRAY_COUNT_MAX,
   CONDITIONS,
@@ -17,14 +18,13 @@ import {
 } from "../../../engine/model/job-spec.ts";
 import { TO_NONE, withoutNone } from "../../../engine/model/notifications/receiver.ts";
 import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
-import { decodeLossless } from "../../cli/input/decode-text.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { parseArrayIndexes } from "./array-indexes.ts";
-import { hereFlag } from "./here.ts";
+import { hereFlag, type Inherited } from "./here.ts";
 import { oneOf, orReject, pairs, rejection, type SpecChange } from "./spec-values.ts";
 
 export type Caller = Pick<World, "env" | "err">;
@@ -33,9 +33,13 @@ export type Caller = Pick<World, "env" | "err">;
  * Parses the `customFlags` of the table of job fields and reads the files that they name. `--upload` is
  * not among them: it needs the cluster, so `cmd/uploads` handles it.
  */
-export const customFlags = (invocation: Invocation, world: Caller): readonly SpecChange[] => [
+export const customFlags = (
+  invocation: Invocation,
+  world: Caller,
+  inherited: Inherited,
+): readonly SpecChange[] => [
   envFlags(invocation, world),
-  hereFlag(invocation, world),
+  hereFlag(invocation, world, inherited),
   sandboxFlags(invocation),
   relationFlags(invocation),
   notifyFlag(invocation),

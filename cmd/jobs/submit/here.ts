@@ -24,6 +24,7 @@ import type { World } from "../../cli/world.ts";
 import { type CallerContext, callerProxies, writtenVariables } from "./caller-proxies.ts";
 import { warnOfOmittedVariables } from "./omitted-variables.ts";
 import { rejection, type SpecChange } from "./spec-values.ts";
+import { wholeEnvironment } from "./whole-environment.ts";
 
 /** What the client adds to a job with `here`: its directory, machine, umask and some variables. */
 
@@ -81,7 +82,14 @@ const LIMIT_FLAGS: Readonly<Record<Limit, string>> = {
   timeoutMillis: "timeout",
 };
 
-export function hereFlag(invocation: Invocation, world: CallerContext["world"]): SpecChange {
+/** What `--here` passes: the whole environment, encrypted, or the variables that a file gets. */
+export type Inherited = "all" | "listed";
+
+export function hereFlag(
+  invocation: Invocation,
+  world: CallerContext["world"],
+  inherited: Inherited = "listed",
+): SpecChange {
   // A rendered template does not show which limits it specified, so all of them apply.
   const isGiven = (limit: Limit): boolean =>
     invocation.isGiven(LIMIT_FLAGS[limit]) || invocation.isGiven("type");
@@ -92,9 +100,15 @@ export function hereFlag(invocation: Invocation, world: CallerContext["world"]):
     const spec = isHere && before.umask === "" ? { ...before, umask: ownUmask() } : before;
     if (before.here !== "") return withGivenLimits(spec, isGiven);
     const written = [...Object.keys(spec.env), ...spec.secrets.map(({ variable }) => variable)];
-    const env = { ...callerVariables({ invocation, world }, written), ...before.env };
+    const variables =
+      inherited === "all"
+        ? { callerEnv: wholeEnvironment(world.env) }
+        : { env: { ...callerVariables({ invocation, world }, written), ...before.env } };
     noteCallersMachine(invocation, process.cwd());
-    return withGivenLimits({ ...spec, here: process.cwd(), machine: hostname(), env }, isGiven);
+    return withGivenLimits(
+      { ...spec, here: process.cwd(), machine: hostname(), ...variables },
+      isGiven,
+    );
   };
 }
 

@@ -32,6 +32,7 @@ import { RunOutput } from "./run-output.ts";
 import { sendInput } from "./send-input.ts";
 import { isIdGiven, orReject } from "./spec-values.ts";
 import { warnOfMemory } from "./warn-of-memory.ts";
+import { fitEnvironment } from "./whole-environment.ts";
 
 export type RunJob = CommandContext & {
   readonly detach: boolean;
@@ -51,7 +52,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
   }
   const own = () => ({ ...typedSpec(invocation.command), interactive });
   const uploads = new Uploads({ invocation, world });
-  const wanted = await wantedSpec({ invocation, world, uploads, own });
+  const wanted = await wantedSpec({ invocation, world, uploads, own }, "all");
   const client = await openClient(invocation, world);
   try {
     const jobId = await idFor(invocation, client);
@@ -117,7 +118,7 @@ export async function completeSpec(
   { invocation, world, uploads }: Omit<RunJob, "detach"> & { readonly uploads: Uploads },
 ): Promise<JobSpec> {
   const path = invocation.text("upload");
-  const whole = await withFullIds(spec, client);
+  const whole = await withFullIds(await fitEnvironment(spec, client), client);
   await noteDeletedDependencies(whole, client, world);
   const timed = { command: whole.command, timeout: invocation.text("timeout") };
   const warnings = commandWarnings(timed, {});

@@ -7,11 +7,11 @@ import {
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { isMapping } from "../../../engine/lib/collections/is-mapping.ts";
 import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
+import { decodeLossless } from "../../../engine/lib/text/decode-text.ts";
 import { JOB_FIELDS } from "../../../engine/model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { nameOfProgram } from "../../../engine/model/jobs/default-name.ts";
 import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
-import { decodeLossless } from "../../cli/input/decode-text.ts";
 import { readUpTo } from "../../cli/input/read-up-to.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";

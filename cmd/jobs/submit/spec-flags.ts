@@ -18,6 +18,7 @@ import { describeField } from "../../../engine/model/job-fields/format-value.ts"
 import { switchFlag, valueFlag } from "../../cli/command.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { type Caller, customFlags } from "./custom-flags.ts";
+import type { Inherited } from "./here.ts";
 import { oneOf, orReject, pairs, rejection, type SpecChange } from "./spec-values.ts";
 
 const VALUE_HINTS: Readonly<Partial<Record<Field["type"], string>>> = {
@@ -53,10 +54,14 @@ export const SPEC_ARGS: ArgsDef = {
 export const SPEC_REPEAT: readonly string[] = REPEATABLE;
 
 /** Parses the flags once, for any number of specs. Unlike a job file, this does not load zod. */
-export function specFlags(invocation: Invocation, world: Caller): SpecChange {
+export function specFlags(
+  invocation: Invocation,
+  world: Caller,
+  inherited: Inherited = "listed",
+): SpecChange {
   const given = ALL_FIELDS.filter(({ field: { flag } }) => flag && invocation.isGiven(flag.name));
   const changes = [
-    ...customFlags(invocation, world),
+    ...customFlags(invocation, world, inherited),
     ...given.map((entry) => flagChange(entry, invocation)),
   ];
   return (before) => {

@@ -37,6 +37,8 @@ const PLAIN_PATHS = [
   /[. ]jobs\.name$/,
   /^History\.Get(History|Timeline) name$/,
   /^(Jobs\.ListJobs|Flows\.ListFlows|Flows\.SubmitFlow) name$/,
+  // Only the plain form is accepted, which is the caller's own: `whole-environment.test.ts`.
+  /spec\.caller_env$/,
   // A filter on a field of the summary, like the name.
   /^Jobs\.ListJobs schedule$/,
   // Shared by all users on purpose: a key is a lock across the cluster.

@@ -12,6 +12,7 @@ import { elementError, taskSpec } from "../../state/jobs/task-spec.ts";
 import { isOwner, ownerName } from "../access/as-owner.ts";
 import { situationOf } from "../blobs/get-inputs.ts";
 import { resolveJob } from "../jobs/resolve-job.ts";
+import { withEnvironment } from "../jobs/submit/admit-environment.ts";
 import { admitJob, submission } from "../jobs/submit/submit-job.ts";
 import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -35,7 +36,10 @@ export const debugJob = withView<"debugJob">(async ({ context, caller, view, req
   const checked = encodeSpec({ ...spec, env: specOf(job.spec).env });
   const admitted = admitJob(context, { jobId: request.newJobId, spec: checked }, NO_DEFAULTS);
   if (!admitted.ok) return admitted;
-  const debug = { ...admitted.value, spec: encodeSpec(spec) };
+  const debug = withEnvironment(
+    { ...admitted.value, spec: encodeSpec(spec) },
+    specOf(job.spec).callerEnv,
+  );
   const submitted = await proposeOne(context, caller, {
     body: submission([debug], mayUseAll(caller)),
     subject: `submitting job ${debug.jobId}`,

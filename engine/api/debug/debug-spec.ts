@@ -41,6 +41,7 @@ export function debugSpec(job: Job, spec: JobSpec, withSecrets: boolean): JobSpe
       resultFormat: SPEC_DEFAULTS.resultFormat,
     }),
     resumes: undefined,
+    callerEnv: undefined,
     interactive: true,
     once: true,
     held: false,

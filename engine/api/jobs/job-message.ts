@@ -34,9 +34,14 @@ const summaries = new SpecCache<SpecMessage>();
 function specMessage(spec: SpecRecord): SpecMessage {
   const known = decoded.get(spec);
   if (known !== undefined) return known;
-  const message = withoutRestriction(SpecMessage.decode(spec.bytes));
+  const message = decodeForUsers(spec);
   decoded.add(spec, message);
   return message;
+}
+
+function decodeForUsers({ bytes, hasCallerEnv }: SpecRecord): SpecMessage {
+  const message = withoutRestriction(SpecMessage.decode(bytes));
+  return hasCallerEnv ? { ...message, callerEnv: REDACTED } : message;
 }
 
 /** A job with its whole spec and its attempts. */
@@ -64,6 +69,11 @@ export function withoutSecrets(message: JobMessage): JobMessage {
 /** A command often has a password, and items are data. */
 export function withoutCommand({ arrayItem: _, ...message }: JobMessage): JobMessage {
   return { ...message, spec: message.spec && specWithoutCommand(message.spec) };
+}
+
+export function withoutItemValues({ arrayItem: _, ...message }: JobMessage): JobMessage {
+  const { spec } = message;
+  return { ...message, spec: spec && { ...spec, array: specWithoutCommand(spec).array } };
 }
 
 export function specWithoutCommand(spec: SpecMessage): SpecMessage {
@@ -162,7 +172,7 @@ function progressOf({ links }: Job, { array }: SpecMessage): ArrayProgress | und
 function summary(spec: SpecRecord): SpecMessage {
   const known = summaries.get(spec);
   if (known !== undefined) return known;
-  const whole = withoutRestriction(SpecMessage.decode(spec.bytes));
+  const whole = decodeForUsers(spec);
   const nothing = {
     env: {},
     files: [],

@@ -19,8 +19,8 @@ export function rejectDroppedField(job: Job, request: RerunJobRequest): NlError 
   const sent = read.value;
   // The CLI of 1.6.0 always sends `kill_mode`, even its default.
   const { clientLevel = request.spec?.killMode ? OLDEST_LEVEL : impliedLevel(sent) } = request;
-  // Every rerun keeps the approval.
-  const spec = { ...specOf(job.spec), approve: SPEC_DEFAULTS.approve };
+  // Every rerun keeps the approval and the environment.
+  const spec = { ...specOf(job.spec), approve: SPEC_DEFAULTS.approve, callerEnv: undefined };
   const dropped =
     NEWER_FIELDS.find(
       (entry) =>

@@ -35,6 +35,11 @@ export function jobCalls(calls: UnaryCalls) {
       const bytes = submissionBytes(submission);
       return bytes.ok ? calls.call(SUBMIT_JOB, bytes.value) : bytes;
     },
+    /** Whether the cluster has a feature level. Every call needs that level, so this costs none. */
+    hasLevel: async (level: number) => {
+      const error = await calls.levels.require(OLDEST_LEVEL);
+      return error === null ? ok(calls.levels.has(level)) : err(error);
+    },
     /** Returns the outcomes in the order of the submissions. */
     submitJobs: (submissions: readonly Submission[]) => submitBatches(calls, submissions),
     /** `jobId` is a full id, or a unique prefix of at least four characters. */

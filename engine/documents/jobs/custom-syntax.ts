@@ -70,7 +70,8 @@ export const CUSTOM_SYNTAX: { readonly [Key in CustomKey]: Syntax<JobSpec[Key]> 
   ),
   volumes: checked(texts, (volumes = []) => mapResults(volumes, parseVolume)),
   secrets: checked(texts, (secrets = []) => mapResults(secrets, parseSecret)),
-  // Its row has no name, so no file can set it.
+  // Their rows have no name, so no file can set them.
+  callerEnv: selfChecking(z.never(), () => ok(undefined)),
   resumes: selfChecking(z.never(), () => ok(undefined)),
   result: selfChecking(
     z.union([

@@ -19,6 +19,7 @@ export function returnedJobFile(document: Values): Result<Values, SpecError> {
   const spec = parseReturnedSpec(record === null ? document : record["spec"]);
   if (!spec.ok) return spec;
   if (spec.value.interactive) return err(STREAMED);
+  if (spec.value.callerEnv !== undefined) return err(HIDDEN_ENVIRONMENT);
   const fields = definitionOf(spec.value);
   const { definition = fields } = record ?? {};
   return Bun.deepEquals(definition, fields) ? ok(fields) : err(definitionDiffers("spec"));
@@ -45,4 +46,10 @@ const STREAMED = specError(
   "interactive",
   "is true, but the input that was streamed to the job is not stored",
   "set it to false, and use stdin, nl run -i or POST /v1/jobs?interactive",
+);
+
+const HIDDEN_ENVIRONMENT = specError(
+  "callerEnv",
+  "is hidden, so a copy of the job would lack its submitter's environment",
+  "use nl rerun; or remove the field, and set the variables in env",
 );

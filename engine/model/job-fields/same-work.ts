@@ -13,7 +13,7 @@ const NEUTRAL: ReadonlySet<string> = new Set([
   ...["require", "prefer", "placement", "priority"],
   ...["labels", "notify", "description", "held"],
   ...["lacksInput", "mayLackArtifacts", "multilineCursor"],
-  ...["oversubscribe", "mailto", "killMode"],
+  ...["oversubscribe", "mailto", "killMode", "callerEnv"],
 ]);
 
 /** These are compared with the flow's graph, which a rerun of the job alone does not change. */

@@ -110,7 +110,7 @@ export function enforcedLimit(
   return isEnforced ? value : Number.POSITIVE_INFINITY;
 }
 
-/** Other variables may hold credentials, and a job's variables are stored in the cluster. */
+/** What files, schedules and a team's jobs inherit. Others may hold credentials, and `env` is not encrypted. */
 export const INHERITED_VARIABLE =
   /^(?:PATH|HOME|LANG|LANGUAGE|LC_[A-Z]+|TZ|VIRTUAL_ENV|CONDA_(?:PREFIX|DEFAULT_ENV)|PYENV_(?:ROOT|VERSION))$/;
 

@@ -71,5 +71,18 @@ export function unseal(
   }
 }
 
+/** A key as a value that another key can encrypt, under the name `keyName`. */
+export const encodeSealingKey = ({ key, clusterId }: SealingKey): Uint8Array =>
+  Buffer.concat([key, Buffer.from(clusterId)]);
+
+export const decodeSealingKey = (id: string, bytes: Uint8Array): SealingKey => ({
+  id,
+  key: bytes.subarray(0, KEY_BYTES),
+  clusterId: Buffer.from(bytes.subarray(KEY_BYTES)).toString(),
+});
+
+/** No secret has such a name. */
+export const keyName = (id: string): string => `key ${id}`;
+
 const labelOf = ({ clusterId }: SealingKey, name: string): Uint8Array =>
   Buffer.from(JSON.stringify([clusterId, name]));

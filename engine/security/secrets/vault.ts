@@ -34,6 +34,11 @@ export class Vault {
     return key?.id === sealedBy;
   }
 
+  /** The keys that no longer encrypt. There is one during a rotation. */
+  async earlierKeys(): Promise<readonly SealingKey[]> {
+    return (await this.#loadKeys()).slice(1);
+  }
+
   /** Lets servers compare a secret value. Only they can test a guess against the result. */
   async digest(value: string): Promise<string | null> {
     const [first] = await this.#loadKeys();

@@ -3,18 +3,25 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import type { SpecRecord } from "../cluster-state.ts";
 import { encodeSpec } from "./spec-codec.ts";
 import { specOf } from "./spec-of.ts";
-import { SPEC_FIELD, wireFields } from "./spec-wire-fields.ts";
+import { SPEC_FIELD, wireFields, withoutFields } from "./spec-wire-fields.ts";
 
 /**
  * The bytes that were submitted, by which a repeated submission is recognized. They differ from the
- * stored spec once `fan-out` has added items or the memory has grown.
+ * stored spec once `fan-out` has added items or the memory has grown, and lack the environment.
  */
 export function submittedSpec(record: SpecRecord): Uint8Array {
   const isArray = wireFields(record.bytes, SPEC_FIELD.array).length > 0;
-  if (!isArray && !record.hasMemoryMax) return record.bytes;
+  if (!isArray && !record.hasMemoryMax) return withoutCallerEnv(record.bytes);
   const stored = specOf(record);
   const submitted = beforeFanOut(beforeGrowth(stored));
-  return submitted === stored ? record.bytes : encodeSpec(submitted);
+  return withoutCallerEnv(submitted === stored ? record.bytes : encodeSpec(submitted));
+}
+
+/** A submission can be repeated from another shell. Returns the same bytes if they have none. */
+export function withoutCallerEnv(bytes: Uint8Array): Uint8Array {
+  const { callerEnv } = SPEC_FIELD;
+  const hasField = wireFields(bytes, callerEnv).length > 0;
+  return hasField ? withoutFields(bytes, callerEnv, callerEnv) : bytes;
 }
 
 /** A partial rerun was submitted with its items. */

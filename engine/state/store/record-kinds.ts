@@ -37,6 +37,7 @@ import { EARLIER_SUCCESS, SCHEDULED_RUN } from "../runs/scheduled-run.ts";
 import { BACKFILL } from "../schedules/backfill.ts";
 import { SCHEDULE_CHANGE } from "../schedules/changes/schedule-change.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
+import { RETIRED_KEY } from "../secrets/retired-key.ts";
 import { SECRET } from "../secrets/secret.ts";
 import { SLURM_IDS } from "../slurm/slurm-ids.ts";
 import { SLURM_RESERVATION } from "../slurm/slurm-reservation.ts";
@@ -95,6 +96,7 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   UPLOAD_LIST,
   FORMER_ADMIN,
   REMOVED_USER,
+  RETIRED_KEY,
 ];
 
 /** The kinds that decide whether a credential is accepted, and which rights its user has. */

@@ -14,6 +14,7 @@ const TRAITS = {
   hasProject: 4,
   hasPendingTimeout: 8,
   hasUploads: 16,
+  hasCallerEnv: 32,
   hasMemoryMax: 64,
 } as const;
 /** The hash is two numbers, because a string would double the size of the record. */
@@ -38,6 +39,7 @@ export class InternedSpec implements SpecRecord {
       (wireFields(bytes, SPEC_FIELD.notify).length > 0 ? TRAITS.notifies : 0) +
       (numberIn(bytes, SPEC_FIELD.pendingTimeoutMillis) > 0 ? TRAITS.hasPendingTimeout : 0) +
       (numberIn(bytes, SPEC_FIELD.memoryMaxBytes) > 0 ? TRAITS.hasMemoryMax : 0) +
+      (wireFields(bytes, SPEC_FIELD.callerEnv).length > 0 ? TRAITS.hasCallerEnv : 0) +
       (blobsOf(bytes).length > 0 ? TRAITS.hasUploads : 0) +
       (projectOf(bytes) !== "" ? TRAITS.hasProject : 0);
   }
@@ -54,6 +56,10 @@ export class InternedSpec implements SpecRecord {
   /** The job has notifications. */
   get notifies(): boolean {
     return (this.#traits & TRAITS.notifies) !== 0;
+  }
+
+  get hasCallerEnv(): boolean {
+    return (this.#traits & TRAITS.hasCallerEnv) !== 0;
   }
 
   get hasMemoryMax(): boolean {

@@ -35,7 +35,6 @@ import type {
   TaskRequest,
   TaskSecret,
   TaskStatus,
-  Turn,
 } from "../../platform/task-host.ts";
 import { notingFailure } from "../../storage/disk/failed-writes.ts";
 import { packArtifacts } from "../artifacts/pack-artifacts.ts";
@@ -133,8 +132,9 @@ export class TaskHosts implements TaskHost, TaskAccess {
     setImmediate(() => done(isSame ? ok(undefined) : err({ kind: "refused", detail })));
   }
 
-  startInTurn(request: TaskRequest, turn: Turn, done: () => void): void {
-    if (this.#holderOf(request.attemptId) === undefined) this.#own.startInTurn(request, turn, done);
+  startInTurn(...[request, turn, done, secrets]: Parameters<TaskHost["startInTurn"]>): void {
+    if (this.#holderOf(request.attemptId) === undefined)
+      this.#own.startInTurn(request, turn, done, secrets);
     else setImmediate(done);
   }
 

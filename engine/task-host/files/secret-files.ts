@@ -12,6 +12,11 @@ import { join } from "node:path";
 import { err, ok, orNull, type Result } from "../../lib/result.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import {
+  CALLER_ENV_SECRET,
+  environmentVariables,
+  needsDecryption,
+} from "../../model/jobs/caller-environment.ts";
 import type { TaskSecret } from "../../platform/task-host.ts";
 import type { Mount, StartFailure } from "../drivers/task-driver.ts";
 import { hostKeyOf } from "../server/host-key.ts";
@@ -42,13 +47,26 @@ export class SecretFiles {
   }
 
   /** Provides a task's secrets as its spec requests. Throws if there is no space for the files. */
-  give(attemptId: AttemptId, { secrets }: JobSpec): Result<GivenSecrets, StartFailure> {
+  give(attemptId: AttemptId, spec: JobSpec): Result<GivenSecrets, StartFailure> {
+    if (!needsDecryption(spec)) return ok(NONE);
+    const given = this.#waiting.get(attemptId) ?? [];
+    this.#waiting.delete(attemptId);
+    const inherited = callersVariables(spec, given);
+    if (!inherited.ok) return inherited;
+    const own = this.#giveSecrets(attemptId, spec, given);
+    if (!own.ok) return own;
+    return ok({ ...own.value, variables: { ...inherited.value, ...own.value.variables } });
+  }
+
+  #giveSecrets(
+    attemptId: AttemptId,
+    { secrets }: JobSpec,
+    given: readonly TaskSecret[],
+  ): Result<GivenSecrets, StartFailure> {
     if (secrets.length === 0) return ok(NONE);
     if (!hasMemoryDirectory()) {
       return rejected(`this node has no in-memory directory: mount a tmpfs at ${MEMORY_DIRECTORY}`);
     }
-    const given = this.#waiting.get(attemptId) ?? [];
-    this.#waiting.delete(attemptId);
     const mounts = new Map<string, Mount>();
     const variables: Record<string, string> = {};
     for (const { name, variable } of secrets) {
@@ -101,6 +119,18 @@ export class SecretFiles {
       throw new Error(`${this.directory} is not a private directory of this node`);
     }
   }
+}
+
+/** A job never starts without the environment that it was submitted with. */
+function callersVariables(
+  { callerEnv }: JobSpec,
+  given: readonly TaskSecret[],
+): Result<GivenSecrets["variables"], StartFailure> {
+  if (callerEnv === undefined) return ok({});
+  const found = given.find(({ name }) => name === CALLER_ENV_SECRET);
+  if (found?.kind === "open") return ok(environmentVariables(found.value));
+  const detail = `here: ${found?.why ?? "the job's environment was not received"}`;
+  return err({ kind: "not-started", detail });
 }
 
 /** The value as `$(cat FILE)` returns it, or null if a variable cannot hold it. */

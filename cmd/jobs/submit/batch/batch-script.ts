@@ -1,8 +1,8 @@
 import { type SpecError, specError } from "../../../../engine/documents/jobs/spec-error.ts";
 import { err, ok, type Result } from "../../../../engine/lib/result.ts";
+import { encodeLossless } from "../../../../engine/lib/text/decode-text.ts";
 import { nearest } from "../../../../engine/lib/text/nearest.ts";
 import { BATCH_SCRIPT_PATH } from "../../../../engine/model/jobs/script-file.ts";
-import { encodeLossless } from "../../../cli/input/decode-text.ts";
 import { parseArrayIndexes } from "../array-indexes.ts";
 import { batchCommand } from "./batch-job.ts";
 import { STREAM_VARIABLES } from "./batch-output.ts";

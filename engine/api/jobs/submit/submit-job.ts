@@ -14,6 +14,7 @@ import type { Applied } from "../../../replica/replica.ts";
 import { unenforcedMemory } from "../../../scheduler/unenforced-memory.ts";
 import type { CommandBody, Outcome, SubmittedJob } from "../../../state/command.ts";
 import type { DefaultValues } from "../../../state/defaults/job-defaults.ts";
+import { withoutCallerEnv } from "../../../state/jobs/submitted-spec.ts";
 import { rejectionError } from "../../../state/rejection-table.ts";
 import { defaultsFor } from "../../defaults/fill-defaults.ts";
 import { rejectSecretUrls, targetsWithSecrets } from "../../notifications/admit-target.ts";
@@ -25,6 +26,7 @@ import { overloaded, proposeError, type Unproposed } from "../../pipeline/errors
 import { propose, proposeOne } from "../../pipeline/propose.ts";
 import { mayUseAll } from "../../secrets/secrets.ts";
 import { notAnId } from "../resolve-job.ts";
+import { admitEnvironment, sentEnvironment } from "./admit-environment.ts";
 import { admitSpec, tooNew } from "./admit-spec.ts";
 import type { EncodedSubmission } from "./submission.ts";
 
@@ -40,11 +42,9 @@ export async function submitJob(
   caller: Caller,
   request: EncodedSubmission,
 ): Promise<Result<SubmitJobResponse, NlError>> {
-  const admitted = admitJob(context, request);
+  const admitting = admitSubmission(context, caller, request);
+  const admitted = admitting instanceof Promise ? await admitting : admitting;
   if (!admitted.ok) return admitted;
-  const targets = targetsWithSecrets(admitted.value);
-  const undeliverable = targets.length > 0 && (await rejectSecretUrls(context, caller, targets));
-  if (undeliverable) return err(undeliverable);
   const { jobId } = admitted.value;
   const submitted = await proposeOne(context, caller, {
     body: submission([admitted.value], mayUseAll(caller)),
@@ -117,15 +117,10 @@ async function cutIntoEntries(
       checkedBytes = 0;
     }
     checkedBytes += request.spec.length;
-    const admitted = admitJob(context, request);
+    const admitting = admitSubmission(context, caller, request);
+    const admitted = admitting instanceof Promise ? await admitting : admitting;
     if (!admitted.ok) {
       outcomes[position] = rejectedOutcome(request.jobId, admitted.error);
-      continue;
-    }
-    const targets = targetsWithSecrets(admitted.value);
-    const undeliverable = targets.length > 0 && (await rejectSecretUrls(context, caller, targets));
-    if (undeliverable) {
-      outcomes[position] = rejectedOutcome(request.jobId, undeliverable);
       continue;
     }
     const bytes = submittedBytes(admitted.value);
@@ -189,6 +184,31 @@ export const submission = (jobs: readonly SubmittedJob[], anySecret: boolean): C
   anySecret && jobs.some(({ secrets }) => secrets !== undefined)
     ? { kind: "submit-jobs", jobs, mayUseAll: true }
     : { kind: "submit-jobs", jobs };
+
+type Admission = Result<SubmittedJob, NlError>;
+
+/** Asynchronous only for a job that needs the vault, so that the others cost no promise. */
+function admitSubmission(
+  context: ApiContext,
+  caller: Caller,
+  { jobId, spec }: EncodedSubmission,
+): Admission | Promise<Admission> {
+  const sent = sentEnvironment(spec);
+  const admitted = admitJob(context, {
+    jobId,
+    spec: sent === undefined ? spec : withoutCallerEnv(spec),
+  });
+  if (!admitted.ok) return admitted;
+  const targets = targetsWithSecrets(admitted.value);
+  const finish = (): Admission | Promise<Admission> =>
+    sent === undefined
+      ? admitted
+      : admitEnvironment(context, caller, { job: admitted.value, sent });
+  if (targets.length === 0) return finish();
+  return rejectSecretUrls(context, caller, targets).then((error) =>
+    error ? err(error) : finish(),
+  );
+}
 
 /** Checks what a client sent and brings the spec into its canonical bytes. */
 export function admitJob(

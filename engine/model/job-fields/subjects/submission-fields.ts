@@ -45,6 +45,12 @@ export const SUBMISSION_FIELDS = {
     description:
       "`on_lost: rerun` was chosen: the job defaults do not replace it, and it also applies without a sandbox",
   },
+  callerEnv: {
+    type: "custom",
+    default: undefined,
+    level: 15,
+    description: "Set if the job has the encrypted environment of its submitter",
+  },
   submittedMemoryBytes: {
     type: "size",
     default: 0,

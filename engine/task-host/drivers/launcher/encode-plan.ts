@@ -1,4 +1,5 @@
 import { assert } from "../../../lib/assert.ts";
+import { encodeLossless } from "../../../lib/text/decode-text.ts";
 import { ALLOWED_CALLS, PRIVILEGED_CALLS } from "../seccomp/system-calls.ts";
 import { MACHINE } from "./linux.ts";
 import type { Argument, Handled, Plan, Step, Value, Variable } from "./plan.ts";
@@ -85,7 +86,8 @@ class Image {
     if (typeof value === "string") {
       // The kernel would silently use only the text before it.
       if (value.includes("\0")) throw new Error("a path, argument or variable has a NUL character");
-      this.#grow(Buffer.byteLength(value) + 1).write(value, start);
+      const bytes = encodeLossless(value);
+      this.#grow(bytes.length + 1).set(bytes, start);
     } else if (value instanceof Uint8Array) {
       this.#grow(value.length).set(value, start);
     } else {

@@ -1,3 +1,4 @@
+import { encodeLossless } from "../../../lib/text/decode-text.ts";
 import type { ElementRequest } from "../process/sandbox.ts";
 import type { OutputStream } from "../task-driver.ts";
 
@@ -58,7 +59,7 @@ export function encodeElement(element: ElementRequest): Uint8Array | null {
   const variables = Object.entries(env).flat();
   const words = [...own, directory, `${variables.length}`, ...variables, ...command];
   if (words.some((word) => word.includes("\0"))) return null;
-  const bytes = Buffer.from(`size${words.join("\0")}`);
+  const bytes = encodeLossless(`size${words.join("\0")}`);
   bytes.writeUInt32LE(bytes.length - 4);
   return bytes;
 }

@@ -97,6 +97,7 @@ export interface Command {
     | { $case: "setDefaultReceivers"; value: SetDefaultReceivers }
     | { $case: "setJobDefaults"; value: SetJobDefaults }
     | { $case: "resealSecret"; value: ResealSecret }
+    | { $case: "retireKey"; value: RetireKey }
     | { $case: "submitFlow"; value: SubmitFlow }
     | { $case: "holdJob"; value: HoldJob }
     | { $case: "releaseJob"; value: ReleaseJob }
@@ -665,6 +666,13 @@ export interface RemoveSecret {
   mayChangeAny: boolean;
 }
 
+/** The key of an earlier CA, encrypted with that of the present one. Requires feature level 15. */
+export interface RetireKey {
+  id: string;
+  sealed: string;
+  sealedBy: string;
+}
+
 /** The same value, re-encrypted with the key of another CA. */
 export interface ResealSecret {
   name: string;
@@ -885,6 +893,9 @@ export const Command: MessageFns<Command> = {
         break;
       case "resealSecret":
         ResealSecret.encode(message.kind.value, writer.uint32(314).fork()).join();
+        break;
+      case "retireKey":
+        RetireKey.encode(message.kind.value, writer.uint32(1802).fork()).join();
         break;
       case "submitFlow":
         SubmitFlow.encode(message.kind.value, writer.uint32(322).fork()).join();
@@ -1378,6 +1389,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "resealSecret", value: ResealSecret.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 225: {
+            if (tag !== 1802) {
+              break;
+            }
+
+            message.kind = { $case: "retireKey", value: RetireKey.decode(reader, reader.uint32()) };
             continue;
           }
           case 40: {
@@ -1957,6 +1976,12 @@ export const Command: MessageFns<Command> = {
       case "resealSecret": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "resealSecret", value: ResealSecret.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "retireKey": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "retireKey", value: RetireKey.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -7519,6 +7544,85 @@ export const RemoveSecret: MessageFns<RemoveSecret> = {
     const message = createBaseRemoveSecret();
     message.name = object.name ?? "";
     message.mayChangeAny = object.mayChangeAny ?? false;
+    return message;
+  },
+};
+
+function createBaseRetireKey(): RetireKey {
+  return { id: "", sealed: "", sealedBy: "" };
+}
+
+export const RetireKey: MessageFns<RetireKey> = {
+  encode(message: RetireKey, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(10).string(message.id);
+    }
+    if (message.sealed !== "") {
+      writer.uint32(18).string(message.sealed);
+    }
+    if (message.sealedBy !== "") {
+      writer.uint32(26).string(message.sealedBy);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RetireKey {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRetireKey();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.sealed = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.sealedBy = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RetireKey>): RetireKey {
+    return RetireKey.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RetireKey>): RetireKey {
+    const message = createBaseRetireKey();
+    message.id = object.id ?? "";
+    message.sealed = object.sealed ?? "";
+    message.sealedBy = object.sealedBy ?? "";
     return message;
   },
 };

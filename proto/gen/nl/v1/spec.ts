@@ -149,6 +149,12 @@ export interface JobSpec {
   multilineCursor: boolean;
   /** The submitter has not passed on its own standard input, so reading that of the task fails. */
   lacksInput: boolean;
+  /**
+   * The environment of the submitter of a job with `here`. Requires feature level 15. A submission
+   * has "plain:" and the Base64 of NAME=VALUE entries that end with NUL. The cluster stores it
+   * encrypted, and returns "(hidden)".
+   */
+  callerEnv?: string | undefined;
 }
 
 export interface JobSpec_EnvEntry {
@@ -329,6 +335,7 @@ function createBaseJobSpec(): JobSpec {
     mayLackArtifacts: false,
     multilineCursor: false,
     lacksInput: false,
+    callerEnv: undefined,
   };
 }
 
@@ -543,6 +550,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.lacksInput !== false) {
       writer.uint32(1696).bool(message.lacksInput);
+    }
+    if (message.callerEnv !== undefined) {
+      writer.uint32(1802).string(message.callerEnv);
     }
     return writer;
   },
@@ -1126,6 +1136,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.lacksInput = reader.bool();
             continue;
           }
+          case 225: {
+            if (tag !== 1802) {
+              break;
+            }
+
+            message.callerEnv = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1235,6 +1253,7 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.mayLackArtifacts = object.mayLackArtifacts ?? false;
     message.multilineCursor = object.multilineCursor ?? false;
     message.lacksInput = object.lacksInput ?? false;
+    message.callerEnv = object.callerEnv ?? undefined;
     return message;
   },
 };

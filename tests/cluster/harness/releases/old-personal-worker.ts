@@ -67,7 +67,9 @@ export class OldPersonalWorker {
     const cluster = this.#cluster;
     // The other servers follow, because a client skips one that is slow to accept its connection.
     const addresses = [...new Set([program.addressOf(serverId), ...program.addresses])];
-    const words = ["submit", "--addr", addresses.join(), "--here", "--", "cat", "note"];
+    // A file, because --here cannot pass her environment before the feature level has risen.
+    writeFileSync(cluster.lab.path(USER, "home", "job.yaml"), "{here: ., command: [cat, note]}");
+    const words = ["submit", "--addr", addresses.join(), "-f", "job.yaml"];
 
     const jobId = (await asUser(cluster, program, words)).trim();
 

@@ -1,5 +1,3 @@
-import { isUtf8 } from "node:buffer";
-
 /**
  * Text as editors and shells save it: UTF-8, or UTF-16 with a byte order mark. Each byte that is not
  * UTF-8 becomes a lone surrogate (as in Python's surrogateescape), so that it is harmless in a comment,
@@ -18,19 +16,24 @@ export function decodeLossless(bytes: Uint8Array): string {
     .replace(/^\uFEFF/, "");
 }
 
+const isUtf8 = (bytes: Uint8Array): boolean =>
+  Buffer.from(Buffer.from(bytes).toString()).equals(bytes);
+
 const SEQUENCE =
   /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\x80-\xff]/g;
 const ESCAPE_BASE = 0xdc00;
 
 /** UTF-8, with the bytes that `decodeLossless` could not decode back in place. */
 export const encodeLossless = (text: string): Buffer =>
-  Buffer.concat(
-    text
-      .split(/(\p{Cs})/u)
-      .map((part, at) =>
-        at % 2 === 0 ? Buffer.from(part) : Buffer.of(part.charCodeAt(0) - ESCAPE_BASE),
-      ),
-  );
+  text.isWellFormed()
+    ? Buffer.from(text)
+    : Buffer.concat(
+        text
+          .split(/(\p{Cs})/u)
+          .map((part, at) =>
+            at % 2 === 0 ? Buffer.from(part) : Buffer.of(part.charCodeAt(0) - ESCAPE_BASE),
+          ),
+      );
 
 /** Chooses the decoder by the byte order mark. */
 export function decoderForBom([first, second]: Uint8Array): TextDecoder {
