@@ -5,6 +5,7 @@ import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import { type ItemLayout, splitValues } from "../../engine/model/job-fields/item-values.ts";
 import type { World } from "../cli/world.ts";
+import { isRedirectedMask, MASKED_OUTPUT } from "../output/masked-output.ts";
 import { gapSentence, hasGap } from "../output/output-gap.ts";
 import { prefetched } from "../output/prefetched.ts";
 import { nameBytes } from "../print/display-line.ts";
@@ -106,7 +107,7 @@ export class ElementOutput {
     const stderr = new TaggedLines(this.#stderr, tag(world.errIsTerminal));
     let gap = "";
     for await (const result of chunks) {
-      gap = gapIn(result) || gap;
+      gap = gapIn(result, world) || gap;
       if (!result.ok || result.value.data.length === 0) continue;
       beforeWrite();
       await (result.value.stream === STDERR_STREAM ? stderr : stdout).write(result.value.data);
@@ -133,8 +134,9 @@ async function* untilUnreachable(
   return null;
 }
 
-function gapIn(result: Result<OutputChunk, NlError>): string {
+function gapIn(result: Result<OutputChunk, NlError>, world: World): string {
   if (!result.ok) return result.error.message;
+  if (isRedirectedMask(result.value, world)) return MASKED_OUTPUT.message;
   return hasGap(result.value) ? gapSentence(result.value) : "";
 }
 

@@ -8,6 +8,7 @@ import type { OutputTarget } from "../print/output-target.ts";
 import type { Format } from "../print/print.ts";
 import { positionOfLastLines } from "./last-lines.ts";
 import { LogPrinter } from "./log-printer.ts";
+import { isRedirectedMask, MASKED_OUTPUT } from "./masked-output.ts";
 import { prefetched } from "./prefetched.ts";
 import { withJobId } from "./with-job-id.ts";
 
@@ -78,7 +79,7 @@ export async function readLogs(
     const isChosen = (attempt ?? options.attempt) !== null;
     const printing = { ...options, client, jobId: id, label, isChosen };
     const printer = new LogPrinter(printing, world, targets);
-    const error = await printAll(chunks, printer);
+    const error = await printAll(chunks, printer, world);
     if (options.skipsDenied && error?.code === "forbidden") skipped.set(id, error);
     else
       report(error && jobs.length > 1 && error.code !== "forbidden" ? withJobId(error, id) : error);
@@ -147,12 +148,19 @@ async function* readChunks(
 }
 
 /** Returns null if everything was printed. */
-async function printAll(chunks: Chunks, printer: LogPrinter): Promise<NlError | null> {
+async function printAll(
+  chunks: Chunks,
+  printer: LogPrinter,
+  world: World,
+): Promise<NlError | null> {
+  let isMasked = false;
   for await (const chunk of chunks) {
     if (!chunk.ok) return chunk.error;
+    isMasked ||= isRedirectedMask(chunk.value, world);
     await printer.print(chunk.value);
   }
   await printer.end();
+  if (isMasked) return MASKED_OUTPUT;
   return printer.gap === null ? null : nlError("output_incomplete", printer.gap, GAP_HINT);
 }
 

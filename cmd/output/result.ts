@@ -13,6 +13,7 @@ import { resolveStep, STEP_ARGS } from "../jobs/select/resolve-step.ts";
 import { hasFilter } from "../jobs/select/run-selection.ts";
 import { SELECT_ARGS, SELECT_REPEAT } from "../jobs/select/selection.ts";
 import { printBatchResults } from "./batch-results.ts";
+import { failingIfMasked } from "./masked-output.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
 import { rejectIncomplete } from "./reject-incomplete.ts";
 
@@ -37,7 +38,9 @@ export const result = command({
   repeat: SELECT_REPEAT,
   positionals: { name: "ID", min: 1, max: 1, orFlags: [...Object.keys(SELECT_ARGS), "date"] },
   run: usingClient((client, context) =>
-    isBatch(context.invocation) ? printBatchResults(client, context) : printResult(client, context),
+    failingIfMasked(client, context.world, (reader) =>
+      (isBatch(context.invocation) ? printBatchResults : printResult)(reader, context),
+    ),
   ),
 });
 

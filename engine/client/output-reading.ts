@@ -116,8 +116,8 @@ async function* readOnce(
 const hasNodeLeft = ({ error, told: isFromServer }: CallError): boolean =>
   !isFromServer || error.code === "draining";
 
-const hasMetadata = ({ complete, skippedBytes, skippedCause }: OutputChunk): boolean =>
-  complete || skippedBytes > 0 || skippedCause !== "";
+const hasMetadata = ({ complete, skippedBytes, skippedCause, maskedBytes }: OutputChunk): boolean =>
+  complete || maskedBytes !== undefined || skippedBytes > 0 || skippedCause !== "";
 
 /** Trims the bytes that an earlier stream has already delivered. */
 async function* fresh(

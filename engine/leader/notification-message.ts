@@ -25,6 +25,7 @@ import type { NotificationContent } from "../state/notifications/notification.ts
 import { isRunReplaced, runForJob } from "../state/runs/read-runs.ts";
 import { zoneOfJob } from "../state/runs/recorded-time.ts";
 import { SCHEDULE } from "../state/schedules/schedule.ts";
+import { receivedSecrets } from "../state/secrets/received-secrets.ts";
 import { SECRET } from "../state/secrets/secret.ts";
 
 const FAILED_ELEMENTS_MAX = 3;
@@ -131,7 +132,7 @@ function reported(view: ClusterView, ended: EndedJob, budget: Budget): ReportedJ
     runChanges: isStored && job.state === "failed" ? changesOfJob(view, job) : undefined,
     run: isStored ? reportedRun(view, job) : undefined,
     failedElements: elements,
-    secrets: isStored ? receivedSecrets(view, job, elements) : [],
+    secrets: isStored ? secretsToMask(view, job, elements) : [],
   };
 }
 
@@ -155,23 +156,23 @@ function referToFiles(schedule: string, text: string): string {
 }
 
 /** The cluster keeps only the current value of a secret, so an earlier one cannot be masked. */
-function receivedSecrets(
+function secretsToMask(
   view: ClusterView,
   job: Job,
   elements: readonly FailedElement[],
 ): ReportedJob["secrets"] {
-  const assignedAt = [job, ...elements].flatMap(({ id }) => {
-    const attempts = view.attemptsOf(id as JobId);
-    return attempts.findLast(({ startedAt }) => startedAt !== null)?.assignedAt ?? [];
+  const started = [job, ...elements].flatMap(({ id }) => {
+    const attempt = view.attemptsOf(id as JobId).findLast(({ startedAt }) => startedAt !== null);
+    return attempt ? { attempt, job: view.jobs.get(attempt.jobId) ?? job } : [];
   });
-  if (assignedAt.length === 0) return [];
-  const received: SealedSecret[] = [];
-  for (const { name } of specOf(job.spec).secrets) {
-    const secret = view.records(SECRET).get(name);
-    if (secret === undefined || secret.updatedAt > Math.min(...assignedAt)) return null;
-    received.push({ name, sealed: secret.sealed, sealedBy: secret.sealedBy });
+  const secrets = new Map<string, SealedSecret>();
+  for (const { job: one, attempt } of started) {
+    for (const { name, current } of receivedSecrets(view, one, { isDirectOnly: false, attempt })) {
+      if (current === null) return null;
+      secrets.set(name, { name, sealed: current.sealed, sealedBy: current.sealedBy });
+    }
   }
-  return received;
+  return [...secrets.values()];
 }
 
 function failedElements(view: ClusterView, array: Job, budget: Budget): readonly FailedElement[] {

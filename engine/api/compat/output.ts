@@ -33,9 +33,9 @@ export async function readOutputBytes(
     // These clients take any error for a failure of the job, and the caller may see its state.
     if (!chunk.ok && chunk.error.code === "forbidden") break;
     if (!chunk.ok) return { output: Buffer.concat(output), stderr: "", error: chunk.error.message };
-    const { stream, data, offset, skippedBytes } = chunk.value;
+    const { stream, data, offset, skippedBytes, maskedBytes = data.length } = chunk.value;
     missing += Math.max(offset - end, skippedBytes);
-    end = offset + data.length;
+    end = offset + maskedBytes;
     (stream === STDERR ? errors : output).push(data);
   }
   const stderr = Buffer.concat(errors).toString("utf8");

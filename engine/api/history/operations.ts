@@ -110,7 +110,7 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
     response: attention,
     toJson: attentionRecord,
   }),
-  read(HistoryService.listScheduleRuns, inSlices(listScheduleRuns), {
+  read(HistoryService.listScheduleRuns, listScheduleRuns, {
     roles: USERS,
     route: "GET /v1/schedules/{id}/runs",
     summary: "List the latest runs of a schedule, with the duration of each step",

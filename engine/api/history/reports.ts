@@ -14,13 +14,14 @@ import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { findFlow } from "../flows/flows.ts";
 import { jobSummaryMessage } from "../jobs/job-message.ts";
-import { maySeeValues, redactJob, valuesSince } from "../jobs/redact-job.ts";
+import { maySeeItems, redactJob, valuesSince } from "../jobs/redact-job.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
-import type { RequestOf, ResponseOf } from "../operations/handler.ts";
+import type { Handler, RequestOf, ResponseOf } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { latestRow, wasStoppedByTimeout } from "../reruns/latest-row.ts";
+import { type CarriedReader, carriedReader } from "../schedules/carried-reader.ts";
 import { mayListFiles } from "../schedules/remark-messages.ts";
 import { attention } from "./attention.ts";
 import { history } from "./job-history.ts";
@@ -86,7 +87,7 @@ function redactItems(
   const rows = timeline.rows.map((row) => {
     if (row.slowest === undefined) return row;
     const job = view.jobs.get(row.slowest.jobId as JobId);
-    return job && maySeeValues(caller, job)
+    return job && maySeeItems({ caller, view }, job)
       ? row
       : { ...row, slowest: { ...row.slowest, item: "" } };
   });
@@ -115,10 +116,15 @@ function rowOf({ context, caller, view }: Reading, job: Job): JobMessage | undef
   return redactJob({ caller, view }, job, { ...row, ...cause });
 }
 
-export const listScheduleRuns: Report<"listScheduleRuns"> = function* (
-  { view, now, caller },
-  request,
-) {
+export const listScheduleRuns: Handler<"listScheduleRuns"> = async (context, caller, request) => {
+  const readValue = await carriedReader(context, caller, request.name);
+  return inSlices(runsOfSchedule)(context, caller, { ...request, readValue });
+};
+
+const runsOfSchedule: Work<
+  RequestOf<"listScheduleRuns"> & { readonly readValue: CarriedReader },
+  ResponseOf<"listScheduleRuns">
+> = function* ({ view, now, caller }, request) {
   const schedule = view.records(SCHEDULE).get(request.name);
   if (schedule === undefined) return err(unknownSchedule(request.name));
   const runs = yield* scheduleRuns(view, schedule, {

@@ -24,7 +24,7 @@ const RUNS_DEFAULT = 30;
 const STEP_RECORDS = 4;
 
 type Request = Omit<ListScheduleRunsRequest, "name"> &
-  Pick<HistoryPage, "valuesSince" | "namesFiles"> & { readonly now: number };
+  Pick<HistoryPage, "valuesSince" | "readValue" | "namesFiles"> & { readonly now: number };
 
 /** A grid of runs and steps. */
 export function* scheduleRuns(

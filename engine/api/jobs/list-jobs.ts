@@ -16,7 +16,7 @@ import { usedBy } from "../usage/used-by.ts";
 import { jobMatcher, searchTest } from "./job-matcher.ts";
 import { jobListMessage, jobSummaryMessage } from "./job-message.ts";
 import { keptBy } from "./kept-by.ts";
-import { maySeeValues, redactJob } from "./redact-job.ts";
+import { maySeeItems, redactJob } from "./redact-job.ts";
 import { whyWaiting } from "./why-waiting.ts";
 
 const PAGE_DEFAULT = 100;
@@ -42,7 +42,7 @@ export const listJobs: Handler<"listJobs"> = async (context, caller, request) =>
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const { view, ageMillis } = reading.value;
-  const maySee = (job: Job): boolean => maySeeValues(caller, job);
+  const maySee = (job: Job): boolean => maySeeItems({ caller, view }, job);
   const isSelected = jobMatcher(view, request, maySee);
   const isFound = searchTest(view, search.value, maySee);
   const matches = (job: Job): boolean => isSelected(job) && isFound(job);

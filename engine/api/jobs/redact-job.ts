@@ -5,10 +5,19 @@ import { attemptNotes } from "../../model/notes/job-notes.ts";
 import { HIDDEN_NAME, withNames } from "../../model/notes/private-names.ts";
 import type { Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
+import { isOwner } from "../access/as-owner.ts";
 import { type Caller, mayUse, mayUseByRole } from "../pipeline/caller.ts";
+import { hiddenSecrets } from "../secrets/hidden-secrets.ts";
 import { driverNotes } from "./driver-notes.ts";
-import { jobSummaryMessage, withoutCommand, withoutSecrets } from "./job-message.ts";
+import {
+  jobSummaryMessage,
+  withoutCommand,
+  withoutItemValues,
+  withoutQuotes,
+  withoutSecrets,
+} from "./job-message.ts";
 
 /**
  * Commands, items, environment values, payloads and webhook URLs are visible to callers that may read
@@ -16,6 +25,19 @@ import { jobSummaryMessage, withoutCommand, withoutSecrets } from "./job-message
  */
 export const maySeeValues = (caller: Caller, object: Owned): boolean =>
   mayUse(caller, JobsService.readOutput.path, object);
+
+/** Items that come from a result can contain a secret. */
+export function maySeeItems(
+  reading: { readonly caller: Caller; readonly view: ClusterView },
+  job: Job,
+): boolean {
+  if (!maySeeValues(reading.caller, job)) return false;
+  const isFromResult =
+    job.spec.relates &&
+    !isOwner(reading.caller, job) &&
+    specOf(job.spec).array?.itemsFrom !== undefined;
+  return !isFromResult || hiddenSecrets(reading, job).length === 0;
+}
 
 /** The caller sees the carried values of the runs that started after this log index. */
 export function valuesSince(caller: Caller, schedule: Schedule): number {
@@ -30,8 +52,22 @@ export const redactJob = (
   message: JobMessage,
 ): JobMessage =>
   maySeeValues(caller, job)
-    ? withFileNames(view, job, message)
+    ? forReader({ caller, view }, job, message)
     : withoutCommand(withoutSecrets(message));
+
+/** Details, names of files and items from a result are what a job wrote, and can quote a secret. */
+function forReader(
+  reading: { readonly caller: Caller; readonly view: ClusterView },
+  job: Job,
+  message: JobMessage,
+): JobMessage {
+  const hasItems = message.spec?.array?.itemsFrom !== undefined;
+  const mayQuote = hasItems || message.detail !== "" || message.attempts.length > 0;
+  if (!mayQuote || hiddenSecrets(reading, job).length === 0)
+    return withFileNames(reading.view, job, message);
+  const unquoted = { ...withoutQuotes(message), attempts: message.attempts.map(withoutQuotes) };
+  return hasItems ? withoutItemValues(unquoted) : unquoted;
+}
 
 function withFileNames(view: ClusterView, job: Job, message: JobMessage): JobMessage {
   if (message.attempts.length === 0 && !message.detail.includes(HIDDEN_NAME)) return message;

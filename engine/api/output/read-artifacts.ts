@@ -8,7 +8,7 @@ import { InvariantError } from "../../lib/assert.ts";
 import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
-import { STDOUT_RESULT_NAME } from "../../model/files/artifact-paths.ts";
+import { resultName, STDOUT_RESULT_NAME } from "../../model/files/artifact-paths.ts";
 import { attemptId, isJobId } from "../../model/ids.ts";
 import type { ArtifactChunk, ArtifactRequest } from "../../platform/artifact-reader.ts";
 import { chunksFrom, positionAfter } from "../../platform/artifact-reader.ts";
@@ -23,6 +23,8 @@ import type { Reader } from "../pipeline/caller.ts";
 import { rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
+import { finderFor, hiddenSecrets } from "../secrets/hidden-secrets.ts";
+import { maskNames, maskResult, rejectSecretFiles } from "./mask-artifacts.ts";
 import type { Results } from "./output-holders.ts";
 import { fromStore, fromTaskHost, isHeld } from "./output-holders.ts";
 import type { HeldHere } from "./output-source.ts";
@@ -47,12 +49,15 @@ export async function* readArtifacts(
   if (rejection !== null) return yield err(rejection);
   const attempt = endedAttempt(view, job.value, request.attempt);
   if (!attempt.ok) return yield attempt;
-  const { list, resumeAt } = request;
-  const wanted = { path: storedPath(request.path), list, resumeAt, signal: caller.signal };
+  const chunks = await chunksFor(context, caller, {
+    request,
+    job: job.value,
+    attempt: attempt.value,
+  });
   let isThere = request.path === "";
   const holderAddress = otherHolder(context, attempt.value);
   let sentBytes = 0;
-  for await (const chunk of artifactsOf(context, attempt.value, wanted)) {
+  for await (const chunk of chunks) {
     if (!chunk.ok) return yield chunk;
     isThere = true;
     if (isHidden(chunk.value, job.value, request)) continue;
@@ -61,6 +66,38 @@ export async function* readArtifacts(
     yield ok({ ...message(chunk.value), attempt: attempt.value.number, ...hint });
   }
   if (!isThere) yield err(noArtifact(job.value, request.path));
+}
+
+/** The requested files, as far as they reveal no secret to the caller. */
+async function chunksFor(
+  context: ApiContext,
+  caller: Reader,
+  {
+    request,
+    job,
+    attempt,
+  }: { readonly request: ReadArtifactsRequest; readonly job: Job; readonly attempt: Attempt },
+): Promise<Results<ArtifactChunk>> {
+  const { list, resumeAt } = request;
+  const wanted = { path: storedPath(request.path), list, resumeAt, signal: caller.signal };
+  const finder = await finderFor(
+    context,
+    hiddenSecrets({ view: context.replica.view, caller }, job, attempt),
+  );
+  if (!finder.ok) return [finder];
+  if (finder.value === null) return artifactsOf(context, attempt, wanted);
+  if (list) return maskNames(finder.value, artifactsOf(context, attempt, wanted));
+  const whole = artifactsOf(context, attempt, {
+    ...wanted,
+    resumeAt: resumeAt && { ...resumeAt, offset: 0 },
+  });
+  const resultPath = storedPath(resultName(specOf(job.spec)));
+  // A client that wants every kind of file makes a copy.
+  const isResult = resultPath !== "" && wanted.path === resultPath && !request.allKinds;
+  return chunksFrom(
+    resumeAt,
+    isResult ? maskResult(finder.value, whole) : rejectSecretFiles(finder.value, whole, resultPath),
+  );
 }
 
 function isHidden({ kind, path }: ArtifactChunk, job: Job, request: ReadArtifactsRequest): boolean {
@@ -91,7 +128,11 @@ export async function* artifactsOf(
   if (stored !== null) return yield* stored;
   // Undefined until the first chunk, which a caller that resumes must get even if it is empty.
   let reached: ArtifactRequest["resumeAt"];
-  const rest = () => ({ ...wanted, resumeAt: reached ?? wanted.resumeAt, attemptId: attempt.id });
+  const rest = (): ArtifactRequest => ({
+    ...wanted,
+    resumeAt: reached ?? wanted.resumeAt,
+    attemptId: attempt.id,
+  });
   const chunks = fromTaskHost(context, attempt, (source) =>
     chunksFrom(
       reached,

@@ -51,7 +51,7 @@ function report(node: FakeNode, nodeId: NodeId, change: Partial<AttemptReport>, 
     phase: "running",
     ...NOTHING_RAN,
     startedAt,
-    driver: "plain",
+    driver: "unshare",
   };
   node.apply({ kind: "report-attempts", reports: [{ ...base, ...change }] });
 }

@@ -15,6 +15,8 @@ import { rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining } from "../pipeline/errors.ts";
 import { readView } from "../pipeline/read.ts";
+import { finderFor, hiddenSecrets } from "../secrets/hidden-secrets.ts";
+import { maskOutput } from "./mask-output.ts";
 import { attemptOutput } from "./output-source.ts";
 
 type Chunks = AsyncGenerator<Result<ChunkMessage, NlError>>;
@@ -52,12 +54,13 @@ export async function* readOutput(
   const rejection = rejectUnlessOwner(caller, JobsService.readOutput.path, found.value);
   if (rejection !== null) return yield err(rejection);
   const signal = AbortSignal.any([caller.signal, context.stopping]);
-  yield* readJob({ context, request, jobId: found.value.id, signal });
+  yield* readJob({ context, caller, request, jobId: found.value.id, signal });
   if (context.stopping.aborted) yield err(draining(context.nodeId));
 }
 
 type Reading = {
   readonly context: ApiContext;
+  readonly caller: Reader;
   readonly request: ReadOutputRequest;
   readonly jobId: JobId;
   readonly signal: AbortSignal;
@@ -123,7 +126,34 @@ async function* readAttempt(
   attempt: Attempt,
   cursor: Cursor,
 ): AsyncGenerator<Result<ChunkMessage, NlError>, "ended" | "again"> {
-  for await (const chunk of attemptOutput(reading.context, readFrom(reading, attempt, cursor))) {
+  const { context, caller } = reading;
+  const { view } = context.replica;
+  const job = view.jobs.get(attempt.jobId);
+  if (job === undefined) return "again";
+  const hidden = hiddenSecrets({ view, caller }, job, attempt);
+  const finder = hidden.length === 0 ? ok(null) : await finderFor(context, hidden);
+  if (!finder.ok) {
+    yield finder;
+    return "ended";
+  }
+  const wanted = readFrom(reading, attempt, cursor);
+  const chunks =
+    finder.value === null
+      ? attemptOutput(context, wanted)
+      : maskOutput(
+          finder.value,
+          (range) => attemptOutput(context, { ...wanted, ...range }),
+          wanted,
+        );
+  return yield* sendChunks(reading, chunks, cursor);
+}
+
+async function* sendChunks(
+  reading: Reading,
+  chunks: Chunks,
+  cursor: Cursor,
+): AsyncGenerator<Result<ChunkMessage, NlError>, "ended" | "again"> {
+  for await (const chunk of chunks) {
     if (!chunk.ok) return yield* onFailure(reading, cursor, chunk.error);
     yield* emitChunk(reading, chunk.value);
     advance(cursor, chunk.value);

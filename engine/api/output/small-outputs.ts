@@ -12,6 +12,7 @@ import { RANGES_MAX, readSlices } from "../blobs/read-blobs.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
+import { hiddenSecrets } from "../secrets/hidden-secrets.ts";
 import { messages } from "./output-source.ts";
 
 /** Limits on one stored output, and on all those of a response. */
@@ -62,7 +63,7 @@ export async function withSmallOutputs(
   });
 }
 
-/** The attempt that `Jobs.ReadOutput` would read, if it wrote little. */
+/** The attempt that `Jobs.ReadOutput` would read, if it wrote little and needs no mask. */
 function readableAttempt(
   { replica: { view } }: ApiContext,
   caller: Caller,
@@ -72,6 +73,7 @@ function readableAttempt(
   if (job === undefined || !maySeeValues(caller, job)) return null;
   const last = view.attemptsOf(job.id).at(-1);
   if (last?.state !== "exited" || last.startedAt === null) return null;
+  if (hiddenSecrets({ view, caller }, job, last).length > 0) return null;
   return last.stdoutBytes + last.stderrBytes <= OUTPUT_BYTES_MAX ? last : null;
 }
 

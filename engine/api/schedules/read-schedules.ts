@@ -16,6 +16,7 @@ import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { maySeeValues, valuesSince } from "../jobs/redact-job.ts";
 import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
+import { type CarriedReader, carriedReader } from "./carried-reader.ts";
 import { removalEffects } from "./edits/edit-effects.ts";
 import { startsOnResume } from "./edits/resume-effects.ts";
 import { missingSchedule, recordedChanges } from "./recorded-changes.ts";
@@ -38,11 +39,12 @@ export const listSchedules = withView<"listSchedules">(({ caller, view }) => {
   return ok({ schedules, index: view.appliedIndex });
 });
 
-export const getSchedule = withView<"getSchedule">(({ context, caller, view, request }) => {
+export const getSchedule = withView<"getSchedule">(async ({ context, caller, view, request }) => {
+  const readValue = await carriedReader(context, caller, request.name);
   const schedule = view.records(SCHEDULE).get(request.name);
   const after = request.after || context.platform.clock.now();
   const present = schedule && {
-    ...scheduleResponse(view, caller, { ...request, after, schedule }),
+    ...scheduleResponse(view, caller, { ...request, after, schedule, readValue }),
     startsOnResume: startsOnResume(view, schedule, context.replica.clockTime()),
   };
   if (!request.withChanges)
@@ -56,7 +58,7 @@ export const getSchedule = withView<"getSchedule">(({ context, caller, view, req
 function scheduleResponse(
   view: ClusterView,
   caller: Caller,
-  request: GetScheduleRequest & { readonly schedule: Schedule },
+  request: GetScheduleRequest & { readonly schedule: Schedule; readonly readValue: CarriedReader },
 ): GetScheduleResponse {
   const { schedule, nextCount, historyLimit, historyBefore, withRemovalEffects, foldEmpty } =
     request;
@@ -67,10 +69,11 @@ function scheduleResponse(
     limit: Math.min(historyLimit || HISTORY_DEFAULT, HISTORY_PAGE_MAX),
     before: historyBefore || Number.POSITIVE_INFINITY,
     valuesSince: valuesSince(caller, schedule),
+    readValue: request.readValue,
     namesFiles: (run) => mayListFiles(caller, view, run),
     foldsEmpty: foldEmpty,
   });
-  const carried = detail === "all" ? carriedMessage(view, schedule) : undefined;
+  const carried = detail === "all" ? carriedMessage(view, schedule, request.readValue) : undefined;
   const message = {
     ...scheduleMessage(schedule, view, detail),
     ...visibleOrigin(caller, schedule),
@@ -93,8 +96,12 @@ function scheduleResponse(
   };
 }
 
-export function carriedMessage(view: ClusterView, schedule: Schedule): CarriedResult | undefined {
+export function carriedMessage(
+  view: ClusterView,
+  schedule: Schedule,
+  readValue: CarriedReader = valueText,
+): CarriedResult | undefined {
   const carried = historyOf(view, schedule)?.carried;
-  const value = valueText(view, carried?.valueId);
+  const value = readValue(view, carried?.valueId);
   return carried && value !== undefined ? { value, at: carried.at } : undefined;
 }

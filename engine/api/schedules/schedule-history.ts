@@ -16,6 +16,7 @@ import { needsStatus } from "../../state/schedules/needs-status.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { firingIds } from "../../state/schedules/start-run.ts";
 import { isRunRepaired } from "../history/repairs.ts";
+import type { CarriedReader } from "./carried-reader.ts";
 import { queuedFor } from "./queued-run.ts";
 import { remarksOfRun } from "./remark-messages.ts";
 
@@ -25,6 +26,7 @@ export type HistoryPage = {
   readonly before: number;
   /** Includes the carried results of the runs that started after this log index. */
   readonly valuesSince?: number | undefined;
+  readonly readValue?: CarriedReader;
   readonly namesFiles?: (run: ScheduledRun) => boolean;
   /** Consecutive empty runs share the entry of the last one, and count as one towards `limit`. */
   readonly foldsEmpty?: boolean | undefined;
@@ -37,14 +39,15 @@ const COMPARED_RUNS_MAX = 999;
 export function scheduleHistory(
   view: ClusterView,
   schedule: Schedule,
-  { limit, before, valuesSince = Number.POSITIVE_INFINITY, namesFiles, foldsEmpty }: HistoryPage,
+  page: HistoryPage,
 ): ScheduleFiring[] {
+  const { limit, before, valuesSince = Number.POSITIVE_INFINITY, namesFiles, foldsEmpty } = page;
   const entries: ScheduleFiring[] = [];
   for (let until = before; entries.length < limit; ) {
     const [run] = runsBefore(view, schedule, until);
     if (run === undefined) break;
     const folded = foldsEmpty && run.isEmpty ? emptyRunsUpTo(view, run) : {};
-    const values = (run.carry?.startedIndex ?? 0) > valuesSince && carriedFields(view, run);
+    const values = (run.carry?.startedIndex ?? 0) > valuesSince && carriedFields(view, run, page);
     const remarks = remarksOfRun(view, run, namesFiles?.(run) ?? false);
     entries.push({ ...firingMessage(view, schedule, run), ...remarks, ...folded, ...values });
     until = folded.emptySince ?? run.at;
@@ -66,9 +69,13 @@ function emptyRunsUpTo(view: ClusterView, run: ScheduledRun): Partial<ScheduleFi
   return emptyRuns > 1 ? { emptyRuns, emptySince } : {};
 }
 
-const carriedFields = (view: ClusterView, run: ScheduledRun): Partial<ScheduleFiring> => ({
-  previousResult: valueText(view, run.receivedId),
-  storedResult: valueText(view, run.storedId),
+const carriedFields = (
+  view: ClusterView,
+  run: ScheduledRun,
+  { readValue = valueText }: HistoryPage,
+): Partial<ScheduleFiring> => ({
+  previousResult: readValue(view, run.receivedId),
+  storedResult: readValue(view, run.storedId),
 });
 
 function firingMessage(view: ClusterView, schedule: Schedule, run: ScheduledRun): ScheduleFiring {

@@ -7,7 +7,7 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
 import { statusMessage } from "../cluster/status.ts";
 import { changedJobId } from "../jobs/job-changes.ts";
-import { maySeeValues } from "../jobs/redact-job.ts";
+import { maySeeItems } from "../jobs/redact-job.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
 import { nodeMessages } from "../nodes/node-message.ts";
 import { reauthorize } from "../pipeline/admit-caller.ts";
@@ -320,7 +320,8 @@ export class WatchHub {
       sent: this.#sent,
       runs: new WatchedRuns(replica.view, filter),
       isDetailed: filter.jobId !== null,
-      maySee: (job) => current.ok && maySeeValues(current.value, job),
+      maySee: (job) =>
+        current.ok && maySeeItems({ caller: current.value, view: replica.view }, job),
       // Omits the queue position, which changes even when the job does not.
       waitingFor: (jobId) => why.of(jobId)?.words ?? "",
     };

@@ -1,3 +1,4 @@
+import { MASK, quotedForms } from "../secrets/secret-spellings.ts";
 import { WordMatcher } from "./word-matcher.ts";
 
 /** Replaces values in a text with `***`. */
@@ -6,7 +7,6 @@ export type Mask = (text: string) => string;
 /** Marks where a text was cut, as `clip` does. The part of a value next to it is masked too. */
 export const CUT = "…";
 
-const MASKED = "***";
 /** A shorter part of a value, such as the `}` of a JSON key file, matches too much other text. */
 const PART_LENGTH_MIN = 3;
 
@@ -15,7 +15,9 @@ const PART_LENGTH_MIN = 3;
  * mask takes time in proportion to the values, and using it in proportion to the text.
  */
 export function createMask(values: readonly string[]): Mask {
-  const lines = [...new Set(values.flatMap(significantLines))];
+  const lines = [
+    ...new Set(values.flatMap(significantLines).flatMap((line) => [line, ...quotedForms(line)])),
+  ];
   const forward = new WordMatcher(lines);
   let backward: WordMatcher | undefined;
   return (text) => {
@@ -53,7 +55,7 @@ function replaceRanges(text: string, ends: Uint32Array): string {
   let result = "";
   let next = 0;
   ends.forEach((end, start) => {
-    if (end > 0 && start >= next) result += text.slice(next, start) + MASKED;
+    if (end > 0 && start >= next) result += text.slice(next, start) + MASK;
     next = Math.max(next, end);
   });
   return result + text.slice(next);

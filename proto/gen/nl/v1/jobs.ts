@@ -667,7 +667,11 @@ export interface ArtifactPiece {
     | number
     | undefined;
   /** During a long relayed read: a server that has the files, where the caller can resume. */
-  holderAddress?: string | undefined;
+  holderAddress?:
+    | string
+    | undefined;
+  /** The file is a result, in which "***" replaces a secret. */
+  isMasked?: boolean | undefined;
 }
 
 export interface PutUploadRequest {
@@ -803,6 +807,8 @@ export interface OutputChunk {
    * unknown.
    */
   written: WrittenAt[];
+  /** Set if `data` is "***" in place of a secret: the number of bytes from `offset` on that it replaces. */
+  maskedBytes?: number | undefined;
 }
 
 export interface WrittenAt {
@@ -5929,6 +5935,7 @@ function createBaseArtifactPiece(): ArtifactPiece {
     modifiedAt: undefined,
     attempt: undefined,
     holderAddress: undefined,
+    isMasked: undefined,
   };
 }
 
@@ -5966,6 +5973,9 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
     }
     if (message.holderAddress !== undefined) {
       writer.uint32(90).string(message.holderAddress);
+    }
+    if (message.isMasked !== undefined) {
+      writer.uint32(1800).bool(message.isMasked);
     }
     return writer;
   },
@@ -6071,6 +6081,14 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
             message.holderAddress = reader.string();
             continue;
           }
+          case 225: {
+            if (tag !== 1800) {
+              break;
+            }
+
+            message.isMasked = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6099,6 +6117,7 @@ export const ArtifactPiece: MessageFns<ArtifactPiece> = {
     message.modifiedAt = object.modifiedAt ?? undefined;
     message.attempt = object.attempt ?? undefined;
     message.holderAddress = object.holderAddress ?? undefined;
+    message.isMasked = object.isMasked ?? undefined;
     return message;
   },
 };
@@ -6982,6 +7001,7 @@ function createBaseOutputChunk(): OutputChunk {
     skippedCause: "",
     nodeId: "",
     written: [],
+    maskedBytes: undefined,
   };
 }
 
@@ -7016,6 +7036,9 @@ export const OutputChunk: MessageFns<OutputChunk> = {
     }
     for (const v of message.written) {
       WrittenAt.encode(v!, writer.uint32(82).fork()).join();
+    }
+    if (message.maskedBytes !== undefined) {
+      writer.uint32(1800).uint64(message.maskedBytes);
     }
     return writer;
   },
@@ -7113,6 +7136,14 @@ export const OutputChunk: MessageFns<OutputChunk> = {
             message.written.push(WrittenAt.decode(reader, reader.uint32()));
             continue;
           }
+          case 225: {
+            if (tag !== 1800) {
+              break;
+            }
+
+            message.maskedBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7140,6 +7171,7 @@ export const OutputChunk: MessageFns<OutputChunk> = {
     message.skippedCause = object.skippedCause ?? "";
     message.nodeId = object.nodeId ?? "";
     message.written = object.written?.map((e) => WrittenAt.fromPartial(e)) || [];
+    message.maskedBytes = object.maskedBytes ?? undefined;
     return message;
   },
 };
