@@ -3240,6 +3240,32 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/token-certificates:
+    post:
+      operationId: certifyToken
+      tags:
+        - token-certificates
+      summary: Exchange an API token for a certificate that counts as that token
+      parameters: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/CertifyTokenRequest"
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/CertifyTokenResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -13264,4 +13290,47 @@ components:
         - jobs
         - jobsTotal
         - index
+      additionalProperties: {}
+    CertifyTokenRequest:
+      type: object
+      properties:
+        requestPem:
+          type: string
+          description: "PKCS #10"
+      required:
+        - requestPem
+      additionalProperties: false
+    CertifyTokenResponse:
+      type: object
+      properties:
+        certificatePem:
+          type: string
+        caPem:
+          type: string
+        serial:
+          type: string
+        expiresAt:
+          type: number
+        user:
+          type: string
+        role:
+          type: string
+          enum:
+            - ""
+            - admin
+            - operator
+            - submitter
+            - viewer
+        addresses:
+          type: array
+          items:
+            type: string
+      required:
+        - certificatePem
+        - caPem
+        - serial
+        - expiresAt
+        - user
+        - role
+        - addresses
       additionalProperties: {}

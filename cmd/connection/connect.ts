@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
@@ -44,6 +45,14 @@ export async function openClient(
   const root = dataRoot(invocation.text("data"), world.env);
   const timeout = await requestTimeout(invocation);
   const paths = credentialPaths(invocation, world, root);
+  const token = world.env["NL_TOKEN"]?.trim() ?? "";
+  if (token !== "" && !hasCertificate(invocation, world, paths)) {
+    const { logInWithToken } = await import("./token-login.ts");
+    const servers = { given: givenAddresses(invocation, world), urls: world.env["NL_URL"] ?? "" };
+    const login = await logInWithToken(token, servers);
+    const { connect } = await import("../../engine/client/grpc-client.ts");
+    return connect({ ...login, requestTimeoutMillis: timeout, onDelay });
+  }
   if (addressesNamed(invocation, world)) {
     return connectWith(knownAddresses(invocation, world), paths, { timeout, onDelay });
   }
@@ -53,6 +62,10 @@ export async function openClient(
   const onLeader = (leader: string) => rememberLeader(root, leader);
   return connectWith(addresses, paths, { timeout, onDelay, onLeader });
 }
+
+/** A certificate that the user has named counts even if it is missing, so that its error is seen. */
+const hasCertificate = (invocation: Invocation, { env }: World, { cert }: Credentials): boolean =>
+  invocation.isGiven("cert") || Boolean(env["NL_CERT"]) || existsSync(cert);
 
 /** On the machine of a node that has joined, `nl up` would create a second cluster. */
 async function rejectWithoutLogin(invocation: Invocation, world: World): Promise<void> {
@@ -195,8 +208,7 @@ export async function readPem(path: string): Promise<string> {
     throw nlFailure(
       "unauthenticated",
       `certificate file ${path} not found`,
-      "specify the files with --ca-cert, --cert and --key; an admin can create them: nl " +
-        "certs issue",
+      "set NL_TOKEN, or specify the files with --ca-cert, --cert and --key (nl help authentication)",
     );
   }
 }

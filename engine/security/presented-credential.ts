@@ -25,21 +25,26 @@ export type PresentedCredential = {
 export const credentialOf = ({ kind, id }: Pick<PresentedCredential, "kind" | "id">): string =>
   `${kind === "session" ? "certificate" : kind}/${id}`;
 
+export type NamedToken = Pick<PresentedCredential, "id" | "endsWith">;
+
 type Dates = Pick<PresentedCredential, "id" | "expiresAt">;
 
 /**
  * Keyed by a connection's certificate buffer, so it is parsed once per connection, not per call.
  */
-const read = new WeakMap<Uint8Array, Dates & Pick<PresentedCredential, "maxRole">>();
+const read = new WeakMap<Uint8Array, Omit<PresentedCredential, "role">>();
 
 /** The credential of a DER certificate that TLS has verified. */
 export function presentedCertificate(der: Uint8Array, role: Role): PresentedCredential {
   const fields = read.getOrInsertComputed(der, () => {
     const certificate = new X509Certificate(der);
     const maxRole = /^title=max-role:(.*)$/m.exec(certificate.subject)?.[1];
-    return { ...datesOf(certificate), maxRole: parseMaxRole(maxRole) };
+    const own = { ...datesOf(certificate), maxRole: parseMaxRole(maxRole) };
+    const [, id, endsWith] = /^title=token:([^:\n]*):?(.*)$/m.exec(certificate.subject) ?? [];
+    if (id === undefined) return { kind: "certificate", ...own };
+    return { kind: "token", ...own, id, ...(endsWith && { endsWith }) };
   });
-  return { kind: "certificate", role, ...fields };
+  return { role, ...fields };
 }
 
 const OID_TITLE = "2.5.4.12";
@@ -47,6 +52,10 @@ const OID_TITLE = "2.5.4.12";
 /** The part of a certificate's subject that holds `maxRole`. */
 export const maxRoleAttribute = (maxRole: Role | undefined): Record<string, string[]>[] =>
   maxRole === undefined ? [] : [{ [OID_TITLE]: [`max-role:${maxRole}`] }];
+
+/** The part of a certificate's subject that makes it count as this token. */
+export const tokenAttribute = (token: NamedToken | undefined): Record<string, string[]>[] =>
+  token === undefined ? [] : [{ [OID_TITLE]: [`token:${token.id}:${token.endsWith ?? ""}`] }];
 
 /** An unknown role, from a later version, counts as the lowest. */
 export function parseMaxRole(text: unknown): Role | undefined {

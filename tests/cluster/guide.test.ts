@@ -67,7 +67,8 @@ const REPLACEMENTS: readonly (readonly [string | RegExp, string])[] = [
   ["nl user invite bea --team data", `nl user invite bea --team data >${lab.path("link")}`],
   ["nl worker up", "nl worker up --yes"],
   ["'LINK'", `"$(cat ${lab.path("link")})"`],
-  ["--out ../ci", `--out ${lab.path("ci")}`],
+  [">../ci-token", `>${lab.path("ci-token")}`],
+  ["export NL_ADDR=127", `export NL_TOKEN="$(cat ${lab.path("ci-token")})" NL_ADDR=127`],
 ];
 
 const SSH = `for command; do :; done; cd ${lab.path("box")}; HOME=$PWD exec sh -c "$command"`;

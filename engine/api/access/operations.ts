@@ -6,6 +6,7 @@ import { ROLES } from "../../security/identity.ts";
 import { idempotentWrite, type Operation, read, write } from "../operations/declare.ts";
 import { ADMINS, OPERATORS, OWN_USER, SERVERS, USERS } from "../operations/grants.ts";
 import { createLogin, createToken, describeCaller } from "./access.ts";
+import { certifyToken } from "./certify-token.ts";
 import {
   issueCertificate,
   listCredentials,
@@ -23,6 +24,19 @@ import { whoamiRoute } from "./whoami-route.ts";
 
 const role = z.enum(["", ...ROLES]);
 const members = z.array(z.string());
+
+const LOGIN = {
+  body: z.strictObject({ requestPem: z.string().describe("PKCS #10") }),
+  response: z.looseObject({
+    certificatePem: z.string(),
+    caPem: z.string(),
+    serial: z.string(),
+    expiresAt: z.number(),
+    user: z.string(),
+    role,
+    addresses: z.array(z.string()),
+  }),
+};
 
 export const ACCESS_OPERATIONS: readonly Operation[] = [
   // No REST route: a leaked token could otherwise renew itself forever. The handler also checks
@@ -45,16 +59,13 @@ export const ACCESS_OPERATIONS: readonly Operation[] = [
     roles: USERS,
     route: "POST /v1/login",
     summary: "Exchange an OpenID Connect token for a certificate",
-    body: z.strictObject({ requestPem: z.string().describe("PKCS #10") }),
-    response: z.looseObject({
-      certificatePem: z.string(),
-      caPem: z.string(),
-      serial: z.string(),
-      expiresAt: z.number(),
-      user: z.string(),
-      role,
-      addresses: z.array(z.string()),
-    }),
+    ...LOGIN,
+  }),
+  read(AccessService.certifyToken, certifyToken, {
+    roles: USERS,
+    route: "POST /v1/token-certificates",
+    summary: "Exchange an API token for a certificate that counts as that token",
+    ...LOGIN,
   }),
   // Own: a token sees only itself; a certificate sees those of its user with the same or a lower role.
   read(AccessService.listCredentials, listCredentials, {

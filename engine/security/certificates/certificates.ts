@@ -4,7 +4,7 @@ import type { X509CertificateGenerator } from "@peculiar/x509";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import { formatPrincipal, isName, type PersonalBinding, type Role } from "../identity.ts";
-import { maxRoleAttribute } from "../presented-credential.ts";
+import { maxRoleAttribute, type NamedToken, tokenAttribute } from "../presented-credential.ts";
 import { isUserName } from "../user-name.ts";
 import { CLUSTER_SERVER_NAME, NOMAD_LITE_SERVER_NAME, nodeServerName } from "./server-name.ts";
 
@@ -115,6 +115,7 @@ type ClientNames = {
   readonly user: string;
   readonly role: Role;
   readonly maxRole?: Role | undefined;
+  readonly token?: NamedToken | undefined;
   readonly now: UnixMillis;
   /** Defaults to the lifetime of the CA. */
   readonly lifetimeMillis?: number;
@@ -188,6 +189,7 @@ async function clientLeaf(authority: Authority, client: ClientNames): Promise<Le
       { O: [authority.clusterId] },
       { OU: [client.role] },
       ...maxRoleAttribute(client.maxRole),
+      ...tokenAttribute(client.token),
     ],
     extensions: [
       new x509.SubjectAlternativeNameExtension([{ type: "url", value: uri }]),

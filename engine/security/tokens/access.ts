@@ -8,6 +8,7 @@ import type { CertificateFileError } from "../certificates/certificate-files.ts"
 import { type Authority, certifyClient } from "../certificates/certificates.ts";
 import type { LoadAuthorities } from "../certificates/held-certificates.ts";
 import type { Role } from "../identity.ts";
+import type { NamedToken } from "../presented-credential.ts";
 import { type Issuer, issuerOf } from "./issuer.ts";
 import {
   deriveTokenKeys,
@@ -155,7 +156,12 @@ export class Access {
       user,
       maxRole,
       expiresAt,
-    }: Pick<SessionUser, "user" | "maxRole"> & { readonly expiresAt: UnixMillis },
+      token,
+    }: Pick<SessionUser, "user" | "maxRole"> & {
+      readonly expiresAt: UnixMillis;
+      /** The certificate counts as this token. */
+      readonly token?: NamedToken;
+    },
     requestPem: string,
   ): Promise<Result<string, NlError>> {
     const authorities = await this.#authorities();
@@ -165,7 +171,7 @@ export class Access {
     const now = this.#clock.now();
     const lifetimeMillis = expiresAt - now;
     const client = { user: user.name, role: user.role, maxRole, lifetimeMillis, now, requestPem };
-    const certified = await certifyClient(signing, client);
+    const certified = await certifyClient(signing, { ...client, token });
     if (certified.ok) return certified;
     const why = "detail" in certified.error ? certified.error.detail : "invalid name";
     return failWith("invalid_argument", `invalid certificate request: ${why}`);

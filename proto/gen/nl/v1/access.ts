@@ -3189,6 +3189,16 @@ export const AccessService = {
     responseSerialize: (value: LogInResponse): Buffer => Buffer.from(LogInResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): LogInResponse => LogInResponse.decode(value),
   },
+  /** Exchanges an API token for a certificate that counts as that token. */
+  certifyToken: {
+    path: "/nl.v1.Access/CertifyToken" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: LogInRequest): Buffer => Buffer.from(LogInRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): LogInRequest => LogInRequest.decode(value),
+    responseSerialize: (value: LogInResponse): Buffer => Buffer.from(LogInResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): LogInResponse => LogInResponse.decode(value),
+  },
   /**
    * Lists issued and revoked tokens and certificates: the caller's own, or all for an
    * administrator.
@@ -3325,6 +3335,8 @@ export interface AccessServer extends UntypedServiceImplementation {
   renewCertificate: handleUnaryCall<RenewCertificateRequest, IssueCertificateResponse>;
   /** Exchanges an OpenID Connect token for a short-lived certificate. */
   logIn: handleUnaryCall<LogInRequest, LogInResponse>;
+  /** Exchanges an API token for a certificate that counts as that token. */
+  certifyToken: handleUnaryCall<LogInRequest, LogInResponse>;
   /**
    * Lists issued and revoked tokens and certificates: the caller's own, or all for an
    * administrator.
@@ -3445,6 +3457,22 @@ export interface AccessClient extends Client {
     callback: (error: ServiceError | null, response: LogInResponse) => void,
   ): ClientUnaryCall;
   logIn(
+    request: LogInRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: LogInResponse) => void,
+  ): ClientUnaryCall;
+  /** Exchanges an API token for a certificate that counts as that token. */
+  certifyToken(
+    request: LogInRequest,
+    callback: (error: ServiceError | null, response: LogInResponse) => void,
+  ): ClientUnaryCall;
+  certifyToken(
+    request: LogInRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: LogInResponse) => void,
+  ): ClientUnaryCall;
+  certifyToken(
     request: LogInRequest,
     metadata: Metadata,
     options: Partial<CallOptions>,
