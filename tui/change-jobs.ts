@@ -79,10 +79,10 @@ function call(host: Host, effect: JobsEffect, jobId: string): CallResult<unknown
     case "drop":
       return client.dropDeadLetters([jobId]);
     case "rerun": {
-      const { current } = effect;
+      const { current, original } = effect;
       const job = findJob(store.ui, store.model, jobId);
       const onlyFailed = job !== undefined && keepsElements(job);
-      return client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed, current });
+      return client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed, current, original });
     }
     default:
       return effect satisfies never;

@@ -146,8 +146,8 @@ function change(host: Host, effect: Change): Promise<Message> {
     case "pause":
       return pauseOrResume(host, effect);
     case "resume-flow": {
-      const { flowId: flow, onlyStep, current = false } = effect;
-      const options = { onlyFailed: onlyStep === undefined, onlyStep, current };
+      const { flowId: flow, onlyStep, current, original } = effect;
+      const options = { onlyFailed: onlyStep === undefined, onlyStep, current, original };
       const call = client.rerunFlow({ flow, newFlowId: newId(), ...options });
       return report(`resumed flow ${flow}`, call);
     }

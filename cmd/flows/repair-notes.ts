@@ -1,9 +1,6 @@
 import type { FlowInfo, Job, RerunPlan } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import {
-  affectsRerun,
-  changedText,
-  currentCommand,
   type RunChanges,
   replacedText,
   takeOverText,
@@ -22,21 +19,11 @@ const NAMED_STEPS_MAX = 8;
 export const resumeCommand = (flowId: string, changes: RunChanges | undefined): string =>
   withVersions(`nl flow rerun --failed ${flowId}`, changes);
 
-/** For a rerun of a scheduled run: whether it counts, and which definition it uses if they differ. */
-export function runChangeNotes(
-  changes: RunChanges | undefined,
-  version: "earlier" | "present" | "file",
-): string[] {
-  if (changes === undefined) return [];
-  const notes = changes.isReplaced ? [replacedText(changes)] : [];
-  if (changes.takeOver && version === "earlier") notes.push(takeOverText(changes.takeOver));
-  if (version === "file" || !affectsRerun(changes)) return notes;
-  const toPresent = changes.step === "" ? ", add --current" : `: ${currentCommand("", changes)}`;
-  const other = version === "present" ? "earlier one, omit --current" : `present one${toPresent}`;
-  return [
-    ...notes,
-    `${changedText(changes)}; the rerun uses the ${version} definition; for the ${other}`,
-  ];
+/** For a rerun of a scheduled run: whether it counts, and whose it is. */
+export function runChangeNotes(changes: RunChanges | undefined, isEarlier: boolean): string[] {
+  const notes = changes?.isReplaced ? [replacedText(changes)] : [];
+  if (changes?.takeOver && isEarlier) notes.push(takeOverText(changes.takeOver));
+  return notes;
 }
 
 /** For commands that read a job's output. Null unless the job's step is out of date. */

@@ -1,10 +1,10 @@
 import type { Client } from "../../engine/client/client.ts";
 import type { JobId } from "../../engine/model/ids.ts";
-import { hasOtherDefinition, withVersions } from "../../engine/model/notes/run-changes.ts";
+import { withVersions } from "../../engine/model/notes/run-changes.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { printId } from "../jobs/submit/run-job.ts";
-import { isForPeople, outputFormat, printRows } from "../print/print.ts";
+import { outputFormat, printRows } from "../print/print.ts";
 import { type NamedRun, onlyJob, runName } from "../schedules/named-run.ts";
 import {
   noteChangedSteps,
@@ -24,9 +24,6 @@ import { awaitStarted } from "./started-flow.ts";
 
 /** What `nl flow rerun` and `nl rerun` have in common. */
 
-const UNCHANGED_NOTE =
-  "the rerun uses the earlier definition, with its upload if it has one; to change them, add --current, or -f FILE without a schedule";
-
 /** Reruns a flow, prints its id and notes, and obeys `--wait`. */
 export async function submitRerun(
   client: Client,
@@ -39,22 +36,13 @@ export async function submitRerun(
   const format = outputFormat(invocation);
   if (dryRun) printRows(plan?.steps ?? [], PLAN_PRINTING, context);
   else printId(flowId, format, world);
-  const changes = plan?.remainder?.runChanges;
-  const version = jobs ? "file" : current ? "present" : "earlier";
-  if (
-    version === "earlier" &&
-    !hasOtherDefinition(changes) &&
-    !changes?.takeOver &&
-    isForPeople(format)
-  ) {
-    world.err(`nl: ${UNCHANGED_NOTE}\n`);
-  }
-  printRepairNotes(runChangeNotes(changes, version), world);
+  const isEarlier = !jobs && !current;
+  printRepairNotes(runChangeNotes(plan?.remainder?.runChanges, isEarlier), world);
   printRepairNotes(parameterNotes(plan?.remainder?.parameters), world);
   printRepairNotes(ownerNotes(plan?.remainder), world);
   if (dryRun) return 0;
   printRepairNotes(remainderNotes(flowId, plan?.remainder), world);
-  if (plan !== undefined && version !== "earlier") {
+  if (plan !== undefined && !isEarlier) {
     noteChangedSteps(plan, world);
     noteKeptSteps(plan, world);
   }

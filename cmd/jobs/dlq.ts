@@ -9,7 +9,7 @@ import { INSPECT_SUMMARY, inspectOne } from "./inspect.ts";
 import { newId } from "./new-id.ts";
 import { withinParallelLimits } from "./parallel-reruns.ts";
 import { jobPrinting } from "./print-jobs.ts";
-import { CURRENT_ARGS } from "./rerun.ts";
+import { DEFINITION_ARGS, definitionFlags } from "../flows/definition-flags.ts";
 import { changeCommand, changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { jobPages } from "./select/job-pages.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
@@ -50,7 +50,7 @@ const RETRY = {
   summary: "Retry failed jobs with a reset retry count",
   operation: "Jobs.RerunJob",
   examples: ["nl dlq retry 01j9xk5a", "nl dlq retry --name 'train-*'"],
-  args: CURRENT_ARGS,
+  args: DEFINITION_ARGS,
   selects: () => ({ deadLetters: true, withElements: true }),
   states: FINISHED_STATES,
   omitsReplaced: true,
@@ -62,8 +62,8 @@ const RETRY = {
 export const dlqRetry = selectingCommand(RETRY, async (client, context) => {
   const reruns = new SubmittedReruns();
   const call = async (_: Client, jobId: string) => {
-    const current = context.invocation.isSet("current");
-    const request = { jobId, newJobId: newId(), spec: null, onlyFailed: false, current };
+    const version = definitionFlags(context.invocation);
+    const request = { jobId, newJobId: newId(), spec: null, onlyFailed: false, ...version };
     return reruns.add(await ifFailed(client, jobId, () => client.rerunJob(request)));
   };
   const code = await withinParallelLimits(context, true, (withinLimits) => {

@@ -30,10 +30,10 @@ export class SubmittedReruns {
     client: Pick<Client, "getJob">,
     { invocation, world }: CommandContext,
   ): Promise<void> {
-    const version = invocation.isSet("current") ? "present" : "earlier";
+    const isEarlier = !invocation.isSet("current");
     const changes = this.#submitted.map(({ remainder }) => remainder?.runChanges);
     printRepairNotes(
-      changes.flatMap((one) => runChangeNotes(one, version)),
+      changes.flatMap((one) => runChangeNotes(one, isEarlier)),
       world,
     );
     printRepairNotes(

@@ -119,7 +119,7 @@ test("a changed default is a change of the definition, which --current takes", a
   const plain = await sam("rerun single --date last --wait");
   const current = await sam("rerun single --date last --current");
 
-  expect(plain.err).toContain("the rerun uses the earlier definition");
+  expect(plain.err).toContain("add --current; for that of the run, add --original");
   const rerun = await firstJob(current.out.split(" ")[0] ?? "");
   expect(rerun?.spec?.env["NL_PARAM_target"]).toBe("new-db");
   expect(current.err).toContain("target=new-db");

@@ -281,8 +281,7 @@ test.skipIf(isMissing("sandbox"))(
     const file = lab.path("fan-out.json");
     writeFileSync(file, JSON.stringify({ name: "fan-out", jobs }));
     const gathered = async (...words: string[]) => {
-      const { code, stdout, stderr } = await cluster.nl(["flow", ...words, "--wait"]);
-      expect(stderr.includes("uses the earlier definition")).toBe(words[0] === "rerun");
+      const { code, stdout } = await cluster.nl(["flow", ...words, "--wait"]);
       if (code !== 0) return "failed";
       return (await cluster.nl(["logs", "--flow", stdout.trim(), "--name", "gather"])).stdout;
     };

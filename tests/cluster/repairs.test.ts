@@ -166,13 +166,11 @@ test("a day of a schedule with one job is repaired and read by name and date", a
   await nl(`schedule backfill sum --from 2023-01-01 --to ${DAY} --wait`);
   await applySchedule("sum", printing("right"));
 
-  const earlier = await nl(`flow rerun sum --date ${DAY} --wait`);
+  const unchosen = await nl(`rerun sum --date ${DAY} --wait -y`);
+  const earlier = await nl(`flow rerun sum --date ${DAY} --original --wait`);
   const present = await nl(`rerun sum --date ${DAY} --current --wait -q`);
 
-  expect(earlier.stderr).toContain(
-    "uses the earlier definition; for the present one, add --current",
-  );
-  expect(present.stderr).toContain("uses the present definition");
+  expect([unchosen.code, earlier.code, present.code]).toEqual([4, 0, 0]);
   expect((await nl("cp sum:out -")).stdout).toBe(`right ${DAY}\n`);
   expect((await nl(`ps sum --date ${DAY} -q`)).stdout).toBe(present.stdout);
   const inspected = JSON.parse((await nl(`inspect sum --date ${DAY}`)).stdout);
@@ -189,16 +187,15 @@ test("hints offer a fix that was applied, and a rerun in a replaced run says so"
   await applySchedule("etl", steps("true"));
 
   const hinted = await nl(`flow show etl --date ${DAY}`);
-  const step = await nl(`rerun etl --date ${DAY} --name send --wait -q`);
+  const step = await nl(`rerun etl --date ${DAY} --name send --original --wait -q`);
   const repaired = await nl(`rerun etl --date ${DAY} --failed --current --wait`);
   await nl(backfill);
-  const replaced = await nl(`rerun ${step.stdout.trim()}`);
+  const replaced = await nl(`rerun ${step.stdout.trim()} --original`);
 
   expect(unchanged.stderr).toEndWith(
     `nl flow rerun etl --date ${DAY} --failed (after applying a fix, add --current)\n`,
   );
-  expect(hinted.stderr).toMatch(/--failed \(uses the earlier definition; .* add --current\)/);
-  expect(step.stderr).toMatch(/another definition \(send\); .* --only send --current/);
+  expect(hinted.stderr).toContain("--failed (the schedule has changed: add --current or --original)");
   expect(repaired.code).toBe(0);
   expect(replaced.stderr).toContain("a backfill has replaced this run");
 });

@@ -45,7 +45,7 @@ export const takeOverText = ({ newOwner, command }: TakeOver): string =>
 export function withVersions(hint: string, changes: RunChanges | undefined): string {
   if (changes?.takeOver) return `${hint} (${takeOverText(changes.takeOver)})`;
   return hasOtherDefinition(changes)
-    ? `${hint} (uses the earlier definition; for the schedule's present one, add --current)`
+    ? `${hint} (the schedule has changed: add --current or --original)`
     : hint;
 }
 

@@ -1,6 +1,7 @@
 import { localTime } from "../../lib/time/local-time.ts";
 import { renameItemsSource, withoutItems } from "../../model/job-fields/items-from.ts";
 import type { Dependency, JobSpec } from "../../model/job-spec.ts";
+import { differsByCaller, FROM_CALLER_LABEL } from "../../model/jobs/here.ts";
 import { withoutRestriction } from "../../model/jobs/restricted.ts";
 import type { RunChanges } from "../../model/notes/run-changes.ts";
 import { PARAMETER_PREFIX } from "../../model/schedules/run-parameters.ts";
@@ -9,13 +10,13 @@ import type { ClusterView, Job } from "../cluster-state.ts";
 import type { Flow } from "../flows/flow.ts";
 import { stepsOf } from "../flows/flow-state.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
-import { specOf } from "../jobs/spec-of.ts";
 import { beforeGrowth } from "../jobs/submitted-spec.ts";
 import { perState } from "../per-state.ts";
 import { isChosenParameter } from "../runs/chosen-parameters.ts";
 import { definitionVersion } from "../runs/definition-version.ts";
 import { isRunReplaced, runForJob } from "../runs/read-runs.ts";
 import { scheduledTimeText } from "../runs/recorded-time.ts";
+import { upgradedSpec } from "../runs/upgraded-spec.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { TRIAL_RUN_INDEX } from "../schedules/schedule-link.ts";
 import { scheduledSpecs } from "../schedules/start-run.ts";
@@ -30,6 +31,12 @@ import { stepOf } from "./flow-outcome.ts";
 
 type Changes = (RunChanges & { readonly changedSteps: string[] }) | undefined;
 type Definition = ReadonlyMap<string, JobSpec>;
+
+const NO_FORMER_DEFAULTS = {
+  isOnLostExplicit: false,
+  mayLackArtifacts: false,
+  multilineCursor: false,
+} as const;
 
 const definitions = new WeakMap<Schedule["jobs"], Definition>();
 /** Each state would otherwise compare every step of a flow that is being read. */
@@ -72,6 +79,12 @@ export function hasPresentDefinition(view: ClusterView, job: Job): boolean {
   const dependencies = [...definition.values()].flatMap(({ after }) => after);
   if (dependencies.some((dependency) => !definition.has(dependency.job))) return false;
   return (changesOfJob(view, job)?.changedSteps.length ?? 0) === 0;
+}
+
+/** Whether the job's run began with the present jobs of its schedule. A rerun can still have other limits. */
+export function beganWithPresentJobs(view: ClusterView, job: Job | undefined): boolean {
+  const schedule = job?.scheduled && view.records(SCHEDULE).get(job.scheduled.schedule);
+  return !!schedule && runForJob(view, job)?.version === definitionVersion(schedule);
 }
 
 /** Whether the job's schedule now has a step with exactly this spec, apart from its place in a run. */
@@ -160,16 +173,25 @@ function changedStepsOf(view: ClusterView, flow: Flow, definition: Definition): 
   return [...changed];
 }
 
-/** Ignores what nl sets when it starts or repeats a job, and the values that a user chose for the run. */
+/**
+ * Ignores what nl sets when it starts or repeats a job, what it took from the caller's shell, the
+ * values that a user chose for the run, and the fields that only keep a default of 1.6.0.
+ */
 function differs(view: ClusterView, job: Job, defined: JobSpec): boolean {
   const { isPartial, job: whole = job } = memberOf(view, job.id);
   const known = compared.get(whole);
   if (known?.defined === defined) return known.differs;
+  const ran = beforeGrowth(upgradedSpec(view, whole));
   const isDefined = ([name]: readonly [string, string]): boolean =>
-    !name.startsWith(PARAMETER_PREFIX) ||
-    !isChosenParameter(view, whole, name.slice(PARAMETER_PREFIX.length));
+    name.startsWith(PARAMETER_PREFIX)
+      ? !isChosenParameter(view, whole, name.slice(PARAMETER_PREFIX.length))
+      : !differsByCaller(ran, defined, name);
   const written = (spec: JobSpec): JobSpec => ({
     ...withoutRestriction(spec),
+    ...NO_FORMER_DEFAULTS,
+    killMode: spec.killMode === "stop" ? "control-group" : spec.killMode,
+    labels: Object.fromEntries(Object.entries(spec.labels).filter(isWrittenLabel)),
+    umask: differsByCaller(ran, defined, "umask") ? "" : spec.umask,
     after: [],
     held: false,
     env: Object.fromEntries(Object.entries(spec.env).filter(isDefined)),
@@ -177,7 +199,9 @@ function differs(view: ClusterView, job: Job, defined: JobSpec): boolean {
     array: spec.array && withoutItems(isPartial ? { ...spec.array, only: [] } : spec.array),
   });
   const bytes = (spec: JobSpec) => encodeSpec(renameItemsSource(written(spec), () => ""));
-  const isSame = isSameBytes(bytes(beforeGrowth(specOf(whole.spec))), bytes(defined));
+  const isSame = isSameBytes(bytes(ran), bytes(defined));
   compared.set(whole, { defined, differs: !isSame });
   return !isSame;
 }
+
+const isWrittenLabel = ([name]: readonly [string, string]): boolean => name !== FROM_CALLER_LABEL;

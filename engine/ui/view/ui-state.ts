@@ -93,12 +93,13 @@ export type DrainFields = Readonly<Record<DrainField, string>>;
 export type Effect =
   | { readonly kind: "drain"; readonly requests: readonly DrainRequest[] }
   | { readonly kind: "undrain" | "transfer"; readonly nodeId: string }
-  | { readonly kind: "rerun"; readonly jobIds: readonly string[]; readonly current?: true }
+  | { readonly kind: "rerun"; readonly jobIds: readonly string[]; readonly current?: true; readonly original?: true }
   | {
       readonly kind: "resume-flow";
       readonly flowId: string;
       readonly onlyStep?: string;
       readonly current?: true;
+      readonly original?: true;
     }
   /** Reads what has changed since a scheduled run, and then shows the dialog of its rerun. */
   | { readonly kind: "check-run"; readonly dialog: Dialog }

@@ -168,16 +168,19 @@ async function chooseRerun({ earlier, present }: Choices): Promise<void> {
   const step = changes ?? { flowId: flow, step: name };
   const alternative = { ...submitting(present(step)), verb: "Present definition" };
   // Only the server knows whether a member of the schedule's team may repeat the run unchanged.
-  const unchanged = submitting(earlier, (problem) =>
+  const offerPresent: OnProblem = (problem) =>
     problem.code === "forbidden" && problem.hint.includes("--current")
       ? openQuestion.set({ ...alternative, title, facts: [asFact(`${problem.detail}.`)] })
-      : showProblem(problem),
-  );
+      : showProblem(problem);
+  const unchanged = submitting(earlier, offerPresent);
   const facts = runChangeFacts(changes);
   if (changes === undefined || facts.length === 0) return unchanged.onYes();
   const question = { ...unchanged, title, facts, verb: "Rerun" };
   if (!affectsRerun(changes)) return openQuestion.set(question);
-  openQuestion.set({ ...question, verb: "Earlier definition", alternative });
+  const options = { ...earlier.options, original: true };
+  const original = { ...earlier, command: `${earlier.command} --original`, options };
+  const chosen = { ...submitting(original, offerPresent), verb: "Earlier definition" };
+  openQuestion.set({ ...question, ...chosen, alternative });
 }
 
 const asFact = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);

@@ -32,7 +32,7 @@ export function rerunJobs(jobs: readonly Job[]): Question | null {
     changeAll({ waves, action: "rerun", verb: "Resubmitted", body }),
   );
   if (question === null || !jobs.some(({ schedule }) => schedule)) return question;
-  const note = "jobs of a schedule run with their earlier definition";
+  const note = "a job that its schedule has changed is rejected: rerun it on its own page";
   return { ...question, facts: [...question.facts, note] };
 }
 

@@ -226,3 +226,63 @@ describe("a finished job with removed fields", () => {
     expect([env, resumes]).toEqual([{ A: "1" }, undefined]);
   });
 });
+
+describe("after an edit of its schedule, a rerun", () => {
+  const NEEDS_CHOICE = { error: { hint: expect.stringContaining("--original") } };
+
+  test("of a changed job needs a choice, which a repeated request has already made", async () => {
+    const load = await ScriptedLoad.create(STEP);
+    load.passHours(1);
+    const job = lastJob(load, "load");
+    const early = { newJobId: load.cluster.newId() };
+    successOf(await jobRerun(load, job, early));
+    load.settle({});
+    await load.apply({ run: "corrected" });
+
+    expect(await jobRerun(load, job)).toMatchObject(NEEDS_CHOICE);
+    expect((await jobRerun(load, job, { current: true, original: true })).ok).toBe(false);
+    expect(successOf(await jobRerun(load, job, early)).existed).toBe(true);
+    for (const [choice, script] of [["original", "work"], ["current", "corrected"]] as const) {
+      successOf(await jobRerun(load, job, { [choice]: true }));
+      load.settle({});
+      expect(specOf(lastJob(load, "load").spec).command.at(-1)).toBe(script);
+    }
+  });
+
+  test("of a flow needs a choice only if a changed step would run again", async () => {
+    const load = await ScriptedLoad.create({ jobs: JOBS });
+    load.passHours(1, { extract: "1", mail: FAILED });
+    await load.apply({ jobs: { ...JOBS, load: { ...JOBS.load, run: "corrected" } } });
+
+    expect(await flowRerun(load, {})).toMatchObject(NEEDS_CHOICE);
+    expect(await jobRerun(load, lastJob(load, "load"))).toMatchObject(NEEDS_CHOICE);
+    successOf(await flowRerun(load, { onlyFailed: true }));
+    load.settle({});
+    successOf(await flowRerun(load, { options: { original: true } }));
+  });
+
+  const fromShell = (PATH: string) => ({ env: { PATH }, labels: { "nl.from-caller": "PATH" } });
+
+  test.each([
+    ["its times", {}, { cron: "5 * * * *" }],
+    ["a variable from the caller's shell", fromShell("/bin"), fromShell("/usr/bin")],
+    ["a former default", { kill_mode: "stop", artifacts: ["a"], outputs: "optional" }, { artifacts: ["a"] }],
+  ])("needs no choice for %s", async (_, before, after) => {
+    const load = await ScriptedLoad.create({ ...STEP, ...before });
+    load.passHours(1);
+
+    await load.apply({ ...STEP, ...after });
+
+    successOf(await jobRerun(load, lastJob(load, "load")));
+  });
+
+  test("needs no choice for the limits that an earlier rerun has set", async () => {
+    const load = await ScriptedLoad.create(STEP);
+    load.passHours(1, { load: FAILED });
+    const job = lastJob(load, "load");
+    successOf(await jobRerun(load, job, withSpec(job, { timeoutMillis: 1_000_000 })));
+    load.settle({ load: FAILED });
+
+    successOf(await jobRerun(load, lastJob(load, "load")));
+  });
+});

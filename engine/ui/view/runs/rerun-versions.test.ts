@@ -31,7 +31,8 @@ test.each([
   (changes, other) => {
     const { effect, alternative } = withRunChanges(DIALOG, [changes]);
 
-    expect<unknown>([effect, alternative?.effect]).toEqual([DIALOG.effect, other]);
+    const own = { ...DIALOG.effect, ...(other && { original: true }) };
+    expect<unknown>([effect, alternative?.effect]).toEqual([own, other]);
   },
 );
 

@@ -32,10 +32,11 @@ export function withRunChanges(dialog: Dialog, all: readonly (RunChanges | undef
   const warnings = (text: string) => [...notes, "the schedule now has another definition", text];
   const current = currentRerun(dialog, all);
   if (current === null) {
-    return { ...dialog, warnings: warnings("the earlier one runs; to choose, select one job") };
+    return { ...dialog, effect: null, warnings: warnings("to choose one, select one job") };
   }
   return {
     ...dialog,
+    ...originalRerun(dialog),
     warnings: warnings("the EARLIER one runs; press c for the present one"),
     alternative: {
       ...current,
@@ -43,6 +44,11 @@ export function withRunChanges(dialog: Dialog, all: readonly (RunChanges | undef
     },
   };
 }
+
+const originalRerun = ({ effect, cli }: Dialog): Pick<Dialog, "effect" | "cli"> =>
+  effect?.kind === "rerun" || effect?.kind === "resume-flow"
+    ? { effect: { ...effect, original: true }, cli: `${cli} --original` }
+    : { effect, cli };
 
 function currentRerun(
   { effect, cli }: Dialog,

@@ -2,6 +2,7 @@ import { shellWord } from "../../../model/jobs/script-file.ts";
 import { backfillNotes } from "../../../records/backfill-notes.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { BackfillTimeRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
+import { hasOtherDefinition } from "../../../model/notes/run-changes.ts";
 import { runChangeFacts, startFlow } from "../actions.ts";
 import { problemMessage, request } from "../request.ts";
 import { toasts } from "../toasts.ts";
@@ -31,13 +32,22 @@ type RerunProps = {
   readonly onClose: () => void;
 };
 
+const [ORIGINAL, CURRENT] = ["as in this run", "as in the schedule now"];
+
+/** The first choice of a field is not among the values. */
+const chosenDefinition = ({ Definition }: Values) => ({
+  current: Definition === CURRENT,
+  original: Definition === ORIGINAL,
+});
+
 /** Reruns part of a flow, and opens the new flow. */
 export function RerunFromStep({ flow: { id, schedule }, step, onClose }: RerunProps) {
   // The schedule may have changed since the page was loaded.
   const { value } = useRequest<FlowDetail>(`/v1/flows/${id}`, "");
   const facts = runChangeFacts(value?.flow?.runChanges).join(" ");
+  const isChanged = hasOtherDefinition(value?.flow?.runChanges);
   const definition = formField("Definition", {
-    choices: ["as in this run", ...(schedule === "" ? [] : ["as in the schedule now"])],
+    choices: isChanged ? ["choose one", ORIGINAL, CURRENT] : [ORIGINAL, ...(schedule ? [CURRENT] : [])],
     description:
       facts ||
       (schedule === ""
@@ -46,12 +56,12 @@ export function RerunFromStep({ flow: { id, schedule }, step, onClose }: RerunPr
   });
   const command = (values: Values): string => {
     const { from, only } = selection(step, values);
-    const current = "Definition" in values;
-    return commandLine(`nl flow rerun ${id}`, Object.entries({ "from-step": from, only, current }));
+    const flags = { "from-step": from, only, ...chosenDefinition(values) };
+    return commandLine(`nl flow rerun ${id}`, Object.entries(flags));
   };
   const run = (values: Values, key: string): Promise<string> => {
     const { from, only } = selection(step, values);
-    const body = { fromStep: from, onlyStep: only, current: "Definition" in values };
+    const body = { fromStep: from, onlyStep: only, ...chosenDefinition(values) };
     return startFlow(`/v1/flows/${id}/rerun`, body, key);
   };
   const form = { parameters: [SCOPE, definition], command, onClose };

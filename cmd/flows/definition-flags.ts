@@ -1,0 +1,13 @@
+import { switchFlag } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+
+/** A rerun needs one of these if its schedule has changed a step that would run again. */
+export const DEFINITION_ARGS = {
+  current: switchFlag("Use the present definition of the job's schedule"),
+  original: switchFlag("Use the definition that the run had, although its schedule has changed"),
+} as const;
+
+export const definitionFlags = (invocation: Invocation) => ({
+  current: invocation.isSet("current"),
+  original: invocation.isSet("original"),
+});
