@@ -2,6 +2,7 @@ import {
   CARRY_LEVEL,
   KEEP_ALERT_LEVEL,
   LATER_NEED_LEVEL,
+  MET_NEEDS_LEVEL,
   OUTCOMES_LEVEL,
   OVERDUE_LEVEL,
   OWED_TIMES_LEVEL,
@@ -67,6 +68,9 @@ export type Drop =
   | "cancelled"
   | "edited"
   | "waived";
+
+/** The run of a needed schedule. `id` is that of its flow, or of its only job. */
+export type MetNeed = { readonly schedule: string; readonly at: UnixMillis; readonly id: string };
 
 type ReplacedRun = { readonly runId: string; readonly state: RunState };
 
@@ -163,6 +167,8 @@ const RARE_FIELDS = {
   passedNeeds: omittable(LATER_NEED_LEVEL, list(NEEDED_TIME)),
   /** While it waits for its needs: it became due during an absence, so `catch_up` applies to it. */
   isDeferred: omittable(OWED_TIMES_LEVEL, flag()),
+  /** The runs that have released it. */
+  metNeeds: omittable(MET_NEEDS_LEVEL, list(group<MetNeed>({ schedule: word(), at: number(), id: text() }))),
 };
 const RARE_NAMES = Object.keys(RARE_FIELDS) as readonly (keyof typeof RARE_FIELDS)[];
 

@@ -191,3 +191,26 @@ test("a step that stays skipped after the rerun of its source is named until it 
 
   expect(load.text()).toBe("completed");
 });
+
+test("a dependent gets the id of the run that has released it, and its rerun that of a correction", async () => {
+  const load = await ScriptedLoad.create(POLL);
+  const accept = ["partial-period"];
+  await load.cluster.apply("report", { ...STEP, cron: "0 3 * * *", needs: ["load"], accept });
+  const report = () => load.tasks.find(({ schedule }) => schedule === "report");
+  const rerun = async (jobId = "") => {
+    const request = RerunJobRequest.fromPartial({ jobId, newJobId: load.cluster.newId() });
+    successOf(await rerunJob(load.cluster.context, ALICE, request));
+    load.settle({});
+    return request.newJobId;
+  };
+  load.passHours(2);
+  const delivered = load.tasks[0]?.jobId;
+
+  load.passHours(1, { load: EMPTY });
+  const first = report();
+  const corrected = await rerun(delivered);
+  await rerun(first?.jobId);
+
+  expect(first?.env["NL_NEEDS_LOAD"]).toBe(delivered ?? "");
+  expect(report()?.env["NL_NEEDS_LOAD"]).toBe(corrected);
+});
