@@ -20,8 +20,12 @@ import { TO_NONE } from "../model/notifications/receiver.ts";
  * that only the owner may see read `(hidden)`, which submission rejects.
  */
 export function definitionOf(spec: JobSpec): Values {
-  // Streamed input implies `once`, so the user did not set it.
-  return printFields(JOB_FIELDS, spec.interactive ? { ...spec, once: false } : { ...spec });
+  return printFields(JOB_FIELDS, {
+    ...spec,
+    // Streamed input implies `once`, so the user did not set it.
+    once: spec.once && !spec.interactive,
+    outputs: spec.mayLackArtifacts ? "optional" : spec.outputs,
+  });
 }
 
 /** A list of 5,000 jobs prints every field 5,000 times. */

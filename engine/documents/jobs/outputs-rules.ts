@@ -3,13 +3,20 @@ import { plainPath } from "../../model/files/plain-path.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
+/** Next to `artifacts`, `outputs: optional` gives no directory, and only lets the files be missing. */
+export function withOptionalArtifacts(spec: JobSpec): JobSpec {
+  if (spec.artifacts.length === 0)
+    return spec.mayLackArtifacts ? { ...spec, mayLackArtifacts: false } : spec;
+  return spec.outputs === "optional" ? { ...spec, outputs: "", mayLackArtifacts: true } : spec;
+}
+
 export function checkOutputs(spec: JobSpec): SpecError | null {
   const { outputs, artifacts, result, volumes } = spec;
   if (outputs === "") return null;
   if (artifacts.length > 0) {
     return specError(
       "artifacts",
-      "cannot be used with outputs",
+      "cannot be used with outputs: required",
       "remove it, and copy the files to $NL_OUTPUTS",
     );
   }

@@ -43,7 +43,7 @@ type Rule = (spec: JobSpec) => SpecError | null;
  * never clamped; the first error is returned.
  */
 export function validateSpec(given: JobSpec): Result<JobSpec, SpecError> {
-  const spec = withContentsPatterns(withItemsDependency(given));
+  const spec = withContentsPatterns(withItemsDependency(withOptionalArtifacts(given)));
   for (const rule of RULES) {
     const error = rule(spec);
     if (error !== null) return err(error);

@@ -51,6 +51,11 @@ export const FORMER_STEP_DEFAULTS: readonly StepDefault[] = [
     fields: { killMode: "stop" },
     appliesTo: ({ killMode }) => killMode === "control-group",
   },
+  {
+    summary: "outputs: optional is added, so that a step may still write none of its artifacts",
+    fields: { mayLackArtifacts: true },
+    appliesTo: ({ artifacts, here }) => artifacts.length > 0 && here === "",
+  },
 ];
 
 export const FORMER_SCHEDULE_DEFAULTS: readonly ScheduleDefault[] = [

@@ -255,3 +255,23 @@ test.each([
     expect(Object.keys(await kept()).sort()).toEqual([...names]);
   },
 );
+
+test.each([
+  ["nothing", [], [], "missing"],
+  ["nothing, and has uploaded a match", ["result.csv"], [], "missing"],
+  ["over an uploaded match", ["result.csv"], ["result.csv"], null],
+  ["a match of one pattern", [], ["a.log"], null],
+])("a job that needs artifacts writes %s", async (_, uploaded, written, failure) => {
+  const spec = specOf({ artifacts: ["result.csv", "*.log"], upload: "a".repeat(64) });
+  const work = join(directory, UPLOAD_DIRECTORY);
+  mkdirSync(work);
+  for (const name of uploaded) writeFileSync(join(work, name), "old");
+  await recordUnpackedTime(spec, directory);
+  for (const name of written) writeFileSync(join(work, name), "old");
+
+  const task = { directory, target: join(directory, "output"), needsArtifacts: true };
+  const collected = await collectArtifacts(spec, task);
+
+  expect<unknown>(collected.failure).toBe(failure);
+  expect(collected.note.includes("outputs: optional")).toBe(failure !== null);
+});
