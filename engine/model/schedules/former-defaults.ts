@@ -56,6 +56,11 @@ export const FORMER_STEP_DEFAULTS: readonly StepDefault[] = [
     fields: { mayLackArtifacts: true },
     appliesTo: ({ artifacts, here }) => artifacts.length > 0 && here === "",
   },
+  {
+    summary: "multiline_cursor is added, so that a text cursor may still have several lines",
+    fields: { multilineCursor: true },
+    appliesTo: ({ carry, resultFormat }) => carry && resultFormat === "text",
+  },
 ];
 
 export const FORMER_SCHEDULE_DEFAULTS: readonly ScheduleDefault[] = [

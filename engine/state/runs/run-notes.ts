@@ -1,3 +1,4 @@
+import { DELIVERY_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { newestWithin } from "../../model/limits.ts";
 import { isAboutKilled, type Remark, remark } from "../../model/notes/run-remarks.ts";
@@ -53,8 +54,8 @@ export function storedRemarks(
   const [before = "", now = ""] = [run.receivedId, run.storedId].map((id) =>
     valueText(view, id)?.trim(),
   );
-  const isText = specOf(carrier.spec).resultFormat === "text";
-  const hasGainedLines = isText && now.includes("\n") && !before.includes("\n");
+  const notesLines = view.featureLevel < DELIVERY_LEVEL && specOf(carrier.spec).resultFormat === "text";
+  const hasGainedLines = notesLines && now.includes("\n") && !before.includes("\n");
   // A failed step that is the condition of another has served its purpose.
   const conditions = new Set(steps.flatMap(({ after }) => [...after.success, ...after.failure]));
   const ignored = steps.filter(

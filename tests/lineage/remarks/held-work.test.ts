@@ -224,8 +224,7 @@ test("a doubtful cursor is stored, with a remark when it first appears", async (
     jobs: { write: CARRY, mirror: { ...STEP, allow_failure: true } },
   });
   const scripts = [
-    { write: "COPY 1\na" },
-    { write: "COPY 1\nb" },
+    { write: "a" },
     { write: "null" },
     { write: '""' },
     { write: "c", mirror: FAILED },
@@ -237,7 +236,6 @@ test("a doubtful cursor is stored, with a remark when it first appears", async (
   });
 
   expect(kinds).toEqual([
-    "multi-line-cursor",
     undefined,
     "blank-cursor",
     undefined,

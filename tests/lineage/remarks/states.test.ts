@@ -26,8 +26,8 @@ test("a note is not part of the state", async () => {
   const load = await ScriptedLoad.create(CARRY);
   load.passHours(1, { load: "1" });
 
-  load.passHours(1, { load: "2\n3" });
+  load.passHours(1, { load: "null" });
 
-  expect(load.text()).toContain("several lines");
+  expect(load.text()).toContain("replaced the cursor");
   expect(stateOf(load)).toBe("completed");
 });
