@@ -5888,6 +5888,9 @@ components:
         current:
           description: "use the present definition of the job's schedule"
           type: boolean
+        original:
+          description: "repeat the run's own definition, although its schedule has changed"
+          type: boolean
         upload:
           description: "the hash of an upload that replaces the job's; not for a scheduled run"
           type: string
@@ -7209,6 +7212,9 @@ components:
           additionalProperties: {}
         current:
           description: use the present definition of the schedule or template
+          type: boolean
+        original:
+          description: "repeat the run's own definition, although its schedule has changed"
           type: boolean
         dryRun:
           description: only return the plan

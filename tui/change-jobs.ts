@@ -82,7 +82,14 @@ function call(host: Host, effect: JobsEffect, jobId: string): CallResult<unknown
       const { current, original } = effect;
       const job = findJob(store.ui, store.model, jobId);
       const onlyFailed = job !== undefined && keepsElements(job);
-      return client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed, current, original });
+      return client.rerunJob({
+        jobId,
+        newJobId: newId(),
+        spec: null,
+        onlyFailed,
+        current,
+        original,
+      });
     }
     default:
       return effect satisfies never;

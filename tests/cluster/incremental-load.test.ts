@@ -75,6 +75,21 @@ test.each([
   expect(await read("bad")).toMatchObject({ carried: "7", last: { state: "failed" } });
 });
 
+test("a text cursor with several lines fails its step once, unless the step allows that", async () => {
+  const result = { from: "stdout", format: "text" };
+  const step = { ...DRIVERS.sandbox, run: "echo INSERT; echo 42", result, carry: true, retries: 1 };
+  await apply("lines", step);
+  await nl("schedule run lines --previous-result 7 --wait");
+  const failed = await read("lines");
+  const { attempts } = JSON.parse((await nl("inspect lines")).stdout);
+
+  await apply("lines", { ...step, multiline_cursor: true });
+  await nl("schedule run lines --wait");
+
+  expect([failed.carried, attempts.length]).toEqual(["7", 1]);
+  expect((await read("lines")).carried).toBe("INSERT\n42");
+});
+
 test("nl explain names the cause of a held cursor, and succeeds", async () => {
   const list = { run: "echo []", result: { from: "stdout" }, carry: true };
   const fetch = { array: { items_from: "list" }, run: "true" };

@@ -195,7 +195,9 @@ test("hints offer a fix that was applied, and a rerun in a replaced run says so"
   expect(unchanged.stderr).toEndWith(
     `nl flow rerun etl --date ${DAY} --failed (after applying a fix, add --current)\n`,
   );
-  expect(hinted.stderr).toContain("--failed (the schedule has changed: add --current or --original)");
+  expect(hinted.stderr).toContain(
+    "--failed (the schedule has changed: add --current or --original)",
+  );
   expect(repaired.code).toBe(0);
   expect(replaced.stderr).toContain("a backfill has replaced this run");
 });

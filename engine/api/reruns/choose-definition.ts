@@ -21,7 +21,10 @@ export const rejectBothDefinitions = ({ current, original }: Choice): NlError | 
 export function rejectChangedJob(changes: RunChanges | undefined, choice: Choice): NlError | null {
   if (!changes || !affectsRerun(changes) || choice.current || choice.original) return null;
   if (changes.step === "") return unchosen(changes, "add --current");
-  return unchosen({ ...changes, changedSteps: [changes.step] }, `use ${currentCommand("", changes)}`);
+  return unchosen(
+    { ...changes, changedSteps: [changes.step] },
+    `use ${currentCommand("", changes)}`,
+  );
 }
 
 /** `chosen` has the steps that would run again. */

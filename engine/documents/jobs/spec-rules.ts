@@ -10,6 +10,7 @@ import { checkFields, tooMany } from "./field-rules.ts";
 import { checkHere } from "./here-rules.ts";
 import { imageError } from "./image-reference.ts";
 import { checkMemoryMax, withStartingMemory } from "./memory-rules.ts";
+import { withOptionalArtifacts } from "./outputs-rules.ts";
 import { RELATION_RULES } from "./relation-rules.ts";
 import { checkReserve } from "./resource-rules.ts";
 import { SANDBOX_RULES } from "./sandbox-rules.ts";

@@ -1,6 +1,6 @@
+import { keepsAllByDefault } from "../../model/files/outputs.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isForeignJob } from "../../model/jobs/foreign-job.ts";
-import { keepsAllByDefault } from "../../model/files/outputs.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { flowOutcome } from "../lineage/flow-outcome.ts";
 import { currentFlow } from "../lineage/latest-runs.ts";

@@ -9,6 +9,8 @@ import { type ReviewedRun, statusOfEachNeed } from "../schedules/needs-status.ts
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { putRun } from "./put-run.ts";
 import { runAt } from "./read-runs.ts";
+import { jobsOfRun } from "./run-jobs.ts";
+import { specOf } from "../jobs/spec-of.ts";
 import { isSuccess } from "./run-state.ts";
 import type { MetNeed, ScheduledRun } from "./scheduled-run.ts";
 
@@ -22,7 +24,10 @@ export function recordMetNeeds(applying: Applying, schedule: Schedule, run: Revi
   const record = runAt(state, schedule, run.at);
   if (record === undefined || state.featureLevel < MET_NEEDS_LEVEL) return;
   const followed = statusOfEachNeed(state, schedule, run).flatMap(({ needed }) => needed ?? []);
-  putRun(applying, { ...record, metNeeds: successes(state, [...followed, ...(run.substitutes ?? [])]) });
+  putRun(applying, {
+    ...record,
+    metNeeds: successes(state, [...followed, ...(run.substitutes ?? [])]),
+  });
 }
 
 /** For a run that has not waited, such as that of a backfill: the runs that it would have followed. */
@@ -41,7 +46,10 @@ export function metNeedsAt(
 /** If a needed time has succeeded again since, its correction is what a job must read. */
 export const neededRunVariables = (view: ClusterView, run: ScheduledRun): JobSpec["env"] =>
   Object.fromEntries(
-    (run.metNeeds ?? []).map((met) => [neededRunVariable(met.schedule), (success(view, met) ?? met).id]),
+    (run.metNeeds ?? []).map((met) => [
+      neededRunVariable(met.schedule),
+      (success(view, met) ?? met).id,
+    ]),
   );
 
 function successes(view: ClusterView, times: readonly Needed[]): ScheduledRun["metNeeds"] {
@@ -53,5 +61,8 @@ function success(view: ClusterView, { schedule, at }: Needed): MetNeed | undefin
   const needed = view.records(SCHEDULE).get(schedule);
   const run = needed && at !== null ? runAt(view, needed, at) : undefined;
   if (run === undefined || !isSuccess(run)) return undefined;
-  return { schedule, at: run.at, id: run.flowId || (run.rerunId ?? run.runId) };
+  // A schedule without steps can have a flow too, but its user knows only the job.
+  const [job] = run.jobCount === 1 ? jobsOfRun(view, run) : [];
+  const isWhole = job !== undefined && (run.flowId === "" || specOf(job.spec).name === schedule);
+  return { schedule, at: run.at, id: isWhole ? job.id : run.flowId || run.runId };
 }

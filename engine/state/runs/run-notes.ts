@@ -54,7 +54,8 @@ export function storedRemarks(
   const [before = "", now = ""] = [run.receivedId, run.storedId].map((id) =>
     valueText(view, id)?.trim(),
   );
-  const notesLines = view.featureLevel < DELIVERY_LEVEL && specOf(carrier.spec).resultFormat === "text";
+  const notesLines =
+    view.featureLevel < DELIVERY_LEVEL && specOf(carrier.spec).resultFormat === "text";
   const hasGainedLines = notesLines && now.includes("\n") && !before.includes("\n");
   // A failed step that is the condition of another has served its purpose.
   const conditions = new Set(steps.flatMap(({ after }) => [...after.success, ...after.failure]));

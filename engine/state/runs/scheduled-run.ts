@@ -168,7 +168,10 @@ const RARE_FIELDS = {
   /** While it waits for its needs: it became due during an absence, so `catch_up` applies to it. */
   isDeferred: omittable(OWED_TIMES_LEVEL, flag()),
   /** The runs that have released it. */
-  metNeeds: omittable(MET_NEEDS_LEVEL, list(group<MetNeed>({ schedule: word(), at: number(), id: text() }))),
+  metNeeds: omittable(
+    MET_NEEDS_LEVEL,
+    list(group<MetNeed>({ schedule: word(), at: number(), id: text() })),
+  ),
 };
 const RARE_NAMES = Object.keys(RARE_FIELDS) as readonly (keyof typeof RARE_FIELDS)[];
 

@@ -93,7 +93,12 @@ export type DrainFields = Readonly<Record<DrainField, string>>;
 export type Effect =
   | { readonly kind: "drain"; readonly requests: readonly DrainRequest[] }
   | { readonly kind: "undrain" | "transfer"; readonly nodeId: string }
-  | { readonly kind: "rerun"; readonly jobIds: readonly string[]; readonly current?: true; readonly original?: true }
+  | {
+      readonly kind: "rerun";
+      readonly jobIds: readonly string[];
+      readonly current?: true;
+      readonly original?: true;
+    }
   | {
       readonly kind: "resume-flow";
       readonly flowId: string;

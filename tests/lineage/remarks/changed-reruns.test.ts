@@ -242,7 +242,10 @@ describe("after an edit of its schedule, a rerun", () => {
     expect(await jobRerun(load, job)).toMatchObject(NEEDS_CHOICE);
     expect((await jobRerun(load, job, { current: true, original: true })).ok).toBe(false);
     expect(successOf(await jobRerun(load, job, early)).existed).toBe(true);
-    for (const [choice, script] of [["original", "work"], ["current", "corrected"]] as const) {
+    for (const [choice, script] of [
+      ["original", "work"],
+      ["current", "corrected"],
+    ] as const) {
       successOf(await jobRerun(load, job, { [choice]: true }));
       load.settle({});
       expect(specOf(lastJob(load, "load").spec).command.at(-1)).toBe(script);
@@ -266,7 +269,11 @@ describe("after an edit of its schedule, a rerun", () => {
   test.each([
     ["its times", {}, { cron: "5 * * * *" }],
     ["a variable from the caller's shell", fromShell("/bin"), fromShell("/usr/bin")],
-    ["a former default", { kill_mode: "stop", artifacts: ["a"], outputs: "optional" }, { artifacts: ["a"] }],
+    [
+      "a former default",
+      { kill_mode: "stop", artifacts: ["a"], outputs: "optional" },
+      { artifacts: ["a"] },
+    ],
   ])("needs no choice for %s", async (_, before, after) => {
     const load = await ScriptedLoad.create({ ...STEP, ...before });
     load.passHours(1);

@@ -117,7 +117,7 @@ test("a need that has not run alerts, until the dependent is run without it", as
 });
 
 test.each([
-  ["no change", {}],
+  ["--original", { original: true }],
   ["--current", { current: true }],
 ])("after an edit, a repair with %s", async (_, change) => {
   const load = await ScriptedLoad.create(CARRY);
@@ -235,12 +235,7 @@ test("a doubtful cursor is stored, with a remark when it first appears", async (
     return load.run().remarks?.items[0]?.kind;
   });
 
-  expect(kinds).toEqual([
-    undefined,
-    "blank-cursor",
-    undefined,
-    "allowed-failure",
-  ]);
+  expect(kinds).toEqual([undefined, "blank-cursor", undefined, "allowed-failure"]);
   expect(load.cursor).toBe("c");
 });
 

@@ -1,8 +1,8 @@
 import { shellWord } from "../../../model/jobs/script-file.ts";
+import { hasOtherDefinition } from "../../../model/notes/run-changes.ts";
 import { backfillNotes } from "../../../records/backfill-notes.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { BackfillTimeRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
-import { hasOtherDefinition } from "../../../model/notes/run-changes.ts";
 import { runChangeFacts, startFlow } from "../actions.ts";
 import { problemMessage, request } from "../request.ts";
 import { toasts } from "../toasts.ts";
@@ -47,7 +47,9 @@ export function RerunFromStep({ flow: { id, schedule }, step, onClose }: RerunPr
   const facts = runChangeFacts(value?.flow?.runChanges).join(" ");
   const isChanged = hasOtherDefinition(value?.flow?.runChanges);
   const definition = formField("Definition", {
-    choices: isChanged ? ["choose one", ORIGINAL, CURRENT] : [ORIGINAL, ...(schedule ? [CURRENT] : [])],
+    choices: isChanged
+      ? ["choose one", ORIGINAL, CURRENT]
+      : [ORIGINAL, ...(schedule ? [CURRENT] : [])],
     description:
       facts ||
       (schedule === ""
