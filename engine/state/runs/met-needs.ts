@@ -4,13 +4,13 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import { neededRunVariable } from "../../model/jobs/variable-name.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
+import { specOf } from "../jobs/spec-of.ts";
 import { neededRun, pastEmptyRuns } from "../schedules/needed-run.ts";
 import { type ReviewedRun, statusOfEachNeed } from "../schedules/needs-status.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { putRun } from "./put-run.ts";
 import { runAt } from "./read-runs.ts";
 import { jobsOfRun } from "./run-jobs.ts";
-import { specOf } from "../jobs/spec-of.ts";
 import { isSuccess } from "./run-state.ts";
 import type { MetNeed, ScheduledRun } from "./scheduled-run.ts";
 

@@ -51,8 +51,16 @@ export const rerun: Action = async (world, random) => {
   const step = job.spec?.name ?? "";
   const steps = { onlyStep: how === "only" ? step : "", fromSteps: how === "from" ? [step] : [] };
   const flow = { flow: run.flowId ?? "", newFlowId: newId(), onlyFailed: how === "failed" };
-  const jobRequest = RerunJobRequest.fromPartial({ jobId: job.id, newJobId: newId(), current, original: !current });
-  const flowRequest = RerunFlowRequest.fromPartial({ ...flow, options: { current, original: !current, ...steps } });
+  const jobRequest = RerunJobRequest.fromPartial({
+    jobId: job.id,
+    newJobId: newId(),
+    current,
+    original: !current,
+  });
+  const flowRequest = RerunFlowRequest.fromPartial({
+    ...flow,
+    options: { current, original: !current, ...steps },
+  });
   const result = await (how === "job"
     ? rerunJob(context, caller, jobRequest)
     : rerunFlow(context, caller, flowRequest));

@@ -194,9 +194,18 @@ export async function rerunByDate(
       ? await rerunFlow(
           context,
           caller,
-          RerunFlowRequest.fromPartial({ flow: flow?.id ?? "", newFlowId: id, onlyFailed, options: { original: true } }),
+          RerunFlowRequest.fromPartial({
+            flow: flow?.id ?? "",
+            newFlowId: id,
+            onlyFailed,
+            options: { original: true },
+          }),
         )
-      : await rerunJob(context, caller, RerunJobRequest.fromPartial({ jobId, newJobId: id, original: true })),
+      : await rerunJob(
+          context,
+          caller,
+          RerunJobRequest.fromPartial({ jobId, newJobId: id, original: true }),
+        ),
   );
 }
 
