@@ -14,7 +14,7 @@ export type StoredDefinition = ReviewedSchedule & {
   readonly hasWebhook: boolean;
   /** It has times of its own, or needs other schedules. */
   readonly hasTimes: boolean;
-  /** Its failures reach nobody. */
+  /** Only from 1.6.0: its failures reach nobody. */
   readonly lacksReceiver?: boolean | undefined;
 };
 

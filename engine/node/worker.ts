@@ -34,6 +34,7 @@ import {
   machineLabels,
   machineProofs,
 } from "../task-host/lease/machine-labels.ts";
+import { mailAccount, sendmailLabels } from "../task-host/mail/mail-account.ts";
 import { AnyServer } from "../transport/grpc/any-server.ts";
 import { GrpcBlobLink } from "../transport/grpc/grpc-blob-link.ts";
 import { GrpcServer } from "../transport/grpc/grpc-server.ts";
@@ -264,6 +265,7 @@ const workerApi = (
     diagnosis: createDiagnosis(parts),
     serverAddresses: () => servers.list.map(({ address }) => address),
     givenSettings: () => config.given,
+    mailAccount: (mail) => mailAccount(config.permissions, mail),
     data: store.data,
     runningAttempt: (jobId) => executor.runningAttempt(jobId),
     knowsAttempts: () => executor.knowsAttempts,
@@ -300,7 +302,7 @@ const registrationOf = (
     return config.slots;
   },
   get labels() {
-    return { ...nodeLabels(config), ...machine.labels };
+    return { ...nodeLabels(config), ...sendmailLabels(config.permissions), ...machine.labels };
   },
   featureLevel: FEATURE_LEVEL,
   version,

@@ -34,6 +34,7 @@ const secretValue = (name: string): string =>
 let ca: readonly string[] | null = null;
 
 const sender = new NotificationSender({
+  mailOnNode: () => Promise.reject(new Error("no message is for a Unix account")),
   settings: () => ({ hosts: ["127.0.0.1"], command: "test $(wc -c) -gt 50", ...(ca && { ca }) }),
   open: async ({ name, sealed }) =>
     name === "gone"

@@ -1,8 +1,10 @@
 import { createHmac } from "node:crypto";
 import { assert } from "../lib/assert.ts";
 import { ok, type Result } from "../lib/result.ts";
+import type { NlError } from "../model/error-code.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { describeFetchError, isUnknownCa } from "../model/node/describe-fetch-error.ts";
+import { type AccountMail, SENDMAIL } from "../model/notifications/account-mail.ts";
 import type { Mask } from "../model/notifications/mask-values.ts";
 import { isDiscord } from "../model/notifications/notification-format.ts";
 import {
@@ -11,7 +13,7 @@ import {
   mayNotify,
   type NotificationSettings,
 } from "../model/notifications/notification-settings.ts";
-import { MAILTO } from "../model/notifications/receiver.ts";
+import { getsMail } from "../model/notifications/receiver.ts";
 import type { ExcerptRequest } from "../platform/notifier.ts";
 import {
   type DeliveryError,
@@ -37,6 +39,9 @@ const TEMPORARY_STATUSES: ReadonlySet<number> = new Set([408, 425, 429]);
 /** Without an API version in the URL, Discord may send `Retry-After` in milliseconds. */
 const DISCORD_PAUSE_MILLIS_MAX = 60_000;
 
+const ACCOUNT_FOOTER =
+  "Further failures are not mailed until a run succeeds. To choose a receiver: nl help alerts";
+
 type NotificationOptions = {
   readonly settings: () => NotificationSettings;
   /** The dashboard's URL if the settings have none. */
@@ -47,6 +52,8 @@ type NotificationOptions = {
   readonly readExcerpt: (request: ExcerptRequest) => Promise<string>;
   /** Without names. A job is left out if it has no earlier success, or none is found in time. */
   readonly readChanges: (owner: string, ids: readonly string[]) => Promise<Report["changesByJob"]>;
+  /** Hands an email to a node's `sendmail`. */
+  readonly mailOnNode: (nodeId: string, mail: AccountMail) => Promise<Result<object, NlError>>;
   readonly now: () => UnixMillis;
 };
 
@@ -70,6 +77,7 @@ export class NotificationSender implements Notifier {
   /** A success is the status of the receiver, or null for a command. */
   async #send(message: Message): Promise<DeliveryError | number | null> {
     const settings = this.#options.settings();
+    if (message.to.startsWith(SENDMAIL)) return this.#mailAccount(message, settings);
     const to = await this.#resolve(message, settings);
     if (!to.ok) return temporaryError(to.error);
     const allowed = mayNotify(to.value, settings);
@@ -92,6 +100,17 @@ export class NotificationSender implements Notifier {
     assert(receiver.kind === "command", "an allowed receiver has its secret or mail server");
     const options = { timeoutMillis, capturesStderr: isTest };
     return runCommand(settings.command ?? "", bodyOf(report), options);
+  }
+
+  async #mailAccount(
+    message: Message,
+    settings: NotificationSettings,
+  ): Promise<DeliveryError | null> {
+    const { subject, text } = mailOf(await this.#report(message, settings));
+    const principal = message.jobs[0]?.by ?? "";
+    const mail = { principal, subject, text: `${text}\n${ACCOUNT_FOOTER}\n` };
+    const sent = await this.#options.mailOnNode(message.to.slice(SENDMAIL.length), mail);
+    return sent.ok ? null : temporaryError(sent.error.message);
   }
 
   /** Replaces `secret:NAME` with its URL. */
@@ -149,7 +168,7 @@ export class NotificationSender implements Notifier {
   ): Promise<ReadonlyMap<string, string>> {
     const lines = output || stderr;
     if (lines === 0) return new Map();
-    const isMail = to.startsWith(MAILTO);
+    const isMail = getsMail(to);
     const wanted = isMail ? excerptJobs(jobs) : failedFirst(jobs).slice(0, EXCERPT_JOBS_MAX);
     const read = wanted.map(async ({ id, by: owner, failedElements }) => {
       const jobId = failedElements[0]?.id ?? id;

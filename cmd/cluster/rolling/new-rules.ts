@@ -1,5 +1,6 @@
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { scriptOf } from "../../../engine/model/jobs/default-name.ts";
+import { hasOwnMailRule } from "../../../engine/model/notifications/account-mail.ts";
 import { queuesDeliveries } from "../../../engine/model/schedules/former-defaults.ts";
 import type { StoredDefinition } from "../../schedules/stored-definitions.ts";
 
@@ -40,7 +41,7 @@ export const NEW_RULES: readonly NewRule[] = [
     schedule.lacksReceiver
       ? ofSteps(
           "failures will be mailed to the Unix account",
-          ({ here, mailto }) => here !== "" && mailto === "",
+          (spec) => spec.here !== "" && !hasOwnMailRule(spec),
         )(schedule, all)
       : [],
 ];

@@ -8,6 +8,7 @@ import { done, node } from "../../records/cluster-schema.ts";
 import { liveUsageRecord } from "../../records/live-usage-record.ts";
 import { liveUsage } from "../../records/live-usage-schema.ts";
 import { duration, flag } from "../http/input.ts";
+import { mailHere } from "../notifications/mail-on-node.ts";
 import {
   BATCH_BYTES,
   idempotentWrite,
@@ -106,6 +107,10 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     response: z.looseObject({ changed: z.array(z.string()), waiting: z.array(z.string()) }),
   }),
   read(UpkeepService.readSettings, readServerSettings, { roles: SERVERS }),
+  write(UpkeepService.mailAccount, (context, _caller, mail) => mailHere(context, mail), {
+    roles: SERVERS,
+    runsOn: "any",
+  }),
   write(UpkeepService.holdAuthorities, holdAuthorities, { roles: SERVERS, runsOn: "any" }),
   write(WorkerService.heartbeat, heartbeat, { roles: OWN_NODE }),
   write(WorkerService.report, report, { roles: OWN_NODE, limitBytes: BATCH_BYTES }),

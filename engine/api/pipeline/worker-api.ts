@@ -19,15 +19,18 @@ import { signalHere } from "../jobs/signal-job.ts";
 import { readSettings } from "../nodes/read-settings.ts";
 import { reloadHere } from "../nodes/reload-settings.ts";
 import { renewHere, trustHere } from "../nodes/renew-worker.ts";
+import { mailHere } from "../notifications/mail-on-node.ts";
 import { type HeldHere, readLocalOutput } from "../output/output-source.ts";
 import { readLocalArtifacts } from "../output/read-artifacts.ts";
 import { readLocalUsage } from "../usage/live-usage.ts";
 import type { Api } from "./api.ts";
 import type { Caller } from "./caller.ts";
+import type { ApiContext } from "./context.ts";
 import { answerForwarded } from "./forwarded.ts";
 
 export type WorkerApiOptions = HeldHere &
-  WorkerBlobs & {
+  WorkerBlobs &
+  Pick<ApiContext, "mailAccount"> & {
     readonly readLocalUsage: ReadLocalUsage;
     readonly reloadSettings: ReloadSettings;
     readonly givenSettings: () => GivenSettings;
@@ -94,6 +97,7 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
     openSecrets: async () => [],
     readExcerpt: () => Promise.resolve(""),
     readChanges: () => Promise.resolve(new Map()),
+    mailOnNode: async () => err(elsewhere()),
     submitStream: () => err(elsewhere()),
   };
 }
@@ -119,6 +123,7 @@ function answersOf(options: WorkerApiOptions): ReadonlyMap<string, Answering> {
     answering(NodesService.readLocalUsage, () => readLocalUsage(options)),
     answering(DiagnosisService.readNodeLog, ({ lines }) => options.diagnosis.readLog(lines)),
     answering(DiagnosisService.checkNode, () => options.diagnosis.check()),
+    answering(UpkeepService.mailAccount, (mail) => mailHere(options, mail)),
     answering(UpkeepService.readSettings, () => readSettings(options)),
     answering(UpkeepService.reloadSettings, () => reloadHere(options)),
     answering(UpkeepService.renewNode, (request) => renewHere(nodeId, certificates, request)),

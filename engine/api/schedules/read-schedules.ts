@@ -8,11 +8,12 @@ import { err, ok } from "../../lib/result.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { HISTORY_PAGE_MAX } from "../../model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { lacksReceiver } from "../../state/notifications/named-receivers.ts";
+import { failureReceivers } from "../../state/notifications/named-receivers.ts";
 import { valueText } from "../../state/runs/carried-value.ts";
 import { historyOf } from "../../state/runs/run-history.ts";
 import { isAway } from "../../state/schedules/absence.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import { isOwner } from "../access/as-owner.ts";
 import { maySeeValues, valuesSince } from "../jobs/redact-job.ts";
 import { withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -79,7 +80,7 @@ function scheduleResponse(
     ...visibleOrigin(caller, schedule),
     history,
     carried,
-    lacksReceiver: lacksReceiver(view, schedule) || undefined,
+    failureReceivers: isOwner(caller, schedule) ? receiverNames(view, schedule) : undefined,
   };
   const incompleteUntil = historyOf(view, schedule)?.unknownUntil || undefined;
   const blocked = (schedule.blocked ?? []).map(({ at }) => at);
@@ -104,4 +105,9 @@ export function carriedMessage(
   const carried = historyOf(view, schedule)?.carried;
   const value = readValue(view, carried?.valueId);
   return carried && value !== undefined ? { value, at: carried.at } : undefined;
+}
+
+function receiverNames(view: ClusterView, schedule: Schedule) {
+  const names = failureReceivers(view, schedule);
+  return names === null ? undefined : { names: [...names] };
 }

@@ -1,3 +1,4 @@
+import { SENDMAIL } from "./account-mail.ts";
 /** What the `to` of a notification names. */
 export type Receiver =
   | { readonly kind: "command" }
@@ -22,6 +23,9 @@ const SECRET = "secret:";
 
 /** Without quotes, `%` and `!`, with which a mail server may route to another domain. */
 const MAIL_ADDRESS = /^\w[\w.+'=-]{0,63}@(?:[a-z\d-]{1,63}\.){0,8}[a-z\d-]{1,63}$/i;
+
+/** Whether the target gets emails, from the mail server or from a node's `sendmail`. */
+export const getsMail = (to: string): boolean => to.startsWith(MAILTO) || to.startsWith(SENDMAIL);
 
 export const isMailAddress = (text: string): boolean => MAIL_ADDRESS.test(text);
 

@@ -1,4 +1,5 @@
 import {
+  ACCOUNT_MAIL_LEVEL,
   CARRY_LEVEL,
   EACH_TIME_LEVEL,
   EARLY_RUNS_LEVEL,
@@ -130,6 +131,8 @@ const FIELDS = {
   named: omittable(EACH_TIME_LEVEL, list(group<NamedTimes>(NAMED_TIMES))),
   /** `watchedSince` by the servers' clocks, if the cluster's time was ahead of them. */
   watchedSinceOnClocks: omittable(EARLY_RUNS_LEVEL, number<UnixMillis>()),
+  /** A failure has been mailed to the Unix account since a run last completed. */
+  isFailureMailed: omittable(ACCOUNT_MAIL_LEVEL, flag()),
 };
 
 /** The leader reviews them within a second, and one overdue time suffices for the alert. */

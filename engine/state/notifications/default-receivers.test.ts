@@ -7,7 +7,6 @@ import { healthOf, SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import { putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
 import { DEFAULT_RECEIVERS } from "./default-receivers.ts";
 import { failingReceivers, receiverId } from "./failing-receiver.ts";
-import { lacksReceiver } from "./named-receivers.ts";
 import { NOTIFICATION, storedContent } from "./notification.ts";
 
 const MAIL = "mailto:data@example.com";
@@ -51,20 +50,6 @@ test.each([
   ["allow_failure", { allowFailure: true }, []],
 ])("the failure of a scheduled job with %s reaches the right receivers", (_, spec, expected) => {
   expect(afterRun(withDefault(spec)).map((one) => one?.target.to)).toEqual(expected);
-});
-
-test.each([
-  ["no receiver", {}, true],
-  ["a receiver of successes", own("success"), true],
-  ["a receiver of failures", own("failure"), false],
-  ["mailto", { mailto: "ann" }, false],
-])("a schedule with %s lacks a receiver: %j %p", (_, spec, expected) => {
-  const cluster = withDefault(spec);
-  expect(lacksReceiver(cluster.state, cluster.schedule)).toBe(false);
-
-  cluster.run(setDefaults());
-
-  expect(lacksReceiver(cluster.state, cluster.schedule)).toBe(expected);
 });
 
 test("a receiver that has dropped a message is reported for as long as something names it", () => {

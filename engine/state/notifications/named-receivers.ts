@@ -1,8 +1,13 @@
-import type { Notify } from "../../model/job-spec.ts";
+import { ACCOUNT_MAIL_LEVEL } from "../../model/feature-level.ts";
+import type { JobSpec, Notify } from "../../model/job-spec.ts";
+import { machineName } from "../../model/jobs/here.ts";
+import { hasOwnMailRule } from "../../model/notifications/account-mail.ts";
+import { receiverName, withoutNone } from "../../model/notifications/receiver.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { nodeReceiver } from "../events/node-receiver.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { scheduledSpecs } from "../schedules/start-run.ts";
+import { mailNode } from "./account-mail.ts";
 import { DEFAULT_RECEIVERS } from "./default-receivers.ts";
 
 type Target = Pick<Notify, "to" | "secret">;
@@ -27,15 +32,22 @@ export function namedReceivers(view: ClusterView, owner: string): readonly Targe
   ];
 }
 
-/**
- * Whether nobody has said where the schedule's failures go. `notify: none` says so, and `mailto`
- * reports as cron does.
- */
-export function lacksReceiver(view: ClusterView, schedule: Schedule): boolean {
-  if (view.records(DEFAULT_RECEIVERS).get(schedule.principal)?.receivers.length) return false;
-  return scheduledSpecs(schedule.jobs).every(
-    ({ spec }) => spec.mailto === "" && spec.notify.every(({ when }) => when === "success"),
-  );
+/** Who gets the schedule's failures, as its owner would name them. Null if the owner has chosen nobody. */
+export function failureReceivers(view: ClusterView, schedule: Schedule): readonly string[] | null {
+  const defaults = view.records(DEFAULT_RECEIVERS).get(schedule.principal)?.receivers ?? [];
+  const node = view.featureLevel >= ACCOUNT_MAIL_LEVEL && mailNode(view, schedule);
+  const account = node ? [`your Unix account on ${machineName(node.labels)}, by email`] : [];
+  const specs = scheduledSpecs(schedule.jobs).map(({ spec }) => spec);
+  const ownOf = ({ notify }: JobSpec) => notify.filter(({ when }) => when !== "success");
+  const names = specs.flatMap((spec) => {
+    const own = ownOf(spec);
+    const targets = own.length > 0 ? withoutNone(own) : defaults;
+    const isOpen = own.length + defaults.length === 0 && !hasOwnMailRule(spec);
+    const mailto = spec.mailto === "" ? [] : [`${spec.mailto}, if the job prints something`];
+    return [...targets.map(({ to }) => receiverName(to)), ...mailto, ...(isOpen ? account : [])];
+  });
+  const isChosen = specs.every((spec) => ownOf(spec).length > 0 || hasOwnMailRule(spec));
+  return names.length === 0 && isChosen ? null : [...new Set(names)];
 }
 
 const targetsOf = ({ jobs }: Schedule): readonly Notify[] =>

@@ -17,6 +17,8 @@ export type NotificationContent = {
   readonly submittedIndex: Index;
   readonly target: Notify;
   readonly subject: Subject;
+  /** It has been copied for the substitutes of its dead receiver, or is such a copy. */
+  readonly isForwarded?: boolean;
 };
 
 const FIELDS = {

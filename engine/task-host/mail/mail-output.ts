@@ -70,7 +70,8 @@ export function mailWords(job: JobSpec, account: Pick<TaskAccount, "name">): rea
 }
 
 /** Cron's own path comes first. */
-const findSendmail = (): string | null => Bun.which("/usr/sbin/sendmail") ?? Bun.which("sendmail");
+export const findSendmail = (): string | null =>
+  Bun.which("/usr/sbin/sendmail") ?? Bun.which("sendmail");
 
 const machineMailer = ({ wasStopped }: Ended): Mailer => ({
   sendmail: findSendmail(),
@@ -119,7 +120,7 @@ function headersOf({ mailto, env, command }: JobSpec, account: Pick<TaskAccount,
 }
 
 /** A line break in the user's text would begin another header. */
-function headerLine(header: string): string {
+export function headerLine(header: string): string {
   const bytes = Buffer.from(header.replaceAll(/\p{Cc}/gu, " ")).subarray(0, HEADER_BYTES_MAX);
   return `${bytes.toString().replace(/\ufffd$/, "")}\n`;
 }

@@ -43,6 +43,7 @@ export class Lab {
       ...this.runtime,
       PATH: process.env["PATH"] ?? "/usr/bin:/bin",
       HOME: this.path("home"),
+      NL_SENDMAIL: "",
       LANG: "C.UTF-8",
       TERM: "xterm-256color",
     };

@@ -189,7 +189,7 @@ export interface PutScheduleResponse {
 export interface RunEffect {
   /**
    * "dropped", "owed", "repeated", "released", "held", "stale", "running", "paused", "unplaceable",
-   * "expiring", "kept", "unreported", "carried", "shared", "volume", "machine", "memory"
+   * "expiring", "kept", "carried", "shared", "volume", "machine", "memory"
    */
   kind: string;
   /** The schedule of the runs, which may be one that needs the changed one. */
@@ -389,7 +389,7 @@ export interface Schedule {
   pausedUntil?:
     | number
     | undefined;
-  /** Set if no step names a receiver of failures, and its owner has no default. Only from GetSchedule. */
+  /** Set if no step names a receiver of failures, and its owner has no default. Only from 1.6.0. */
   lacksReceiver?:
     | boolean
     | undefined;
@@ -397,7 +397,15 @@ export interface Schedule {
    * The file that it was applied from: a repository and a path in it, such as
    * "example.com/shop/nl.yaml", or an absolute path. Only for a caller that may read the output.
    */
-  origin?: string | undefined;
+  origin?:
+    | string
+    | undefined;
+  /** Who gets its failures, for people. Only from GetSchedule for its owner, and not with notify: none. */
+  failureReceivers?: ReceiverNames | undefined;
+}
+
+export interface ReceiverNames {
+  names: string[];
 }
 
 export interface CarriedResult {
@@ -2909,6 +2917,7 @@ function createBaseSchedule(): Schedule {
     pausedUntil: undefined,
     lacksReceiver: undefined,
     origin: undefined,
+    failureReceivers: undefined,
   };
 }
 
@@ -2977,6 +2986,9 @@ export const Schedule: MessageFns<Schedule> = {
     }
     if (message.origin !== undefined) {
       writer.uint32(1762).string(message.origin);
+    }
+    if (message.failureReceivers !== undefined) {
+      ReceiverNames.encode(message.failureReceivers, writer.uint32(1842).fork()).join();
     }
     return writer;
   },
@@ -3164,6 +3176,14 @@ export const Schedule: MessageFns<Schedule> = {
             message.origin = reader.string();
             continue;
           }
+          case 230: {
+            if (tag !== 1842) {
+              break;
+            }
+
+            message.failureReceivers = ReceiverNames.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3207,6 +3227,64 @@ export const Schedule: MessageFns<Schedule> = {
     message.pausedUntil = object.pausedUntil ?? undefined;
     message.lacksReceiver = object.lacksReceiver ?? undefined;
     message.origin = object.origin ?? undefined;
+    message.failureReceivers = (object.failureReceivers !== undefined && object.failureReceivers !== null)
+      ? ReceiverNames.fromPartial(object.failureReceivers)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseReceiverNames(): ReceiverNames {
+  return { names: [] };
+}
+
+export const ReceiverNames: MessageFns<ReceiverNames> = {
+  encode(message: ReceiverNames, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.names) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReceiverNames {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReceiverNames();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.names.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ReceiverNames>): ReceiverNames {
+    return ReceiverNames.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ReceiverNames>): ReceiverNames {
+    const message = createBaseReceiverNames();
+    message.names = object.names?.map((e) => e) || [];
     return message;
   },
 };

@@ -101,6 +101,17 @@ export interface HeldAuthority {
 export interface HoldAuthoritiesResponse {
 }
 
+export interface MailAccountRequest {
+  nodeId: string;
+  /** The recipient is the Unix account that the node has for this user. */
+  principal: string;
+  subject: string;
+  text: string;
+}
+
+export interface MailAccountResponse {
+}
+
 function createBaseRenewNodeRequest(): RenewNodeRequest {
   return { nodeId: "", certificatePem: undefined };
 }
@@ -904,6 +915,140 @@ export const HoldAuthoritiesResponse: MessageFns<HoldAuthoritiesResponse> = {
   },
 };
 
+function createBaseMailAccountRequest(): MailAccountRequest {
+  return { nodeId: "", principal: "", subject: "", text: "" };
+}
+
+export const MailAccountRequest: MessageFns<MailAccountRequest> = {
+  encode(message: MailAccountRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== "") {
+      writer.uint32(10).string(message.nodeId);
+    }
+    if (message.principal !== "") {
+      writer.uint32(18).string(message.principal);
+    }
+    if (message.subject !== "") {
+      writer.uint32(26).string(message.subject);
+    }
+    if (message.text !== "") {
+      writer.uint32(34).string(message.text);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MailAccountRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMailAccountRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.principal = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.subject = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.text = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<MailAccountRequest>): MailAccountRequest {
+    return MailAccountRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<MailAccountRequest>): MailAccountRequest {
+    const message = createBaseMailAccountRequest();
+    message.nodeId = object.nodeId ?? "";
+    message.principal = object.principal ?? "";
+    message.subject = object.subject ?? "";
+    message.text = object.text ?? "";
+    return message;
+  },
+};
+
+function createBaseMailAccountResponse(): MailAccountResponse {
+  return {};
+}
+
+export const MailAccountResponse: MessageFns<MailAccountResponse> = {
+  encode(_: MailAccountResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MailAccountResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMailAccountResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<MailAccountResponse>): MailAccountResponse {
+    return MailAccountResponse.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<MailAccountResponse>): MailAccountResponse {
+    const message = createBaseMailAccountResponse();
+    return message;
+  },
+};
+
 /** Rotates certificates and reloads settings without a restart. */
 export type UpkeepService = typeof UpkeepService;
 export const UpkeepService = {
@@ -964,6 +1109,16 @@ export const UpkeepService = {
       Buffer.from(HoldAuthoritiesResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): HoldAuthoritiesResponse => HoldAuthoritiesResponse.decode(value),
   },
+  /** From the leader: hands the failure of a schedule to the sendmail of the node that answers. */
+  mailAccount: {
+    path: "/nl.v1.Upkeep/MailAccount" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: MailAccountRequest): Buffer => Buffer.from(MailAccountRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): MailAccountRequest => MailAccountRequest.decode(value),
+    responseSerialize: (value: MailAccountResponse): Buffer => Buffer.from(MailAccountResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): MailAccountResponse => MailAccountResponse.decode(value),
+  },
 } as const;
 
 export interface UpkeepServer extends UntypedServiceImplementation {
@@ -977,6 +1132,8 @@ export interface UpkeepServer extends UntypedServiceImplementation {
   readSettings: handleUnaryCall<ReadSettingsRequest, ReadSettingsResponse>;
   /** Distributes the CAs between servers. */
   holdAuthorities: handleUnaryCall<HoldAuthoritiesRequest, HoldAuthoritiesResponse>;
+  /** From the leader: hands the failure of a schedule to the sendmail of the node that answers. */
+  mailAccount: handleUnaryCall<MailAccountRequest, MailAccountResponse>;
 }
 
 export interface UpkeepClient extends Client {
@@ -1059,6 +1216,22 @@ export interface UpkeepClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: HoldAuthoritiesResponse) => void,
+  ): ClientUnaryCall;
+  /** From the leader: hands the failure of a schedule to the sendmail of the node that answers. */
+  mailAccount(
+    request: MailAccountRequest,
+    callback: (error: ServiceError | null, response: MailAccountResponse) => void,
+  ): ClientUnaryCall;
+  mailAccount(
+    request: MailAccountRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: MailAccountResponse) => void,
+  ): ClientUnaryCall;
+  mailAccount(
+    request: MailAccountRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: MailAccountResponse) => void,
   ): ClientUnaryCall;
 }
 
