@@ -9,6 +9,7 @@ import type { CommandContext } from "../cli/world.ts";
 import { withScheduleClient } from "../connection/with-schedule-client.ts";
 import { warnUnlessAtBoot } from "../dev-cluster/at-boot/boot-state.ts";
 import { isForPeople, outputFormat } from "../print/print.ts";
+import { printReceivers } from "../schedules/print-receivers.ts";
 import { withMachineChecks } from "./check-machines.ts";
 import { type DesiredFiles, readDesiredFiles } from "./desired-set.ts";
 import { plan, type Step } from "./plan.ts";
@@ -85,6 +86,11 @@ export const apply = command({
       // Send uploads even if nothing changes: the nodes that stored them may be gone.
       await files.uploads.send(client);
       await takeAll(steps, context);
+      await printReceivers(
+        client,
+        steps.filter(({ kind }) => kind === "schedule"),
+        context,
+      );
       const count = steps.filter(isChange).length;
       if (isForPeople(format))
         world.err(count === 0 ? "nothing to change\n" : `${count} changed\n`);

@@ -31,6 +31,7 @@ import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "../templates/type-flags.ts";
 import { typedSpec } from "../templates/typed-spec.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { chooseZone } from "./choose-zone.ts";
+import { printReceivers } from "./print-receivers.ts";
 import { whereItRuns } from "./where-it-runs.ts";
 
 const FLAG_FIELDS = Object.entries<ScheduleField>(SCHEDULE_FIELDS).filter(([, { flag }]) => flag);
@@ -85,6 +86,10 @@ export const scheduleAdd = command({
       printChange({ ...schedule, change, nextAt, isPaused }, { invocation, world });
       world.err(effectLines(effects));
       if (change !== "same") printLocation(spec, { invocation, world });
+      await printReceivers(client, [{ name, change, fields: planned.fields }], {
+        invocation,
+        world,
+      });
       if (change === "created") warnUnlessAtBoot({ invocation, world });
     });
   },

@@ -18,7 +18,7 @@ const dashboard = "https://nl.example.com";
 
 function send(message: Message, stderr = ""): Promise<DeliveryError | null> {
   const sender = new NotificationSender({
-  mailOnNode: () => Promise.reject(new Error("no message is for a Unix account")),
+    mailOnNode: () => Promise.reject(new Error("no message is for a Unix account")),
     settings: () => ({ hosts: ["127.0.0.1"], command: null }),
     ownDashboard: () => dashboard,
     open: async () => err("there are no secrets"),
