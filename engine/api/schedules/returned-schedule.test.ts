@@ -106,3 +106,17 @@ test.each([
     expect(await call("schedules/copy", body, "bob")).toMatchObject({ code: "invalid_spec" });
   }
 });
+
+test("without timezone, a request keeps the stored zone, or gets the cluster's default", async () => {
+  const once = "{at: '2099-01-01 09:00', driver: auto, run: a}";
+  await call("schedules/before", once);
+  await call("defaults", { timezone: "Asia/Tokyo" });
+
+  const answers = [await call("schedules/before", once), await call("schedules/after", once)];
+  await call("defaults", { timezone: "" });
+
+  expect(answers).toMatchObject([
+    { change: "same", nextAt: "2099-01-01T09:00:00.000Z" },
+    { change: "created", nextAt: "2099-01-01T00:00:00.000Z" },
+  ]);
+});
