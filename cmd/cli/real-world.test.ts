@@ -103,3 +103,14 @@ test.each([
 
   expect(await shell.stdout.text()).toBe("2\n3\nrest\n");
 });
+
+test("a command can prompt twice on a terminal", async () => {
+  const prompt = "for await (const line of world.inputLines()) { answers += line; break; }";
+  const program = inWorld(`let answers = ""; ${prompt} ${prompt} leave(answers === "ab" ? 7 : 1);`);
+  const child = Bun.spawn([...program], { terminal: {} });
+
+  child.terminal?.write("a\nb\n");
+
+  expect(await child.exited).toBe(7);
+  child.terminal?.close();
+});

@@ -9,6 +9,7 @@ import { machineTimezone, unknownZoneText } from "../../engine/node/zones/machin
 import { type OutputTarget, type OwnWrites, positionInFile } from "../print/output-target.ts";
 import { splitLines } from "./input/read-lines.ts";
 import { readUpTo } from "./input/read-up-to.ts";
+import { terminalChunks } from "./input/terminal-chunks.ts";
 import { isUnreadFile } from "./input/unread-file.ts";
 import { UNREAD } from "./interrupted.ts";
 import { nlFailure } from "./nl-failure.ts";
@@ -62,7 +63,7 @@ export function realWorld(): World {
     },
     readInput,
     input: standardInput,
-    inputLines: () => splitLines(standardInput()),
+    inputLines: () => splitLines(isTerminal(STDIN) ? terminalChunks(STDIN) : standardInput()),
     forwardKeys,
     now: () => Date.now(),
     get interrupted() {
