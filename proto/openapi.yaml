@@ -10612,34 +10612,6 @@ components:
             additionalProperties: {}
         lateSchedulesTotal:
           type: number
-        killedProcesses:
-          type: object
-          properties:
-            runs:
-              type: array
-              items:
-                type: object
-                properties:
-                  schedule:
-                    type: string
-                  at:
-                    type: string
-                    format: date-time
-                    pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                  message:
-                    type: string
-                required:
-                  - schedule
-                  - at
-                  - message
-                additionalProperties: {}
-                description: "A recent run left background processes, which nl killed"
-            total:
-              type: number
-          required:
-            - runs
-            - total
-          additionalProperties: {}
         buckets:
           type: array
           items:
@@ -12871,23 +12843,6 @@ components:
               cursorHeld:
                 type: boolean
                 description: "It completed, but the next run receives the same NL_PREVIOUS_RESULT again"
-              killedProcesses:
-                type: object
-                properties:
-                  schedule:
-                    type: string
-                  at:
-                    type: string
-                    format: date-time
-                    pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                  message:
-                    type: string
-                required:
-                  - schedule
-                  - at
-                  - message
-                additionalProperties: {}
-                description: "A recent run left background processes, which nl killed"
               marks:
                 type: array
                 items:
@@ -12904,8 +12859,6 @@ components:
                     cursorHeld:
                       type: boolean
                       description: "It completed, but the next run receives the same NL_PREVIOUS_RESULT again"
-                    hasKilledProcesses:
-                      type: boolean
                   required:
                     - at
                     - state

@@ -13,7 +13,7 @@ import { sandboxFix } from "./sandbox-fix.ts";
 const LIMITS = ["memory", "cpu", "pids"] as const;
 
 const WITHOUT_INIT =
-  "works, but cannot run nl's init, so a job's background processes are killed without a note (nl help jobs)";
+  "works, but cannot run nl's init, so a job's background processes are killed, and do not fail it (nl help jobs)";
 
 const CONFINED = "run confined by Landlock, without a full sandbox (nl help confinement)";
 

@@ -1,5 +1,4 @@
 import type { Client, Job } from "../../engine/client/client.ts";
-import { killedInNote } from "../../engine/model/notes/background-note.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -7,7 +6,6 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
-import { NotePrinter } from "../jobs/notes/note-printer.ts";
 import { inSubmissionOrder, isCurrent } from "../jobs/select/current-jobs.ts";
 import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
 import { resolveSelection } from "../jobs/select/resolve-selection.ts";
@@ -81,9 +79,7 @@ export const logs = command({
     if (parts.length === 0 && jobs.length > 0) world.err("no attempts match\n");
     const format = outputFormat(invocation);
     const reading = { options: { ...options, skipsDenied: schedule !== null }, format, world };
-    const code = await readLogs(client, withLabels(parts), reading);
-    await noteKilled(client, jobs, { world, follow: options.follow });
-    return code;
+    return readLogs(client, withLabels(parts), reading);
   }),
 });
 
@@ -199,18 +195,4 @@ function readLogOptions(invocation: Invocation, world: World): LogOptions {
     since: timeFlag("since", invocation, world),
     failsAtGap: !world.outIsTerminal,
   };
-}
-
-/** The output of a script that has started a service does not show that the service was killed. */
-async function noteKilled(
-  client: Pick<Client, "getJob">,
-  jobs: readonly Selected[],
-  { world, follow }: { readonly world: World; readonly follow: boolean },
-): Promise<void> {
-  using notes = new NotePrinter(world);
-  for (const { id, job: before } of jobs) {
-    const found = follow && before?.finishedAt === 0 ? await client.getJob(id) : null;
-    const job = found?.ok ? found.value.job : before;
-    if (job?.finishedAt && killedInNote(job.detail)) notes.add(job, { except: "restart" });
-  }
 }

@@ -1,5 +1,4 @@
 import type { ScheduleFiring } from "../../engine/client/client.ts";
-import { isAboutKilled } from "../../engine/model/notes/run-remarks.ts";
 import { firingRecord } from "../../engine/records/schedule-record.ts";
 import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { remarkMessages } from "../../engine/ui/view/runs/run-outcome.ts";
@@ -9,7 +8,6 @@ import { command, valueFlag } from "../cli/command.ts";
 import { usingScheduleClient } from "../connection/with-schedule-client.ts";
 import { isForPeople, numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
-import { printRemarks } from "./print-remarks.ts";
 import { failuresByTime, readHistory } from "./read-history.ts";
 
 export const scheduleHistory = command({
@@ -46,7 +44,6 @@ export const scheduleHistory = command({
       ].join("; ");
     };
     printRows(runs, printing(timezone, world.now(), what), { invocation, world });
-    printRemarks({ remarks: described[0]?.remarks?.items.filter(isAboutKilled) }, world);
     if (incompleteUntil !== undefined && described.length > 0 && runs.length !== limit) {
       world.err(`note: the records are incomplete up to ${zonedTime(incompleteUntil, timezone)}\n`);
     }

@@ -6,6 +6,7 @@ import type { Done } from "../platform/completion.ts";
 import { withAvailableMemory } from "../scheduler/available-memory.ts";
 import type { AttemptReport } from "../state/command.ts";
 import type { ManageBlobs } from "./blobs/manage-blobs.ts";
+import { failStoppedWork } from "./fail-stopped-work.ts";
 import type { Leadership } from "./leadership.ts";
 import { proposeError } from "./propose-error.ts";
 import { stepToCancel } from "./step-to-cancel.ts";
@@ -99,7 +100,8 @@ export class ReportBatcher {
       bytes += callBytes(next.reports);
       this.#waiting.shift();
       batch.push(next);
-      for (const report of next.reports) reports.push(withAvailableMemory(view, report));
+      for (const report of next.reports)
+        reports.push(failStoppedWork(view, withAvailableMemory(view, report)));
     }
     this.#waitingCount -= reports.length;
     const admitted = this.#blobs.admit(reports);

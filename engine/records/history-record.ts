@@ -98,17 +98,8 @@ export const timelineRecord = ({ peaks, ...timeline }: GetTimelineResponse): Tim
   flow: timeline.flow === undefined ? null : flowRecord(timeline.flow),
 });
 
-export const overviewRecord = ({
-  killedProcesses: killed,
-  ...overview
-}: GetOverviewResponse): OverviewRecord => ({
+export const overviewRecord = (overview: GetOverviewResponse): OverviewRecord => ({
   ...overview,
-  ...(killed && {
-    killedProcesses: {
-      ...killed,
-      runs: killed.runs.map((run) => ({ ...run, at: isoTime(run.at) })),
-    },
-  }),
   since: isoTime(overview.since),
   until: isoTime(overview.until),
   failed: overview.failed.map(jobRecord),
@@ -164,20 +155,18 @@ export const scheduleSummariesRecord = (
 ): ScheduleSummariesRecord => ({
   ...list,
   now: isoTime(list.now),
-  summaries: list.summaries.flatMap(
-    ({ schedule, flowId, jobId, killedProcesses: killed, ...summary }) =>
-      schedule === undefined
-        ? []
-        : {
-            ...summary,
-            ...(killed && { killedProcesses: { ...killed, at: isoTime(killed.at) } }),
-            schedule: scheduleRecord(schedule),
-            at: timeOrNull(summary.at),
-            flow: flowId || null,
-            job: jobId || null,
-            marks: summary.marks.map((mark) => ({ ...mark, at: isoTime(mark.at) })),
-            upcoming: summary.upcoming.map(isoTime),
-          },
+  summaries: list.summaries.flatMap(({ schedule, flowId, jobId, ...summary }) =>
+    schedule === undefined
+      ? []
+      : {
+          ...summary,
+          schedule: scheduleRecord(schedule),
+          at: timeOrNull(summary.at),
+          flow: flowId || null,
+          job: jobId || null,
+          marks: summary.marks.map((mark) => ({ ...mark, at: isoTime(mark.at) })),
+          upcoming: summary.upcoming.map(isoTime),
+        },
   ),
   late: list.late.map((late) => ({ ...late, since: isoTime(late.since) })),
   next: list.next.map((run) => ({ ...run, at: isoTime(run.at) })),

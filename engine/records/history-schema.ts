@@ -149,10 +149,6 @@ const lateSchedules = z.array(
   z.strictObject({ schedule: text, kind: text, since: time, detail: text }),
 );
 
-const killedProcesses = z
-  .strictObject({ schedule: text, at: time, message: text })
-  .describe("A recent run left background processes, which nl killed");
-
 const bucket = z.strictObject({
   from: time,
   submitted: number,
@@ -179,7 +175,6 @@ export const overview = z
     overdueTotal: number,
     lateSchedules,
     lateSchedulesTotal: number,
-    killedProcesses: z.strictObject({ runs: z.array(killedProcesses), total: number }).optional(),
     buckets: z.array(bucket),
     index: number,
   })
@@ -248,7 +243,6 @@ const scheduleSummary = z.strictObject({
   flow: text.nullable().describe("That run's flow"),
   job: text.nullable().describe("That run's first job"),
   cursorHeld: RUN_NOTES_SHAPE.cursorHeld,
-  killedProcesses: killedProcesses.optional(),
   marks: z
     .array(
       z.strictObject({
@@ -256,7 +250,6 @@ const scheduleSummary = z.strictObject({
         state: text,
         count: number,
         cursorHeld: RUN_NOTES_SHAPE.cursorHeld,
-        hasKilledProcesses: boolean.optional(),
       }),
     )
     .describe("For each hour of the last day: its worst run, and its number of runs"),

@@ -67,21 +67,15 @@ test("the logs of a misspelt schedule lead to the list of schedules", async () =
   expect([code, stderr]).toEqual([2, expect.stringContaining("nl schedule ls")]);
 });
 
-test("a killed process is named wherever the run is read", async () => {
-  await apply("web", { here: ".", run: "sleep 90 >/dev/null 2>&1 &" });
+test("a run fails if nl has to stop its background work", async () => {
+  await apply("web", { here: ".", kill_grace: "100ms", run: "sleep 90 >/dev/null 2>&1 &" });
 
-  for (const line of [
-    "schedule run web --follow",
-    "logs web",
-    "schedule history web",
-    "schedule get web",
-  ]) {
-    const { code, stdout, stderr } = await nl(line);
-    expect([code, stdout + stderr], line).toEqual([
-      0,
-      expect.stringMatching(/killed 1 background process.*kill_mode: process/),
-    ]);
-  }
+  const { code, stderr } = await nl("schedule run web --follow");
+
+  expect([code, stderr]).toEqual([
+    1,
+    expect.stringMatching(/stop 1 background process.*kill_mode/),
+  ]);
 });
 
 test("a new schedule names the link that it will not follow", async () => {

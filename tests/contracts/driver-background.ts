@@ -55,10 +55,20 @@ export function waitsForBackground(lab: DriverLab): void {
   });
 
   test("a background process that does not hold the output is killed and reported", async () => {
-    const { exit } = await lab.run(sh("sleep 90 >/dev/null 2>&1 &"));
+    const { exit } = await lab.run(sh("sleep 90 >/dev/null 2>&1 &"), { killGraceMillis: 50 });
 
     expect(exit.exitCode).toBe(0);
     expect(exit.killedProcesses?.join()).toMatch(/^(?:sleep|sh)$/);
+  });
+
+  test.each([
+    ["ends by itself a moment later", `(${AFTER_EXIT}; sleep 0.5) &`],
+    ["is a daemon", "setsid sleep 90 &"],
+    ["only reads from a daemon", "setsid sleep 90 | cat &"],
+  ])("a background process that %s is not reported", async (_, script) => {
+    const { exit } = await lab.run(sh(`exec >/dev/null 2>&1; ${script}`));
+
+    expect([exit.exitCode, exit.killedProcesses ?? []]).toEqual([0, []]);
   });
 
   test.each(["terminate", "kill"] as const)(

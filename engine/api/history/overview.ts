@@ -13,7 +13,6 @@ import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { isCurrentFailure } from "../reruns/latest-row.ts";
 import { healthMessage } from "../schedules/alerts.ts";
 import { durationOf, isArray, spansOf, waitingSince, wasLeftOut } from "./job-times.ts";
-import { killedProcesses } from "./killed-processes.ts";
 import { isLongRun, isLongWait, OVERDUE_MILLIS, overdueTime, USUAL_RUNS } from "./lateness.ts";
 import { median } from "./median.ts";
 import { Buckets, type Period } from "./period.ts";
@@ -52,9 +51,6 @@ export function* overview(
   const { failed, running, waiting } = lists;
   const overdue = yield* longRuns.overdue(limit);
   const alerts = lateSchedules(view, now);
-  const killed = [...view.records(SCHEDULE).values()]
-    .flatMap((schedule) => killedProcesses(view, schedule, now) ?? [])
-    .sort((a, b) => b.at - a.at);
   const lateJob = (late: Late): LateJob | undefined => {
     const job = summarize(late.job);
     return job && { ...late, job };
@@ -73,7 +69,6 @@ export function* overview(
     overdueTotal: overdue.total,
     lateSchedules: alerts.slice(0, limit),
     lateSchedulesTotal: alerts.length,
-    killedProcesses: killed[0] && { runs: killed.slice(0, limit), total: killed.length },
     buckets: charts.buckets(),
     index: view.appliedIndex,
   };

@@ -7,7 +7,6 @@ import type {
 import { nextInstant } from "../../calendar/instants.ts";
 import { undecidedInstant } from "../../calendar/planned-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { isAboutKilled } from "../../model/notes/run-remarks.ts";
 import { ANY_STATE, SCHEDULE_STATES } from "../../model/schedules/schedule-state.ts";
 import { isLateOrAlerting, SCHEDULE_STATUSES } from "../../model/schedules/schedule-status.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
@@ -19,7 +18,6 @@ import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { nextRuns } from "../schedules/next-runs.ts";
 import { scheduleMessage } from "../schedules/schedule-message.ts";
 import { scheduleState } from "../schedules/schedule-state.ts";
-import { killedProcesses } from "./killed-processes.ts";
 import { DAY_MILLIS } from "./period.ts";
 import { isRunRepaired } from "./repairs.ts";
 import { type Finding, scheduleStatus } from "./schedule-status.ts";
@@ -126,7 +124,6 @@ function* summaryOf(
       state: markState(view, one),
       count: 1,
       cursorHeld: one.isCursorHeld,
-      hasKilledProcesses: one.remarks?.some(isAboutKilled),
     }),
   );
   const hours = Map.groupBy(marks, (mark) => Math.floor(mark.at / HOUR_MILLIS));
@@ -146,7 +143,6 @@ function* summaryOf(
     jobId: job?.id ?? "",
     marks: Array.from(hours.values(), worstMark),
     upcoming,
-    killedProcesses: killedProcesses(view, schedule, now),
     cursorHeld: (isCompletion(status) && held && !held.isEmpty) || undefined,
   };
 }
@@ -162,8 +158,7 @@ function worstMark(marks: readonly RunMark[]): RunMark {
     WORST_FIRST.includes(state) ? WORST_FIRST.indexOf(state) : WORST_FIRST.length;
   const worst = marks.reduce((a, b) => (order(b) < order(a) ? b : a));
   const isHeld = isCompletion(worst.state) && marks.some(({ cursorHeld }) => cursorHeld);
-  const hasKilledProcesses = marks.some((mark) => mark.hasKilledProcesses) || undefined;
-  return { ...worst, count: marks.length, hasKilledProcesses, cursorHeld: isHeld || undefined };
+  return { ...worst, count: marks.length, cursorHeld: isHeld || undefined };
 }
 
 const isCompletion = (word: string): boolean => word === "completed" || word === "repaired";

@@ -53,7 +53,7 @@ export type RunFacts = MeasuredUse & {
   readonly receivedInput?: string | undefined;
   /** Absent if there is nothing to report, and in records from below feature level 12. */
   readonly fileReport?: FileReport | undefined;
-  /** From `processesText`; absent = none outlived the command, or the record is older than this field. */
+  /** The `processesText` of the session's processes that nl stopped. Not stored from level 15 on. */
   readonly killedProcesses?: string | undefined;
 };
 

@@ -1,5 +1,5 @@
+import { BACKGROUND_REMEDY } from "../jobs/background-work.ts";
 import { TEXTS_BEFORE_12 } from "../legacy/remark-texts.ts";
-import { BACKGROUND_REMEDY } from "./background-note.ts";
 
 /**
  * What the state of a scheduled run does not show. Its record stores these facts, and the API words
@@ -130,7 +130,7 @@ const TEXTS = {
     message: `${step} did not pass on files whose size and modification time are unchanged`,
     remedy: `if ${step} has written them again, let it touch them`,
   }),
-  /** `cause` counts and names those of `step`. `others` are further steps that left some. */
+  /** Only from levels 12 to 14. `cause` counts and names those of `step`. `others` are further steps that left some. */
   "killed-processes": ({ step, cause, others }: Facts) => ({
     message: `nl killed ${cause} of ${step}${others.length === 0 ? "" : `, and more of ${others.join(", ")}`}`,
     remedy: BACKGROUND_REMEDY,

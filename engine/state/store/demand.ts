@@ -177,7 +177,8 @@ function readRequirements(
   const labels = needs.map(({ label, writes }) => [label, writes]);
   const claims = claimsOf(decoded.value);
   const ignoresLowDisk = runsOnLowDisk(decoded.value);
-  const hereLevel = isHere ? levelOfSpec(decoded.value) : undefined;
+  // An older worker does what `kill_mode: stop` means (`task-request.ts`).
+  const hereLevel = isHere ? levelOfSpec({ ...decoded.value, killMode: "process" }) : undefined;
   const machines = machineList(decoded.value, bytes);
   const key = JSON.stringify([
     hereLevel,

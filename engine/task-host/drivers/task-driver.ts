@@ -102,7 +102,7 @@ export type TaskExit = MeasuredUse & {
   readonly hasFilledTmp?: boolean;
   /** Likewise for /dev/shm. */
   readonly hasFilledShm?: boolean;
-  /** The names of the processes that nl killed after the main process had exited. */
+  /** The names of those that nl killed after the main process had exited, without daemons. */
   readonly killedProcesses?: readonly string[];
   /** Why the delivered output may differ from what the task printed. Empty or absent if it is exact. */
   readonly outputLoss?: string;

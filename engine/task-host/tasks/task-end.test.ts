@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
-import { type Ending, endingOf, killNotes, taskOutcome } from "./task-end.ts";
+import { type Ending, endingOf, taskOutcome, withKilledProcesses } from "./task-end.ts";
 
 const spec = { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} };
 
@@ -24,33 +24,28 @@ test("a task that nl stopped is reported with nl's reason and its exit code", ()
   expect(outcome).toMatchObject({ end: "cancelled", exitCode: 3 });
 });
 
-const growing = { ...spec, resources: { ...spec.resources, memoryMaxBytes: 2 ** 30 } };
 const TIMEOUT: Ending = { end: "timeout", detail: "" };
-const OVER_LIMIT = ["a child process was killed: it exceeded the memory limit of 256 MiB"];
-const NODE_FULL = ["a process was killed: the node ran out of memory"];
+const OOM = { end: "oom-killed", exitCode: 137, detail: "it exceeded its memory limit of 256 MiB" };
 
-test.each<[string, JobSpec, Ending | null, string, string[]]>([
-  ["a job that succeeds", spec, null, "exited", OVER_LIMIT],
-  ["a job that times out", spec, TIMEOUT, "timeout", OVER_LIMIT],
-  ["a job without a limit", { ...spec, here: "/" }, null, "exited", NODE_FULL],
-  ["a job with memory_max that succeeds", growing, null, "oom-killed", []],
-  ["a job with memory_max that times out", growing, TIMEOUT, "oom-killed", []],
-  ["a cancelled job with memory_max", growing, endingOf("cancelled"), "cancelled", OVER_LIMIT],
-])("the OOM kill of a child is the outcome or a note of %s", (_, job, ending, end, notes) => {
-  const survived = { ...exit, oomKilled: true };
+test.each<[string, JobSpec, Ending | null, object]>([
+  ["succeeds", spec, null, { ...OOM, isOverruled: true }],
+  ["times out", spec, TIMEOUT, { ...OOM, isOverruled: false }],
+  ["has no limit", { ...spec, here: "/" }, null, { ...OOM, detail: "the node ran out of memory" }],
+  ["is cancelled", spec, endingOf("cancelled"), { end: "cancelled" }],
+])(
+  "the outcome of a job that loses a child to the OOM killer and %s",
+  (_, job, ending, outcome) => {
+    expect(taskOutcome({ ...exit, oomKilled: true }, ending, job)).toMatchObject(outcome);
+  },
+);
 
-  const outcome = taskOutcome(survived, ending, job);
-
-  expect(outcome).toMatchObject({ end, exitCode: end === "oom-killed" ? 137 : 0 });
-  expect(killNotes(survived, outcome, job)).toEqual(notes);
-});
-
-test("killed background processes are named, unless nl stopped the task", () => {
+test("stopped background work is reported only with a success", () => {
   const left = { ...exit, killedProcesses: ["sort", "gzip", "sort"] };
-  const notes = (ending: Ending | null) => killNotes(left, taskOutcome(left, ending, spec), spec);
+  const reported = (ending: Ending | null) =>
+    withKilledProcesses(taskOutcome(left, ending, spec), left).killedProcesses;
 
-  expect(notes(null).join()).toStartWith("killed 3 background processes (gzip, sort) after");
-  expect(notes(TIMEOUT)).toEqual([]);
+  expect(reported(null)).toBe("3 background processes (gzip, sort)");
+  expect(reported(TIMEOUT)).toBeUndefined();
 });
 
 test("an OOM-killed task reports its limit and its peak", () => {

@@ -204,7 +204,7 @@ test("the detail of a task that succeeds has all its notes", async () => {
   running.exit({ killedProcesses: ["sort"] });
   await run;
 
-  expect(task.status.detail).toStartWith(`${note}; killed 1 background process (sort)`);
+  expect(task.status.detail).toBe(note);
   expect(task.status.killedProcesses).toBe("1 background process (sort)");
 });
 

@@ -1,10 +1,12 @@
 import { maySignal, processName, sendSignal } from "./process-table.ts";
+import { type IsInSession, sessionWork } from "./session-work.ts";
 
 /** What a task has left running after its main process exited. */
 export type Background = {
   readonly processes: () => readonly number[];
   /** Whether one of them has the task's standard output or standard error open. */
   readonly holdsOutput: () => boolean;
+  readonly isInSession: IsInSession;
 };
 
 const WAIT_MILLIS_MAX = 10_000;
@@ -32,13 +34,19 @@ export class BackgroundWait {
     this.#graceMillis = graceMillis;
   }
 
-  /** Waits, and then sends TERM to the processes that are left. Returns their names. */
-  async run(background: Background): Promise<readonly string[]> {
+  /**
+   * Waits, and then sends TERM to the processes that are left. Returns the names of those that do
+   * the command's work. With `awaitsWork`, they get as long as a process that holds the output.
+   */
+  async run(background: Background, awaitsWork: boolean): Promise<readonly string[]> {
     this.#isWaiting = true;
-    await this.#awaitOutput(background);
-    const left = (): readonly number[] => background.processes().filter(maySignal);
+    const { processes, holdsOutput, isInSession } = background;
+    const left = (): readonly number[] => processes().filter(maySignal);
+    const isAwaited = (): boolean =>
+      holdsOutput() || (awaitsWork && sessionWork(left(), isInSession).length > 0);
+    await this.#awaitOutput({ ...background, holdsOutput: isAwaited });
     const pids = left();
-    const names = pids.flatMap((pid) => processName(pid) ?? []);
+    const names = sessionWork(pids, isInSession).flatMap((pid) => processName(pid) ?? []);
     // A second TERM may force a program to quit.
     if (pids.length > 0 && !this.#isTerminated) await this.#terminate(pids, left);
     this.#isWaiting = false;

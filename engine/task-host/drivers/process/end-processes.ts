@@ -1,9 +1,11 @@
+import { needsBackgroundWork } from "../../../model/jobs/background-work.ts";
 import type { TaskLaunch } from "../task-driver.ts";
 import type { Background, BackgroundWait } from "./background-wait.ts";
 import type { ProcessTree } from "./process-tree.ts";
 import type { PipeReader } from "./read-pipe.ts";
 import type { Sandbox } from "./sandbox.ts";
-import { type SandboxStatus, sandboxBackground } from "./sandbox-init.ts";
+import { type SandboxStatus, sandboxProcesses, withOutput } from "./sandbox-init.ts";
+import { sessionLedBy } from "./session-work.ts";
 import { releaseSurvivors } from "./survivors.ts";
 
 /** A task's output pipes as `/proc` names them, and their readers. A terminal has neither. */
@@ -37,9 +39,11 @@ const NOT_RELEASED =
 export async function endProcesses(ending: Ending): Promise<Ended> {
   const { sandbox, launch, child, status, output, tree, wait } = ending;
   let killedProcesses: readonly string[] = [];
+  const needsWork = needsBackgroundWork(launch.spec);
   const exitCode = sandbox.isNamespace ? await status.exitCode : null;
   if (exitCode !== null) {
-    killedProcesses = await wait.run(sandboxBackground(child.pid, output.names));
+    const found = sandboxProcesses(child.pid, await status.mainPid);
+    killedProcesses = await wait.run(withOutput(found, output.names), needsWork && exitCode === 0);
     status.close();
   }
   await child.exited;
@@ -47,11 +51,13 @@ export async function endProcesses(ending: Ending): Promise<Ended> {
   const background = {
     processes: () => (sandbox.isNamespace ? [] : tree.orphans()),
     holdsOutput: () => output.readers.some((reader) => !reader.hasEnded()),
+    isInSession: sessionLedBy(child.pid),
   };
   if (launch.spec.killMode === "process" && !ending.wasStopped()) {
     await leaveRunning(ending, background);
   } else {
-    if (background.processes().length > 0) killedProcesses = await wait.run(background);
+    if (background.processes().length > 0)
+      killedProcesses = await wait.run(background, needsWork && child.exitCode === 0);
     await tree.killRest();
   }
   return { exitCode, killedProcesses };

@@ -2,6 +2,7 @@ import type { StepFailure } from "../launcher/plan.ts";
 import type { Background } from "./background-wait.ts";
 import { descendantsOf, innermostPid, mayHaveOpen } from "./process-table.ts";
 import { readPipe } from "./read-pipe.ts";
+import { sessionBelow } from "./session-work.ts";
 
 /** The lines that the launcher writes to `STATUS_FD`. Each is null if the socket closes without it. */
 export type SandboxStatus = {
@@ -13,6 +14,8 @@ export type SandboxStatus = {
   readonly failure: () => StepFailure | null;
   readonly close: () => void;
 };
+
+export type Descendants = Omit<Background, "holdsOutput">;
 
 const STATUS_BYTES_MAX = 64;
 
@@ -37,14 +40,21 @@ export function readStatus(fd: number): SandboxStatus {
   return { mainPid: mainPid.promise, exitCode: exitCode.promise, failure, close: reader.cancel };
 }
 
-/** Lists the processes of the sandbox below `rootPid`, except its process 1. */
-export function sandboxProcesses(rootPid: number): Background["processes"] {
+/** The processes of the sandbox below `rootPid`, except its process 1. */
+export function sandboxProcesses(rootPid: number, mainPid: number | null): Descendants {
   const init = descendantsOf(rootPid).find(({ pid }) => innermostPid(pid) === 1);
-  return () => (init === undefined ? [] : descendantsOf(init.pid).map(({ pid }) => pid));
+  if (init === undefined) return { processes: () => [], isInSession: () => false };
+  return processesBelow(init.pid, mainPid);
 }
 
+/** The processes below the parent of a command, which adopts their orphans. */
+export const processesBelow = (parentPid: number, mainPid: number | null): Descendants => ({
+  processes: () => descendantsOf(parentPid).map(({ pid }) => pid),
+  isInSession: sessionBelow(parentPid, mainPid),
+});
+
 /** The sandbox's own programs keep the output open, so its pipes do not show what else does. */
-export function sandboxBackground(rootPid: number, outputPipes: readonly string[]): Background {
-  const processes = sandboxProcesses(rootPid);
-  return { processes, holdsOutput: () => processes().some((pid) => mayHaveOpen(pid, outputPipes)) };
-}
+export const withOutput = (found: Descendants, outputPipes: readonly string[]): Background => ({
+  ...found,
+  holdsOutput: () => found.processes().some((pid) => mayHaveOpen(pid, outputPipes)),
+});

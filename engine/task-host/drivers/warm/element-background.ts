@@ -1,9 +1,12 @@
+import type { JobSpec } from "../../../model/job-spec.ts";
+import { needsBackgroundWork } from "../../../model/jobs/background-work.ts";
 import { BackgroundWait } from "../process/background-wait.ts";
+import type { Descendants } from "../process/sandbox-init.ts";
 
 type Options = {
-  readonly graceMillis: number;
+  readonly spec: JobSpec;
   /** Called once, and only if the element leaves processes behind. Returns how to list them. */
-  readonly findProcesses: () => () => readonly number[];
+  readonly findProcesses: () => Descendants;
   /** Lets the starter end the element. */
   readonly release: () => void;
 };
@@ -18,7 +21,7 @@ export class ElementBackground {
 
   constructor(options: Options) {
     this.#options = options;
-    this.#wait = new BackgroundWait(options.graceMillis);
+    this.#wait = new BackgroundWait(options.spec.killGraceMillis);
   }
 
   /** Complete before the starter reports the element's end. */
@@ -30,8 +33,9 @@ export class ElementBackground {
     this.#holdsOutput = holdsOutput;
     if (this.#state !== "running") return;
     this.#state = "waiting";
-    const processes = this.#options.findProcesses();
-    void this.#wait.run({ processes, holdsOutput: () => this.#holdsOutput }).then((names) => {
+    const { findProcesses, spec } = this.#options;
+    const background = { ...findProcesses(), holdsOutput: () => this.#holdsOutput };
+    void this.#wait.run(background, needsBackgroundWork(spec)).then((names) => {
       this.#killedProcesses = names;
       this.#release();
     });

@@ -10,7 +10,7 @@ import { type LaunchedProcess, launchProcess } from "../process/launch-process.t
 import { descendantsOf, sendSignal } from "../process/process-table.ts";
 import { ProcessTree } from "../process/process-tree.ts";
 import type { Sandbox, WarmPlan } from "../process/sandbox.ts";
-import { sandboxProcesses } from "../process/sandbox-init.ts";
+import { processesBelow, sandboxProcesses } from "../process/sandbox-init.ts";
 import type { OutputStream, RunningTask, TaskExit, TaskLaunch } from "../task-driver.ts";
 import { OVERHEAD_BYTES_MAX } from "./backlogs.ts";
 import { ElementBackground } from "./element-background.ts";
@@ -118,18 +118,20 @@ export class WarmSandbox {
       ended.resolve(end);
     };
     const rootPid = starter.pid;
+    const find = this.#options.sandbox.isNamespace ? sandboxProcesses : processesBelow;
+    let startedPid: number | null = null;
     const background = new ElementBackground({
-      graceMillis: launch.spec.killGraceMillis,
-      findProcesses: () =>
-        this.#options.sandbox.isNamespace
-          ? sandboxProcesses(rootPid)
-          : () => descendantsOf(rootPid).map(({ pid }) => pid),
+      spec: launch.spec,
+      findProcesses: () => find(rootPid, startedPid),
       release: () => this.#send(RELEASE),
     });
     this.#listener = {
       onMounted: () =>
         succeeds(() => handover?.takeBack()) ? this.#send(RELEASE) : void this.discard(),
-      onStarted: started.resolve,
+      onStarted: (pid) => {
+        startedPid = pid;
+        started.resolve(pid);
+      },
       onOutput: launch.onOutput,
       onBackground: (holdsOutput) => background.onBackground(holdsOutput),
       onEnded,

@@ -237,11 +237,7 @@ export interface GetOverviewResponse {
   buckets: JobBucket[];
   index: number;
   /** Jobs that failed in the period, and whose rerun or backfill has completed. Absent if none. */
-  repairedTotal?:
-    | number
-    | undefined;
-  /** As in ScheduleSummary. Absent if no schedule has any. */
-  killedProcesses?: KilledProcessesList | undefined;
+  repairedTotal?: number | undefined;
 }
 
 export interface LateJob {
@@ -420,24 +416,7 @@ export interface ScheduleSummary {
   /** The first time in each hour of the next day. */
   upcoming: number[];
   /** The status is "completed" or "repaired", but the cursor is held. */
-  cursorHeld?:
-    | boolean
-    | undefined;
-  /** Of the latest such run, until it is a day old and another has completed. */
-  killedProcesses?: KilledProcesses | undefined;
-}
-
-/** The background processes that nl killed in the run of a scheduled time. */
-export interface KilledProcesses {
-  at: number;
-  message: string;
-  schedule: string;
-}
-
-/** One run for each schedule, latest first. */
-export interface KilledProcessesList {
-  runs: KilledProcesses[];
-  total: number;
+  cursorHeld?: boolean | undefined;
 }
 
 /** The worst of the runs of an hour. */
@@ -451,11 +430,7 @@ export interface RunMark {
   /** The number of runs in that hour. */
   count: number;
   /** The state is "completed" or "repaired", and a run of that hour has held its cursor. */
-  cursorHeld?:
-    | boolean
-    | undefined;
-  /** A run of that hour left background processes, which nl killed. */
-  hasKilledProcesses?: boolean | undefined;
+  cursorHeld?: boolean | undefined;
 }
 
 export interface StatusCount {
@@ -2200,7 +2175,6 @@ function createBaseGetOverviewResponse(): GetOverviewResponse {
     buckets: [],
     index: 0,
     repairedTotal: undefined,
-    killedProcesses: undefined,
   };
 }
 
@@ -2250,9 +2224,6 @@ export const GetOverviewResponse: MessageFns<GetOverviewResponse> = {
     }
     if (message.repairedTotal !== undefined) {
       writer.uint32(120).uint32(message.repairedTotal);
-    }
-    if (message.killedProcesses !== undefined) {
-      KilledProcessesList.encode(message.killedProcesses, writer.uint32(898).fork()).join();
     }
     return writer;
   },
@@ -2390,14 +2361,6 @@ export const GetOverviewResponse: MessageFns<GetOverviewResponse> = {
             message.repairedTotal = reader.uint32();
             continue;
           }
-          case 112: {
-            if (tag !== 898) {
-              break;
-            }
-
-            message.killedProcesses = KilledProcessesList.decode(reader, reader.uint32());
-            continue;
-          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2430,9 +2393,6 @@ export const GetOverviewResponse: MessageFns<GetOverviewResponse> = {
     message.buckets = object.buckets?.map((e) => JobBucket.fromPartial(e)) || [];
     message.index = object.index ?? 0;
     message.repairedTotal = object.repairedTotal ?? undefined;
-    message.killedProcesses = (object.killedProcesses !== undefined && object.killedProcesses !== null)
-      ? KilledProcessesList.fromPartial(object.killedProcesses)
-      : undefined;
     return message;
   },
 };
@@ -3832,7 +3792,6 @@ function createBaseScheduleSummary(): ScheduleSummary {
     marks: [],
     upcoming: [],
     cursorHeld: undefined,
-    killedProcesses: undefined,
   };
 }
 
@@ -3868,9 +3827,6 @@ export const ScheduleSummary: MessageFns<ScheduleSummary> = {
     }
     if (message.cursorHeld !== undefined) {
       writer.uint32(880).bool(message.cursorHeld);
-    }
-    if (message.killedProcesses !== undefined) {
-      KilledProcesses.encode(message.killedProcesses, writer.uint32(898).fork()).join();
     }
     return writer;
   },
@@ -3970,14 +3926,6 @@ export const ScheduleSummary: MessageFns<ScheduleSummary> = {
             message.cursorHeld = reader.bool();
             continue;
           }
-          case 112: {
-            if (tag !== 898) {
-              break;
-            }
-
-            message.killedProcesses = KilledProcesses.decode(reader, reader.uint32());
-            continue;
-          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4006,161 +3954,12 @@ export const ScheduleSummary: MessageFns<ScheduleSummary> = {
     message.marks = object.marks?.map((e) => RunMark.fromPartial(e)) || [];
     message.upcoming = object.upcoming?.map((e) => e) || [];
     message.cursorHeld = object.cursorHeld ?? undefined;
-    message.killedProcesses = (object.killedProcesses !== undefined && object.killedProcesses !== null)
-      ? KilledProcesses.fromPartial(object.killedProcesses)
-      : undefined;
-    return message;
-  },
-};
-
-function createBaseKilledProcesses(): KilledProcesses {
-  return { at: 0, message: "", schedule: "" };
-}
-
-export const KilledProcesses: MessageFns<KilledProcesses> = {
-  encode(message: KilledProcesses, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.at !== 0) {
-      writer.uint32(8).uint64(message.at);
-    }
-    if (message.message !== "") {
-      writer.uint32(18).string(message.message);
-    }
-    if (message.schedule !== "") {
-      writer.uint32(26).string(message.schedule);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): KilledProcesses {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseKilledProcesses();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 8) {
-              break;
-            }
-
-            message.at = longToNumber(reader.uint64());
-            continue;
-          }
-          case 2: {
-            if (tag !== 18) {
-              break;
-            }
-
-            message.message = reader.string();
-            continue;
-          }
-          case 3: {
-            if (tag !== 26) {
-              break;
-            }
-
-            message.schedule = reader.string();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-
-  create(base?: DeepPartial<KilledProcesses>): KilledProcesses {
-    return KilledProcesses.fromPartial(base ?? {});
-  },
-  fromPartial(object: DeepPartial<KilledProcesses>): KilledProcesses {
-    const message = createBaseKilledProcesses();
-    message.at = object.at ?? 0;
-    message.message = object.message ?? "";
-    message.schedule = object.schedule ?? "";
-    return message;
-  },
-};
-
-function createBaseKilledProcessesList(): KilledProcessesList {
-  return { runs: [], total: 0 };
-}
-
-export const KilledProcessesList: MessageFns<KilledProcessesList> = {
-  encode(message: KilledProcessesList, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.runs) {
-      KilledProcesses.encode(v!, writer.uint32(10).fork()).join();
-    }
-    if (message.total !== 0) {
-      writer.uint32(16).uint32(message.total);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): KilledProcessesList {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseKilledProcessesList();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.runs.push(KilledProcesses.decode(reader, reader.uint32()));
-            continue;
-          }
-          case 2: {
-            if (tag !== 16) {
-              break;
-            }
-
-            message.total = reader.uint32();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-
-  create(base?: DeepPartial<KilledProcessesList>): KilledProcessesList {
-    return KilledProcessesList.fromPartial(base ?? {});
-  },
-  fromPartial(object: DeepPartial<KilledProcessesList>): KilledProcessesList {
-    const message = createBaseKilledProcessesList();
-    message.runs = object.runs?.map((e) => KilledProcesses.fromPartial(e)) || [];
-    message.total = object.total ?? 0;
     return message;
   },
 };
 
 function createBaseRunMark(): RunMark {
-  return { at: 0, state: "", count: 0, cursorHeld: undefined, hasKilledProcesses: undefined };
+  return { at: 0, state: "", count: 0, cursorHeld: undefined };
 }
 
 export const RunMark: MessageFns<RunMark> = {
@@ -4176,9 +3975,6 @@ export const RunMark: MessageFns<RunMark> = {
     }
     if (message.cursorHeld !== undefined) {
       writer.uint32(880).bool(message.cursorHeld);
-    }
-    if (message.hasKilledProcesses !== undefined) {
-      writer.uint32(896).bool(message.hasKilledProcesses);
     }
     return writer;
   },
@@ -4228,14 +4024,6 @@ export const RunMark: MessageFns<RunMark> = {
             message.cursorHeld = reader.bool();
             continue;
           }
-          case 112: {
-            if (tag !== 896) {
-              break;
-            }
-
-            message.hasKilledProcesses = reader.bool();
-            continue;
-          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4257,7 +4045,6 @@ export const RunMark: MessageFns<RunMark> = {
     message.state = object.state ?? "";
     message.count = object.count ?? 0;
     message.cursorHeld = object.cursorHeld ?? undefined;
-    message.hasKilledProcesses = object.hasKilledProcesses ?? undefined;
     return message;
   },
 };

@@ -7,7 +7,6 @@ import {
 import type { UnixMillis } from "../../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import { LIMITS } from "../../../../engine/model/limits.ts";
-import { backgroundNote } from "../../../../engine/model/notes/background-note.ts";
 import { runAt } from "../../../../engine/state/runs/read-runs.ts";
 import { specWith } from "../../../../engine/state/testing/test-cluster.ts";
 import {
@@ -75,7 +74,8 @@ const leaveFiles: Scenario = (log) => {
 const killProcesses: Scenario = (log) => {
   const jobs = [step("dump", RETRY), step("pack", after("dump"))];
   const killed = {
-    detail: backgroundNote(["gzip"]),
+    detail:
+      "killed 1 background process (gzip) after the command exited: end the script with wait, or leave them running with here and kill_mode: process (nl help cron-rules)",
     killedProcesses: "1 background process (gzip)",
   };
   new RecordedSchedule(log, "killing", { jobs }).run({

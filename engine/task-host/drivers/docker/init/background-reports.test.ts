@@ -20,6 +20,7 @@ async function read(text: string, chunkBytes: number, containerExit = KILLED) {
 
 test.each<[string, string, object]>([
   ["a||key|3/gzip/sh|b", "a|b", { exitCode: 3, signal: "", killedProcesses: ["gzip", "sh"] }],
+  ["|key|0!|", "", { exitCode: 0, oomKilled: true }],
   ["|key|0/gzip|late|key|0|", "late", { exitCode: 0, killedProcesses: [] }],
   ["|other|0|key|x|key|256|ke", "|other|0|key|x|key|256|ke", KILLED],
   ["a|key|0/cut", "a|key|0/cut", KILLED],

@@ -22,12 +22,13 @@ const REPORT_BYTES_MAX = 4096;
  *
  * Example, with `|` for the separator: `gzip <in & exit 3` causes `|KEY|3/gzip|` when the shell exits.
  * If gzip finishes in time, `|KEY|3|` follows. If the container is killed first, the task has still
- * exited with 3, and its note names gzip. The last thing that init prints is `|KEY|120+0|`: the
+ * exited with 3, and the report names gzip. `3!` adds that a process was killed for memory.
+ * The last thing that init prints is `|KEY|120+0|`: the
  * bytes of standard output and standard error.
  */
 export class BackgroundReports {
   readonly #mark: Buffer;
-  #last: Pick<TaskExit, "exitCode" | "signal" | "killedProcesses"> | null = null;
+  #last: Partial<TaskExit> | null = null;
   /** What the job has printed in all. Null until init has reported it. */
   sizes: Readonly<Record<OutputStream, number>> | null = null;
 
@@ -104,9 +105,10 @@ export class BackgroundReports {
       return true;
     }
     const [code = "", ...killedProcesses] = text.split("/");
-    const exitCode = Number(code);
-    if (!/^\d+$/.test(code) || exitCode > 255) return false;
-    this.#last = { exitCode, signal: signalOf(exitCode), killedProcesses };
+    const exitCode = Number.parseInt(code, 10);
+    if (!/^\d+!?$/.test(code) || exitCode > 255) return false;
+    const oom = code.endsWith("!") && { oomKilled: true };
+    this.#last = { exitCode, signal: signalOf(exitCode), killedProcesses, ...oom };
     return true;
   }
 }

@@ -1,22 +1,31 @@
 /*
  * The wait for the processes that outlive a command (ADR-0122). It has the rules of
- * `process/background-wait.ts`. `background-reports.ts` describes and reads the reports.
+ * `process/background-wait.ts` and `process/session-work.ts`. `background-reports.ts` describes and
+ * reads the reports.
  */
 
 enum { SEPARATOR = 0x1e, NAME_BYTES_MAX = 16, EXIT_MILLIS = 250, PAUSE_MILLIS = 20 };
-enum { STATUS_BYTES = 4 * NAME_BYTES_MAX, ANCESTORS_MAX = 32 };
+enum { STATUS_BYTES = 4 * NAME_BYTES_MAX, ANCESTORS_MAX = 32, DAEMON_PIPES_MAX = 64 };
 /* A pipe delivers a write of this size in one part. */
 enum { REPORT_BYTES_MAX = 4096 };
 
 static struct {
   /* The first two arguments of process 1. */
   const char *key;
-  long wait_millis;
+  long wait_millis, needs_work;
   /* The result of the last scan. */
-  long count, report_bytes, holds_output;
+  long count, work_count, exit_code, report_bytes, holds_output;
   char report[REPORT_BYTES_MAX];
-  long began_at, held_at, scanned_at;
+  long began_at, held_at, scanned_at, awaits_work;
+  /* The inodes of the pipes that daemons were last seen with. */
+  long is_daemon, daemon_pipes[DAEMON_PIPES_MAX], daemon_pipe_count;
 } background;
+
+/* The time, followed by "+" if the job fails unless the processes of its session end in that time. */
+static void read_wait(const char *text) {
+  background.wait_millis = parse_number(text);
+  background.needs_work = text[length(text) - 1] == '+';
+}
 
 /* The results of stat(2) for the standard output and standard error of process 1. */
 static long outputs[2][18];
@@ -34,16 +43,37 @@ static void append_text(const char *text) {
   while (*text) append(*text++);
 }
 
+/* The inode of the pipe that a descriptor has open, or 0. */
+static long pipe_of(long directory, const char *name) {
+  enum { TYPE_MASK = 0170000, FIFO = 0010000 };
+  long status[18];
+  if (CALL(NEWFSTATAT, directory, (long)name, (long)status) != 0) return 0;
+#ifdef __aarch64__
+  long mode = status[2];
+#else
+  long mode = status[3];
+#endif
+  return (mode & TYPE_MASK) == FIFO ? status[1] : 0;
+}
+
+static int is_daemon_pipe(long inode) {
+  for (int n = 0; inode && n < DAEMON_PIPES_MAX; n++)
+    if (background.daemon_pipes[n] == inode) return 1;
+  return 0;
+}
+
 /* Compares the device and the inode. */
 static int check_descriptor(long directory, const char *name, int depth) {
-  long status[18];
+  long status[18], inode = background.is_daemon ? pipe_of(directory, name) : 0;
+  if (inode && !is_daemon_pipe(inode))
+    background.daemon_pipes[background.daemon_pipe_count++ % DAEMON_PIPES_MAX] = inode;
   if (CALL(NEWFSTATAT, directory, (long)name, (long)status) == 0)
     for (int n = 0; n < 2; n++)
       background.holds_output |= status[0] == outputs[n][0] && status[1] == outputs[n][1];
-  return depth == 0 && !background.holds_output;
+  return depth == 0 && (background.is_daemon || !background.holds_output);
 }
 
-/* Reads "PID (NAME) STATE PARENT ..." into `line`. Returns the end of NAME, or 0 after an exit. */
+/* Reads "PID (NAME) STATE PARENT GROUP SESSION ..." into `line`. Returns the end of NAME, or 0 after an exit. */
 static const char *read_status(long process, char line[STATUS_BYTES]) {
   long file = open_at(process, "stat", 0), size = CALL(READ, file, (long)line, STATUS_BYTES - 1);
   CALL(CLOSE, file);
@@ -66,12 +96,20 @@ static int is_of_job(long processes, long parent) {
   return parent != 0;
 }
 
+/* The command has the session of process 1, whose id is 0 if its leader is outside the container. */
+static int has_own_session(const char *fields) {
+  for (int spaces = 0; *fields && spaces < 4; fields++) spaces += *fields == ' ';
+  return parse_number(fields) > 1;
+}
+
 static int add_if_running(long processes, long process) {
   char line[STATUS_BYTES];
   const char *name = line, *end = read_status(process, line);
   if (!end || end[2] == 'Z' || !is_of_job(processes, parse_number(end + 4))) return 0;
   while (*name && *name++ != '(') {}
   background.count++;
+  if ((background.is_daemon = has_own_session(end)) || is_daemon_pipe(pipe_of(process, "fd/0"))) return 1;
+  background.work_count++;
   if (background.report_bytes + (end - name) + 2 > REPORT_BYTES_MAX) return 1;
   for (append('/'); name < end; name++) append(*name == '/' || *name == SEPARATOR ? '?' : *name);
   return 1;
@@ -89,11 +127,35 @@ static int check_process(long processes, const char *name, int depth) {
   return 1;
 }
 
-/* Finds the running processes, and prepares the report that names them. */
+/* Reads a small file. The text is valid until the next call. */
+static const char *read_text(const char *path) {
+  static char text[256];
+  long file = open_at(AT_FDCWD, path, 0), size = CALL(READ, file, (long)text, sizeof text - 1);
+  CALL(CLOSE, file);
+  text[size < 0 ? 0 : size] = 0;
+  return text;
+}
+
+/*
+ * The daemon misses a kill for memory that comes just before the container's end. With cgroup
+ * version 2, the files are the container's only in a cgroup namespace.
+ */
+static int has_oom_kill(void) {
+  const char *text = read_text(after(read_text("/proc/self/cgroup"), "0::/\n")
+                                   ? "/sys/fs/cgroup/memory.events"
+                                   : "/sys/fs/cgroup/memory/memory.oom_control");
+  for (const char *count; *text; text++)
+    if ((count = after(text, "oom_kill "))) return parse_number(count) > 0;
+  return 0;
+}
+
+/* Finds the running processes, and prepares the report that names those with the command's work. */
 static void scan_background(int exit_code) {
-  background.count = background.report_bytes = background.holds_output = 0;
+  background.exit_code = exit_code;
+  background.count = background.work_count = background.report_bytes = background.holds_output = 0;
   append(SEPARATOR), append_text(background.key), append(SEPARATOR);
   append_text(number_text(exit_code));
+  if (has_oom_kill()) append('!');
   long processes = open_at(AT_FDCWD, "/proc", 0);
   CALL(NEWFSTATAT, processes, (long)"1/fd/1", (long)outputs[0]);
   CALL(NEWFSTATAT, processes, (long)"1/fd/2", (long)outputs[1]);
@@ -102,7 +164,9 @@ static void scan_background(int exit_code) {
   append(SEPARATOR);
 }
 
+/* Follows a scan. */
 static void begin_wait(void) {
+  background.awaits_work = background.needs_work && background.exit_code == 0;
   background.began_at = background.held_at = background.scanned_at = now_millis();
 }
 
@@ -112,7 +176,7 @@ static int has_wait_ended(void) {
   if (now - background.scanned_at >= PAUSE_MILLIS) {
     scan_background(0);
     background.scanned_at = now;
-    if (background.holds_output) background.held_at = now;
+    if (background.holds_output || (background.awaits_work && background.work_count)) background.held_at = now;
   }
   return now - background.began_at >= background.wait_millis || now - background.held_at >= EXIT_MILLIS;
 }

@@ -2,6 +2,7 @@ import { chmodSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { orNull } from "../../../../lib/result.ts";
 import type { JobSpec } from "../../../../model/job-spec.ts";
+import { needsBackgroundWork } from "../../../../model/jobs/background-work.ts";
 import { MACHINE } from "../../launcher/linux.ts";
 import { backgroundWaitMillis } from "../../process/background-wait.ts";
 import { STARTER_BUILDS } from "../reuse/starter-builds.ts";
@@ -12,11 +13,11 @@ export const INIT_TARGET = "/sbin/docker-init";
 
 const BUILDS = { init: INIT_BUILDS, starter: STARTER_BUILDS } as const;
 
-/** How both programs are called. `key` marks their reports. */
-export const initEntrypoint = (key: string, { killGraceMillis }: JobSpec): string[] => [
+/** How both programs are called (`read_wait` in `background.h`). `key` marks their reports. */
+export const initEntrypoint = (key: string, spec: JobSpec): string[] => [
   INIT_TARGET,
   key,
-  `${backgroundWaitMillis(killGraceMillis)}`,
+  `${backgroundWaitMillis(spec.killGraceMillis)}${needsBackgroundWork(spec) ? "+" : ""}`,
 ];
 
 /** It is not replaced needlessly, because the runtime cannot mount a file that is being replaced. */

@@ -91,7 +91,7 @@ __attribute__((used)) static void start(long *stack) {
   if (stack[0] == 2 && after(arguments[0], "/nl-probe")) run_probe(parse_number(arguments[1]));
   if (CALL(GETPID, 0) != 1) run_as_docker_init(arguments, arguments + stack[0] + 1);
   if (stack[0] < 4) CALL(EXIT, 1);
-  background.key = arguments[1], background.wait_millis = parse_number(arguments[2]);
+  background.key = arguments[1], read_wait(arguments[2]);
   command.is_group = has_group_variable(arguments + stack[0] + 1);
   long signals = or_exit(open_signals());
   for (int n = 0; n < STREAMS; n++) or_exit(open_relay(&relays[n], n + 1));

@@ -334,7 +334,7 @@ __attribute__((used)) static void start(long *stack) {
   own_variables = arguments + stack[0] + 1;
   if (CALL(GETPID, 0) != 1) run_as_docker_init(arguments, own_variables);
   if (stack[0] != 4 || (signals = open_signals()) < 0) CALL(EXIT, 1);
-  background.key = arguments[1], background.wait_millis = parse_number(arguments[2]);
+  background.key = arguments[1], read_wait(arguments[2]);
   CALL(PRCTL, PR_SET_NAME, (long)"nl-starter");
   connect_to_host(arguments[3]);
   /* What the runtime has put there, as Podman copies the image's /tmp, could not be restored. */
