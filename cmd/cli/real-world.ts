@@ -10,7 +10,7 @@ import { type OutputTarget, type OwnWrites, positionInFile } from "../print/outp
 import { splitLines } from "./input/read-lines.ts";
 import { readUpTo } from "./input/read-up-to.ts";
 import { terminalChunks } from "./input/terminal-chunks.ts";
-import { isUnreadFile } from "./input/unread-file.ts";
+import { hasUnreadInput } from "./input/unread-input.ts";
 import { UNREAD } from "./interrupted.ts";
 import { nlFailure } from "./nl-failure.ts";
 import { reexec } from "./process/self-command.ts";
@@ -46,8 +46,8 @@ export function realWorld(): World {
     get inIsTerminal() {
       return isTerminal(STDIN);
     },
-    get inIsUnreadFile() {
-      return isUnreadFile(STDIN);
+    get inIsUnread() {
+      return hasUnreadInput(STDIN);
     },
     get columns() {
       return isTerminal(STDOUT) ? (process.stdout.columns ?? COLUMNS_DEFAULT) : COLUMNS_DEFAULT;

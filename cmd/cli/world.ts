@@ -21,8 +21,8 @@ export type World = {
   readonly outIsTerminal: boolean;
   readonly errIsTerminal: boolean;
   readonly inIsTerminal: boolean;
-  /** Standard input is a non-empty file, and nothing of it has been read. */
-  readonly inIsUnreadFile: boolean;
+  /** Standard input is a pipe or file that has data, or can still get some. */
+  readonly inIsUnread: boolean;
   readonly columns: number;
   /** Height of the terminal on stdout, if there is one. */
   readonly rows: number;

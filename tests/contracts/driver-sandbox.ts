@@ -50,6 +50,14 @@ export function honorsTheCommand(lab: DriverLab, isConfined = false): void {
     expect(stdout.trim()).toBe("5000000");
   });
 
+  test("input that was not passed on cannot be read, and other input is empty", async () => {
+    const script = sh("cat; echo $?; echo a | cat");
+
+    const [lacking, empty] = [await lab.run(script, { lacksInput: true }), await lab.run(script)];
+
+    expect([lacking.stdout, empty.stdout]).toEqual(["1\na\n", "0\na\n"]);
+  });
+
   test("a task that does not read its input still finishes", async () => {
     let isFinished = false;
     async function* input() {

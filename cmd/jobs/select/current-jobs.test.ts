@@ -175,3 +175,20 @@ test("an idempotency key gives each line its own id, once", async () => {
   expect([changed.code, withId.code]).toEqual([1, 1]);
   expect(withId.err).toContain("line 1: id: cannot be used with --idempotency-key");
 });
+
+test.each([true, false])(
+  "a key is repeated with another input than the first (unread: %p)",
+  async (first) => {
+    const words = (verb: string) => `${verb} --idempotency-key in-${first} -- work`.split(" ");
+    const one = await repository.nl(words("run -d"), { inIsUnread: first });
+
+    const again = await repository.nl(words("run -d"), { inIsUnread: !first });
+    const submitted = await repository.nl(words("submit"));
+
+    expect([one.code, again.out, submitted.out]).toEqual([0, one.out, one.out]);
+    await repository.call(async (client) => {
+      const found = await client.getJob(one.out.trim());
+      expect(found.ok && found.value.job?.spec?.lacksInput).toBe(first);
+    });
+  },
+);

@@ -1,13 +1,11 @@
 import { expect, test } from "bun:test";
-import { plainSpec } from "../../../engine/documents/jobs/plain-spec.ts";
 import { err, ok } from "../../../engine/lib/result.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { Interrupted } from "../../cli/interrupted.ts";
-import { Invocation } from "../../cli/invocation.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
-import { noteIgnoredInput, printId, submitted } from "./run-job.ts";
+import { printId, submitted } from "./run-job.ts";
 
 test("after an interrupt it gives up only on a cluster that does not respond", async () => {
   const world = { interrupted: AbortSignal.abort() } as unknown as World;
@@ -32,24 +30,6 @@ test("a submission with an unknown outcome is reported with its id", async () =>
   expect(failure).toBeInstanceOf(NlFailure);
   expect(failure.error.hint).toContain(`nl inspect ${jobId}`);
 });
-
-test.each([
-  [{}, true, 1],
-  [{}, false, 0],
-  [{ interactive: true }, true, 0],
-  [{ stdin: "YQ==" }, true, 0],
-])(
-  "a job with %j, and an unread file as input (%p), gets %d notes",
-  (fields, inIsUnreadFile, count) => {
-    const lines: string[] = [];
-    const world = { inIsUnreadFile, err: (line: string) => lines.push(line) } as unknown as World;
-    const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
-
-    noteIgnoredInput({ ...plainSpec(["wc"]), ...fields }, { invocation, world, detach: false });
-
-    expect(lines).toHaveLength(count);
-  },
-);
 
 test("a numeric id is a string in YAML", () => {
   let printed = "";

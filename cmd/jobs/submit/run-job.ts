@@ -3,6 +3,7 @@ import { idFromKey, KEY_LENGTH_MAX } from "../../../engine/documents/jobs/id-fro
 import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
 import { commandWarnings } from "../../../engine/documents/value-warnings.ts";
 import { warningTexts } from "../../../engine/documents/warnings.ts";
+import { LACKING_INPUT_LEVEL } from "../../../engine/model/feature-level.ts";
 import { isJobId, type JobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { versioned } from "../../../engine/records/versioned.ts";
@@ -58,11 +59,11 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
     const jobId = await idFor(invocation, client);
     const whole = await completeSpec(await wanted(client), client, { invocation, world, uploads });
     if (!detach) rejectArray(whole);
-    noteIgnoredInput(whole, { invocation, world, detach });
+    const spec = await withLackingInput(whole, client, { invocation, world });
     await uploads.send(client);
     const submission = {
       jobId,
-      spec: detach || whole.array !== null ? whole : { ...whole, held: true },
+      spec: detach || whole.array !== null ? spec : { ...spec, held: true },
     };
     const answer = client.submitJob(submission);
     const { existed } = await submitted(answer, { jobId, world, graceMillis: 5_000 });
@@ -95,12 +96,19 @@ async function reportExit(job: Job, client: Client, world: World): Promise<numbe
   return isGivenUp ? EXIT_INTERRUPTED : code;
 }
 
-/** A pipe is not reported: a script's commands all inherit it, whichever it is meant for. */
-export function noteIgnoredInput(spec: JobSpec, { invocation, world, detach }: RunJob): void {
-  const hasInput = spec.interactive || spec.stdin !== "" || invocation.isGiven("payload");
-  if (hasInput || !world.inIsUnreadFile) return;
-  const flag = detach || spec.array !== null ? "--stdin FILE" : "-i";
-  world.err(`nl: standard input is not passed to the job; to pass it, use ${flag}\n`);
+/**
+ * A script's commands all inherit its pipe, whichever it is meant for. So nl neither reads the
+ * input nor rejects the job: only a job that reads it fails.
+ */
+async function withLackingInput(
+  spec: JobSpec,
+  client: Pick<Client, "getStatus">,
+  { invocation, world }: CommandContext,
+): Promise<JobSpec> {
+  const isPassed = ["stdin", "payload"].some((flag) => invocation.isGiven(flag));
+  if (isPassed || spec.interactive || spec.stdin !== "" || !world.inIsUnread) return spec;
+  const { featureLevel } = orFail(await client.getStatus());
+  return { ...spec, lacksInput: featureLevel >= LACKING_INPUT_LEVEL };
 }
 
 function rejectArray({ array }: JobSpec): void {

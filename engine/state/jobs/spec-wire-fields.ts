@@ -44,6 +44,7 @@ export const SPEC_FIELD = {
   emptyOnExit: 65,
   lostAfterMillis: 100,
   outputs: 113,
+  lacksInput: 212,
   callerEnv: 225,
 } as const;
 

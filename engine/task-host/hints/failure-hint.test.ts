@@ -43,11 +43,17 @@ async function hintFor(
 const PIDS = "the job is limited to 128 processes and threads: raise the limit with --pids N";
 const TMP = "/tmp is limited to 64Mi: raise the limit with --tmp SIZE";
 const SHM = "/dev/shm is limited to 64Mi: raise the limit with --shm SIZE";
+const INPUT =
+  "standard input was not passed to the job: add -i (or --stdin FILE) to pass it, or </dev/null for an empty one";
 const FULL = "No space left on device";
 const volumes = [{ source: "data", target: "/data", readOnly: false }];
 
 test.each<[string, Run, string]>([
   ["sh: 0: Cannot fork", {}, PIDS],
+  ["wc: -: Bad file descriptor", { lacksInput: true, here: "/" }, INPUT],
+  ["", { lacksInput: true, command: ["sh", "-ec", "read x"] }, INPUT],
+  ["wc: -: Bad file descriptor", {}, ""],
+  ["1 test failed", { lacksInput: true }, ""],
   ["sh: can't fork: Resource temporarily unavailable", {}, PIDS],
   ["bash: fork: retry: Resource temporarily unavailable", {}, PIDS],
   ["RuntimeError: can't start new thread", {}, PIDS],

@@ -29,6 +29,7 @@ const CONNECTION_FAILED =
   /Connection refused|ECONNREFUSED|Failed to connect to (?:localhost|127\.)/i;
 const NO_FILE = /No such file or directory/;
 const READ_ONLY = /Read-only file system|EROFS/i;
+const UNREADABLE = /Bad file (?:descriptor|number)|EBADF/i;
 
 const LAST_BYTES = 4096;
 
@@ -46,10 +47,8 @@ export async function failureHint(ended: Ended): Promise<string> {
   const lines = await lastLines(ended.output);
   const matching = (sign: RegExp): string[] => lines.filter((line) => sign.test(line));
   if (pids && (exit.hasHitPids || matching(NO_PROCESS).length > 0)) return pids;
-  const lacksSpace = matching(NO_SPACE).length + matching(OVER_QUOTA).length > 0;
-  const disk = lacksSpace ? fullDiskHint(ended.output.directory) : "";
-  if (disk !== "") return disk;
-  if (ended.driver === "plain") return "";
+  const general = fullDiskHint(ended.output.directory, matching) || inputHint(spec, matching(UNREADABLE));
+  if (general !== "" || ended.driver === "plain") return general;
   if (ended.driver === "landlock") return confinedHint(spec);
   return (
     spaceHint(ended, matching(NO_SPACE)) ||
@@ -65,8 +64,18 @@ function confinedHint({ network }: JobSpec): string {
   return `the job was confined to its own directories${offline}: write to $TMPDIR instead of /tmp, use --here for your files, or run nl doctor on the node to get a full sandbox`;
 }
 
+/** The `read` of most shells fails without a message. */
+function inputHint({ lacksInput, command }: JobSpec, errors: readonly string[]): string {
+  const mayHaveRead =
+    errors.length > 0 || command.some((word) => /(?:^|[\s;&|(])read\s/.test(word));
+  return lacksInput && mayHaveRead
+    ? "standard input was not passed to the job: add -i (or --stdin FILE) to pass it, or </dev/null for an empty one"
+    : "";
+}
+
 /** The job's files are still there, so a disk that they have filled is still full. */
-function fullDiskHint(directory: string): string {
+function fullDiskHint(directory: string, matching: (sign: RegExp) => string[]): string {
+  if (matching(NO_SPACE).length + matching(OVER_QUOTA).length === 0) return "";
   const failure = markedFailure(directory) ?? probeNodeDisk(directory);
   if (failure === null) return "";
   return `the node's disk was full (${WRITE_FAILURES[failure]}): free disk space, and run the job again`;

@@ -8,7 +8,7 @@ import { NODE_MARK } from "../process/sandbox.ts";
 import type { Mount, TaskLaunch } from "../task-driver.ts";
 import { keepsNodeIds } from "./access/remapped-ids.ts";
 import type { DaemonCapabilities } from "./capabilities.ts";
-import { INIT_TARGET, initEntrypoint } from "./init/init-program.ts";
+import { INIT_TARGET, initEntrypoint, initVariables } from "./init/init-program.ts";
 import { configuredProxies } from "./proxies.ts";
 import { chosenUser } from "./user.ts";
 
@@ -95,7 +95,9 @@ export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
     name: containerName(launch),
     Image: image.name,
     ...programOptions(plan),
-    Env: Object.entries({ ...home, ...proxies, ...env }).map(([name, value]) => `${name}=${value}`),
+    Env: Object.entries({ ...home, ...proxies, ...env, ...initVariables(launch) }).map(
+      ([name, value]) => `${name}=${value}`,
+    ),
     User: chosenUser(launch, image.user),
     WorkingDir: workdirOf(plan),
     Labels: { ...labelsOf(hostKey, launch), [RELAY_LABEL]: `${capabilities.initFile !== null}` },

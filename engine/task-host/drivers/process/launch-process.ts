@@ -299,7 +299,9 @@ type Input = {
 
 function openInput(launch: TaskLaunch): Input {
   const { stdin } = launch;
-  if (stdin === null) return { readFd: openSync("/dev/null", "r"), feed: () => undefined };
+  // As under nohup, a descriptor that is open only for writing makes each read fail.
+  const mode = launch.spec.lacksInput ? "w" : "r";
+  if (stdin === null) return { readFd: openSync("/dev/null", mode), feed: () => undefined };
   const { readFd, writeFd } = createPipe();
   widenPipe(writeFd, INPUT_PIPE_BYTES);
   giveToTask(readFd, launch);

@@ -96,6 +96,8 @@ export class WarmSandboxes {
     const mayShare = backlog ? sandbox.isNamespace && this.backlogs.mayShare : array !== "";
     // A starter removes every process that an element has left.
     if (spec.killMode === "process") return null;
+    // It gives each an empty input.
+    if (spec.lacksInput) return null;
     const isSuited = mayShare && stdin === null && spec.resources.memoryBytes >= MEMORY_BYTES_MIN;
     return isSuited && this.#isPossible ? (sandbox.warm?.(launch) ?? null) : null;
   }

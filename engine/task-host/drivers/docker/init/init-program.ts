@@ -5,6 +5,7 @@ import type { JobSpec } from "../../../../model/job-spec.ts";
 import { needsBackgroundWork } from "../../../../model/jobs/background-work.ts";
 import { MACHINE } from "../../launcher/linux.ts";
 import { backgroundWaitMillis } from "../../process/background-wait.ts";
+import type { TaskLaunch } from "../../task-driver.ts";
 import { STARTER_BUILDS } from "../reuse/starter-builds.ts";
 import { INIT_BUILDS } from "./init-builds.ts";
 
@@ -19,6 +20,10 @@ export const initEntrypoint = (key: string, spec: JobSpec): string[] => [
   key,
   `${backgroundWaitMillis(spec.killGraceMillis)}${needsBackgroundWork(spec) ? "+" : ""}`,
 ];
+
+/** With this variable, the init makes the command's standard input unreadable. */
+export const initVariables = ({ spec, stdin }: TaskLaunch): JobSpec["env"] =>
+  spec.lacksInput && stdin === null ? { NL_LACKS_INPUT: "1" } : {};
 
 /** It is not replaced needlessly, because the runtime cannot mount a file that is being replaced. */
 export function writeProgram(name: keyof typeof BUILDS, hostDirectory: string): string {

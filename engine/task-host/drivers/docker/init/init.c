@@ -86,6 +86,12 @@ static void run_probe(long exit_code) {
   CALL(EXIT, exit_code);
 }
 
+/* As under nohup, a descriptor that is open only for writing makes each read fail. */
+static void withhold_input(char **variables) {
+  while (*variables && !after(*variables, "NL_LACKS_INPUT=1")) variables++;
+  if (*variables) or_exit(CALL(DUP3, or_exit(open_at(AT_FDCWD, "/dev/null", O_WRONLY)), 0, 0));
+}
+
 __attribute__((used)) static void start(long *stack) {
   char **arguments = (char **)stack + 1;
   if (stack[0] == 2 && after(arguments[0], "/nl-probe")) run_probe(parse_number(arguments[1]));
@@ -93,6 +99,7 @@ __attribute__((used)) static void start(long *stack) {
   if (stack[0] < 4) CALL(EXIT, 1);
   background.key = arguments[1], read_wait(arguments[2]);
   command.is_group = has_group_variable(arguments + stack[0] + 1);
+  withhold_input(arguments + stack[0] + 1);
   long signals = or_exit(open_signals());
   for (int n = 0; n < STREAMS; n++) or_exit(open_relay(&relays[n], n + 1));
   if ((command.pid = CALL(CLONE, SIGCHLD)) < 0) CALL(DUP3, relays[1].to, 2, 0), fail(arguments[3], -command.pid);

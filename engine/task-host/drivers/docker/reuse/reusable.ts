@@ -21,7 +21,7 @@ export const ownWork = ({ mounts, directory }: TaskLaunch): Mount | undefined =>
 /** Whether the task loses nothing in a container that others use, and that ends with its host. */
 export function mayShareContainer(launch: TaskLaunch): boolean {
   const { array = "", spec, stdin, directory, env } = launch;
-  if (array === "" || stdin !== null || needsOwnContainer(spec)) return false;
+  if (array === "" || stdin !== null || spec.lacksInput || needsOwnContainer(spec)) return false;
   // Moving a file changes its ctime, by which a batch script's results are recognized.
   if (unpackedTime(spec, directory) !== null) return false;
   const words = [...spec.entrypoint, ...spec.command, ...Object.entries(env).flat()];
