@@ -47,7 +47,8 @@ export async function failureHint(ended: Ended): Promise<string> {
   const lines = await lastLines(ended.output);
   const matching = (sign: RegExp): string[] => lines.filter((line) => sign.test(line));
   if (pids && (exit.hasHitPids || matching(NO_PROCESS).length > 0)) return pids;
-  const general = fullDiskHint(ended.output.directory, matching) || inputHint(spec, matching(UNREADABLE));
+  const general =
+    fullDiskHint(ended.output.directory, matching) || inputHint(spec, matching(UNREADABLE));
   if (general !== "" || ended.driver === "plain") return general;
   if (ended.driver === "landlock") return confinedHint(spec);
   return (
