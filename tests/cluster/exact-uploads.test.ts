@@ -54,7 +54,7 @@ async function nl(words: readonly string[], more: Record<string, string> = {}): 
 
 function runJob({ project, owner, script }: Job): Promise<string> {
   // Collecting artifacts moves files out of /work.
-  const flags = loop.random.chance(30) ? ["--artifact", "data/*"] : [];
+  const flags = loop.random.chance(30) ? ["--artifact", "data/*", "--outputs", "optional"] : [];
   const command = ["--upload", project.path, "--", "sh", "-c", script];
   const words = isMap ? ["map", ...command, "{}"] : ["run", ...flags, ...command];
   const asBob = { NL_CERT: "bob/client.pem", NL_KEY: "bob/client-key.pem" };

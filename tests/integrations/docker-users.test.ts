@@ -171,7 +171,7 @@ describe.skipIf(isMissing("root", "ip", "docker", "rootlesskit"))("Docker", () =
           code: 1,
           stderr: expect.stringContaining("nl cannot read b.bin"),
         });
-        expect(await machine.output("nl cp locked:a.bin -")).toBe("1\n");
+        expect(await machine.output("nl cp --attempt 1 locked:a.bin -")).toBe("1\n");
       });
     }
 
