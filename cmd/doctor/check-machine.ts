@@ -27,10 +27,12 @@ export async function findMachine(root: string, hasCluster: boolean): Promise<re
 
 const TOOL_MILLIS = 5_000;
 const TUN_DEVICE = "/dev/net/tun";
+const WITHOUT_SANDBOX =
+  "needs a process sandbox: `--network bridge` keeps a job from the node's ports in Docker only";
 
 export function findNetwork(hasSandbox: boolean, machine = THIS_MACHINE): Finding {
   const effect = "`--network bridge` works in Docker only";
-  if (!hasSandbox) return warning("pasta", `needs a process sandbox: ${effect}`);
+  if (!hasSandbox) return warning("pasta", WITHOUT_SANDBOX);
   if (isRestrictedByAppArmor(machine)) {
     return warning("pasta", `AppArmor restricts user namespaces: ${effect}`);
   }

@@ -94,7 +94,8 @@ test("a job submitted without the admin role avoids nodes that reserve the plain
   const cluster = clusterOf({}, {});
   for (const [i, plainFor] of (["user/alice", "everyone"] as const).entries()) {
     const labels = labelsOfNode(NO_PERMISSIONS, plainFor);
-    cluster.run({ kind: "register-node", node: nodeInfo(i + 1, { labels, drivers: ["plain"] }) });
+    const drivers = ["landlock", "plain"];
+    cluster.run({ kind: "register-node", node: nodeInfo(i + 1, { labels, drivers }) });
   }
   for (const [i, driver] of (["auto", "auto", "plain"] as const).entries()) {
     cluster.submit(i + 1, restricted(specWith({ driver })));

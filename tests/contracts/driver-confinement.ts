@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, test } from "bun:test";
-import { chmodSync, chownSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
@@ -12,9 +12,8 @@ import { ProcessDriver } from "../../engine/task-host/drivers/process/process-dr
 import { isRoot } from "../../engine/task-host/drivers/process/sandbox.ts";
 import { NOBODY_ID, type TaskDriver } from "../../engine/task-host/drivers/task-driver.ts";
 import { isMissing } from "../support/requirements.ts";
+import PROBE from "./confinement-probe.pl" with { type: "text" };
 import { DriverLab, firstOutput } from "./driver-lab.ts";
-
-const PROBE = readFileSync(join(import.meta.dir, "confinement-probe.pl"), "utf8");
 
 /** What `cmd/help/confinement.md` lists as open with every kernel. */
 const ALWAYS_OPEN = ["stat", "chmod", "utimes", "command line"];

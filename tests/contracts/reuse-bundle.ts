@@ -20,5 +20,5 @@ export async function bundleReuseTests(directory: string): Promise<void> {
 /** A shell script that runs the tests with these titles, in that directory. */
 export const reuseTestScript = (titles: string): string => `
 docker import --change 'ENV PATH=/bin' image.tar alpine:latest
-NL_TEST_TIER=ci NL_TEST_MISSING=unshare,bubblewrap bun test --timeout=300000 -t '${titles}' 2>&1
+NL_TEST_TIER=ci NL_TEST_MISSING=unshare,bubblewrap,landlock bun test --timeout=300000 -t '${titles}' 2>&1
 echo "tests: exit $?"`;

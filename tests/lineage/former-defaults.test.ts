@@ -4,6 +4,7 @@ import { putSchedule } from "../../engine/api/schedules/put-schedule.ts";
 import { renderJobs } from "../../engine/api/schedules/schedule-parameters.ts";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import { readSchedule } from "../../engine/documents/schedules/read-schedule.ts";
+import { taskRequest } from "../../engine/executor/task-request.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import { OLDEST_LEVEL } from "../../engine/model/feature-level.ts";
 import type { JobId } from "../../engine/model/ids.ts";
@@ -74,6 +75,20 @@ test("the rerun of an earlier run gets the fields, and can itself be rerun", asy
   value(await rerun(job(2), job(3)));
 
   expect(specOf((nl.state.jobs.get(job(3)) as Job).spec).driver).toBe("plain");
+});
+
+test.each([
+  ["plain", true],
+  ["docker", false],
+])("a job that began with %s before the rise may stay unconfined: %p", async (ran, expected) => {
+  const nl = oldCluster(["landlock", "plain"]);
+  await put(nl, REPORT);
+  const attempt = nl.state.attemptsOf(fail(nl, ran))[0] as Attempt;
+
+  nl.upgrade();
+
+  const request = taskRequest(nl.state, attempt, { clusterId: "c1", specOf });
+  expect(request?.mayBeUnconfined === true).toBe(expected);
 });
 
 function oldCluster(drivers: readonly string[]): ApiCluster {

@@ -47,7 +47,7 @@ afterAll(() => rmSync(files, { recursive: true }));
 /** The user owns the cgroups, as after a delegation. */
 const script = (titles: string): string => `
 cd /sys/fs/cgroup; chown 1000 . cgroup.procs cgroup.subtree_control; chmod u+w .; cd /contracts
-export NL_TEST_TIER=ci NL_TEST_MISSING=docker,bubblewrap BUN_JSC_useDFGJIT=0 HOME=/tmp
+export NL_TEST_TIER=ci NL_TEST_MISSING=docker,bubblewrap,landlock BUN_JSC_useDFGJIT=0 HOME=/tmp
 set -- bun test --timeout=60000 -t '${titles}'
 NL_TEST_MISSING=$NL_TEST_MISSING,root setpriv --reuid=1000 --regid=1000 --clear-groups "$@"
 echo "user: exit $?"
@@ -71,7 +71,7 @@ const IN_CONTAINER = `
 echo "uid $(id -u) in $(cat /proc/self/cgroup) with $(cat /sys/fs/cgroup/cgroup.controllers)"
 echo "enabling: $(env echo +memory 2>&1 >/sys/fs/cgroup/cgroup.subtree_control)"
 cd /contracts
-export NL_TEST_TIER=ci NL_TEST_MISSING=docker BUN_JSC_useDFGJIT=0 HOME=/tmp
+export NL_TEST_TIER=ci NL_TEST_MISSING=docker,landlock BUN_JSC_useDFGJIT=0 HOME=/tmp
 bun test --timeout=60000 ./task-driver.test.ts
 echo "container: exit $?"`;
 

@@ -40,6 +40,7 @@ test.each<[string, boolean, Partial<JobSpec>, Labels, readonly string[]]>([
   ["requests plain", true, { driver: "plain" }, RESERVED, ["bubblewrap", "plain"]],
   ["may fall back to plain", true, {}, RESERVED, ["plain"]],
   ["may fall back to plain next to Docker", true, {}, RESERVED, ["docker", "plain"]],
+  ["is only confined", true, {}, RESERVED, ["landlock", "plain"]],
   ["finds a sandbox", false, {}, RESERVED, ["bubblewrap", "plain"]],
   ["requires a sandbox", false, { driver: "process" }, RESERVED, ["plain"]],
   ["has an image", false, { image: "alpine" }, RESERVED, ["docker", "plain"]],

@@ -207,6 +207,7 @@ test("a job loses the owner's rights when its user is demoted before it starts",
 
 test.each<[string, Partial<JobSpec>, string, boolean]>([
   ["fell back to plain", { driver: "auto" }, "plain", true],
+  ["is only confined", { driver: "auto" }, "landlock", true],
   ["mounts a directory", { volumes: [{ source: "/a", target: "/a", readOnly: true }] }, "", true],
   ["uses a volume as another user", { volumes: CACHE, user: "1001" }, "bubblewrap", true],
   ["uses a volume as nobody", { volumes: CACHE }, "bubblewrap", false],

@@ -41,6 +41,16 @@ function createMixedCluster(): TestCluster {
   return cluster;
 }
 
+test("a job with auto avoids a node that could run it only unconfined, without consent", () => {
+  const cluster = createCluster(["landlock", "plain"]);
+  const labels = capabilityLabels([{ name: "plain", lacks: ["confinement"] }]);
+  cluster.run({ kind: "register-node", node: nodeInfo(1, { drivers: ["plain"], labels }) });
+  cluster.submit(3);
+  cluster.submit(4, { driver: "plain" });
+
+  expect(assigned(cluster)).toEqual(["4 on n1"]);
+});
+
 test.each<[string, Partial<JobSpec>]>([
   ["a network of its own", BRIDGE],
   ["a secret file", { secrets: [{ name: "key", variable: "" }] }],
