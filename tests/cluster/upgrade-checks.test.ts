@@ -7,6 +7,7 @@ import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { LAST_RELEASE, oldBuild, RELEASE_1_1, type Release } from "./harness/old-build.ts";
 import { isAlive } from "./harness/processes.ts";
+import { FormerWork } from "./harness/releases/former-work.ts";
 import { output } from "./harness/releases/old-pipelines.ts";
 import { until } from "./harness/until.ts";
 
@@ -68,6 +69,7 @@ describe("a cluster of 1.6.0 with a removed feature", () => {
   const SCHEDULE_LINE = /schedule\s+load:\s+load\s+will\s+fail:\s+artifacts.*NL_OUTPUTS/s;
   let pair: Pair;
   let pendingId: string;
+  let formerWork: FormerWork;
   let stored: Awaited<ReturnType<typeof readLoad>>;
 
   beforeAll(async () => {
@@ -82,6 +84,7 @@ describe("a cluster of 1.6.0 with a removed feature", () => {
     const flags = ["--here", "--artifact", "*.csv", "--require", "node=none"];
     pendingId = (await output(old, ["submit", ...flags, "--", "true"])).trim();
     stored = await readLoad(old);
+    formerWork = await FormerWork.create(old, lab);
     expect(stored).toMatchObject({ cursor: "1", runs: [{ state: "completed" }], file: "rows\n" });
   });
   afterAll(() => pair?.lab.close());
@@ -142,14 +145,22 @@ describe("a cluster of 1.6.0 with a removed feature", () => {
 
     const moved = await now.nl(["up", "--port-base", `${now.portBase}`]);
     const planned = await now.nl(["cluster", "upgrade", "--dry-run"]);
-    const final = await now.nl(["up", "--upgrade"], { env: { NL_HOLD_LEVEL: "" } });
+    const final = await now.nl(["up", "--upgrade"], {
+      env: { NL_HOLD_LEVEL: "", NL_SENDMAIL: formerWork.sendmail },
+    });
 
     // A new address restarts the agents, which would upgrade them.
     expect(moved).toMatchObject({ code: 4, stderr: expect.stringContaining("another build") });
     expect(planned).toMatchObject({ code: 0, stderr: expect.not.stringContaining("NL_HOLD") });
     expect(final.stderr).toMatch(/feature level rises from.*no\s+way\s+back.*NL_HOLD_LEVEL=/s);
     expect(final.code).toBe(0);
+    formerWork.expectNamedIn(planned.stderr);
   });
+
+  test("no new rule stops a stored schedule, or its repair", () =>
+    formerWork.expectToContinue(pair.now));
+
+  test("a backup of 1.6.0 is restored with the same schedules", () => formerWork.expectRestored());
 });
 
 /** The same cluster, with the program of the release and with that of this version. */

@@ -1,14 +1,17 @@
 import { expect, test } from "bun:test";
 import { rerunJob } from "../../engine/api/jobs/rerun-job.ts";
 import { putSchedule } from "../../engine/api/schedules/put-schedule.ts";
+import { recordedChanges } from "../../engine/api/schedules/recorded-changes.ts";
 import { renderJobs } from "../../engine/api/schedules/schedule-parameters.ts";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import { readSchedule } from "../../engine/documents/schedules/read-schedule.ts";
 import { taskRequest } from "../../engine/executor/task-request.ts";
 import { assert } from "../../engine/lib/assert.ts";
-import { OLDEST_LEVEL } from "../../engine/model/feature-level.ts";
+import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../engine/model/feature-level.ts";
 import type { JobId } from "../../engine/model/ids.ts";
 import { scheduleToMessage } from "../../engine/model/wire/schedule-message.ts";
+import { specToMessage } from "../../engine/model/wire/spec-message.ts";
+import { definitionOf } from "../../engine/records/definition.ts";
 import type { Attempt, Job } from "../../engine/state/cluster-state.ts";
 import { specOf } from "../../engine/state/jobs/spec-of.ts";
 import { SCHEDULE_CHANGE } from "../../engine/state/schedules/changes/schedule-change.ts";
@@ -60,6 +63,31 @@ test("runs with values and earlier definitions get the fields, and the next appl
   expect((await put(nl, file, true)).fields).toEqual(
     ["jobs.a", "finally.b"].flatMap((step) => [`${step}.driver`, `${step}.kill_mode`]),
   );
+});
+
+test.each<[string, object]>([
+  ["a bare step", {}],
+  ["artifacts", { artifacts: ["a.csv"] }],
+  ["a text cursor", { carry: true, result: { from: "stdout", format: "text" } }],
+  ["outputs", { outputs: "required" }],
+  ["here", { here: "/srv", machine: "desk" }],
+])("with %s, the source renders to the stored jobs, and an undo is accepted", async (_, fields) => {
+  const nl = oldCluster(["plain"]);
+  const parameters = [{ name: "day", default: "1" }];
+  const file = { every: "1h", parameters, jobs: { a: { ...STEP, ...fields } } };
+  await put(nl, { ...file, every: "2h" });
+  await put(nl, file);
+  nl.upgrade();
+  const { source, jobs } = stored(nl);
+  const [change] = value(recordedChanges(nl.context, ALICE, "report"));
+  const undo = { schedule: change?.before?.definition, restores: 1, clientLevel: FEATURE_LEVEL };
+
+  const rendered = value(await renderJobs({ name: "report", source }, {}));
+  const undone = value(await putSchedule(nl.context, ALICE, PutScheduleRequest.fromPartial(undo)));
+
+  const specs = scheduledSpecs(jobs).map(({ spec }) => definitionOf(specToMessage(spec)));
+  expect<unknown>(rendered.jobs.map(({ spec }) => spec && definitionOf(spec))).toEqual(specs);
+  expect(undone.fields).toEqual(["every"]);
 });
 
 test("the rerun of an earlier run gets the fields, and can itself be rerun", async () => {

@@ -29,6 +29,14 @@ export const NEW_RULES: readonly NewRule[] = [
     /^#!.*\b(?:ba|da|a)sh\b/.test(scriptOf(command) ?? ""),
   ),
   ofSteps(
+    "a step will fail if any of its processes is killed for memory",
+    ({ here, givenLimits }) => here === "" || givenLimits.includes("memory"),
+  ),
+  ofSteps(
+    "a step will fail if its upload has an entry with the name of a step in its after",
+    ({ here, upload, after }) => here === "" && upload !== "" && after.length > 0,
+  ),
+  ofSteps(
     "an interrupted step will fail instead of starting again, unless it gets retries",
     ({ here, driver, retries, once, onLost, machine }) =>
       (here !== "" || driver === "plain") &&

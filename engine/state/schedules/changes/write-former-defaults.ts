@@ -91,10 +91,11 @@ function sourceWith(
   return JSON.stringify({ ...source, fields });
 }
 
-/** A field without a name in files follows from the others when the source is rendered. */
+/** Any other field without a name in files follows from the others when the source is rendered. */
 const asInFile = (fields: StepFields): Record<string, unknown> =>
   Object.fromEntries(
-    Object.entries(fields).flatMap(([key, value]) => {
+    Object.entries(fields).flatMap(([key, value]): [string, unknown][] => {
+      if (key === "mayLackArtifacts") return [["outputs", "optional"]];
       const row = JOB_FIELDS[key as keyof StepFields];
       return "name" in row && row.name ? [[row.name, value]] : [];
     }),
