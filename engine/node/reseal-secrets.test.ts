@@ -1,7 +1,15 @@
 import { expect, test } from "bun:test";
 import { generateKeyPairSync } from "node:crypto";
 import type { Index } from "../model/ids.ts";
-import { deriveSealingKey, type SealingKey, seal, unseal } from "../security/secrets/sealing.ts";
+import {
+  deriveSealingKey,
+  encodeSealingKey,
+  keyName,
+  type SealingKey,
+  seal,
+  unseal,
+} from "../security/secrets/sealing.ts";
+import { RETIRED_KEY } from "../state/secrets/retired-key.ts";
 import { SECRET } from "../state/secrets/secret.ts";
 import { START, TestCluster } from "../state/testing/test-cluster.ts";
 import { resealSecrets } from "./reseal-secrets.ts";
@@ -43,6 +51,17 @@ test("a restored cluster decrypts the old secrets if it was given the old CA key
   const opened = secret === undefined ? null : unseal(to, "db", secret);
   expect(opened).toEqual({ ok: true, value: Buffer.from("hunter2") });
   expect(secret?.users).toEqual(["alice"]);
+});
+
+test("it keeps the old key for the environments of its jobs, encrypted with its own", () => {
+  const state = saved();
+  const old = keyOf(oldPem, state.clusterId);
+
+  resealSecrets(state, oldPem, to);
+
+  const record = state.records(RETIRED_KEY).get(old.id);
+  const opened = record && unseal(to, keyName(old.id), record);
+  expect(opened).toEqual({ ok: true, value: encodeSealingKey(old) });
 });
 
 test("without that key the secrets are dropped, and a wrong key creates nothing", () => {

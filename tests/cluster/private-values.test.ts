@@ -36,6 +36,8 @@ schedules:
         carry: true
         result: {from: stdout, format: text}
         run: echo "$NL_RESULT_FETCH"
+      list: {here: ., after: fetch, result: {from: stdout, format: lines}, run: echo "$NL_RESULT_FETCH"}
+      each: {here: ., after: list, array: {items_from: list}, run: echo done}
 `;
 
 const lab = new Lab();
@@ -165,6 +167,18 @@ describe("the environment of --here", () => {
     expect(reads.map(({ code }) => code)).toEqual([0, 0]);
     for (const { stderr } of starts) expect(stderr).toMatch(/only .* can (start|debug)/);
   }, 60_000);
+
+  test("does not reach the job of a team, which every member can debug", async () => {
+    await nl("team", "set", "web", "--members", "root2");
+    await done(as("root2", "team", "use", "web"));
+    const member = { env: { ...env, HOME: lab.path("root2"), NL_DATA_DIR: "" } };
+
+    const job = await done(cluster.nl(["submit", "--here", "--", "true"], member));
+
+    const { spec } = JSON.parse(await nl("inspect", job, "-o", "json"));
+    expect(Object.keys(spec.env).sort()).toEqual(["HOME", "LANG", "PATH"]);
+    expect(spec).not.toHaveProperty("callerEnv");
+  });
 });
 
 describe("the secrets of a shared schedule", () => {
@@ -193,6 +207,19 @@ describe("the secrets of a shared schedule", () => {
     for (const one of [logs, later, result]) expect(one.code).not.toBe(0);
     expect(JSON.stringify([logs, later, result, tail])).not.toMatch(LEAK);
     expect(await nl("result", ids.fetch)).toBe(`token=${TOKEN}`);
+  });
+
+  test("hide the items that come from a result", async () => {
+    const each = await nl("ps", "-a", "-q", "--name", "each");
+    const array = each.split(/[/\n]/)[0] ?? "";
+
+    const answers = await Promise.all([
+      done(as("bea", "map", "--attach", array, "--tag")),
+      done(as("bea", "inspect", `${array}/0`, "-o", "json")),
+    ]);
+
+    expect(answers.join()).not.toMatch(LEAK);
+    expect(await nl("map", "--attach", array, "--tag")).toMatch(LEAK);
   });
 
   test("are masked in a carried result, and keep a file from being copied", async () => {

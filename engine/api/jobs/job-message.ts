@@ -87,9 +87,11 @@ export function specWithoutCommand(spec: SpecMessage): SpecMessage {
   return { ...spec, command: hidden(spec.command), entrypoint: hidden(spec.entrypoint), array };
 }
 
-/** A detail may quote the job's output and files. */
+const QUOTED_ITEM = /the item "(?:[^"\\]|\\.)*"?/;
+
+/** A detail may quote the job's output, files and item. */
 export function withoutQuotes<Message extends { detail: string }>(message: Message): Message {
-  const detail = withoutFileNames(redactDetail(message.detail));
+  const detail = withoutFileNames(redactDetail(message.detail)).replace(QUOTED_ITEM, "an item");
   return detail === message.detail ? message : { ...message, detail };
 }
 

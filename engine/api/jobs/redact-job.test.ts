@@ -14,7 +14,7 @@ import { waitAny } from "./wait-any.ts";
 const jobId = "000000000001" as JobId;
 /** As released versions have stored it. */
 const ADVICE = "outside the sandbox: use --here, or mount it with --volume";
-const HINT = `./private links to /srv/${ADVICE}/private, which is ${ADVICE}`;
+const HINT = `./private links to /srv/${ADVICE}/private, which is ${ADVICE}; it would run the item "\\"private\\""`;
 
 async function failedWithHint() {
   const fake = new FakeNode();

@@ -61,12 +61,11 @@ function forReader(
   job: Job,
   message: JobMessage,
 ): JobMessage {
-  const hasItems = message.spec?.array?.itemsFrom !== undefined;
-  const mayQuote = hasItems || message.detail !== "" || message.attempts.length > 0;
-  if (!mayQuote || hiddenSecrets(reading, job).length === 0)
-    return withFileNames(reading.view, job, message);
-  const unquoted = { ...withoutQuotes(message), attempts: message.attempts.map(withoutQuotes) };
-  return hasItems ? withoutItemValues(unquoted) : unquoted;
+  const shown = maySeeItems(reading, job) ? message : withoutItemValues(message);
+  const mayQuote = shown.detail !== "" || shown.attempts.length > 0;
+  return mayQuote && hiddenSecrets(reading, job).length > 0
+    ? { ...withoutQuotes(shown), attempts: shown.attempts.map(withoutQuotes) }
+    : withFileNames(reading.view, job, shown);
 }
 
 function withFileNames(view: ClusterView, job: Job, message: JobMessage): JobMessage {

@@ -1,7 +1,7 @@
 import type { FlowInfo } from "../../../proto/gen/nl/v1/flows.ts";
 import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
 import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { filesOfRemark } from "../../state/deprecated/leftover-remarks.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { runForJob } from "../../state/runs/read-runs.ts";
@@ -11,6 +11,7 @@ import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { maySeeValues, valuesSince } from "../jobs/redact-job.ts";
 import type { Caller } from "../pipeline/caller.ts";
+import { hiddenSecrets } from "../secrets/hidden-secrets.ts";
 
 type Remarked = Pick<FlowInfo, "isCursorHeld" | "remarks">;
 
@@ -32,7 +33,9 @@ export function remarksOfRun(
 export function mayListFiles(caller: Caller, view: ClusterView, run: ScheduledRun): boolean {
   if (run.remarks === undefined) return false;
   const jobs = jobsOfRun(view, run);
-  if (jobs.length > 0) return jobs.every((job) => maySeeValues(caller, job));
+  const maySeeNames = (job: Job): boolean =>
+    maySeeValues(caller, job) && hiddenSecrets({ view, caller }, job).length === 0;
+  if (jobs.length > 0) return jobs.every(maySeeNames);
   const schedule = view.records(SCHEDULE).get(run.schedule);
   return schedule !== undefined && valuesSince(caller, schedule) === 0;
 }
