@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import type { Outcome } from "./harness/run-nl.ts";
@@ -90,11 +89,12 @@ const spellings = (text: string): readonly string[] => [
   ...[0, 1, 2].map((skip) => Buffer.from(text.slice(skip)).toString("base64").slice(0, -4)),
 ];
 
-const filesWith = (text: string): readonly string[] =>
-  readdirSync(lab.directory, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map(({ parentPath, name }) => join(parentPath, name))
-    .filter((path) => spellings(text).some((one) => readFileSync(path).includes(one)));
+/** The cluster deletes files meanwhile, which grep skips. */
+function filesWith(text: string): readonly string[] {
+  const patterns = spellings(text).flatMap((one) => ["-e", one]);
+  const { stdout } = Bun.spawnSync(["grep", "-rlsF", ...patterns, lab.directory]);
+  return stdout.toString().split("\n").filter(Boolean);
+}
 
 describe("the environment of --here", () => {
   const env = { PLANTED: MARKER, NL_RESULT_COUNT: "9", SLURM_NTASKS: "2" };

@@ -144,8 +144,10 @@ async function expectListed(reference: string, kind: string): Promise<void> {
     observed.get(reference),
     observed.get(kind),
   ]);
+  // The lab adds these to the environment of nl, which --here passes on.
+  const added: Observed = kind === "here" ? { ...lab.runtime, TERM: `${lab.env["TERM"]}` } : {};
   const differing = Object.keys({ ...before, ...after }).filter(
-    (key) => before[key] !== after[key],
+    (key) => (before[key] ?? added[key]) !== after[key],
   );
   const listed = listedFor(kind);
   const matches = (pattern: string, name: string) => new Bun.Glob(pattern).match(name);

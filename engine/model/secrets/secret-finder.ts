@@ -3,7 +3,7 @@ import { WordMatcher } from "../notifications/word-matcher.ts";
 import { MASK, secretSpellings } from "./secret-spellings.ts";
 
 /** Positions in a stream of bytes. */
-export type Span = { start: number; end: number };
+type Span = { start: number; end: number };
 
 /** Next to a gap, this much of a value is masked. */
 const PART_BYTES_MIN = 4;
