@@ -61,11 +61,11 @@ function forReader(
   job: Job,
   message: JobMessage,
 ): JobMessage {
-  const shown = maySeeItems(reading, job) ? message : withoutItemValues(message);
-  const mayQuote = shown.detail !== "" || shown.attempts.length > 0;
+  const visible = maySeeItems(reading, job) ? message : withoutItemValues(message);
+  const mayQuote = visible.detail !== "" || visible.attempts.length > 0;
   return mayQuote && hiddenSecrets(reading, job).length > 0
-    ? { ...withoutQuotes(shown), attempts: shown.attempts.map(withoutQuotes) }
-    : withFileNames(reading.view, job, shown);
+    ? { ...withoutQuotes(visible), attempts: visible.attempts.map(withoutQuotes) }
+    : withFileNames(reading.view, job, visible);
 }
 
 function withFileNames(view: ClusterView, job: Job, message: JobMessage): JobMessage {
