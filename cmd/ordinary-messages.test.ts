@@ -43,7 +43,7 @@ test("a new role is reported in one line", async () => {
 
 test("the schedule of a disabled user has no next run", async () => {
   const nextAt = async () => JSON.parse((await nl("schedule ls -o json")).out)[0].nextAt;
-  await nl("schedule add report --cron @yearly -- true", "ann");
+  await nl("schedule add report --cron @yearly --driver auto -- true", "ann");
 
   await nl("user disable ann", "admin");
   const disabled = await nextAt();
@@ -59,7 +59,7 @@ test("a short flag is not mistaken for an unrelated one", async () => {
 });
 
 test.each([
-  ["", "in a sandbox, without your files"],
+  ["--driver auto ", "in a sandbox, without your files"],
   ["--image alpine ", "in a container of alpine, without your files"],
   ["--here ", `in ${process.cwd()} on `],
 ])("a new schedule says where it will run: %s", async (flags, expected) => {
@@ -69,7 +69,7 @@ test.each([
 });
 
 test("the name of a schedule without runs is not called unknown", async () => {
-  await nl("schedule add newsletter --cron @yearly -- true");
+  await nl("schedule add newsletter --cron @yearly --driver auto -- true");
 
   expect((await nl("logs newsletter")).err).toContain("newsletter is a schedule");
 });

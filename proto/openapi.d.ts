@@ -179,6 +179,8 @@ export type JobDocument = {
   readonly multiline_cursor?: boolean;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number;
+  /** Names of checks to skip, such as `[quiet-need]` (`nl help warnings`) */
+  readonly accept?: ReadonlyArray<string> | string;
   /** Template that supplies the fields that are not set here */
   readonly type?: string;
   /** Template parameter values, by name */
@@ -223,6 +225,8 @@ export type FlowDocument = {
     readonly stderr?: boolean | Placeholder | number;
     readonly secret?: string;
   }>;
+  /** Names of checks to skip, such as `[quiet-need]` (`nl help warnings`) */
+  readonly accept?: ReadonlyArray<string> | string;
   /** Parameter values for this run, by name */
   readonly values?: { readonly [key: string]: unknown };
 };
@@ -591,6 +595,8 @@ export type StepDocument = {
   readonly multiline_cursor?: boolean | Placeholder;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number | Placeholder;
+  /** Names of checks to skip, such as `[quiet-need]` (`nl help warnings`) */
+  readonly accept?: ReadonlyArray<string> | string;
   /** Template that supplies the fields that are not set here */
   readonly type?: string;
   /** Template parameter values, by name */

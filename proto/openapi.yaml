@@ -3890,6 +3890,13 @@ components:
           type: integer
           minimum: 0
           maximum: 255
+        accept:
+          description: "Names of checks to skip, such as `[quiet-need]` (`nl help warnings`)"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: string
         type:
           description: Template that supplies the fields that are not set here
           type: string
@@ -6170,6 +6177,13 @@ components:
                     required:
                       - to
                     additionalProperties: false
+        accept:
+          description: "Names of checks to skip, such as `[quiet-need]` (`nl help warnings`)"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: string
         values:
           description: "Parameter values for this run, by name"
           type: object
@@ -6862,6 +6876,13 @@ components:
               minimum: 0
               maximum: 255
             - $ref: "#/components/schemas/Placeholder"
+        accept:
+          description: "Names of checks to skip, such as `[quiet-need]` (`nl help warnings`)"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: string
         type:
           description: Template that supplies the fields that are not set here
           type: string
@@ -6931,11 +6952,6 @@ components:
             - earlierFlowId
             - steps
           additionalProperties: {}
-        warnings:
-          description: "text that looks like a placeholder but does not get a parameter's value"
-          type: array
-          items:
-            type: string
       required:
         - id
         - jobs
@@ -9562,6 +9578,13 @@ components:
           type: integer
           minimum: 0
           maximum: 255
+        accept:
+          description: "Names of checks to skip, such as `[quiet-need]` (`nl help warnings`)"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: string
         type:
           description: Template that supplies the fields that are not set here
           type: string
@@ -9705,41 +9728,6 @@ components:
                 - type: number
                   const: 0
           additionalProperties: false
-        accept:
-          description: "Names of warnings to omit, such as `[quiet-need]` (`nl help warnings`)"
-          anyOf:
-            - type: array
-              items:
-                type: string
-                enum:
-                  - approval-result
-                  - common-exit-code
-                  - docker-timeout
-                  - empty-despite-work
-                  - empty-notify
-                  - empty-retry
-                  - held-cursor
-                  - ignored-file
-                  - ignored-overlap
-                  - missing-path
-                  - no-failover
-                  - no-node
-                  - not-failed-alone
-                  - parameter-syntax
-                  - partial-input
-                  - quiet-need
-                  - skipped-range
-                  - stale-artifact
-                  - unenforced-memory
-                  - unexpanded-text
-                  - unknown-need
-                  - detached-command
-                  - ignored-data
-                  - machine-copy
-                  - partial-period
-                  - poll-after-poll
-                  - undated-upload
-            - type: string
         paused:
           description: "`true` or `false`; if omitted, the schedule keeps its current state"
           type: boolean
@@ -9809,11 +9797,6 @@ components:
               - message
             additionalProperties: {}
           description: "the runs that are dropped, owed, released, held or left running"
-        warnings:
-          description: "text that looks like a placeholder but does not get a parameter's value"
-          type: array
-          items:
-            type: string
       required:
         - change
         - fields
@@ -9940,6 +9923,10 @@ components:
           default: false
           type: boolean
           description: also run the times that have succeeded
+        ignoreNeeds:
+          default: false
+          type: boolean
+          description: also run the times whose needed run has failed or does not exist
         dryRun:
           default: false
           type: boolean
@@ -12068,6 +12055,13 @@ components:
               minimum: 0
               maximum: 255
             - $ref: "#/components/schemas/Placeholder"
+        accept:
+          description: "Names of checks to skip, such as `[quiet-need]` (`nl help warnings`)"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: string
         defaults:
           description: "Job fields that apply to every job in `jobs` and `finally`"
           $ref: "#/components/schemas/StepDocument"
@@ -12096,11 +12090,6 @@ components:
           type: number
         unchanged:
           type: boolean
-        warnings:
-          description: "text that looks like a placeholder but does not get a parameter's value"
-          type: array
-          items:
-            type: string
       required:
         - index
         - version

@@ -27,7 +27,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-const plain = { every: "24h", run: "true" };
+const plain = { every: "24h", driver: "auto", run: "true" };
 
 /** A failure is appended to `err`. */
 async function nl(...words: readonly string[]): Promise<{ out: string; err: string }> {
@@ -74,13 +74,24 @@ test("--prune changes nothing if it would remove a schedule that a kept one need
 test("a schedule that is or stays paused has no next time", async () => {
   expect((await apply({ idle: { ...plain, paused: true } })).out).toMatch(/idle +paused$/m);
   expect((await apply({ idle: plain })).out).toMatch(/idle +paused$/m);
-  const added = await nl("schedule", "add", "idle", "--replace", "--every", "1h", "--", "true");
+  const added = await nl(
+    "schedule",
+    "add",
+    "idle",
+    "--replace",
+    "--every",
+    "1h",
+    "--driver",
+    "auto",
+    "--",
+    "true",
+  );
   expect(added.out).toMatch(/idle +paused$/m);
   expect((await apply({ idle: { ...plain, paused: false } })).out).toContain("next ");
 });
 
 test("after a schedule is cut to one job, its flow's name notes the newer run", async () => {
-  const step = { run: "true" };
+  const step = { driver: "auto", run: "true" };
   const timing = { every: "24h", overlap: "allow" };
   await apply({ etl: { ...timing, jobs: { a: step, b: step } } });
   await nl("schedule", "run", "etl");

@@ -1,6 +1,6 @@
 import type { Client, Node } from "../../engine/client/client.ts";
+import { warningTexts } from "../../engine/documents/checks.ts";
 import { plainSpec } from "../../engine/documents/jobs/plain-spec.ts";
-import { warningTexts } from "../../engine/documents/warnings.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { MACHINE_LABEL, machineName, offersAccount } from "../../engine/model/jobs/here.ts";
 import { hasSeveralMachines, listedMachines } from "../../engine/model/jobs/machine-list.ts";

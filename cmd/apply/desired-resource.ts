@@ -53,6 +53,8 @@ export type ApplyOptions = {
   readonly planned?: readonly string[];
   /** Resources of the same section that are applied together, with each of their intervals. */
   readonly together?: readonly string[];
+  /** Resources of the same section that need this one as they are stored, and are applied later. */
+  readonly revised?: readonly string[];
   readonly stored?: StoredResource | undefined;
 };
 

@@ -8,6 +8,7 @@ import { inputName, lineSuffix } from "../jobs/submit/locate-error.ts";
 import { clusterTemplates } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { readEach } from "../validate/all-errors.ts";
+import { checkSchedules } from "../validate/check-schedules.ts";
 import { type NamedResource, type Section, subjectOf } from "./desired-resource.ts";
 import {
   type FileDocument,
@@ -70,12 +71,12 @@ async function readDesired(
   { files, directories, read }: Inputs,
   context: CommandContext,
 ): Promise<DesiredFiles> {
-  const { invocation, world } = context;
+  const { invocation } = context;
   const uploads = new Uploads(context, "fixed-times");
   const sources: FileDocument[] = [];
   for (const one of files) {
     for (const source of await sourcesIn(await read(one.file), one)) {
-      sources.push(await withPaths(source, { uploads, world }));
+      sources.push(await withPaths(source, { uploads, invocation }));
     }
   }
   if (sources.length === 0) {
@@ -85,6 +86,7 @@ async function readDesired(
   const find = templatesIn(sources, clusterTemplates(context));
   const resources = (await readEach(sources, (source) => resourcesIn(source, find))).flat();
   const set = desiredSet(sources, resources, invocation.text("project"));
+  checkSchedules(resources, { all: resources, hasCluster: true });
   const isOne = sources.length === 1 && !files.some(({ isInDirectory }) => isInDirectory);
   const isSingleFile = isOne && set.project === undefined;
   return { ...set, uploads, directories, isSingleFile, usesShell: hasUsedShell(invocation) };

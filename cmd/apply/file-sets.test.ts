@@ -19,7 +19,7 @@ afterEach(async () => {
 
 type Files = Readonly<Record<string, string>>;
 
-const one = (name: string, fields = "run: 'true'"): string =>
+const one = (name: string, fields = "driver: auto, run: 'true'"): string =>
   `schedules:\n  ${name}: {cron: 0 2 1 1 *, ${fields}}\n`;
 
 const apply = (files: Files, ...flags: readonly string[]) =>
@@ -54,14 +54,17 @@ describe("a set is checked before anything changes", () => {
     ],
     [
       "a cycle",
-      { "b.yaml": one("b", "needs: c, run: x"), "c.yaml": one("c", "needs: b, run: x") },
+      {
+        "b.yaml": one("b", "needs: c, driver: auto, run: x"),
+        "c.yaml": one("c", "needs: b, driver: auto, run: x"),
+      },
       "d/b.yaml, line 2: schedule b: needs form a cycle: b -> c -> b",
     ],
     [
       "no times",
       {
         "b.yaml":
-          "schedules:\n  b: {webhook: {verify: bearer, secret: s}, run: x}\n  c: {needs: b, run: x}",
+          "schedules:\n  b: {webhook: {verify: bearer, secret: s}, driver: auto, run: x}\n  c: {needs: b, driver: auto, run: x}",
       },
       "d/b.yaml, line 3: schedule c takes its times from b",
     ],
@@ -81,12 +84,16 @@ describe("a set is checked before anything changes", () => {
       "d/b.yaml, line 2: schedules.b.array.items_file: cannot read l",
     ],
     ["an empty file", { "b.yaml": "" }, "d/b.yaml: the document is empty"],
-    ["depends_on", { "b.yaml": one("b", "depends_on: [a], run: x") }, "did you mean needs?"],
+    [
+      "depends_on",
+      { "b.yaml": one("b", "depends_on: [a], driver: auto, run: x") },
+      "did you mean needs?",
+    ],
   ];
   const byCluster: typeof rejected = [
     [
       "a past time",
-      { "b.yaml": "schedules:\n  b:\n    at: 2020-01-01 09:00\n    run: x" },
+      { "b.yaml": "schedules:\n  b:\n    at: 2020-01-01 09:00\n    driver: auto\n    run: x" },
       "d/b.yaml, line 2: schedule b: at: is in the past",
     ],
     [
@@ -96,7 +103,7 @@ describe("a set is checked before anything changes", () => {
     ],
     [
       "an unknown need",
-      { "b.yaml": one("b", "needs: nope, run: x") },
+      { "b.yaml": one("b", "needs: nope, driver: auto, run: x") },
       "d/b.yaml, line 2: schedule b",
     ],
     [
@@ -193,7 +200,7 @@ describe("--prune", () => {
   test("without a name leaves projects alone, and a single file stays in its project", async () => {
     const directory = repository.write("d", project("kept", "member", "other"));
     await repository.nl(["apply", directory]);
-    repository.write("d", { "member.yaml": one("member", "run: changed") });
+    repository.write("d", { "member.yaml": one("member", "driver: auto, run: changed") });
 
     const { out } = await repository.nl(["apply", "--prune", `${directory}/member.yaml`]);
 
@@ -232,7 +239,7 @@ describe("--prune", () => {
   test("keeps what a schedule outside the files needs, and a template that the files use", async () => {
     const typed = { ...project("base"), "u.yaml": one("user", "type: used") };
     await apply({ ...typed, "t.yaml": "templates: {used: {run: x}}" });
-    await apply({ ...project("top"), "t.yaml": one("top", "needs: user, run: x") });
+    await apply({ ...project("top"), "t.yaml": one("top", "needs: user, driver: auto, run: x") });
 
     expect((await apply(project("base"), "--prune")).err).toContain("user, which top needs");
     expect((await apply(typed, "--prune")).err).toContain("template used, which user uses");
@@ -240,7 +247,8 @@ describe("--prune", () => {
 });
 
 test("a set can reverse needs that lead through a schedule outside it", async () => {
-  const needing = (name: string, needed: string): string => one(name, `needs: ${needed}, run: x`);
+  const needing = (name: string, needed: string): string =>
+    one(name, `needs: ${needed}, driver: auto, run: x`);
   await apply({ "a.yaml": one("head"), "b.yaml": needing("tail", "head") });
   await apply({ "a.yaml": needing("outside", "tail") });
 
@@ -285,7 +293,7 @@ describe("a preview", () => {
 
   test.each(["table", "json", "yaml"])("masks old and new credentials as %s", async (format) => {
     const files = (password: string): Files => ({
-      "m.yaml": `project: m\nschedules:\n  m:\n    every: 9h\n    parameters: [{name: token, default: ${password}}]\n    jobs: {a: {command: [login, "\${token}"]}}`,
+      "m.yaml": `project: m\nschedules:\n  m:\n    every: 9h\n    parameters: [{name: token, default: ${password}}]\n    jobs: {a: {driver: auto, command: [login, "\${token}"]}}`,
     });
     await apply(files("swordfish"));
 
@@ -318,6 +326,23 @@ describe("paths and values", () => {
     ["artifacts: ~/out, run: x", "artifacts: ~ stays text"],
     ["command: [~/bin/x]", "command: ~ stays text"],
     ["here: nope, run: ./x", "here: d/nope does not exist"],
+    [
+      "jobs: {j: {approve: 'For ${NL_SCHEDULED_DATE}?'}}",
+      "jobs.j.approve: ${NL_SCHEDULED_DATE} stays text",
+    ],
+    ["jobs: {j: {approve: Go?, result: r.json}}", "jobs.j.result: an approval without a command"],
+  ])("%s is rejected", async (fields, sentence) => {
+    const file = join(repository.write("d", { "a.yaml": one("a", fields) }), "a.yaml");
+
+    for (const words of [["validate"], ["apply", "--dry-run"]]) {
+      const { code, err } = await repository.nl([...words, file], { env: { PATH: "/bin" } });
+
+      expect(err).toStartWith(`error: d/a.yaml, line 2: schedules.a.${sentence}`);
+      expect(code).toBe(2);
+    }
+  });
+
+  test.each([
     ["here: ., run: ./nope.sh", "run: ./nope.sh does not exist in d"],
     ["here: ., run: nope --all", "run: nope is not in the job's PATH"],
     ["here: ., run: /nope.sh", "run: /nope.sh does not exist ["],
@@ -327,32 +352,27 @@ describe("paths and values", () => {
       "defaults: {upload: src}, jobs: {j: {command: [./x.sh]}}",
       "jobs.j.command: ./x.sh is not executable",
     ],
-    ["run: ./x.sh", "run: the job has no file ./x.sh"],
-    [
-      "jobs: {j: {approve: 'For ${NL_SCHEDULED_DATE}?'}}",
-      "jobs.j.approve: ${NL_SCHEDULED_DATE} stays text",
-    ],
-    ["jobs: {j: {approve: Go?, result: r.json}}", "jobs.j.result: an approval without a command"],
-  ])("%s is accepted with one warning", async (fields, sentence) => {
+    ["driver: auto, run: ./x.sh", "run: the job has no file ./x.sh"],
+  ])("%s gets one warning from --lint", async (fields, sentence) => {
     const file = join(
       repository.write("d", { "a.yaml": one("a", fields), "src/x.sh": "" }),
       "a.yaml",
     );
 
-    for (const words of [["validate"], ["apply", "--dry-run"]]) {
-      const { code, err } = await repository.nl([...words, file], { env: { PATH: "/bin" } });
+    const { code, err } = await repository.nl(["validate", "--lint", file], {
+      env: { PATH: "/bin" },
+    });
 
-      expect(err.split("\n")).toEqual([
-        expect.stringContaining(`warning: d/a.yaml, line 2: schedules.a.${sentence}`),
-        "",
-      ]);
-      expect(code).toBe(0);
-    }
+    expect(err.split("\n")).toEqual([
+      expect.stringContaining(`warning: d/a.yaml, line 2: schedules.a.${sentence}`),
+      "",
+    ]);
+    expect(code).toBe(0);
   });
 
   test.each([
-    "env: {A: pa$word, B: a~b, C: 5$}, run: x",
-    "parameters: [{name: P, default: a}], jobs: {j: {env: {A: '${P}'}, run: x}}",
+    "env: {A: pa$word, B: a~b, C: 5$}, driver: auto, run: x",
+    "parameters: [{name: P, default: a}], jobs: {j: {env: {A: '${P}'}, driver: auto, run: x}}",
     "here: ., run: cd src && ./x.sh",
     String.raw`here: ., run: "#!/usr/bin/python3\nimport sys"`,
     "here: /nope, machine: elsewhere, run: ./x.sh",
@@ -361,7 +381,9 @@ describe("paths and values", () => {
   ])("%s gets no warning", async (fields) => {
     const directory = repository.write("d", { "a.yaml": one("a", fields), "src/x.sh": "" });
 
-    expect(await repository.nl(["validate", directory], { env: { PATH: "/bin" } })).toMatchObject({
+    expect(
+      await repository.nl(["validate", "--lint", directory], { env: { PATH: "/bin" } }),
+    ).toMatchObject({
       code: 0,
       err: "",
     });

@@ -19,7 +19,7 @@ const prune = (files: Readonly<Record<string, string>>) =>
 const as = (user: "ci" | "ann", stdin: string, ...flags: readonly string[]) =>
   repository.nl(["apply", "--prune", "--project", "team", "-", ...flags], { user, stdin });
 
-const BACKUP = "schedules: {backup: {cron: '@yearly', run: x}}";
+const BACKUP = "schedules: {backup: {cron: '@yearly', driver: auto, run: x}}";
 
 test.each([
   ["db/a.yaml", "schedule backup", BACKUP],
@@ -39,7 +39,7 @@ test.each([
 test.each([
   ["is invalid, but has the name", BACKUP.slice(0, -1), false],
   ["is another project's", `project: q\n${BACKUP}`, true],
-  ["only needs it", "schedules: {other: {needs: backup, run: x}}", true],
+  ["only needs it", "schedules: {other: {needs: backup, driver: auto, run: x}}", true],
 ])("a skipped file that %s", async (_, text, isRemoved) => {
   await prune({ "a.yaml": BACKUP });
 
@@ -49,7 +49,7 @@ test.each([
 });
 
 test.each([
-  "schedules: {user: {cron: '@yearly', defaults: {reserve: {db: 1}}, jobs: {a: {run: x}}}}",
+  "schedules: {user: {cron: '@yearly', defaults: {reserve: {db: 1}}, jobs: {a: {driver: auto, run: x}}}}",
   "templates: {user: {reserve: {db: 1}, run: x}}",
   "templates: {user: {jobs: {a: {reserve: [db=1], run: x}}}}",
 ])("keeps a resource that the files reserve: %s", async (text) => {
@@ -84,13 +84,20 @@ test("--take-over changes the owner of resources and templates, also without new
 });
 
 test.each([
-  ["gets its own", "index: {cron: '@yearly', needs: etl, run: x}"],
-  ["takes another's", "index: {needs: [b, etl], run: x}, b: {every: 99d, needs: etl, run: x}"],
+  ["gets its own", "index: {cron: '@yearly', needs: etl, driver: auto, run: x}"],
+  [
+    "takes another's",
+    "index: {needs: [b, etl], driver: auto, run: x}, b: {every: 99d, needs: etl, driver: auto, run: x}",
+  ],
   ["is removed", ""],
 ])("a schedule can lose its times if the one that inherits them %s", async (_, others) => {
   const file = (text: string) => ({ "a.yaml": `schedules: {${text}}` });
-  await prune(file("etl: {cron: '@yearly', run: x}, index: {needs: etl, run: x}"));
-  const edited = file(`etl: {webhook: {verify: bearer, secret: hook}, run: x}, ${others}`);
+  await prune(
+    file("etl: {cron: '@yearly', driver: auto, run: x}, index: {needs: etl, driver: auto, run: x}"),
+  );
+  const edited = file(
+    `etl: {webhook: {verify: bearer, secret: hook}, driver: auto, run: x}, ${others}`,
+  );
 
   expect(await prune(edited)).toMatchObject({ code: 0 });
   expect((await prune(edited)).err).toBe("nothing to change\n");

@@ -135,7 +135,7 @@ function edited(items: readonly Item[], below: (count: number) => number): Item[
 function filesOf(items: readonly Item[]): Record<string, string> {
   const text = ({ kind, name, value, needs, type }: Item): string => {
     const timing = needs.length > 0 && value % 2 === 0 ? {} : { cron: "0 2 1 1 *" };
-    const job = { ...(type ? { type } : { run: "true" }), env: { [kind]: value } };
+    const job = { ...(type ? { type } : { driver: "auto", run: "true" }), env: { [kind]: value } };
     const bodies: Record<string, unknown> = {
       resource: value,
       template: job,

@@ -6,8 +6,8 @@ import type { FindTemplate } from "../../engine/documents/templates/typed-jobs.t
 import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
 import { ok } from "../../engine/lib/result.ts";
 import { nearest } from "../../engine/lib/text/nearest.ts";
+import type { Invocation } from "../cli/invocation.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
-import type { World } from "../cli/world.ts";
 import {
   failureAt,
   inputName,
@@ -15,10 +15,10 @@ import {
   locateError,
   locationOf,
 } from "../jobs/submit/locate-error.ts";
-import { checkParameters } from "../templates/check-parameters.ts";
 import { orLocate } from "../templates/typed-jobs.ts";
 import type { Uploads } from "../uploads/uploads.ts";
 import { readEach, withAllErrors } from "../validate/all-errors.ts";
+import { checkDocument } from "../validate/check-document.ts";
 import type { NamedResource, Section } from "./desired-resource.ts";
 import type { FileDocument } from "./input-files.ts";
 import { schedules } from "./schedules.ts";
@@ -27,12 +27,12 @@ import { parseTemplateIn } from "./templates.ts";
 
 export const APPLY_PARTS = ["templates", ...JOB_PARTS];
 
-/** Resolves the paths of a document, and prints its warnings. */
+/** Checks the fields of a document, and resolves its paths. */
 export async function withPaths(
   { file, document }: FileDocument,
-  { uploads, world }: { readonly uploads: Uploads; readonly world: World },
+  { uploads, invocation }: { readonly uploads: Uploads; readonly invocation: Invocation },
 ): Promise<FileDocument> {
-  checkParameters(document, inputName(file), world);
+  checkDocument(document, inputName(file), invocation);
   const packed = await uploads.packDocument(document, file, { parts: APPLY_PARTS });
   return { file, document: packed, asWritten: document.value };
 }

@@ -9,7 +9,6 @@ const RELATING_FIELDS = ["cron", "every", "at", "timezone", "needs", "owner"];
 const UNDOING_FIELDS: Readonly<Record<string, readonly string[]>> = {
   stale: RELATING_FIELDS,
   held: RELATING_FIELDS,
-  outcome: ["needs", "accept", "alert.no_success_for", "alert.done_by"],
 };
 
 /** The cluster sees one step at a time. This leaves out the effects that another step undoes. */

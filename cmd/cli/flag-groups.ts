@@ -9,7 +9,7 @@ const JOB_FLAGS: Groups = {
   Resources: "memory-max gpus reserve device pids tmp shm",
   Placement: "require prefer placement priority concurrency after pending-timeout",
   Arrays: "array max-failures all-nodes unsafe-placeholders",
-  Failures: "once on-lost lost-after grace",
+  Failures: "once on-lost lost-after grace accept",
   "Container and sandbox": "driver entrypoint workdir user network pull rm",
   "Cron's rules": "oversubscribe mailto kill-mode",
   Notifications: "notify notify-when",

@@ -232,7 +232,9 @@ test.each([`# ${YEARLY} NL_LINE=a exit; x`, `#${YEARLY} NL_LINE=a exit; x`, `# #
 
 test("a schedule that stops with a line that is commented out is reported once", async () => {
   await synced(`${YEARLY} NL_LINE=a exit; x`);
-  await repository.nl(["apply", "-"], { stdin: "schedules: {report: {needs: [a], run: own}}" });
+  await repository.nl(["apply", "-"], {
+    stdin: "schedules: {report: {needs: [a], driver: auto, run: own}}",
+  });
 
   const reports = [await synced(`# ${YEARLY} NL_LINE=a exit; x`), (await crontab("sync -q")).err];
   await repository.nl(["schedule", "rm", "report"]);
@@ -368,7 +370,9 @@ test("a crontab that cannot be read is reported once, and keeps its lines", asyn
 });
 
 test("a removed schedule returns, and that of another project is never replaced", async () => {
-  await repository.nl(["apply", "-"], { stdin: "schedules: {b: {cron: '@yearly', run: own}}" });
+  await repository.nl(["apply", "-"], {
+    stdin: "schedules: {b: {cron: '@yearly', driver: auto, run: own}}",
+  });
   await synced(`${YEARLY} NL_LINE=a exit; x`, `${YEARLY} NL_LINE=b exit; y`);
 
   await repository.nl(["schedule", "rm", "a"]);
@@ -459,8 +463,8 @@ test("the start script follows the link to nl, and starts unchanged lines withou
 
 test("a file replaces a line only by taking it over, and then outlasts the line", async () => {
   await synced(`${YEARLY} NL_LINE=a exit; x`);
-  const stdin = "schedules: {a: {cron: '@yearly', run: own}}";
-  const add = ["schedule", "add", "a", "--replace", "--cron", "@yearly", "--", "own"];
+  const stdin = "schedules: {a: {cron: '@yearly', driver: auto, run: own}}";
+  const add = "schedule add a --replace --cron @yearly --driver auto -- own".split(" ");
 
   expect((await repository.nl(["apply", "-"], { stdin })).err).toContain("line of your crontab");
   expect((await repository.nl(add)).err).toContain("line of your crontab");
@@ -474,7 +478,9 @@ test("a file replaces a line only by taking it over, and then outlasts the line"
 
 test("release names the way out if another schedule needs a line", async () => {
   await synced(`${YEARLY} NL_LINE=a exit; x`);
-  await repository.nl(["apply", "-"], { stdin: "schedules: {next: {needs: a, run: y}}" });
+  await repository.nl(["apply", "-"], {
+    stdin: "schedules: {next: {needs: a, driver: auto, run: y}}",
+  });
 
   const { err } = await crontab("release -y");
   await repository.nl(["schedule", "rm", "next"]);

@@ -1,19 +1,14 @@
 import { statSync } from "node:fs";
 import { hostname } from "node:os";
-import {
-  allOutcomeWarnings,
-  type ReviewedSchedule,
-} from "../../engine/documents/schedules/outcome-warnings.ts";
-import { warningTexts } from "../../engine/documents/warnings.ts";
+import { checkText, errorsAmong } from "../../engine/documents/checks.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import { listedMachines } from "../../engine/model/jobs/machine-list.ts";
 import { type StoredDefinition, storedDefinitions } from "../schedules/stored-definitions.ts";
+import { storedErrors } from "../schedules/stored-errors.ts";
 import { type Finding, warning } from "./finding.ts";
 import type { ReachedCluster } from "./reach-cluster.ts";
 
-const NAMED_MAX = 10;
-
-/** The warnings of `nl apply` that the schedules have not accepted, and failures that reach nobody. */
+/** The checks that stored schedules fail. */
 export async function findSchedules({
   client,
   status,
@@ -23,9 +18,8 @@ export async function findSchedules({
   const stored = await storedDefinitions(client);
   if (stored.ok) {
     return [
-      ...allOutcomeWarnings(stored.value).map((text) => warning("outcomes", text)),
+      ...stored.value.flatMap((one) => failedChecks(one, stored.value)),
       ...stored.value.flatMap(missingDirectories),
-      ...missingReceivers(stored.value),
     ];
   }
   const { code, message } = stored.error;
@@ -33,18 +27,14 @@ export async function findSchedules({
   return code === "forbidden" ? [] : [warning("outcomes", `schedules not checked: ${message}`)];
 }
 
-function missingReceivers(schedules: readonly StoredDefinition[]): readonly Finding[] {
-  const names = schedules.filter(({ lacksReceiver }) => lacksReceiver).map(({ name }) => name);
-  if (names.length === 0) return [];
-  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
-  const subject = `${names.length === 1 ? "schedule" : "schedules"} ${names.slice(0, NAMED_MAX).join(", ")}${more}`;
-  const remedy =
-    "as the owner, run nl notify default RECEIVER (nl help alerts), or set notify: none";
-  return [warning("receivers", `the failures of ${subject} reach nobody; ${remedy}`)];
-}
+/** `missingDirectories` has the remedy for a stored path. */
+const failedChecks = (schedule: StoredDefinition, all: readonly StoredDefinition[]): Finding[] =>
+  storedErrors(schedule, all)
+    .filter(({ name }) => name !== "missing-path")
+    .map((check) => warning("outcomes", `schedule ${schedule.name}: ${checkText(check)}`));
 
 /** A moved project or virtual environment would otherwise show only at the next run. */
-function missingDirectories({ name, jobs, accept }: ReviewedSchedule): readonly Finding[] {
+function missingDirectories({ name, jobs, accept }: StoredDefinition): readonly Finding[] {
   const paths = jobs.flatMap(({ spec: { here, machine, env } }) =>
     listedMachines(machine).includes(hostname()) ? [here, env["VIRTUAL_ENV"] ?? ""] : [],
   );
@@ -53,7 +43,7 @@ function missingDirectories({ name, jobs, accept }: ReviewedSchedule): readonly 
     .filter((path) => path.startsWith("/") && isMissing(path))
     .map((path) => `schedule ${name}: ${path} does not exist; ${remedy}`)
     .map((sentence) => ({ name: "missing-path", sentence }) as const);
-  return warningTexts(missing, { accept }).map((text) => warning("schedules", text));
+  return errorsAmong(missing, accept).map((check) => warning("schedules", checkText(check)));
 }
 
 /** A path in another user's private directory cannot be checked. */

@@ -8,11 +8,11 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { inputName } from "../jobs/submit/locate-error.ts";
 import { readDocumentFile, rejectOtherKind } from "../jobs/submit/spec-file.ts";
-import { checkParameters } from "../templates/check-parameters.ts";
 import { readParameters } from "../templates/type-flags.ts";
 import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { withAllErrors } from "../validate/all-errors.ts";
+import { checkDocument } from "../validate/check-document.ts";
 
 /** `uploads` must be sent before the steps are submitted. */
 export type FlowFile = RunDocument & Pick<Source, "uploads" | "whole">;
@@ -89,14 +89,14 @@ async function fileSource(file: string, context: CommandContext, flow: string): 
   if (!hasSchedules(read.value)) {
     if (schedule !== null) throw new UsageError(`${where} has no schedules`, "omit --schedule");
     rejectOtherKind(read.value, file, ["templates", "run", "command"]);
-    checkParameters(read, where, context.world);
+    checkDocument(read, where, context.invocation);
     const uploads = new Uploads(context);
     // Before templates and values are applied: neither may name a directory of this machine.
-    return { document: await uploads.packDocument(read, file), where, uploads };
+    return { document: await uploads.packDocument(read, file), where, uploads, whole: read.value };
   }
   const choice = { name: schedule ?? flow, isRequired: schedule !== null };
   const one = { ...read, value: orLocate(selectSchedule(read.value, choice), read, { where }) };
-  checkParameters(one, where, context.world);
+  checkDocument(one, where, context.invocation);
   // As for `nl apply`, so that an unchanged directory has the hash that the schedule has.
   const uploads = new Uploads(context, "fixed-times");
   const document = await uploads.packDocument(one, file, { parts: ["templates", ...JOB_PARTS] });

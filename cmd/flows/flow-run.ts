@@ -1,6 +1,4 @@
-import { stepWarnings } from "../../engine/documents/flows/step-warnings.ts";
-import { acceptAt, warningTexts } from "../../engine/documents/warnings.ts";
-import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { acceptAt } from "../../engine/documents/checks.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -61,9 +59,7 @@ export const flowRun = command({
       await uploads.send(client);
       const request = { flowId, name, description, jobs, scheduled, onlyStep };
       const { plan, memoryWarning } = orFail(await client.submitFlow(request));
-      const accept = acceptAt(file.whole, ["schedules", name]);
-      for (const warning of warningTexts(stepWarnings(jobs), { accept }))
-        world.err(`warning: ${cleanLine(warning)}\n`);
+      const accept = [invocation.text("accept"), acceptAt(file.whole, ["schedules", name])];
       warnOfMemory(memoryWarning, world, accept);
       if (jobs.some(({ spec }) => spec.carry)) world.err(CARRY_NOTE);
       await noteDeletedDependencies({ after: externalDependencies(jobs) }, client, world);

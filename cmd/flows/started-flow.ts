@@ -13,6 +13,7 @@ export const START_ARGS = {
   here: switchFlag(
     "Run the steps in the current directory as your Unix account, without a sandbox",
   ),
+  accept: valueFlag("NAME,…", "Skip these checks (nl help warnings)"),
   schedule: valueFlag("NAME", "The schedule to use, if the file has several"),
 } as const;
 

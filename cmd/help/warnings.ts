@@ -1,13 +1,15 @@
-import { WARNINGS } from "../../engine/documents/warnings.ts";
+import { CHECKS, type CheckKind } from "../../engine/documents/checks.ts";
 import { markdownTable } from "./markdown-table.ts";
 
 export const warningTables = (): string =>
-  `${table("Name", false)}\n${table("Only with `--lint`", true)}`;
+  [table("Error", "error"), table("Warning", "warning"), table("Only with `--lint`", "lint")].join(
+    "\n",
+  );
 
-const table = (title: string, isLint: boolean): string =>
+const table = (title: string, kind: CheckKind): string =>
   markdownTable([
     [title, "Condition"],
-    ...Object.entries(WARNINGS)
-      .filter(([, row]) => "isLint" in row === isLint)
+    ...Object.entries(CHECKS)
+      .filter(([, row]) => row.kind === kind)
       .map(([name, { summary }]) => [`\`${name}\``, summary]),
   ]);

@@ -7,8 +7,8 @@ let repository: Repository;
 
 beforeAll(async () => {
   repository = await Repository.start();
-  await nl("schedule add invoices --cron @yearly --keep 400d -- true");
-  await nl("schedule add tidy --cron @yearly -- true");
+  await nl("schedule add invoices --cron @yearly --keep 400d --driver auto -- true");
+  await nl("schedule add tidy --cron @yearly --driver auto -- true");
 });
 
 afterAll(() => repository.stop());

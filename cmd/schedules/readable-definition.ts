@@ -1,6 +1,6 @@
 import type { Schedule } from "../../engine/client/client.ts";
+import { acceptedNames, CHECKS } from "../../engine/documents/checks.ts";
 import { withoutResumes } from "../../engine/documents/flows/without-resumes.ts";
-import { acceptedNames, WARNINGS } from "../../engine/documents/warnings.ts";
 import { ok, type Result } from "../../engine/lib/result.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
@@ -40,7 +40,7 @@ function withZone(definition: Values, zone: Values): Values {
 function withoutIdleFields(definition: Values): Values {
   const entries = Object.entries(withoutResumes(definition)).flatMap(([field, value]) => {
     if (field !== "accept") return [[field, value]];
-    const names = acceptedNames(value).filter((name) => Object.hasOwn(WARNINGS, name));
+    const names = acceptedNames(value).filter((name) => Object.hasOwn(CHECKS, name));
     return names.length === 0 ? [] : [[field, names]];
   });
   return Object.fromEntries(entries);

@@ -22,7 +22,17 @@ test("nl status counts a skipped step apart from the cancelled jobs, except in J
 });
 
 test.each(["nightly", "a1b2"])("nl explain knows the schedule %s without jobs", async (name) => {
-  await repository.nl(["schedule", "add", name, "--cron", "@yearly", "--", "x"]);
+  await repository.nl([
+    "schedule",
+    "add",
+    name,
+    "--cron",
+    "@yearly",
+    "--driver",
+    "auto",
+    "--",
+    "x",
+  ]);
 
   const { err } = await repository.nl(["explain", name]);
 

@@ -51,7 +51,7 @@ export const scheduleAdd = command({
   operation: "Schedules.PutSchedule",
   examples: [
     "nl schedule add backup --cron '15 2 * * *' --here -- ./backup.sh",
-    "nl schedule add heartbeat --every 5m -- date",
+    "nl schedule add heartbeat --every 5m --here -- curl -fsS https://monitor.example.com/ping",
   ],
   args: {
     ...TIMING_ARGS,

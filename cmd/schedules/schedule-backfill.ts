@@ -40,6 +40,7 @@ export const scheduleBackfill = command({
     to: valueFlag("DATE", "Last date or time, inclusive"),
     "max-parallel": valueFlag("N", "Maximum number of runs at a time (default 1)"),
     rerun: switchFlag("Also run the times that have already succeeded"),
+    "ignore-needs": switchFlag("Also run the times whose needed run has failed or does not exist"),
     "from-step": valueFlag(
       "STEP",
       "In the latest run of each time, rerun this step and all steps after it",
@@ -81,7 +82,9 @@ function readBackfillOptions(invocation: Invocation) {
   const dryRun = invocation.toggle("dry-run") === true;
   const [fromStep] = stepFlag(invocation, "from-step");
   const [onlyStep] = stepFlag(invocation, "only");
-  const isPlain = maxParallel === null && !rerun && !dryRun && !fromStep && !onlyStep;
+  const ignoreNeeds = invocation.toggle("ignore-needs") === true;
+  const options = { rerun, dryRun, ignoreNeeds, fromStep, onlyStep };
+  const isPlain = maxParallel === null && !Object.values(options).some(Boolean);
   if (from === null && to === null && isPlain) return null;
   if (invocation.toggle("cancel")) {
     throw new UsageError("--cancel cannot be combined with the options of a new backfill");
@@ -89,7 +92,7 @@ function readBackfillOptions(invocation: Invocation) {
   if (from === null || to === null) {
     throw new UsageError("a backfill needs --from and --to", "--from 2026-12-01 --to 2026-12-07");
   }
-  return { from, to, maxParallel: maxParallel ?? 1, rerun, dryRun, fromStep, onlyStep };
+  return { from, to, maxParallel: maxParallel ?? 1, ...options };
 }
 
 async function fetchBackfill(client: Client, name: string): Promise<Backfill> {

@@ -8,7 +8,9 @@ beforeAll(async () => {
 afterAll(() => repository.stop());
 
 const add = (name: string, flags: readonly string[], env = {}) =>
-  repository.nl(["schedule", "add", name, ...flags, "--", "echo", "tidied"], { env });
+  repository.nl(["schedule", "add", name, ...flags, "--driver", "auto", "--", "echo", "tidied"], {
+    env,
+  });
 
 const apply = (stdin: string, env = {}) => repository.nl(["apply", "-f", "-"], { stdin, env });
 
@@ -19,7 +21,7 @@ test("prints only the definition", async () => {
 
   expect(err).toBe("");
   expect(out).toBe(
-    'schedules:\n  tidy:\n    cron: "@yearly"\n    timezone: "UTC"\n    command: ["echo","tidied"]\n',
+    'schedules:\n  tidy:\n    cron: "@yearly"\n    timezone: "UTC"\n    accept: ["empty-sandbox"]\n    command: ["echo","tidied"]\n',
   );
   expect((await apply(out)).err).toBe("nothing to change\n");
 });
@@ -58,11 +60,11 @@ test("prints what all steps share once, and means the same in another shell", as
     shared: `defaults: {here: /srv, env: {A: "1", EMPTY: ""}},
       jobs: {a: {run: a, env: {B: "2"}}, b: {run: b, after: [a]}}, finally: {z: {run: z}}`,
     machines: "jobs: {a: {run: a, here: /srv, machine: m1}, b: {run: b, here: /srv, machine: m2}}",
-    directories: "jobs: {a: {run: a, here: /a}, b: {run: b, here: /b}}",
+    directories: "jobs: {a: {run: a, here: /usr}, b: {run: b, here: /etc}}",
     mixed: "jobs: {a: {run: a, here: /srv}, b: {run: b}}",
-    limited: "timeout: 2h, jobs: {limited: {run: a}}",
-    described: "jobs: {described: {run: a, description: text}}",
-    step: "jobs: {main: {run: a}}",
+    limited: "timeout: 2h, jobs: {limited: {run: a, driver: process}}",
+    described: "jobs: {described: {run: a, driver: process, description: text}}",
+    step: "jobs: {main: {run: a, driver: process}}",
     long: "jobs: {long: {run: a, here: /srv, timeout: 2h, name: other, notify: none}}",
   };
   const lines = Object.entries(shapes).map(
@@ -97,7 +99,7 @@ test("exports nothing that has hidden values", async () => {
 
 test("warns of values that look like credentials, and exports them unchanged", async () => {
   await apply(`schedules:
-    leaky: {cron: "@yearly", run: "psql postgres://ann:hunter2@db", env: {API_TOKEN: x, N: y}}`);
+    leaky: {cron: "@yearly", driver: auto, run: "psql postgres://ann:hunter2@db", env: {API_TOKEN: x, N: y}}`);
 
   const { out, err } = await repository.nl(["schedule", "export", "leaky"]);
 
@@ -107,8 +109,8 @@ test("warns of values that look like credentials, and exports them unchanged", a
 
 test("does not take the path of a passphrase file for a credential", async () => {
   await apply(`schedules:
-    words: {cron: "@yearly", command: [nl, snapshot, save, a, --passphrase-file, /home/ann/nl-passphrase]}
-    script: {cron: "@yearly", run: "nl snapshot save a --passphrase-file ~/nl-passphrase"}`);
+    words: {cron: "@yearly", driver: auto, command: [nl, snapshot, save, a, --passphrase-file, /home/ann/nl-passphrase]}
+    script: {cron: "@yearly", driver: auto, run: "nl snapshot save a --passphrase-file ~/nl-passphrase"}`);
 
   expect((await repository.nl(["schedule", "export", "words", "script"])).err).toBe("");
 });
@@ -123,7 +125,7 @@ test.each([
   ['cron: "@yearly", keep: 1y', null],
   ['cron: "0 6 * * 1-5", keep: 1d', null],
 ])("warns of a new schedule with %s: %p", async (fields, warning) => {
-  const file = `schedules: {s${Bun.hash(fields)}: {${fields}, paused: true, run: a}}`;
+  const file = `schedules: {s${Bun.hash(fields)}: {${fields}, paused: true, driver: auto, run: a}}`;
 
   const [first, second] = [await apply(file), await apply(file)];
 
@@ -136,11 +138,11 @@ test("--all prints every schedule that the user may read, in documents that can 
   const value = "x".repeat(3_500);
   const env = JSON.stringify(Object.fromEntries([..."ABCDEFGH"].map((key) => [key, value])));
   const large = [..."0123456789"].map(
-    (n) => `schedules: {all${n}: {cron: "@yearly", run: a, env: ${env}}}`,
+    (n) => `schedules: {all${n}: {cron: "@yearly", driver: auto, run: a, env: ${env}}}`,
   );
   await apply(large.join("\n---\n"));
   await repository.nl(["team", "set", "data", "--members", "ci,viewer"], { user: "admin" });
-  await apply('schedules: {shared: {cron: "@yearly", run: a, team: data}}');
+  await apply('schedules: {shared: {cron: "@yearly", driver: auto, run: a, team: data}}');
   const names = (await repository.nl(["schedule", "ls", "-q"])).out.trim().split("\n");
 
   const all = await repository.nl(["schedule", "export", "--all"]);

@@ -5,8 +5,8 @@ import { OPTION_ROWS } from "../../engine/model/schedules/schedule-options.ts";
 import { Repository } from "../apply/testing/repository.ts";
 
 const FILE = `schedules:
-  first: {every: 300d, jobs: {a: {run: "true"}}}
-  once: {at: "2099-01-01 18:00", paused: true, run: "true"}
+  first: {every: 366d, jobs: {a: {driver: auto, run: "true"}}}
+  once: {at: "2099-01-01 18:00", paused: true, driver: auto, run: "true"}
   full:
     description: Loads the orders
     cron: 0 0 2 1 *
@@ -28,7 +28,7 @@ const FILE = `schedules:
 const PRINTED: Readonly<Record<string, RegExp>> = {
   description: /^description +Loads the orders$/m,
   cron: /^when +0 0 2 1 \*/m,
-  every: /^when +every 300d/m,
+  every: /^when +every 366d/m,
   at: /^when +at 2099-01-01 18:00/m,
   timezone: /^when .*\(Asia\/Tokyo\)$/m,
   needs: /^when .*first/m,

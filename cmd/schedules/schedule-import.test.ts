@@ -125,6 +125,7 @@ describe("an entry keeps its cron semantics:", () => {
       {
         cron: "@daily",
         env: { PATH: "$PATH:/opt/bin" },
+        accept: ["unexpanded-text"],
         command: ["/bin/sh", "-c", "/srv/a"],
       },
     ],

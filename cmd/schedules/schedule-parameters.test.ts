@@ -53,7 +53,7 @@ const FLOW = {
 };
 
 const file = (name: string, fields: object = FLOW) => ({
-  schedules: { [name]: { every: "24h", overlap: "allow", ...fields } },
+  schedules: { [name]: { every: "24h", overlap: "allow", accept: "empty-sandbox", ...fields } },
 });
 
 async function firstJob(ids: string) {
@@ -245,7 +245,7 @@ test("a schedule's definition has the fields of its file", async () => {
 
   const { definition } = JSON.parse((await sam("schedule get defined -o json")).out);
 
-  expect(definition).toEqual({ every: "1d", ...fields });
+  expect(definition).toEqual({ every: "1d", accept: ["empty-sandbox"], ...fields });
   const viewer = await login("vera", "viewer");
   expect((await viewer("schedule get defined -o json")).out).not.toContain("s3cret");
 });
@@ -368,7 +368,7 @@ test("an administrator cannot change what another user's parameters do", async (
 });
 
 test("schedule add creates a schedule, and replaces one only on request", async () => {
-  const line = "schedule add tidy --cron @daily --timezone Europe/Paris --retries 2";
+  const line = "schedule add tidy --cron @daily --timezone Europe/Paris --driver auto --retries 2";
 
   const results = [
     await sam(`${line} -- echo a`),
@@ -388,8 +388,8 @@ test("schedule add creates a schedule, and replaces one only on request", async 
   expect((await sam("schedule add x --cron nope -- true")).err).toContain("cron");
 });
 
-const TOKYO = { cron: "0 2 * * *", timezone: "Asia/Tokyo", run: "true" };
-const needing = (name: string) => ({ needs: [name], run: "true" });
+const TOKYO = { cron: "0 2 * * *", timezone: "Asia/Tokyo", driver: "auto", run: "true" };
+const needing = (name: string) => ({ needs: [name], driver: "auto", run: "true" });
 
 test.each([
   ["the cluster", {}, "2026-12-01T02:00+09:00"],

@@ -3,9 +3,9 @@ import { value } from "../../engine/api/testing/live-cluster.ts";
 import { Repository } from "../apply/testing/repository.ts";
 
 const SCHEDULES = `schedules:
-  load: {cron: "@yearly", timezone: Europe/Berlin, run: ./load}
-  report: {needs: [load], run: ./report}
-  mail: {needs: [report], run: ./mail}
+  load: {cron: "@yearly", timezone: Europe/Berlin, driver: auto, run: ./load}
+  report: {needs: [load], driver: auto, run: ./report}
+  mail: {needs: [report], driver: auto, run: ./mail}
 `;
 
 let repository: Repository;

@@ -1,11 +1,12 @@
 import type { Client } from "../../engine/client/client.ts";
 import type { NamedStep } from "../../engine/documents/flows/step-graph.ts";
-import type { ReviewedSchedule } from "../../engine/documents/schedules/outcome-warnings.ts";
+import type { ReviewedSchedule } from "../../engine/documents/schedules/outcome-checks.ts";
 import { ok, type Result } from "../../engine/lib/result.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
 import { SCHEDULE_DEFAULTS } from "../../engine/model/schedule.ts";
 import { whenFromWire } from "../../engine/model/wire/schedule-message.ts";
 import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
+import { scheduleRecord } from "../../engine/records/schedule-record.ts";
 
 export type StoredDefinition = ReviewedSchedule & {
   readonly timezone: string;
@@ -14,6 +15,8 @@ export type StoredDefinition = ReviewedSchedule & {
   readonly hasWebhook: boolean;
   /** It has times of its own, or needs other schedules. */
   readonly hasTimes: boolean;
+  /** As `nl schedule export` prints it. */
+  readonly fields: unknown;
   /** Only from 1.6.0: its failures reach nobody. */
   readonly lacksReceiver?: boolean | undefined;
 };
@@ -56,11 +59,23 @@ async function readDefinition(
   const { needs, except = [] } = definition?.triggers ?? {};
   const timezone = definition?.timezone || "UTC";
   const lacksReceiver = read.value.schedule?.lacksReceiver;
+  const when = definition ? whenFromWire(definition) : ({ kind: "none" } as const);
   const starts = {
     overlap: definition?.overlap || SCHEDULE_DEFAULTS.overlap,
     hasWebhook: definition?.triggers?.webhook !== undefined,
-    hasTimes:
-      Boolean(definition && whenFromWire(definition).kind !== "none") || Boolean(needs?.length),
+    hasTimes: when.kind !== "none" || Boolean(needs?.length),
   };
-  return ok({ ...definition, ...starts, name, jobs, needs, except, timezone, lacksReceiver });
+  const fields = read.value.schedule && scheduleRecord(read.value.schedule).definition;
+  return ok({
+    ...definition,
+    ...starts,
+    when,
+    fields,
+    name,
+    jobs,
+    needs,
+    except,
+    timezone,
+    lacksReceiver,
+  });
 }

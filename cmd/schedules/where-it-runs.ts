@@ -7,5 +7,5 @@ export function whereItRuns({ here, machine, upload, image, driver, volumes }: J
   const sandbox = `the command will run in ${image === "" ? "a sandbox" : `a container of ${image}`}`;
   if (upload !== "") return `${sandbox}, with a copy of the uploaded files as they are now`;
   if (volumes.length > 0) return `${sandbox}, with its volumes but none of your other files`;
-  return `${sandbox}, without your files; if it needs them, use --here or --upload DIR`;
+  return `${sandbox}, without your files`;
 }

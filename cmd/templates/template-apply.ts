@@ -9,7 +9,7 @@ import { withClient } from "../connection/with-client.ts";
 import { inputName } from "../jobs/submit/locate-error.ts";
 import { readDocumentFile } from "../jobs/submit/spec-file.ts";
 import { Uploads } from "../uploads/uploads.ts";
-import { checkParameters } from "./check-parameters.ts";
+import { checkDocument } from "../validate/check-document.ts";
 
 export const templateApply = command({
   name: "apply",
@@ -40,7 +40,7 @@ export const templateApply = command({
       for (const file of files) {
         const uploads = new Uploads({ invocation, world }, "fixed-times");
         const read = await readDocumentFile(file, world);
-        checkParameters(read, inputName(file), world);
+        checkDocument(read, inputName(file), invocation);
         const document = await uploads.packDocument(read, file);
         const called = name ?? basename(file).replace(/\.(?:ya?ml|json)$/, "");
         const definition = JSON.stringify(withWrittenValues(document.value, document.written));

@@ -1,10 +1,10 @@
 import { existsSync, statSync } from "node:fs";
 import { hostname } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
+import type { FieldCheck } from "../../engine/documents/checks.ts";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob, mapping } from "../../engine/documents/flows/each-job.ts";
 import { specError } from "../../engine/documents/jobs/spec-error.ts";
-import type { FieldWarning } from "../../engine/documents/value-warnings.ts";
 import { tryStat } from "../../engine/task-host/executable.ts";
 import { inputName, locateError } from "../jobs/submit/locate-error.ts";
 
@@ -43,13 +43,18 @@ export function withHomePaths(document: SpecDocument, options: Options): Promise
 
 const isElsewhere = ({ machine }: Fields): boolean => (machine ?? hostname()) !== hostname();
 
-/** `here` has been resolved. The directory may still be created before the first run. */
-export function hereWarnings(job: Fields): readonly FieldWarning[] {
+/** `here` has been resolved. An earlier step of `flow` that names the directory may create it. */
+export function missingHere(job: Fields, flow: Fields): readonly FieldCheck[] {
   const { here } = job;
-  if (typeof here !== "string" || here.includes("$") || isElsewhere(job)) return [];
+  if (typeof here !== "string" || here === "" || here.includes("$") || isElsewhere(job)) return [];
   const found = tryStat(here);
-  const sentence = `${here} ${found === null ? "does not exist" : "is not a directory"}`;
-  return found?.isDirectory() ? [] : [{ name: "missing-path", field: ["here"], sentence }];
+  if (found === null ? isDenied(here) : found.isDirectory()) return [];
+  const mayCreate = ({ run, command }: Fields): boolean =>
+    String(run ?? command).includes(basename(here));
+  if (job["after"] && Object.values(mapping(flow["jobs"])).map(mapping).some(mayCreate)) return [];
+  const remedy = "create it, or name its machine with machine: HOST";
+  const sentence = `${here} ${found === null ? `does not exist; ${remedy}` : "is not a directory"}`;
+  return [{ name: "missing-path", path: ["here"], sentence }];
 }
 
 /** The first program of a command, or the script that it passes to an interpreter. */
@@ -59,7 +64,7 @@ const SHELL_WORD =
   /^(?:\.|alias|case|cd|command|eval|exec|exit|export|for|if|read|set|source|time|trap|type|ulimit|umask|unset|until|wait|while)$/;
 
 /** Whether a job, with its defaults, will find its program. `upload` is its uploaded directory. */
-export function programWarnings(job: Fields, upload: string | null): readonly FieldWarning[] {
+export function programLints(job: Fields, upload: string | null): readonly FieldCheck[] {
   const field = job["run"] === undefined ? "command" : "run";
   const line = [job[field] ?? []].flat().join(" ");
   const [, script, program = ""] = PROGRAM.exec(line.replace(/^(?:\s*#.*\n)*\s*/, "")) ?? [];
@@ -70,7 +75,7 @@ export function programWarnings(job: Fields, upload: string | null): readonly Fi
   if (line.startsWith("#!") && !(script ?? program).includes("/")) return [];
   if (hasOtherFiles || isElsewhere(job) || !(script ?? program)) return [];
   const sentence = programProblem(job, { upload, path: script ?? program, isRun: !script });
-  return sentence === null ? [] : [{ name: "missing-path", field: [field], sentence }];
+  return sentence === null ? [] : [{ name: "missing-path", path: [field], sentence, isLint: true }];
 }
 
 type Program = { readonly upload: string | null; readonly path: string; readonly isRun: boolean };

@@ -22,6 +22,7 @@ import { failWith } from "../../engine/model/error-code.ts";
 import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
 import { UploadFiles } from "../../engine/storage/job-data/upload-files.ts";
 import { Invocation } from "../cli/invocation.ts";
+import { asFailure } from "../cli/nl-failure.ts";
 import { realWorld } from "../cli/real-world.ts";
 import type { World } from "../cli/world.ts";
 import { certificateSet } from "../connection/certificate-set.ts";
@@ -341,8 +342,12 @@ describe("the hint for an ignored path", () => {
       printed += text;
     };
     const world = { ...realWorld(), env: { HOME: root, NL_DATA_DIR: at("data") }, err };
-    const document = { value } as SpecDocument;
-    await new Uploads({ invocation, world }).packDocument(document, at("source", "job.yaml"));
+    const document: SpecDocument = { value, lineOf: () => 0, written: () => null };
+    const uploads = new Uploads({ invocation, world });
+    await uploads.packDocument(document, at("source", "job.yaml")).catch((cause: unknown) => {
+      const { error, others } = asFailure(cause);
+      for (const { message } of [error, ...others]) err(`${message}\n`);
+    });
     return printed;
   }
 
@@ -401,12 +406,12 @@ describe("the hint for an ignored path", () => {
     expect(await hints({ ...job, artifacts: ["results"] })).toContain("contains results/old.txt");
   });
 
-  test("is printed once for the steps that inherit an upload", async () => {
+  test("names each step that inherits an upload", async () => {
     const step = { run: ".venv/bin/python a.py" };
 
     const text = await hints({ defaults: { upload: "." }, jobs: { a: step, b: step } });
 
-    expect(text).toMatch(/^hint: .*\n$/);
+    expect(text).toMatch(/^.*jobs\.a: .*\n.*jobs\.b: .*\n$/);
   });
 });
 
@@ -428,7 +433,9 @@ test.each([
   const world = { ...realWorld(), env, err: (text: unknown) => void lines.push(text) };
   const uploads = new Uploads({ invocation, world }, "unread");
 
-  uploads.noteContents({ upload: await uploads.pack(at("source")), run }, [], kind === "schedule");
+  const job = { upload: at("source"), run };
+  const value = kind === "schedule" ? { schedules: { a: job } } : job;
+  await uploads.packDocument({ value, lineOf: () => 0, written: () => null }, "job.yaml");
 
   expect(lines.join().includes("same modification time")).toBe(isPrinted);
 });

@@ -1,10 +1,13 @@
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { eachJob } from "../../engine/documents/flows/each-job.ts";
 import { readSampleFlow } from "../../engine/documents/flows/read-flow.ts";
-import { stepWarnings } from "../../engine/documents/flows/step-warnings.ts";
+import { withStepDefaults } from "../../engine/documents/flows/step-defaults.ts";
 import { BUILT_IN_TEMPLATES } from "../../engine/documents/templates/built-in-templates.ts";
-import { templatesBy, withTypes } from "../../engine/documents/templates/typed-jobs.ts";
-import { warningTexts } from "../../engine/documents/warnings.ts";
+import {
+  labelsOfType,
+  templatesBy,
+  withTypes,
+} from "../../engine/documents/templates/typed-jobs.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { nlError } from "../../engine/model/error-code.ts";
@@ -52,13 +55,16 @@ export async function checkFile(
     return { kind, sources: [] };
   }
   const resolved = (source: FileDocument): Promise<FileDocument> => {
-    return withPaths(source, { uploads: new Uploads(context, "unread"), world });
+    return withPaths(source, {
+      uploads: new Uploads(context, "unread"),
+      invocation: context.invocation,
+    });
   };
   if (kind === "apply") return { kind, sources: await Array.fromAsync(parts, resolved) };
   // Only `nl apply` takes a stream.
   const source = await resolved({ file, document: await readDocument(text, inputName(file)) });
   const { document } = await withoutCluster(source, { ...context, kind, known: new Set() });
-  await CHECKS[kind](document, file, context);
+  await CHECKS[kind](document, file);
   return { kind, sources: [] };
 }
 
@@ -74,7 +80,7 @@ export const builtInTemplates = templatesBy((name) => {
 const builtIn = (name: string): string | undefined =>
   Object.hasOwn(BUILT_IN_TEMPLATES, name) ? BUILT_IN_TEMPLATES[name] : undefined;
 
-type Check = (document: SpecDocument, file: string, context: CommandContext) => Promise<unknown>;
+type Check = (document: SpecDocument, file: string) => Promise<unknown>;
 
 const CHECKS: Readonly<Record<Exclude<FileKind, "node" | "apply">, Check>> = {
   job: async (document, file) => {
@@ -84,14 +90,12 @@ const CHECKS: Readonly<Record<Exclude<FileKind, "node" | "apply">, Check>> = {
     });
     await parseSpec(value, written, (error) => locateError(document, [], { where, error }));
   },
-  flow: (document, file, context) =>
+  flow: (document, file) =>
     withAllErrors(document.value, async (value) => {
       const { written } = document;
       const sample = await readSampleFlow(value, { written, find: builtInTemplates });
       const checked = sample.ok ? ((await rejectDependencies(sample.value)) ?? sample) : sample;
-      const flow = orLocate(checked, document, { where: inputName(file) });
-      for (const text of warningTexts(stepWarnings(flow?.jobs ?? []), {}))
-        warn(text, file, context);
+      orLocate(checked, document, { where: inputName(file) });
     }),
   template: async (document, file) => {
     const read = await templates.read("", document.value, {
@@ -124,13 +128,17 @@ export async function withoutCluster(
   return { file, document: { ...document, value } };
 }
 
+/** The template may supply what the job's sandbox lacks. */
+const ANY_TEMPLATE = labelsOfType("unknown", "");
+
 function withoutType(typed: Fields, isFlow: boolean): Fields {
   const { type: _, parameters: __, payload: ___, ...own } = typed;
   if (own["jobs"] !== undefined) return typed;
   if (isFlow || own["defaults"] !== undefined || own["finally"] !== undefined) {
     const { defaults: _defaults, finally: _finally, ...rest } = own;
     // Both may use parameters and steps that only the template has.
-    return { ...rest, jobs: { step: { run: "true" } } };
+    return { ...rest, jobs: { step: { run: "true", labels: ANY_TEMPLATE } } };
   }
-  return (own["run"] ?? own["command"]) === undefined ? { ...own, run: "true" } : own;
+  const job = withStepDefaults({ labels: ANY_TEMPLATE }, own);
+  return (own["run"] ?? own["command"]) === undefined ? { ...job, run: "true" } : job;
 }

@@ -1,9 +1,7 @@
+import { warningTexts } from "../../engine/documents/checks.ts";
 import { lintWarnings } from "../../engine/documents/schedules/lint-warnings.ts";
-import { allOutcomeWarnings } from "../../engine/documents/schedules/outcome-warnings.ts";
 import type { FindTemplate } from "../../engine/documents/templates/typed-jobs.ts";
-import { warningTexts } from "../../engine/documents/warnings.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
-import type { UnixMillis } from "../../engine/model/ids.ts";
 import { type NamedResource, subjectOf } from "../apply/desired-resource.ts";
 import { desiredSet } from "../apply/desired-set.ts";
 import { type FileDocument, type InputFile, inputFiles } from "../apply/input-files.ts";
@@ -12,6 +10,7 @@ import { NlFailure } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { readEach } from "./all-errors.ts";
 import { builtInTemplates, checkFile, withoutCluster } from "./check-file.ts";
+import { checkSchedules, reviewedOf } from "./check-schedules.ts";
 import type { FileKind } from "./file-kind.ts";
 
 type Valid = { readonly file: string; readonly kind: FileKind };
@@ -30,26 +29,37 @@ export async function checkFiles(
   const read = await readOffline(files, context, options);
   const sources = read.flatMap((one) => one.sources);
   const shared = templatesIn(sources, builtInTemplates);
-  const valid: (Valid & { readonly resources: readonly NamedResource[] })[] = [];
+  const parsed: (Valid & { readonly resources: readonly NamedResource[] })[] = [];
   for (const one of read) {
     await resourcesOf(one, shared).then(
-      (resources) => valid.push({ ...one, resources }),
+      (resources) => parsed.push({ ...one, resources }),
       options.onFailure,
     );
   }
-  const resources = valid.flatMap((one) => one.resources);
+  const resources = parsed.flatMap((one) => one.resources);
+  const valid = parsed.filter((one) => {
+    try {
+      // A file's own schedules come last, because the other files may be alternatives.
+      checkSchedules(one.resources, { all: [...resources, ...one.resources], hasCluster: false });
+      return true;
+    } catch (failure) {
+      options.onFailure(failure);
+      return false;
+    }
+  });
+  const isLint = context.invocation.isSet("lint");
   const isSet = context.invocation.isGiven("file") || files.some((one) => one.isInDirectory);
   const warn = (sentence: string): void => context.world.err(`warning: ${cleanLine(sentence)}\n`);
-  scheduleWarnings(resources, context).forEach(warn);
+  if (isLint) resources.flatMap(reviewedOf).flatMap(lintWarnings).forEach(warn);
   try {
-    desiredSet(valid.length === read.length ? sources : [], resources);
+    desiredSet(parsed.length === read.length ? sources : [], resources);
   } catch (failure) {
     // Files that are merely listed may be alternatives, such as one for each environment.
     if (!isSet && failure instanceof NlFailure) warn(`to be applied together: ${failure.message}`);
     else options.onFailure(failure);
     return valid.filter(({ kind }) => !isSet || kind !== "apply");
   }
-  if (isSet && valid.length === files.length) unknownNeeds(resources).forEach(warn);
+  if (isLint && isSet && parsed.length === files.length) unknownNeeds(resources).forEach(warn);
   return valid;
 }
 
@@ -81,21 +91,6 @@ async function resourcesOf({ sources }: Read, shared: FindTemplate): Promise<Nam
   return resources;
 }
 
-function scheduleWarnings(
-  resources: readonly NamedResource[],
-  { invocation, world }: CommandContext,
-): readonly string[] {
-  const schedules = resources.flatMap(({ resource }) => resource.reviewed ?? []);
-  const isLint = invocation.isSet("lint");
-  return [
-    ...allOutcomeWarnings(
-      schedules.map((one) => ({ ...one, ...one.alert })),
-      isLint,
-    ),
-    ...(isLint ? lintWarnings(schedules, world.now() as UnixMillis) : []),
-  ];
-}
-
 function unknownNeeds(resources: readonly NamedResource[]): readonly string[] {
   const names = new Set(resources.flatMap(({ name, resource }) => (resource.when ? name : [])));
   return resources.flatMap((one) => {
@@ -103,6 +98,6 @@ function unknownNeeds(resources: readonly NamedResource[]): readonly string[] {
       .filter((name) => !names.has(name))
       .map((name) => `${subjectOf(one)} needs ${name}, which is not in these files`)
       .map((sentence) => ({ name: "unknown-need", sentence }) as const);
-    return warningTexts(warnings, one.resource.reviewed ?? {});
+    return warningTexts(warnings, { accept: one.resource.reviewed?.accept, isLint: true });
   });
 }

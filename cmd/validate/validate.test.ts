@@ -71,13 +71,6 @@ test("--kind decides for a file whose fields fit several kinds", async () => {
   expect((await validate("driver: process", "--kind", "node")).code).toBe(0);
 });
 
-test("warns about a parameter that is written as a variable", async () => {
-  const { code, err } = await validate("parameters: [{name: x}]\nrun: echo $x");
-
-  expect(code).toBe(0);
-  expect(err).toStartWith("warning: standard input: run: $x does not get the value");
-});
-
 test("does not search the lines of an items_file for placeholders", async () => {
   const directory = mkdtempSync(`${tmpdir()}/nl-items-`);
   writeFileSync(`${directory}/items`, "${baseDir}/a\n");

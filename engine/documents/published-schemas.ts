@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { CRON_EXPRESSIONS_MAX } from "../model/schedules/cron-list.ts";
 import { SCHEDULE_FIELDS } from "../model/schedules/schedule-fields.ts";
+import { ACCEPT_SCHEMA } from "./accept-field.ts";
 import { jobFileSchema, NUMBER_SCHEMAS } from "./jobs/job-file-schema.ts";
 import { OPTION_SCHEMAS } from "./schedules/option-syntax.ts";
 import { TRIGGER_SCHEMAS } from "./schedules/trigger-fields.ts";
@@ -12,8 +13,10 @@ import { shapeWithPlaceholders } from "./with-placeholders.ts";
  * document; rules that involve several fields are left to the parsers.
  */
 
-const plainFields = jobFileSchema("publish").shape;
-const openFields = shapeWithPlaceholders(plainFields);
+const accept = ACCEPT_SCHEMA.optional().describe(SCHEDULE_FIELDS.accept.description);
+const specFields = jobFileSchema("publish").shape;
+const plainFields = { ...specFields, accept };
+const openFields: typeof specFields = { ...shapeWithPlaceholders(specFields), accept };
 const { duration } = NUMBER_SCHEMAS;
 const openTimeout = openFields["timeout"] ?? z.never();
 
@@ -55,6 +58,7 @@ export const flowFile = z.strictObject({
   ...stepFields,
   timeout: openTimeout.describe("Maximum time until the `finally` jobs start, such as 3h"),
   notify: openFields["notify"] ?? z.never(),
+  accept,
 });
 
 export const flowDocument = flowFile

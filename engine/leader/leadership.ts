@@ -12,6 +12,7 @@ import type { Timers } from "../platform/timers.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Plan } from "../scheduler/plan.ts";
 import type { CommandBody } from "../state/command.ts";
+import type { FindAwaitedNeed } from "../state/schedules/advance-backfill.ts";
 import type { PlanBackfillRun } from "../state/schedules/backfill-steps.ts";
 import type { LeaderSettings } from "./settings.ts";
 
@@ -34,6 +35,8 @@ export type LeaderDutiesOptions = {
   readonly results: ResultReader;
   /** Plans the next run of a backfill that reruns steps. If absent, such a backfill waits. */
   readonly planBackfillRun?: PlanBackfillRun;
+  /** If absent, a backfill does not wait for its needs. */
+  readonly awaitedNeed?: FindAwaitedNeed;
   /** The default strategy for choosing among nodes with capacity. If absent, the least loaded. */
   readonly placement?: Placement;
   /** When the oldest trusted CA was made. If absent, no CA has been rotated out. */

@@ -85,7 +85,7 @@ async function forEachSchedule(work: (name: string, index: number) => Promise<vo
 /** A quarter each: no alerts, a deadline, other alerts, and a need. The next time is 12 hours ahead. */
 function definitionOf(index: number): object {
   const hour = (ahead: number) => `${(new Date().getUTCHours() + ahead) % 24}`.padStart(2, "0");
-  const daily = { cron: `0 ${hour(12)} * * *`, run: "true" };
+  const daily = { cron: `0 ${hour(12)} * * *`, driver: "auto", run: "true" };
   const kinds = [
     daily,
     { ...daily, timezone: "Etc/GMT+1", alert: { done_by: `${hour(14)}:00` } },

@@ -144,7 +144,11 @@ async function longestTurn(client: Client, pid: number, ended: AbortSignal): Pro
 async function apply({ nl, length }: Chain, wanted: Definition, summary: string): Promise<void> {
   const schedules = Array.from({ length }, (_, at) => [
     `s${at}`,
-    { run: "true", ...(at === 0 ? wanted.first : { needs: [`s${at - 1}`], ...wanted.others }) },
+    {
+      driver: "auto",
+      run: "true",
+      ...(at === 0 ? wanted.first : { needs: [`s${at - 1}`], ...wanted.others }),
+    },
   ]);
   const file = join(nl.directory, "chain.json");
   writeFileSync(file, JSON.stringify({ schedules: Object.fromEntries(schedules) }, null, 2));

@@ -1,6 +1,7 @@
 schedules:
   backup-db:
     cron: "15 2 * * *"
+    driver: auto
     run: sleep 8
   sales:
     cron: "0 3 * * *"

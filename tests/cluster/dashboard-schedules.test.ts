@@ -27,21 +27,23 @@ const inHours = (hours: number): string => `0 ${(new Date().getUTCHours() + hour
 
 const QUIET = Array.from({ length: 23 }, (_, at) => `quiet-${at}`);
 const SCHEDULES = {
-  ...Object.fromEntries(QUIET.map((name) => [name, { cron: inHours(9), run: "true" }])),
-  poll: { cron: inHours(9), run: "exit 99", empty_on_exit: 99 },
+  ...Object.fromEntries(
+    QUIET.map((name) => [name, { cron: inHours(9), driver: "auto", run: "true" }]),
+  ),
+  poll: { cron: inHours(9), driver: "auto", run: "exit 99", empty_on_exit: 99 },
   release: {
     cron: inHours(9),
     team: "data",
     parameters: [{ name: "region", default: "eu" }],
     jobs: { ship: { run: "true", approve: "Ship?" } },
   },
-  "zz-first": { cron: inHours(3), run: "true" },
+  "zz-first": { cron: inHours(3), driver: "auto", run: "true" },
   "zz-broken": {
     cron: inHours(9),
     jobs: { load: { run: "seq 99; echo row $((6*7)) is bad; exit 3" }, sum: { run: "true" } },
   },
-  "zz-fixed": { cron: inHours(9), run: "false" },
-  "zz-silent": { every: "9h", run: "true", alert: { no_success_for: "1s" } },
+  "zz-fixed": { cron: inHours(9), driver: "auto", run: "false" },
+  "zz-silent": { every: "9h", driver: "auto", run: "true", alert: { no_success_for: "1s" } },
   "zz-dump": {
     cron: "0 1 1 1 *",
     timezone: ZONE,

@@ -290,7 +290,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
 
   test("a schedule with parameters is run from a form", async () => {
     const parameters = [{ name: "region", type: "choice", choices: ["eu", "us"], default: "eu" }];
-    const jobs = { load: { run: "echo ${region}" } };
+    const jobs = { load: { driver: "auto", run: "echo ${region}" } };
     const file = JSON.stringify({ schedules: { regional: { every: "24h", parameters, jobs } } });
     await cluster.nl(["apply", "-f", "-"], { stdin: file });
     await page.getByRole("link", { name: "Schedules", exact: true }).click();
@@ -306,7 +306,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
   });
 
   test("a schedule shows the URL of its webhook", async () => {
-    const hooked = { webhook: { verify: "bearer", secret: "hook" }, run: "true" };
+    const hooked = { webhook: { verify: "bearer", secret: "hook" }, driver: "auto", run: "true" };
     await cluster.nl(["secret", "set", "hook", "-"], { stdin: "a-long-random-secret" });
     await cluster.nl(["apply", "-f", "-"], { stdin: JSON.stringify({ schedules: { hooked } }) });
     await page.goto(new URL("/schedules/hooked", page.url()).href);

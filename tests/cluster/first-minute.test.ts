@@ -84,7 +84,7 @@ describe("one server", () => {
   });
 
   test("ordinary commands do not mention consensus", async () => {
-    await Bun.write(lab.path("s.yaml"), "schedules: {s: {every: 24h, run: 'true'}}");
+    await Bun.write(lab.path("s.yaml"), "schedules: {s: {every: 24h, driver: auto, run: 'true'}}");
     const lines = [
       ...["run -- true", "ps --all", "queue", `apply -f ${lab.path("s.yaml")}`],
       ...["schedule run s --wait", "schedule ls", "schedule get s", "status", "doctor", "node ls"],

@@ -66,7 +66,14 @@ test.each([
   ["is not valid JSON", "echo tea >n.json"],
   ["exceeds 4 KiB", "seq 2000 | tr -d '\\n' >n.json"],
 ])("a result that %s fails the run, and is never taken for an empty one", async (problem, run) => {
-  await apply("bad", { ...DRIVERS.sandbox, run, result: "n.json", carry: true, empty_on_exit: 1 });
+  await apply("bad", {
+    ...DRIVERS.sandbox,
+    run,
+    result: "n.json",
+    carry: true,
+    empty_on_exit: 1,
+    accept: "common-exit-code",
+  });
 
   const ran = await nl("schedule run bad --previous-result 7 --wait");
 
@@ -94,7 +101,7 @@ test("nl explain names the cause of a held cursor, and succeeds", async () => {
   const list = { run: "echo []", result: { from: "stdout" }, carry: true };
   const fetch = { array: { items_from: "list" }, run: "true" };
   const jobs = { list, fetch, store: { after: "fetch", run: "true" } };
-  await apply("held", { defaults: DRIVERS.here, jobs });
+  await apply("held", { accept: "held-cursor", defaults: DRIVERS.here, jobs });
   await nl("schedule run held --wait");
 
   const { code, stderr } = await nl("explain held");

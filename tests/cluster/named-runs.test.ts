@@ -179,7 +179,7 @@ describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
   test("a waiting run names its remedy, and is cancelled or released by its date", async () => {
     const at = (seconds: number) =>
       `${new Date(Date.now() + seconds * 1_000).toISOString().slice(0, 19)}Z`;
-    const dependent = { needs: ["etl"], run: "true" };
+    const dependent = { needs: ["etl"], driver: "auto", run: "true" };
     await apply({
       etl: { at: at(5), here, run: `test -e ${FIXED}` },
       first: dependent,
@@ -368,7 +368,7 @@ describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
       check: { run, after: "fetch" },
       publish: { run: "true", after: "check" },
     };
-    await apply({ books: { ...TIMES, jobs }, single: { ...TIMES, run } });
+    await apply({ books: { ...TIMES, jobs }, single: { ...TIMES, driver: "auto", run } });
     const range = "--from 2020-01-01 --to 2020-01-02";
     for (const name of ["books", "single"]) await nl(`schedule backfill ${name} ${range} --wait`);
     const only = await nl(

@@ -156,6 +156,7 @@ test("secrets are masked, and output is left out after a secret has changed", as
 test("a schedule reports a repeated failure once, with its output, and then its recovery", async () => {
   const sync = {
     every: "24h",
+    driver: "auto",
     run: `cat ${lab.path("input")}`,
     alert: { failing: true },
     notify: { to: `${chat.url}mattermost`, stderr: 1 },

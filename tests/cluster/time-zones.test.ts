@@ -26,7 +26,7 @@ async function upWith(version: string, offset: string): Promise<void> {
 describe.skipIf(isMissing("zic", "chromium"))("the machine's newer rules", () => {
   beforeAll(async () => {
     await upWith("9999a", "3:00");
-    const timing = ["--cron", "0 8 29 2 *", "--timezone", "Asia/Tokyo"];
+    const timing = ["--cron", "0 8 29 2 *", "--timezone", "Asia/Tokyo", "--driver", "auto"];
     await cluster.nl(["schedule", "add", "leap", ...timing, "--", "printenv", "NL_SCHEDULED_AT"]);
     await nl("schedule backfill leap --from 2020-02-29 --to 2020-02-29 --wait");
   });

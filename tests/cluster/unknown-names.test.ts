@@ -46,8 +46,8 @@ const KNOWN: readonly (readonly [RegExp, string])[] = [
 
 /** The rest of a command line that needs more than the name, which is `%`. */
 const ARGUMENTS: Readonly<Record<Use, string>> = {
-  "nl schedule add": "% --cron @yearly -- true",
-  "nl schedule add --team": "% shared --cron @yearly -- true",
+  "nl schedule add": "% --cron @yearly --driver auto -- true",
+  "nl schedule add --team": "% shared --cron @yearly --driver auto -- true",
   "nl schedule backfill": "% --from 2020-01-01 --to 2020-01-02",
   "nl cluster upgrade --skip": "% --binary LAB/bin/nl",
   "nl exec": "% -- true",

@@ -65,7 +65,7 @@ describe.skipIf(isMissing("chromium"))("in a browser", () => {
     const sales = {
       every: "24h",
       notify: ["mailto:data@example.com"],
-      jobs: { load: { run: "exit 3" } },
+      jobs: { load: { driver: "auto", run: "exit 3" } },
     };
     await Bun.write(lab.path("sales.yaml"), JSON.stringify({ schedules: { sales } }));
     expect(await cluster.nl(["apply", "-f", "sales.yaml"])).toMatchObject({ code: 0 });

@@ -110,7 +110,17 @@ Host *-dropping\nProxyCommand ${SHORT_PROXY}\n`,
     });
 
     test("nl up --listen opens it while a job keeps running", async () => {
-      await nl("schedule", "add", "yearly", "--cron", "0 0 1 1 *", "--", "true");
+      await nl(
+        "schedule",
+        "add",
+        "yearly",
+        "--cron",
+        "0 0 1 1 *",
+        "--driver",
+        "auto",
+        "--",
+        "true",
+      );
       await nl("certs", "issue", "--user", "bob", "--role", "submitter");
       const wait = "while [ ! -e go ]; do touch waiting; sleep 0.1; done; echo $NL_ATTEMPT";
       const job = nl("run", "--here", "--", "sh", "-c", wait);

@@ -79,7 +79,11 @@ describe.skipIf(isMissing("postfix", "root"))("Postfix", () => {
       NL_NOTIFY_FROM: "nl@example.com",
       NL_NOTIFY_DOMAIN: "example.com",
     });
-    const failing = (name: string) => ({ every: "24h", run: `echo no ${name}; exit 1` });
+    const failing = (name: string) => ({
+      every: "24h",
+      driver: "auto",
+      run: `echo no ${name}; exit 1`,
+    });
     const schedules = {
       a: failing("a"),
       b: failing("b"),

@@ -68,7 +68,12 @@ const cluster = await LocalCluster.allocate(lab, "dev");
 afterAll(() => lab.close());
 
 async function apply(jobs: object, env: object): Promise<void> {
-  const orders = { cron: "0 0 1 1 *", defaults: { here: "work", env }, jobs };
+  const orders = {
+    cron: "0 0 1 1 *",
+    accept: "held-cursor",
+    defaults: { here: "work", env },
+    jobs,
+  };
   writeFileSync(lab.path("orders.yaml"), JSON.stringify({ schedules: { orders } }));
   expect(await cluster.nl(["apply", "-f", "orders.yaml"])).toMatchObject({ code: 0 });
 }

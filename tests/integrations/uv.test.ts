@@ -93,7 +93,7 @@ describe.skipIf(isMissing("uv", "python", "sandbox"))("a project with a lock fil
     const local = await shell("nl run --upload . -- .venv/bin/python main.py");
 
     expect({ first, second, other }).toEqual({ first: true, second: false, other: true });
-    expect(local.code).toBe(127);
+    expect(local.code).toBe(125);
     expect(local.stderr).toContain("leaves out the ignored virtual environment .venv");
   });
 });

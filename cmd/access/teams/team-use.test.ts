@@ -96,7 +96,7 @@ test.each(["team set web --members ann", "user disable bea", "user rm bea", "tea
 test("removing a member names the schedules whose needs depended on the membership", async () => {
   const put = async (user: string, name: string, fields: object) => {
     const find = () => Promise.reject(new Error("no schedule uses a template"));
-    const document = { run: "true", team: "etl", ...fields };
+    const document = { driver: "auto", run: "true", team: "etl", ...fields };
     const schedule = value(await readSchedule(name, document, { written: () => null, find }));
     value(await (await cluster.client({ user, role: "submitter" })).putSchedule(schedule, false));
   };

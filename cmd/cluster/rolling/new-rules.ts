@@ -3,6 +3,7 @@ import { scriptOf } from "../../../engine/model/jobs/default-name.ts";
 import { hasOwnMailRule } from "../../../engine/model/notifications/account-mail.ts";
 import { queuesDeliveries } from "../../../engine/model/schedules/former-defaults.ts";
 import type { StoredDefinition } from "../../schedules/stored-definitions.ts";
+import { storedErrors } from "../../schedules/stored-errors.ts";
 
 /** Returns what an upgrade says about a schedule. Schedules with the same text share a line. */
 type NewRule = (schedule: StoredDefinition, all: readonly StoredDefinition[]) => readonly string[];
@@ -21,6 +22,10 @@ export const NEW_RULES: readonly NewRule[] = [
     queuesDeliveries(schedule) && schedule.hasTimes
       ? ["deliveries will wait for earlier runs"]
       : [],
+  (schedule, all) =>
+    storedErrors(schedule, all).map(
+      ({ name }) => `the next apply would be rejected by the check ${name} (nl help warnings)`,
+    ),
   ofSteps(
     "a pipe in run will fail if any part fails, and needs bash or an sh with pipefail",
     ({ command }) => /^(?!#!).*(?<!\|)\|(?!\|)/s.test(scriptOf(command) ?? ""),

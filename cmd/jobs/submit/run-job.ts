@@ -1,8 +1,6 @@
 import type { Client, Job } from "../../../engine/client/client.ts";
 import { idFromKey, KEY_LENGTH_MAX } from "../../../engine/documents/jobs/id-from-key.ts";
 import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
-import { commandWarnings } from "../../../engine/documents/value-warnings.ts";
-import { warningTexts } from "../../../engine/documents/warnings.ts";
 import { LACKING_INPUT_LEVEL } from "../../../engine/model/feature-level.ts";
 import { isJobId, type JobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
@@ -66,7 +64,12 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
       spec: detach || whole.array !== null ? spec : { ...spec, held: true },
     };
     const answer = client.submitJob(submission);
-    const { existed } = await submitted(answer, { jobId, world, graceMillis: 5_000 });
+    const { existed } = await submitted(answer, {
+      jobId,
+      world,
+      graceMillis: 5_000,
+      accept: uploads.accept,
+    });
     await noteMembers(memberCache(invocation, world), client, world);
     if (detach) {
       printId(jobId, format, world);
@@ -128,13 +131,9 @@ export async function completeSpec(
   const path = invocation.text("upload");
   const whole = await withFullIds(await fitEnvironment(spec, client), client);
   await noteDeletedDependencies(whole, client, world);
-  const timed = { command: whole.command, timeout: invocation.text("timeout") };
-  const warnings = commandWarnings(timed, {});
-  const accept = invocation.text("accept");
-  for (const text of warningTexts(warnings, { accept })) world.err(`warning: ${text}\n`);
   if (path === null) return whole;
   const packed = orReject(validateSpec({ ...whole, upload: await uploads.pack(path) }));
-  uploads.noteContents(packed, accept);
+  uploads.checkContents(packed);
   return packed;
 }
 
@@ -144,16 +143,21 @@ export async function completeSpec(
  */
 export async function submitted(
   answer: ReturnType<Client["submitJob"]>,
-  options: { readonly jobId: JobId; readonly world: World; readonly graceMillis: number },
+  options: {
+    readonly jobId: JobId;
+    readonly world: World;
+    readonly graceMillis: number;
+    readonly accept?: unknown;
+  },
 ): Promise<{ readonly existed: boolean }> {
-  const { jobId, world, graceMillis } = options;
+  const { jobId, world, graceMillis, accept } = options;
   const tooLate = whenAborted(world.interrupted).then(() => Bun.sleep(graceMillis));
   const result = await Promise.race([answer, tooLate]);
   if (result?.ok === false && result.error.code === "indefinite") {
     const hint = `check with nl inspect ${jobId}, or retry safely with --id ${jobId}`;
     throw new NlFailure({ ...result.error, hint });
   }
-  if (result?.ok) warnOfMemory(result.value.memoryWarning, world);
+  if (result?.ok) warnOfMemory(result.value.memoryWarning, world, accept);
   if (result !== undefined) return orFail(result);
   throw new Interrupted(
     `no response from the cluster; the job may still start. To cancel it: nl cancel ${jobId}`,

@@ -47,6 +47,8 @@ export async function readSpecFile(
   if (await isBatchScript(text)) return batchFields(text, file, context);
   const read = await readDocument(text, name);
   rejectOtherKind(read.value, file, ["schedules", "templates", "jobs"]);
+  const { checkDocument } = await import("../../validate/check-document.ts");
+  checkDocument(read, name, context.invocation);
   const typed = await withTypes(read, { ...context, where: name });
   const document = await context.uploads.packDocument(typed, file);
   const { value, written } = document;

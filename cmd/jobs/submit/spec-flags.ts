@@ -1,6 +1,8 @@
 import type { ArgsDef } from "citty";
+import { errorsAmong } from "../../../engine/documents/checks.ts";
 import { parseNumberField } from "../../../engine/documents/jobs/field-rules.ts";
 import { PLAIN_HAS_NETWORK, validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
+import { unexpandedText } from "../../../engine/documents/unexpanded-text.ts";
 import { withExplicit } from "../../../engine/model/job-fields/explicit-fields.ts";
 import {
   type Field,
@@ -17,6 +19,7 @@ import {
 import { describeField } from "../../../engine/model/job-fields/format-value.ts";
 import { switchFlag, valueFlag } from "../../cli/command.ts";
 import type { Invocation } from "../../cli/invocation.ts";
+import { throwChecks } from "../../validate/throw-checks.ts";
 import { type Caller, customFlags } from "./custom-flags.ts";
 import type { Inherited } from "./here.ts";
 import { oneOf, orReject, pairs, rejection, type SpecChange } from "./spec-values.ts";
@@ -41,9 +44,10 @@ for (const { field } of ALL_FIELDS) {
   }
 }
 
-/** The flags of the table of job fields, and those that choose the job's id. */
+/** The flags of the table of job fields, and those of a submission. */
 export const SPEC_ARGS: ArgsDef = {
   ...FIELD_ARGS,
+  accept: valueFlag("NAME,…", "Skip these checks (nl help warnings)"),
   id: valueFlag("ID", "Job id; reuse it to retry the same submission safely"),
   "idempotency-key": valueFlag(
     "KEY",
@@ -59,6 +63,7 @@ export function specFlags(
   world: Caller,
   inherited: Inherited = "listed",
 ): SpecChange {
+  checkFlagTexts(invocation);
   const given = ALL_FIELDS.filter(({ field: { flag } }) => flag && invocation.isGiven(flag.name));
   const changes = [
     ...customFlags(invocation, world, inherited),
@@ -72,6 +77,20 @@ export function specFlags(
     const isGiven = (field: string): boolean => invocation.isGiven(field.replace("_", "-"));
     return orReject(validateSpec(withExplicit(spec, isGiven)));
   };
+}
+
+/** Variables that are copied from the caller or from a file may be any text. */
+function checkFlagTexts(invocation: Invocation): void {
+  const written = invocation.list("env").filter((one) => one.includes("="));
+  const fields = {
+    env: pairs("--env", written),
+    artifacts: invocation.list("artifact"),
+    run: invocation.command.join(" "),
+  };
+  const errors = errorsAmong(unexpandedText(fields, new Set()), invocation.text("accept"));
+  throwChecks(errors, ({ path: [, name] }) =>
+    name === undefined ? "--artifact" : `--env ${name}`,
+  );
 }
 
 /** Flags add to lists and mappings, and replace other values. */

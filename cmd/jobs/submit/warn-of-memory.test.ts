@@ -4,7 +4,7 @@ import { Repository } from "../../apply/testing/repository.ts";
 
 const WARNING = "cannot enforce it as a limit; see nl doctor [unenforced-memory]";
 const JOB = "{run: 'true', resources: {memory: 64Mi}}";
-const DATED = "cron: '@yearly', run: 'true', resources: {memory: 64Mi}";
+const DATED = "cron: '@yearly', driver: auto, run: 'true', resources: {memory: 64Mi}";
 
 let repository: Repository;
 

@@ -1,4 +1,4 @@
-import { warningTexts } from "../../../engine/documents/warnings.ts";
+import { warningTexts } from "../../../engine/documents/checks.ts";
 import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import type { World } from "../../cli/world.ts";
 

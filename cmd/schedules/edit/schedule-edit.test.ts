@@ -50,7 +50,9 @@ test("applies only the edit, shows it, and says first that a project has the sch
 });
 
 test("on a terminal, an invalid edit opens again with its error and the right line", async () => {
-  await apply('project: crontab-ann-m\nschedules: {typo: {cron: "0 1 1 1 *", run: a}}');
+  await apply(
+    'project: crontab-ann-m\nschedules: {typo: {cron: "0 1 1 1 *", driver: auto, run: a}}',
+  );
 
   const { code, err, seen } = await edit(
     "typo",
@@ -70,7 +72,7 @@ test.each([
   ["renames it", [replace("  same:", "  mine:")], false, "only the schedule same"],
   ["has an editor that fails", [`${replace("run: .*", "run: mine")}; exit 3`], true, "with 3"],
 ])("an edit that %s changes nothing, and is kept", async (_, scripts, inIsTerminal, error) => {
-  await apply('schedules: {same: {cron: "@yearly", run: a}}');
+  await apply('schedules: {same: {cron: "@yearly", driver: auto, run: a}}');
   const before = await exported("same");
 
   const { code, err, kept } = await edit("same", scripts, inIsTerminal);
@@ -84,20 +86,20 @@ test.each([
 });
 
 test.each(["true", ': >"$1"'])("an unchanged or empty file cancels: %s", async (script) => {
-  await apply('schedules: {same: {cron: "@yearly", run: a}}');
+  await apply('schedules: {same: {cron: "@yearly", driver: auto, run: a}}');
 
   expect(await edit("same", [script])).toMatchObject({ code: 0, err: "nothing was changed\n" });
 });
 
 test("does not overwrite a change that was made meanwhile", async () => {
-  await apply('schedules: {raced: {cron: "@yearly", run: a}}');
+  await apply('schedules: {raced: {cron: "@yearly", driver: auto, run: a}}');
   const gate = join(repository.root, "gate");
   Bun.spawnSync(["mkfifo", `${gate}-open`, `${gate}-close`]);
   const script = `echo >${gate}-open; cat ${gate}-close; ${replace("run: .*", "run: mine")}`;
 
   const editing = edit("raced", [script]);
   await Bun.spawn(["cat", `${gate}-open`]).exited;
-  await apply('schedules: {raced: {cron: "@yearly", run: theirs}}');
+  await apply('schedules: {raced: {cron: "@yearly", driver: auto, run: theirs}}');
   await Bun.spawn(["sh", "-c", `: >${gate}-close`]).exited;
   const { err, kept } = await editing;
 

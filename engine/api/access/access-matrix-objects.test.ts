@@ -56,8 +56,8 @@ const PLAIN_PATHS = [
   /^Schedules\.BackfillSchedule (from|backfill_id)$/,
   // The owner gives that team something, and reaches nothing of it: `access-matrix-sharing.test.ts`.
   /^Schedules\.PutSchedule schedule\.team$/,
-  // Dates, and names that only make a dry run skip a check.
-  /^Schedules\.PutSchedule (schedule\.triggers\.except|planned\.names)$/,
+  // Dates, and names that only skip a check.
+  /^Schedules\.PutSchedule (schedule\.triggers\.except|(planned|revised)\.names)$/,
   /^Schedules\.GetRun date$/,
   // Only the start of their intervals is read, which every user can list.
   /^Schedules\.PutSchedule together\.names$/,

@@ -40,7 +40,7 @@ const FIELDS: Readonly<Record<string, { readonly choice: string; readonly owner?
   "Schedules.RunSchedule": { choice: "name job_id", owner: "*" },
   "Schedules.PauseSchedule": { choice: "name paused until no_catch_up" },
   "Schedules.BackfillSchedule": {
-    choice: "name backfill_id from to max_parallel rerun dry_run from_step only_step",
+    choice: "name backfill_id from to max_parallel rerun dry_run from_step only_step ignore_needs",
   },
   "Schedules.CancelBackfill": { choice: "name" },
   "Schedules.CancelWaitingRun": { choice: "name instant" },

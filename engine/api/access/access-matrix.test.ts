@@ -149,6 +149,7 @@ const scheduleOf = (name: string): ScheduleDefinition => ({
   ...SCHEDULE_DEFAULTS,
   jitterMillis: 0,
   project: "matrix",
+  accept: "empty-sandbox",
   paused: null,
   when: { kind: "cron", cron: "@yearly" },
   jobs: [{ name, spec: specOf("exit", "0") }],
@@ -341,7 +342,7 @@ function bodyFor(path: string, target: Target): object {
   if (path.endsWith("/backfill")) return BACKFILL;
   if (/\/(signal|drain|leave|join-tokens)$/.test(path)) return {};
   if (path.endsWith("/redeem")) return { token: "none" };
-  if (path === "/v1/schedules/{id}") return { cron: "@daily", run: "true" };
+  if (path === "/v1/schedules/{id}") return { cron: "@daily", driver: "auto", run: "true" };
   return path === "/v1/credentials/revoke" ? { id: `token/${tokens[target]}` } : { to: "nobody" };
 }
 

@@ -57,7 +57,13 @@ class Office {
       borrowing: [{ name: "db", variable: "" }],
     })) {
       const jobs = [{ name, spec: specToMessage(specWith({ secrets })) }];
-      const schedule = { name, everyMillis: 300 * DAY, overlap: "allow", jobs };
+      const schedule = {
+        name,
+        everyMillis: 300 * DAY,
+        overlap: "allow",
+        accept: "empty-sandbox",
+        jobs,
+      };
       const request = PutScheduleRequest.fromPartial({ schedule });
       value(await this.cluster.call(owner, SchedulesService.putSchedule, request));
     }

@@ -49,6 +49,7 @@ const scheduleOf = (name: string, spec: JobSpec = FAILS): ScheduleDefinition => 
   name,
   jitterMillis: 0,
   paused: null,
+  accept: "empty-sandbox",
   when: { kind: "cron", cron: "@yearly" },
   jobs: [{ name, spec }],
 });

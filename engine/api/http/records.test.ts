@@ -73,7 +73,10 @@ test("flow records match their schemas", async () => {
 
 test("schedule records match their schemas", async () => {
   const id = "nightly";
-  await call("/v1/schedules/{id}", { id, body: { cron: "@daily", command: ["echo"] } });
+  await call("/v1/schedules/{id}", {
+    id,
+    body: { cron: "@daily", driver: "auto", command: ["echo"] },
+  });
   await call("/v1/schedules/{id}/run", { id, body: {} });
 
   expect(await call("/v1/schedules/{id}", { id })).toMatchObject({ history: [{}] });

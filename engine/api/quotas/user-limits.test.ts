@@ -18,6 +18,7 @@ const scheduleOf = (name: string, word: string): ScheduleDefinition => ({
   name,
   jitterMillis: 0,
   paused: null,
+  accept: "empty-sandbox",
   when: { kind: "cron", cron: "@yearly" },
   jobs: [{ name, spec: specOf("echo", word) }],
 });

@@ -7,7 +7,7 @@ let cluster: LiveCluster;
 afterEach(() => cluster.stop());
 
 const yearly = (fields: object) =>
-  value(parseSchedule("yearly", { every: "365d", run: "true", ...fields }));
+  value(parseSchedule("yearly", { every: "365d", driver: "auto", run: "true", ...fields }));
 
 const LATE = yearly({ alert: { no_success_for: "1s" } });
 

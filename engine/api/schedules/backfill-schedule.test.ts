@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, setSystemTime, test } from "bun:test";
-import { LiveCluster, newJobId, value } from "../testing/live-cluster.ts";
+import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 import { scheduleOf } from "../testing/user-objects.ts";
 
 let cluster: LiveCluster;
@@ -45,7 +45,8 @@ test("a backfill omits the dates in except of the schedules whose times it inher
   value(await client.putSchedule({ ...scheduleOf("load"), except: ["2002-01-01"] }, false));
   value(await client.putSchedule(needing("report", "load"), false));
   value(await client.putSchedule(needing("mail", "report"), false));
-  const range = { name: "mail", from: "2001-01-01", to: "2003-12-31", maxParallel: 1 };
+  const dates = { from: "2001-01-01", to: "2003-12-31" };
+  const range = { ...dates, name: "mail", maxParallel: 1, ignoreNeeds: true };
   const read = async () =>
     value(await client.getScheduleHistory("mail", { limit: 100, before: 0 })).schedule;
 
@@ -97,4 +98,66 @@ test("the id of a backfill can be used again only for the same range", async () 
     true,
     ...Array(4).fill("job_conflict"),
   ]);
+});
+
+/** A yearly `NAME-report` that needs `NAME`, whose job has this command. */
+async function neededBy(name: string, ...command: string[]) {
+  const client = await cluster.client();
+  const report = `${name}-report`;
+  value(await client.putSchedule(scheduleOf(name, specOf(...command)), false));
+  value(await client.putSchedule({ ...scheduleOf(report), needs: [name] }, false));
+  const backfill = (of: string, from: number, to: number, ignoreNeeds = false) => {
+    const range = { name: of, from: `${from}-01-01`, to: `${to}-01-01`, maxParallel: 1 };
+    const options = { backfillId: newJobId(), rerun: false, dryRun: false, ignoreNeeds };
+    return client.backfillSchedule({ ...range, ...options });
+  };
+  const ended = async (of: string) => {
+    for (;;) {
+      const { schedule } = value(await client.getSchedule(of));
+      if (schedule?.backfill?.state !== "running") return schedule;
+      await Bun.sleep(20);
+    }
+  };
+  return { client, report, backfill, ended };
+}
+
+test("a backfill is rejected for the days whose need has failed or has no run", async () => {
+  const { report, backfill, ended } = await neededBy("failing", "exit", "1");
+  value(await backfill("failing", 2001, 2001));
+  await ended("failing");
+
+  const rejected = await backfill(report, 2001, 2002);
+  value(await backfill(report, 2001, 2002, true));
+
+  expect(rejected).toMatchObject({
+    error: {
+      message: expect.stringMatching(/needs failing, .* 2001-01-01.*, 2002-01-01/),
+      hint: expect.stringContaining("--ignore-needs"),
+    },
+  });
+  expect((await ended(report))?.backfill).toMatchObject({ state: "completed", completed: 2 });
+});
+
+test("a backfill waits for a needed run that is queued", async () => {
+  const { client, report, backfill, ended } = await neededBy("queued", "exit", "0");
+  value(await backfill("queued", 1991, 2002));
+
+  value(await backfill(report, 2002, 2002));
+
+  expect((await ended(report))?.backfill).toMatchObject({ state: "completed", completed: 1 });
+  expect(value(await client.getSchedule("queued")).schedule?.backfill?.completed).toBe(12);
+});
+
+test("a backfill stops if the run that it waits for does not succeed", async () => {
+  const { client, report, backfill, ended } = await neededBy("endless", "cat");
+  value(await backfill("endless", 2001, 2001));
+  const started = value(await backfill(report, 2001, 2001));
+
+  value(await client.cancelBackfill("endless"));
+
+  const schedule = await ended(report);
+  expect(started.backfill).toMatchObject({ state: "running", detail: "it waits for endless" });
+  expect(schedule?.backfill?.state).toBe("stopped");
+  expect(schedule?.backfill?.detail).toContain("endless, which has not succeeded for 2001-01-01");
+  expect(schedule?.history).toEqual([]);
 });

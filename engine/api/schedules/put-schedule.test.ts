@@ -21,7 +21,12 @@ test("an administrator's change to the needs of their schedule visits no other o
   await cluster.leader();
   const client = await cluster.client();
   const put = async (name: string, fields: object) =>
-    value(await client.putSchedule(value(parseSchedule(name, { run: "true", ...fields })), false));
+    value(
+      await client.putSchedule(
+        value(parseSchedule(name, { driver: "auto", run: "true", ...fields })),
+        false,
+      ),
+    );
   for (const name of ["other", "s0"]) await put(name, { every: "365d" });
   for (const at of [1, 2, 3]) await put(`s${at}`, { needs: [`s${at - 1}`] });
   lookups.mockClear();
@@ -39,7 +44,7 @@ test("a client reads the cluster's status once for many schedules with needs", a
   const calls = spyOn(UnaryCalls.prototype, "call");
 
   for (const name of ["a", "b", "c"]) {
-    const schedule = value(parseSchedule(name, { run: "true", needs: ["first"] }));
+    const schedule = value(parseSchedule(name, { driver: "auto", run: "true", needs: ["first"] }));
     value(await client.putSchedule(schedule, true, { planned: ["first"] }));
   }
 
@@ -53,7 +58,11 @@ test("the order of variables is no change, also with parameters", async () => {
   const reading = { written: () => null, find: () => Promise.reject() };
   const put = async (env: object) => {
     const parameters = [{ name: "day", default: "1" }];
-    const file = { cron: "@yearly", parameters, jobs: { load: { run: "true", env } } };
+    const file = {
+      cron: "@yearly",
+      parameters,
+      jobs: { load: { driver: "auto", run: "true", env } },
+    };
     return value(await client.putSchedule(value(await readSchedule("a", file, reading)), false));
   };
   await put({ PATH: "/bin", HOME: "/" });
@@ -66,7 +75,7 @@ test("a CLI from before 1.6.0 changes no schedule", async () => {
   cluster = await LiveCluster.start(1);
   await cluster.leader();
   const client = await cluster.client();
-  const schedule = value(parseSchedule("a", { run: "true", cron: "@yearly" }));
+  const schedule = value(parseSchedule("a", { driver: "auto", run: "true", cron: "@yearly" }));
   const older = sendClientLevel(OLDEST_LEVEL - 1);
 
   const rejected = await client.putSchedule(schedule, false);
@@ -85,7 +94,12 @@ test("only a client that knows keep can remove it", async () => {
   await cluster.leader();
   const client = await cluster.client();
   const put = async (fields: object) =>
-    value(await client.putSchedule(value(parseSchedule("a", { run: "true", ...fields })), false));
+    value(
+      await client.putSchedule(
+        value(parseSchedule("a", { driver: "auto", run: "true", ...fields })),
+        false,
+      ),
+    );
   await put({ cron: "@yearly", keep: 30 });
   const older = sendClientLevel(undefined);
 
@@ -102,19 +116,18 @@ test("only a client that knows accept can remove it", async () => {
   await cluster.leader();
   const client = await cluster.client();
   const put = async (fields: object) => {
-    const file = { cron: "@yearly", run: "true", empty_on_exit: 1, ...fields };
+    const file = { cron: "@yearly", run: "true", driver: "process", ...fields };
     return value(await client.putSchedule(value(parseSchedule("a", file)), false));
   };
-  await put({ accept: ["common-exit-code"] });
+  await put({ accept: ["quiet-need"] });
   const older = sendClientLevel(undefined);
 
   const edited = await put({ cron: "@monthly" });
   older.mockRestore();
   const removed = await put({ cron: "@monthly" });
 
-  expect([edited.fields, edited.effects]).toEqual([["cron"], []]);
+  expect(edited.fields).toEqual(["cron"]);
   expect(removed.fields).toEqual(["accept"]);
-  expect(removed.effects[0]?.message).toEndWith("[common-exit-code]");
 });
 
 test("only a client that knows carry and empty_on_exit can remove them", async () => {

@@ -24,7 +24,7 @@ beforeAll(async () => {
     await (await cluster.client()).setSecret({ name: "s", value: Buffer.from("x"), users: [] }),
   );
   await call("templates/greet", "{parameters: [{name: who}], run: 'echo ${who}'}");
-  await call("schedules/first", "{cron: '@yearly', timezone: Asia/Tokyo, run: a}");
+  await call("schedules/first", "{cron: '@yearly', timezone: Asia/Tokyo, driver: auto, run: a}");
 });
 afterAll(() => cluster.stop());
 
@@ -43,16 +43,16 @@ const WITH_PARAMETERS = `{cron: '@yearly', parameters: [{name: v, default: 3.10}
   defaults: {labels: {v: '\${v}'}}, jobs: {a: {type: greet, parameters: {who: '\${v}'}}}}`;
 
 const KINDS: Readonly<Record<string, string>> = {
-  cron: "{cron: '@yearly', timezone: Europe/Paris, except: [2027-01-01], description: d, run: a}",
-  every: "{every: 900h, jitter: 1m, paused: true, name: other, timeout: 5m, run: a}",
-  at: "{at: '2099-01-01 18:00', timezone: Asia/Tokyo, command: [a]}",
-  "catch.up": "{cron: '@yearly', catch_up: all, overlap: skip, run: a}",
+  cron: "{cron: '@yearly', timezone: Europe/Paris, except: [2027-01-01], description: d, driver: auto, run: a}",
+  every: "{every: 900h, jitter: 1m, paused: true, name: other, timeout: 5m, driver: auto, run: a}",
+  at: "{at: '2099-01-01 18:00', timezone: Asia/Tokyo, driver: auto, command: [a]}",
+  "catch.up": "{cron: '@yearly', catch_up: all, overlap: skip, driver: auto, run: a}",
   alerts:
-    "{cron: '@yearly', alert: {running_for: 1h, failing: true}, notify: 'https://a.example/x', run: a}",
-  needs: "{needs: [first], run: a}",
-  webhook: "{webhook: {verify: github, secret: s}, timezone: Asia/Tokyo, run: a}",
+    "{cron: '@yearly', alert: {running_for: 1h, failing: true}, notify: 'https://a.example/x', driver: auto, run: a}",
+  needs: "{needs: [first], driver: auto, run: a}",
+  webhook: "{webhook: {verify: github, secret: s}, timezone: Asia/Tokyo, driver: auto, run: a}",
   template: "{cron: '@yearly', type: greet, parameters: {who: me}}",
-  flow: `{cron: '@yearly', timeout: 1h, defaults: {retries: 1}, finally: {z: {run: a}},
+  flow: `{cron: '@yearly', timeout: 1h, defaults: {retries: 1}, finally: {z: {driver: auto, run: a}},
     jobs: {gate: {approve: 'Go?'}, b: {run: 'echo \${x}', after: gate, array: 3}}}`,
   parameters: WITH_PARAMETERS,
 };
@@ -92,11 +92,17 @@ test("an edit of a record is applied, or rejected if another part contradicts it
 });
 
 test.each([
-  ["env", "{cron: '@yearly', run: a, env: {A: b}}"],
-  ["stdin", "{cron: '@yearly', run: a, stdin: b}"],
-  ["files", "{cron: '@yearly', run: a, files: {/work/a: {text: b, executable: true}}}"],
-  ["notify", "{cron: '@yearly', run: a, notify: 'https://a.example/x'}"],
-  ["default", "{cron: '@yearly', parameters: [{name: v, default: b}], jobs: {a: {run: a}}}"],
+  ["env", "{cron: '@yearly', driver: auto, run: a, env: {A: b}}"],
+  ["stdin", "{cron: '@yearly', driver: auto, run: a, stdin: b}"],
+  [
+    "files",
+    "{cron: '@yearly', driver: auto, run: a, files: {/work/a: {text: b, executable: true}}}",
+  ],
+  ["notify", "{cron: '@yearly', driver: auto, run: a, notify: 'https://a.example/x'}"],
+  [
+    "default",
+    "{cron: '@yearly', parameters: [{name: v, default: b}], jobs: {a: {driver: auto, run: a}}}",
+  ],
 ])("a schedule with a hidden %s cannot be applied", async (name, file) => {
   await call(`schedules/${name}`, file);
   const record = await call(`schedules/${name}`, undefined, "bob");

@@ -10,13 +10,13 @@ import { changedOptions, OPTION_ROWS } from "../../model/schedules/schedule-opti
 import { scheduleRecord } from "../../records/schedule-record.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 
-const BASE = { cron: "@yearly", jobs: { a: { run: "true" } } };
+const BASE = { cron: "@yearly", jobs: { a: { run: "true", driver: "process" } } };
 
 /** Values other than the default, as nl prints them. `defaults` is stored as part of the jobs. */
 const EXAMPLES: Record<Exclude<keyof typeof SCHEDULE_FIELDS, "defaults">, readonly unknown[]> = {
   description: ["Loads the orders"],
   cron: ["0 0 2 1 *", "0 0 2 1 *; 0 0 3 1 *"],
-  every: ["300d"],
+  every: ["365d"],
   at: ["2099-01-01T18:00:00Z"],
   timezone: ["Asia/Tokyo"],
   needs: [["first"]],
@@ -39,7 +39,7 @@ const EXAMPLES: Record<Exclude<keyof typeof SCHEDULE_FIELDS, "defaults">, readon
   accept: [["quiet-need"], ["empty-retry", "held-cursor"]],
   paused: [true],
   parameters: [[{ name: "region", default: "eu" }]],
-  jobs: [{ b: { run: "false" } }],
+  jobs: [{ b: { run: "false", driver: "process" } }],
   finally: [{ z: { run: "true" } }],
 };
 

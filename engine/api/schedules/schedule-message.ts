@@ -26,6 +26,7 @@ import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { specWithoutCommand, specWithoutSecrets } from "../jobs/job-message.ts";
 import { withoutDefault } from "../templates/template-values.ts";
 import { healthMessage } from "./alerts.ts";
+import { awaitedNeed } from "./backfill/need-verdicts.ts";
 import { scheduleHistory } from "./schedule-history.ts";
 import { declaredParameters } from "./schedule-parameters.ts";
 import { type StateFinding, scheduleState } from "./schedule-state.ts";
@@ -112,7 +113,10 @@ function specMessage({ spec }: ScheduledJob, detail: Detail): SpecMessage | unde
 
 export function backfillMessage(view: ClusterView, name: string): BackfillMessage | undefined {
   const backfill = view.records(BACKFILL).get(name);
-  return backfill && { ...backfill, id: backfill.backfillId, running: backfill.running.length };
+  if (backfill === undefined) return undefined;
+  const need = awaitedNeed(view, backfill);
+  const detail = need === undefined ? backfill.detail : `it waits for ${need.name}`;
+  return { ...backfill, id: backfill.backfillId, running: backfill.running.length, detail };
 }
 
 /** Fills in the fields that third-party clients omit. */

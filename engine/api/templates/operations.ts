@@ -8,6 +8,7 @@ import { fromFailure } from "../../model/error-code.ts";
 import { done } from "../../records/cluster-schema.ts";
 import { queryOf, readBytes, readSpecDocument } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
+import { rejectFields } from "../http/reject-fields.ts";
 import {
   type Call,
   callApi,
@@ -19,7 +20,6 @@ import {
 import { submitAll } from "../jobs/submit/read-submission.ts";
 import { idempotentWrite, type Operation, read, write } from "../operations/declare.ts";
 import { OPERATORS, SUBMITTERS, USERS } from "../operations/grants.ts";
-import { documentWarnings, WARNINGS_SHAPE } from "./document-warnings.ts";
 import { PAYLOAD_BYTES_MAX, specByType } from "./spec-by-type.ts";
 import {
   getTemplate,
@@ -63,7 +63,6 @@ const putRoute: RouteDeclaration = {
     "application/json": done.extend({
       version: z.number(),
       unchanged: z.boolean(),
-      ...WARNINGS_SHAPE,
     }),
   },
   handle: put,
@@ -127,11 +126,13 @@ async function put(call: Call): Promise<Response> {
   const document = await readSpecDocument(call.request, DOCUMENT_BYTES_MAX);
   if (!document.ok) return problemResponse(document.error);
   const { value, written } = canonicalDocument(document.value);
+  const rejection = rejectFields(value);
+  if (rejection !== null) return problemResponse(rejection);
   const definition = JSON.stringify(withWrittenValues(value, written));
   const request = { name: call.id, definition, onlyCheck: false };
   const answer = await callApi(call, TemplatesService.putTemplate, request);
   if (!answer.ok) return problemResponse(answer.error);
-  return json({ ...answer.value, ...documentWarnings(value) });
+  return json(answer.value);
 }
 
 async function submit(call: Call): Promise<Response> {

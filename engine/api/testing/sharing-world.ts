@@ -105,6 +105,7 @@ export class SharingWorld {
     const file = {
       cron: "@daily",
       overlap: "allow",
+      accept: "empty-sandbox",
       team,
       parameters,
       jobs: Object.fromEntries(jobs),

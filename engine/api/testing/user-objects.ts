@@ -13,6 +13,7 @@ export const scheduleOf = (name: string, spec = PRIVATE_SPEC): ScheduleDefinitio
   name,
   jitterMillis: 0,
   paused: null,
+  accept: "empty-sandbox",
   when: { kind: "cron", cron: "@yearly" },
   jobs: [{ name, spec }],
 });

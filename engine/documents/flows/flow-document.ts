@@ -4,6 +4,7 @@ import { formatNumber } from "../../model/job-fields/format-value.ts";
 import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { resultVariable } from "../../model/jobs/variable-name.ts";
+import { parseAccept } from "../accept-field.ts";
 import { parseDescription } from "../description.ts";
 import type { Written } from "../document-error.ts";
 import { parseDuration } from "../durations.ts";
@@ -19,7 +20,7 @@ export type FlowDocument = {
   readonly jobs: readonly { readonly name: string; readonly spec: JobSpec }[];
 };
 
-const FIELDS = ["name", "description", "jobs", "finally", "timeout", "notify"];
+const FIELDS = ["name", "description", "jobs", "finally", "timeout", "notify", "accept"];
 const NAME = /^[A-Za-z0-9_][A-Za-z0-9_. -]{0,127}$/;
 /** Unlike the names of its jobs, that of a flow never becomes a directory or a variable. */
 const FLOW_NAME = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_. -]{0,127}$/u;
@@ -48,6 +49,8 @@ export function parseFlow(
   if (typeof name !== "string" || !FLOW_NAME.test(name)) {
     return err(specError("name", `must be 1 to 128 letters, ${NAME_RULE}`, "name: nightly"));
   }
+  const accepted = parseAccept(input["accept"]);
+  if (!accepted.ok) return accepted;
   const described = parseDescription(input["description"]);
   if (!described.ok) return described;
   const parsed = parseSteps(input, written);

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { valueWarnings } from "../value-warnings.ts";
 import { parseJobSpec } from "./parse-job-spec.ts";
 
 const parse = (options: object) =>
@@ -46,15 +45,6 @@ test("none cannot be combined with a receiver", () => {
   expect(parseJobSpec({ run: "true", notify: ["command", "none"] })).toMatchObject({
     error: { message: "cannot combine none with a receiver or an option" },
   });
-});
-
-test("an empty list is accepted with a warning that names none", () => {
-  const job = { run: "true", notify: [] };
-
-  expect(parseJobSpec(job)).toMatchObject({ value: { notify: [] } });
-  expect(valueWarnings(job, new Set())).toEqual([
-    { name: "empty-notify", field: ["notify"], sentence: expect.stringContaining("write none") },
-  ]);
 });
 
 test("an address without mailto: gets it as a hint", () => {

@@ -15,6 +15,7 @@ import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { nameOfProgram } from "../../model/jobs/default-name.ts";
 import { type Limit, withGivenLimits } from "../../model/jobs/here.ts";
+import { parseAccept } from "../accept-field.ts";
 import type { Written } from "../document-error.ts";
 import { DEPTH_MAX, TOO_DEEP } from "../document-error.ts";
 import { CUSTOM_SYNTAX } from "./custom-syntax.ts";
@@ -43,7 +44,11 @@ export function parseJobSpec(
 ): Result<JobSpec, SpecError> {
   const inputError = checkInput(input);
   if (inputError !== null) return err(inputError);
-  const result = jobSpecDocument.safeParse(input, { reportInput: true });
+  // The checks read `accept` in the document, so a spec does not have it.
+  const { accept, ...own } = input as Values;
+  const accepted = parseAccept(accept);
+  if (!accepted.ok) return accepted;
+  const result = jobSpecDocument.safeParse(own, { reportInput: true });
   if (!result.success) return err(firstIssue(result.error.issues, written));
   const fields = readFields(JOB_FIELDS, "", { document: result.data, written });
   if (!fields.ok) return fields;

@@ -1,6 +1,5 @@
 import { z } from "zod";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { nearest } from "../../lib/text/nearest.ts";
 import { OVERLAPS, type ScheduleOptions } from "../../model/schedule.ts";
 import { CATCH_UPS, type SCHEDULE_FIELDS } from "../../model/schedules/schedule-fields.ts";
 import {
@@ -9,11 +8,11 @@ import {
   pickOptions,
 } from "../../model/schedules/schedule-options.ts";
 import { isTeamName } from "../../model/users/team-name.ts";
+import { ACCEPT_SCHEMA, parseAccept } from "../accept-field.ts";
 import { parseDescription } from "../description.ts";
 import { PERIOD_TEXT, parseDuration, parsePeriod } from "../durations.ts";
 import { NUMBER_SCHEMAS } from "../jobs/job-file-schema.ts";
 import { notOneOf, type SpecError, specError } from "../jobs/spec-error.ts";
-import { acceptedNames, WARNINGS } from "../warnings.ts";
 import { FAILING_RUNS_MAX, parseAlertRules } from "./alert-rules.ts";
 
 type Fields = typeof SCHEDULE_FIELDS;
@@ -32,10 +31,6 @@ const { duration } = NUMBER_SCHEMAS;
 
 /** The leader counts this many runs in one turn of the event loop. */
 const KEEP_RUNS_MAX = 10_000;
-
-const WARNING_NAMES = Object.keys(WARNINGS);
-const NAME_FORM = /^[a-z]{1,20}(?:-[a-z]{1,20}){1,3}$/;
-const ACCEPTED_MAX = 100;
 
 const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
   description: { schema: z.string(), parse: parseDescription },
@@ -63,7 +58,7 @@ const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
       .partial(),
     parse: parseAlertRules,
   },
-  accept: { schema: z.union([z.array(z.enum(WARNING_NAMES)), z.string()]), parse: parseAccept },
+  accept: { schema: ACCEPT_SCHEMA, parse: parseAccept },
 };
 
 export const OPTION_SCHEMAS = Object.fromEntries(
@@ -127,27 +122,4 @@ function parseKeep(value: unknown): Parsed {
 function parseTeam(team: unknown): Parsed {
   if (typeof team === "string" && isTeamName(team)) return ok({ team });
   return err(specError("team", "must be the name of one team", "nl team ls lists the teams"));
-}
-
-function parseAccept(value: unknown): Parsed {
-  const list = "nl help warnings lists the names";
-  if (![value].flat().every((one) => typeof one === "string")) {
-    return err(specError("accept", "must be a list of names, such as [quiet-need]", list));
-  }
-  const names = [...new Set(acceptedNames(value))].sort();
-  const error =
-    names.length > ACCEPTED_MAX
-      ? specError("accept", `has more than ${ACCEPTED_MAX} names`, list)
-      : names.map((name) => rejectName(name, list)).find(Boolean);
-  if (error) return err(error);
-  return ok(names.length === 0 ? {} : { accept: names.join() });
-}
-
-/** A name that no warning has is without effect, unless it looks like a mistake. */
-function rejectName(name: string, list: string): SpecError | null {
-  if (Object.hasOwn(WARNINGS, name)) return null;
-  const meant = nearest(name, WARNING_NAMES);
-  if (meant === null && NAME_FORM.test(name)) return null;
-  const sentence = `no warning has the name ${JSON.stringify(name.slice(0, 64))}`;
-  return specError("accept", sentence, meant === null ? list : `did you mean ${meant}?`);
 }

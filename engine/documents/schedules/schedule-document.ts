@@ -8,8 +8,11 @@ import type { ScheduleDefinition, When } from "../../model/schedule.ts";
 import { joinCron } from "../../model/schedules/cron-list.ts";
 import { SCHEDULE_FIELDS } from "../../model/schedules/schedule-fields.ts";
 import { groupOptions } from "../../model/schedules/schedule-options.ts";
+import { parseAccept } from "../accept-field.ts";
+import { acceptedNames } from "../checks.ts";
 import type { Fields, Written } from "../document-error.ts";
 import { parseDuration } from "../durations.ts";
+import { mapping, STEP_PARTS } from "../flows/each-job.ts";
 import { parseSteps } from "../flows/flow-document.ts";
 import { FIELD_DESCRIPTIONS } from "../jobs/field-descriptions.ts";
 import { parseJobSpec } from "../jobs/parse-job-spec.ts";
@@ -52,10 +55,18 @@ export function parseSchedule(
   if (wrong !== null) return err(wrong);
   const jobs = readJobs(name, input, written);
   if (!jobs.ok) return jobs;
-  const whole = { ...schedule, jobs: jobs.value };
+  const accepted = parseAccept(
+    acceptedNames([input, ...stepsOf(input)].map(({ accept }) => accept)),
+  );
+  if (!accepted.ok) return accepted;
+  const whole = { ...schedule, ...accepted.value, jobs: jobs.value };
   const error = rejectSchedule(whole);
   return error === null ? ok(whole) : err(error);
 }
+
+/** Only a schedule stores `accept`, so it takes over that of its steps and their templates. */
+const stepsOf = (input: Fields): readonly Fields[] =>
+  STEP_PARTS.flatMap((part) => Object.values(mapping(input[part])).map(mapping));
 
 type Jobs = ScheduleDefinition["jobs"];
 

@@ -147,7 +147,7 @@ export const SCHEDULE_FIELDS = {
     },
   },
   accept: {
-    description: "Names of warnings to omit, such as `[quiet-need]` (`nl help warnings`)",
+    description: "Names of checks to skip, such as `[quiet-need]` (`nl help warnings`)",
     flag: "NAME,…",
     options: {
       accept: {

@@ -1,4 +1,9 @@
-import { PIPELINES_LEVEL, SUCCESS_LEVEL, V1_LEVEL } from "../../model/feature-level.ts";
+import {
+  BACKFILL_NEEDS_LEVEL,
+  PIPELINES_LEVEL,
+  SUCCESS_LEVEL,
+  V1_LEVEL,
+} from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Timing } from "../../model/schedule.ts";
 import {
@@ -32,7 +37,12 @@ export type BackfillPlan = Timing & {
   readonly fromStep: string;
   readonly onlyStep: string;
   readonly exceptions?: BackfillExceptions | undefined;
+  /** Each time waits for its needed runs, and the backfill stops if one fails. */
+  readonly obeysNeeds?: boolean | undefined;
 };
+
+/** A need without a success for one time. `isComing`: its run is under way or queued. */
+export type LackingNeed = { readonly name: string; readonly isComing: boolean };
 
 /** The times that are skipped although they have no success, or run although they have one. */
 export type BackfillExceptions = Readonly<Record<"skipped" | "repeated", readonly number[]>>;
@@ -81,6 +91,7 @@ const FIELDS = {
     SUCCESS_LEVEL,
     group<BackfillExceptions>({ skipped: list(number()), repeated: list(number()) }),
   ),
+  obeysNeeds: omittable(BACKFILL_NEEDS_LEVEL, flag()),
 };
 
 export const BACKFILL = recordKind<Backfill>({

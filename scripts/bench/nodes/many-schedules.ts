@@ -22,7 +22,9 @@ async function measureSchedules(
   const without = await measureIdle(cluster, 0);
   const cron = `0 ${(new Date().getUTCHours() + 12) % 24} * * *`;
   for (let at = 0; at < LIMITS.schedules; at++) {
-    const schedule = need(parseSchedule(`s${at}`, { cron, timezone: "UTC", run: "true" }));
+    const schedule = need(
+      parseSchedule(`s${at}`, { cron, timezone: "UTC", driver: "auto", run: "true" }),
+    );
     need(await cluster.client.putSchedule(schedule, false));
   }
   return [...without, ...(await measureIdle(cluster, LIMITS.schedules))];

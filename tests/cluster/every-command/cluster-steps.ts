@@ -94,7 +94,7 @@ export async function stopAndRestore(r: Runner): Promise<void> {
   await r.nl("certs issue --user bea --role submitter --out bea", "bea");
   await r.untilApplied();
   await r.nl(
-    "schedule add saved --every 1000h --cert bea/client.pem --key bea/client-key.pem -- true",
+    "schedule add saved --every 1000h --cert bea/client.pem --key bea/client-key.pem --driver auto -- true",
     "saved",
   );
   await r.nl("snapshot save state.snap --no-secrets", "state.snap");

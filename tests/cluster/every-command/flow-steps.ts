@@ -22,7 +22,10 @@ export async function manageSchedules(r: Runner): Promise<void> {
   const crontab = { stdin: "0 3 29 2 * echo imported\n" };
   await Bun.write(r.lab.path("cron.yaml"), await r.nl("schedule import -", "0 3 29 2 *", crontab));
   await r.nl("apply -f cron.yaml", "echo-imported");
-  await r.nl(["schedule", "add", "leap", "--cron", "0 4 29 2 *", "--", "echo", "leapt"], "leap");
+  await r.nl(
+    ["schedule", "add", "leap", "--cron", "0 4 29 2 *", "--driver", "auto", "--", "echo", "leapt"],
+    "leap",
+  );
   await r.nl("schedule next leap 1 --after 2030-01-01", "2032-02-29");
   await r.nl("schedule export leap", 'cron: "0 4 29 2 *"');
   await r.nl("schedule edit leap", /changed +schedule +leap +timezone/, {

@@ -91,13 +91,14 @@ test.each([{}, daily(20)])(
     nl.jobs = { load: "fail" };
     await nl.backfill("load", day(13));
 
-    const first = await report();
+    await expect(report()).rejects.toThrow(/load, which has not succeeded for 2027-02-13\S+$/);
+    const first = await nl.backfill("report", day(12), { to: day(13), ignoreNeeds: true });
     nl.jobs = {};
     await nl.backfill("load", day(13));
     const [second, third] = [await report(), await report()];
     await nl.backfill("load", day(12), { rerun: true });
 
-    expect([first, second, third]).toEqual([["stale report 13T20"], ["repeated report 13T20"], []]);
+    expect([first, second, third]).toEqual([[], ["repeated report 13T20"], []]);
     expect(await report()).toEqual(["skipped report 12T20"]);
     expect(daysSeen(nl, "report")).toEqual([12, 13, 13]);
   },
@@ -135,14 +136,14 @@ test("a poll's success of the day before does not meet the need of a backfill", 
   const nl = await edited(poll, poll);
   await nl.put("report", { needs: ["load"] });
 
-  expect(await nl.backfill("report", day(12), { to: day(13) })).toEqual(["stale report 13T02"]);
+  await expect(nl.backfill("report", day(12), { to: day(13) })).rejects.toThrow(/for \S+-13\S+$/);
 });
 
 test("after a change of zone, a need is met by the run of its date, not of its instant", async () => {
   const nl = await edited(daily(16), TOKYO);
   await nl.put("report", { needs: ["load"] });
 
-  expect(await nl.backfill("report", day(12), { to: day(13) })).toEqual(["stale report 12T16"]);
+  await expect(nl.backfill("report", day(12), { to: day(13) })).rejects.toThrow(/for \S+-13\S+$/);
 });
 
 test("a removal names the first time that a backfill has not started", async () => {

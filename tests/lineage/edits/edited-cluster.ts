@@ -16,6 +16,7 @@ import { SCHEDULE, type Schedule } from "../../../engine/state/schedules/schedul
 import { job, node, reportOf } from "../../../engine/state/testing/test-cluster.ts";
 import type { BackfillScheduleRequest, RunEffect } from "../../../proto/gen/nl/v1/schedules.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
+import { ACCEPTED_ERRORS } from "../accepted-errors.ts";
 import { ALICE, ApiCluster } from "../api-cluster.ts";
 import { Leader } from "../weeks/leader.ts";
 
@@ -72,7 +73,9 @@ export class EditedCluster extends ApiCluster {
   /** Returns the effects, which must be those of the dry run. */
   async put(name: string, fields: object, owner = "alice"): Promise<string[]> {
     const caller = this.caller(owner);
-    const schedule = scheduleToMessage(value(parseSchedule(name, { run: "true", ...fields })));
+    const schedule = scheduleToMessage(
+      value(parseSchedule(name, { run: "true", accept: ACCEPTED_ERRORS, ...fields })),
+    );
     const call = async (dryRun: boolean) =>
       value(
         await putSchedule(this.context, caller, {
@@ -113,7 +116,7 @@ export class EditedCluster extends ApiCluster {
   followRemedy(name: string): Promise<string[]> {
     const remedy = this.remedy(name);
     const [, target = remedy, from = ""] = /backfill (\S+) --from (\S+)/.exec(remedy) ?? [];
-    return this.backfill(target, from);
+    return this.backfill(target, from, { ignoreNeeds: remedy.includes("--ignore-needs") });
   }
 
   rerunFailed(): void {

@@ -15,7 +15,7 @@ import { job } from "../../../engine/state/testing/test-cluster.ts";
 import { BackfillScheduleRequest, PutScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { ALICE, ApiCluster } from "../api-cluster.ts";
 
-const SHARED = { cron: "0 2 * * *", team: "data", command: ["old"] };
+const SHARED = { cron: "0 2 * * *", team: "data", driver: "auto", command: ["old"] };
 const DAY = { from: "2020-03-01", to: "2020-03-01" };
 
 /** Applies `load`, and returns the entry that did it. */

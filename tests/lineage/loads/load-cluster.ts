@@ -31,6 +31,7 @@ import {
   type ScheduleFiring,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
+import { ACCEPTED_ERRORS } from "../accepted-errors.ts";
 import { ALICE, ApiCluster } from "../api-cluster.ts";
 import { Leader } from "../weeks/leader.ts";
 import { callerNamed } from "../weeks/world.ts";
@@ -80,7 +81,7 @@ export async function applySchedule(
   const find = () => Promise.reject(new Error("no schedule uses a template"));
   const read = successOf(await readSchedule(name, document, { written: () => null, find }));
   const request = PutScheduleRequest.fromPartial({ takeOver: true, clientLevel: FEATURE_LEVEL });
-  const schedule = scheduleToMessage(read);
+  const schedule = scheduleToMessage({ ...read, accept: ACCEPTED_ERRORS });
   const put = await putSchedule(context, callerNamed(owner), { ...request, schedule });
   return successOf(put).effects;
 }

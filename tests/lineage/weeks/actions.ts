@@ -242,6 +242,7 @@ const backfill: Choice = (random, { nl }, { name, definition: { zone, owner } })
       const request = BackfillScheduleRequest.fromPartial({
         ...range,
         rerun,
+        ignoreNeeds: true,
         backfillId: world.newId(),
       });
       const plan = await backfillSchedule(world.nl.context, ALICE, { ...request, dryRun: true });
@@ -264,6 +265,7 @@ const backfillTwice: Choice = (_, __, { name, sortedRuns, definition }) => {
           from: date,
           to: date,
           rerun: true,
+          ignoreNeeds: true,
           backfillId,
         });
         await backfillSchedule(world.nl.context, callerNamed(definition.owner), request);

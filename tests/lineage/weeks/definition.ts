@@ -2,6 +2,7 @@ import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { ScheduleDefinition } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec } from "../../../proto/gen/nl/v1/spec.ts";
+import { ACCEPTED_ERRORS } from "../accepted-errors.ts";
 
 export const MINUTE = 60_000;
 export const HOUR = 60 * MINUTE;
@@ -79,6 +80,7 @@ export function definitionMessage(definition: Definition): ScheduleDefinition {
       timezone: zone,
       ...definition.keep,
       alertFailing: true,
+      accept: ACCEPTED_ERRORS,
       triggers: needs === null ? undefined : { needs: [needs] },
     }),
     jobs: stepSpecs(definition).map(({ name, spec }) => ({

@@ -1,4 +1,5 @@
 import { planBackfillRun } from "../../../engine/api/reruns/plan-backfill-run.ts";
+import { awaitedNeed } from "../../../engine/api/schedules/backfill/need-verdicts.ts";
 import { CollectJobs } from "../../../engine/leader/collect-jobs.ts";
 import { type LeaderDutiesOptions, Leadership } from "../../../engine/leader/leadership.ts";
 import { FireSchedules } from "../../../engine/leader/schedules/fire-schedules.ts";
@@ -59,6 +60,7 @@ export class Leader {
       },
       random,
       planBackfillRun,
+      awaitedNeed,
     } as unknown as LeaderDutiesOptions;
     const leadership = new Leadership(1 as Term, options);
     const sleeps = {

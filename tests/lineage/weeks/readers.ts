@@ -191,7 +191,13 @@ function isAboutOtherTime(
 
 async function compareBackfill(world: World, { ledger, date }: SeenRun): Promise<void> {
   const { name } = ledger;
-  const request = BackfillScheduleRequest.fromPartial({ name, from: date, to: date, dryRun: true });
+  const request = BackfillScheduleRequest.fromPartial({
+    name,
+    from: date,
+    to: date,
+    dryRun: true,
+    ignoreNeeds: true,
+  });
   const plan = await backfillSchedule(world.nl.context, ALICE, request);
   for (const time of plan.ok ? plan.value.times : []) {
     if (time.isBeforeRecords || time.isUnknown) continue;

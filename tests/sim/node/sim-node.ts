@@ -1,4 +1,5 @@
 import { planBackfillRun } from "../../../engine/api/reruns/plan-backfill-run.ts";
+import { awaitedNeed } from "../../../engine/api/schedules/backfill/need-verdicts.ts";
 import type { BlobKeeper } from "../../../engine/blobs/blob-keeper.ts";
 import { Executor } from "../../../engine/executor/executor.ts";
 import { EXECUTOR_DEFAULTS } from "../../../engine/executor/settings.ts";
@@ -138,6 +139,7 @@ export class SimNode implements Driver {
       isDiskLow: () => false,
       results: simResults(timers, random),
       planBackfillRun,
+      awaitedNeed,
     });
     this.replica.start((started) => {
       if (!started.ok) throw new Error(started.error.detail);

@@ -18,6 +18,7 @@ import { levelOfJobs } from "../../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import { specToMessage } from "../../../model/wire/spec-message.ts";
 import { badDocument, badSpec, ownId, validate } from "../../http/input.ts";
+import { rejectFields } from "../../http/reject-fields.ts";
 import { type Call, callApi, chosenId } from "../../http/route.ts";
 import { documentError, templatesFor } from "../../templates/typed-document.ts";
 
@@ -40,6 +41,8 @@ export async function readSubmission(
   const { value } = canonicalDocument(document.value);
   const { id, fields } = splitJobId(isMapping(value) ? value : {});
   const own = { ...document.value, value: isMapping(value) ? fields : value };
+  const rejection = rejectFields(own.value);
+  if (rejection !== null) return err(rejection);
   const typed = await withTypes(own, find);
   if (!typed.ok) return err(documentError(typed.error));
   const spec = parseJobSpec(typed.value.value, typed.value.written);

@@ -6,17 +6,22 @@ import { followedTime, runAt } from "../../../state/runs/read-runs.ts";
 import { recordedTime } from "../../../state/runs/recorded-time.ts";
 import { hasDoneWork } from "../../../state/runs/run-state.ts";
 import type { ScheduledRun } from "../../../state/runs/scheduled-run.ts";
+import { type FindAwaitedNeed, skipsTime } from "../../../state/schedules/advance-backfill.ts";
+import { BACKFILL, type LackingNeed, rerunsSteps } from "../../../state/schedules/backfill.ts";
 import { validNeed } from "../../../state/schedules/may-need.ts";
-import { neededRun, pastEmptyRuns } from "../../../state/schedules/needed-run.ts";
-import type { Schedule } from "../../../state/schedules/schedule.ts";
+import { isCaughtUp, neededRun, pastEmptyRuns } from "../../../state/schedules/needed-run.ts";
+import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
+import { presentStatus } from "../waiting-run.ts";
 import { workDate } from "./date-verdicts.ts";
 
 /**
- * - `unmet`: the needed run has not succeeded.
+ * - `coming`: the needed run is under way or queued.
+ * - `unmet`: it has failed, or does not exist.
+ * - `empty`: it had nothing to do, or later polls have done its work. No repair could change that.
  * - `repaired`: a backfill ran this time before the needed run succeeded.
  * - `redone`: like `repaired`, but the backfill may have had an earlier success of that run.
  */
-type Verdict = "met" | "unmet" | "repaired" | "redone";
+type Verdict = "met" | "coming" | "unmet" | "empty" | "repaired" | "redone";
 
 const DAY_MILLIS = 86_400_000;
 
@@ -29,12 +34,45 @@ export function needVerdicts(
   const own = runAt(view, schedule, at);
   return Object.groupBy(schedule.needs ?? [], (name): Verdict => {
     const needed = validNeed(view, schedule, name);
-    return verdictOn(needed && followedRun(view, needed, { dependent: schedule, at }), own);
+    if (needed === undefined) return "unmet";
+    const run = followedRun(view, needed, { dependent: schedule, at });
+    if (run !== undefined && hasDoneWork(run)) return verdictOn(run, own);
+    if (isComing(view, needed, run?.at ?? latestTime(needed, at))) return "coming";
+    return run?.isEmpty || isCaughtUp(view, needed, run) ? "empty" : "unmet";
   });
 }
 
-function verdictOn(run: ScheduledRun | undefined, own: ScheduledRun | undefined): Verdict {
-  if (run === undefined || !hasDoneWork(run)) return "unmet";
+/** Those that cannot come are first. */
+export const lackingNeeds = (verdicts: ReturnType<typeof needVerdicts>): readonly LackingNeed[] => [
+  ...(verdicts.unmet ?? []).map((name) => ({ name, isComing: false })),
+  ...(verdicts.coming ?? []).map((name) => ({ name, isComing: true })),
+];
+
+export const awaitedNeed: FindAwaitedNeed = (view, backfill) => {
+  const { id, obeysNeeds, nextAt, state } = backfill;
+  const schedule = view.records(SCHEDULE).get(id);
+  if (!obeysNeeds || nextAt === null || state !== "running" || !schedule) return undefined;
+  const hasNoRun = rerunsSteps(backfill)
+    ? runAt(view, schedule, nextAt) === undefined
+    : skipsTime(view, schedule, backfill);
+  return hasNoRun ? undefined : lackingNeeds(needVerdicts(view, schedule, nextAt))[0];
+};
+
+/** A run that waits for a pause to end or for a repair may never start. */
+function isComing(view: ClusterView, needed: Schedule, at: UnixMillis | undefined): boolean {
+  if (at === undefined) return false;
+  const { state, nextAt = null, to = 0 } = view.records(BACKFILL).get(needed.id) ?? {};
+  if (state === "running" && nextAt !== null && nextAt <= at && at <= to) return true;
+  const run = runAt(view, needed, at);
+  if (run?.state === "running") return true;
+  if (needed.paused) return false;
+  const blocked = needed.blocked?.find((one) => one.at === at);
+  if (blocked !== undefined) return presentStatus(view, needed, blocked).kind !== "stuck";
+  const isDue = needed.nextAt !== null && needed.nextAt <= at;
+  return isDue || run?.state === "waiting" || needed.waiting.includes(at);
+}
+
+function verdictOn(run: ScheduledRun, own: ScheduledRun | undefined): Verdict {
   // A regular run has waited for its needs.
   if (own?.cause !== "backfill") return "met";
   const startedAt = Math.max(own.submittedAt ?? 0, own.startedAt ?? 0);

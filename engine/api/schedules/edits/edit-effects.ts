@@ -1,5 +1,5 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
-import { warningTexts } from "../../../documents/warnings.ts";
+import { warningTexts } from "../../../documents/checks.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { pickTriggers } from "../../../model/triggers/triggers.ts";
 import { withdrawnTimes } from "../../../scheduler/stranded-jobs.ts";
@@ -15,7 +15,6 @@ import { exceptedMonths, shortKeep } from "./calendar-warnings.ts";
 import { remainingValue, returningValue, unrevertedValue } from "./carry-effects.ts";
 import { dependentEffects, strandedByRemoval } from "./dependent-effects.ts";
 import { keepEffects, keepEffectsOfRemoval } from "./keep-effects.ts";
-import { outcomeEffects } from "./outcome-effects.ts";
 import { ownerEffects } from "./owner-effects.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 import { type Effects, timeEffects, timesOfRemoval } from "./time-effects.ts";
@@ -48,7 +47,6 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
   const wanted = { ...body.order, id: body.name, principal };
   const ofOwner = ownerEffects(view, wanted, before);
   const carried = returningValue(view, wanted, before);
-  const outcomes = outcomeEffects(view, body);
   if (before === undefined) {
     const created = { before, after: newCalendar(view, body), now };
     const passed = timesOfRemoval(view, { ...created.after, principal }, now);
@@ -57,7 +55,6 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
       ...strandedRunOfRemoved(view, body, principal),
       ...exceptedMonths(created, []),
       ...shortKeep(created),
-      ...outcomes,
     ];
     return { dropped: [], effects: [...warnings, ...carried, ...ofOwner, ...unplaceable] };
   }
@@ -79,7 +76,6 @@ export function editEffects(view: ClusterView, request: Request): Required<Effec
       ...strandedRun(edit),
       ...keepEffects({ ...edit, after: kept }),
       ...(before.paused && body.paused === null ? [staysPaused(before)] : []),
-      ...outcomes,
       ...carried,
       ...unrevertedValue(edit),
       ...ofOwner,

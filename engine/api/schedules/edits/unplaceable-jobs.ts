@@ -1,5 +1,5 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
-import { warningTexts } from "../../../documents/warnings.ts";
+import { warningTexts } from "../../../documents/checks.ts";
 import { machineName } from "../../../model/jobs/here.ts";
 import { missingWorker } from "../../../scheduler/missing-worker.ts";
 import { strandedJobs, strandedText, withdrawnTimes } from "../../../scheduler/stranded-jobs.ts";

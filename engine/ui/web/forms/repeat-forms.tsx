@@ -75,7 +75,10 @@ type Started = { readonly effects?: readonly { readonly message: string }[] };
 type BackfillProps = { readonly schedule: ScheduleRecord; readonly onClose: () => void };
 
 /** Starts a backfill of whole runs, or of some steps of the existing runs. */
-export function Backfill({ schedule: { name, timezone, jobs }, onClose }: BackfillProps) {
+export function Backfill({
+  schedule: { name, timezone, jobs, needs = [] },
+  onClose,
+}: BackfillProps) {
   const date = { type: "YYYY-MM-DD", required: true };
   // The first choice must differ from every step, and a step's name has no spaces.
   const step = formField("Step", { choices: ["whole runs", ...jobs.map((job) => job.name)] });
@@ -84,6 +87,7 @@ export function Backfill({ schedule: { name, timezone, jobs }, onClose }: Backfi
     formField("To", { ...date, description: "Inclusive" }),
     formField("Runs at a time", { type: "number", default: "1" }),
     formField("Successful runs", { choices: ["skip", "run again"] }),
+    ...(needs.length > 0 ? [formField("Needs", { choices: ["require", "ignore"] })] : []),
     ...(jobs.length > 1 ? [step, SCOPE] : []),
   ];
   const command = (values: Values): string => {
@@ -93,6 +97,7 @@ export function Backfill({ schedule: { name, timezone, jobs }, onClose }: Backfi
       ["to", values["To"]],
       ["max-parallel", values["Runs at a time"]],
       ["rerun", "Successful runs" in values],
+      ["ignore-needs", "Needs" in values],
       ["from-step", from],
       ["only", only],
     ]);
@@ -102,7 +107,9 @@ export function Backfill({ schedule: { name, timezone, jobs }, onClose }: Backfi
     const maxParallel = Number(values["Runs at a time"] ?? 1);
     if (!Number.isInteger(maxParallel)) return "Runs at a time must be a whole number";
     const rerun = "Successful runs" in values;
-    const body = { from: values["From"], to: values["To"], maxParallel, rerun, fromStep, onlyStep };
+    const range = { from: values["From"], to: values["To"] };
+    const ignoreNeeds = "Needs" in values || undefined;
+    const body = { ...range, maxParallel, rerun, ignoreNeeds, fromStep, onlyStep };
     const path = `/v1/schedules/${encodeURIComponent(name)}/backfill`;
     const planned = await request<{ readonly times: readonly BackfillTimeRecord[] }>("POST", path, {
       body: { ...body, dryRun: true },

@@ -345,7 +345,11 @@ export interface StartBackfill {
   fromStep: string;
   onlyStep: string;
   /** Since feature level 11. */
-  exceptions?: BackfillExceptions | undefined;
+  exceptions?:
+    | BackfillExceptions
+    | undefined;
+  /** Each time waits for its needed runs. Since feature level 15. */
+  obeysNeeds?: boolean | undefined;
 }
 
 /** The times at which a backfill does not go by the record of the instant. */
@@ -365,7 +369,11 @@ export interface AdvanceBackfill {
   /** The id from which the job ids are derived. */
   runId: string;
   /** The wall time of the instant by the leader's rules. Since feature level 10. */
-  wallTime?: number | undefined;
+  wallTime?:
+    | number
+    | undefined;
+  /** The need that has failed for the instant, which stops the backfill. Since feature level 15. */
+  unmetNeed?: string | undefined;
 }
 
 export interface CancelBackfill {
@@ -2822,6 +2830,7 @@ function createBaseStartBackfill(): StartBackfill {
     fromStep: "",
     onlyStep: "",
     exceptions: undefined,
+    obeysNeeds: undefined,
   };
 }
 
@@ -2874,6 +2883,9 @@ export const StartBackfill: MessageFns<StartBackfill> = {
     }
     if (message.exceptions !== undefined) {
       BackfillExceptions.encode(message.exceptions, writer.uint32(130).fork()).join();
+    }
+    if (message.obeysNeeds !== undefined) {
+      writer.uint32(136).bool(message.obeysNeeds);
     }
     return writer;
   },
@@ -3019,6 +3031,14 @@ export const StartBackfill: MessageFns<StartBackfill> = {
             message.exceptions = BackfillExceptions.decode(reader, reader.uint32());
             continue;
           }
+          case 17: {
+            if (tag !== 136) {
+              break;
+            }
+
+            message.obeysNeeds = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3054,6 +3074,7 @@ export const StartBackfill: MessageFns<StartBackfill> = {
     message.exceptions = (object.exceptions !== undefined && object.exceptions !== null)
       ? BackfillExceptions.fromPartial(object.exceptions)
       : undefined;
+    message.obeysNeeds = object.obeysNeeds ?? undefined;
     return message;
   },
 };
@@ -3154,7 +3175,15 @@ export const BackfillExceptions: MessageFns<BackfillExceptions> = {
 };
 
 function createBaseAdvanceBackfill(): AdvanceBackfill {
-  return { name: "", backfillId: "", instant: undefined, nextAt: undefined, runId: "", wallTime: undefined };
+  return {
+    name: "",
+    backfillId: "",
+    instant: undefined,
+    nextAt: undefined,
+    runId: "",
+    wallTime: undefined,
+    unmetNeed: undefined,
+  };
 }
 
 export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
@@ -3176,6 +3205,9 @@ export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
     }
     if (message.wallTime !== undefined) {
       writer.uint32(48).uint64(message.wallTime);
+    }
+    if (message.unmetNeed !== undefined) {
+      writer.uint32(58).string(message.unmetNeed);
     }
     return writer;
   },
@@ -3241,6 +3273,14 @@ export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
             message.wallTime = longToNumber(reader.uint64());
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.unmetNeed = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3264,6 +3304,7 @@ export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
     message.nextAt = object.nextAt ?? undefined;
     message.runId = object.runId ?? "";
     message.wallTime = object.wallTime ?? undefined;
+    message.unmetNeed = object.unmetNeed ?? undefined;
     return message;
   },
 };

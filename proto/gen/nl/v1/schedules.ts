@@ -78,7 +78,7 @@ export interface ScheduleDefinition {
   team?:
     | string
     | undefined;
-  /** The names of the warnings to omit, sorted and separated by commas. Requires feature level 12. */
+  /** The names of the checks to skip, sorted and separated by commas. Requires feature level 12. */
   accept?: string | undefined;
   jobs: ScheduledJob[];
   /**
@@ -156,6 +156,10 @@ export interface PutScheduleRequest {
    */
   restores?:
     | number
+    | undefined;
+  /** The dependents that the caller will put next. Their stored versions are not checked against this one. */
+  revised?:
+    | ScheduleNames
     | undefined;
   /**
    * The file that defines the schedule, as in Schedule. Absent = unchanged, and empty = none. It is
@@ -612,7 +616,11 @@ export interface BackfillScheduleRequest {
     | string
     | undefined;
   /** Like `from_step`, for this step alone. */
-  onlyStep?: string | undefined;
+  onlyStep?:
+    | string
+    | undefined;
+  /** Also run the times whose needed run has failed or does not exist. */
+  ignoreNeeds?: boolean | undefined;
 }
 
 export interface BackfillScheduleResponse {
@@ -1294,6 +1302,7 @@ function createBasePutScheduleRequest(): PutScheduleRequest {
     together: undefined,
     clientLevel: undefined,
     restores: undefined,
+    revised: undefined,
     origin: undefined,
   };
 }
@@ -1320,6 +1329,9 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
     }
     if (message.restores !== undefined) {
       writer.uint32(56).uint32(message.restores);
+    }
+    if (message.revised !== undefined) {
+      ScheduleNames.encode(message.revised, writer.uint32(1722).fork()).join();
     }
     if (message.origin !== undefined) {
       writer.uint32(1762).string(message.origin);
@@ -1396,6 +1408,14 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
             message.restores = reader.uint32();
             continue;
           }
+          case 215: {
+            if (tag !== 1722) {
+              break;
+            }
+
+            message.revised = ScheduleNames.decode(reader, reader.uint32());
+            continue;
+          }
           case 220: {
             if (tag !== 1762) {
               break;
@@ -1434,6 +1454,9 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
       : undefined;
     message.clientLevel = object.clientLevel ?? undefined;
     message.restores = object.restores ?? undefined;
+    message.revised = (object.revised !== undefined && object.revised !== null)
+      ? ScheduleNames.fromPartial(object.revised)
+      : undefined;
     message.origin = object.origin ?? undefined;
     return message;
   },
@@ -4625,6 +4648,7 @@ function createBaseBackfillScheduleRequest(): BackfillScheduleRequest {
     dryRun: false,
     fromStep: undefined,
     onlyStep: undefined,
+    ignoreNeeds: undefined,
   };
 }
 
@@ -4656,6 +4680,9 @@ export const BackfillScheduleRequest: MessageFns<BackfillScheduleRequest> = {
     }
     if (message.onlyStep !== undefined) {
       writer.uint32(74).string(message.onlyStep);
+    }
+    if (message.ignoreNeeds !== undefined) {
+      writer.uint32(80).bool(message.ignoreNeeds);
     }
     return writer;
   },
@@ -4745,6 +4772,14 @@ export const BackfillScheduleRequest: MessageFns<BackfillScheduleRequest> = {
             message.onlyStep = reader.string();
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.ignoreNeeds = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4771,6 +4806,7 @@ export const BackfillScheduleRequest: MessageFns<BackfillScheduleRequest> = {
     message.dryRun = object.dryRun ?? false;
     message.fromStep = object.fromStep ?? undefined;
     message.onlyStep = object.onlyStep ?? undefined;
+    message.ignoreNeeds = object.ignoreNeeds ?? undefined;
     return message;
   },
 };

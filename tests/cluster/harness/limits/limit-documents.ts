@@ -141,7 +141,11 @@ class DocumentGenerator {
 
   #timing(): Fields {
     const cron = `${"1,".repeat(this.#pick([0, 0, 0, 100, 50_000]))}2 0 29 2 *`;
-    return { paused: true, ...this.#pick([{ every: "1h" }, { cron }, { cron, jitter: "1s" }]) };
+    return {
+      paused: true,
+      accept: "empty-sandbox",
+      ...this.#pick([{ every: "1h" }, { cron }, { cron, jitter: "1s" }]),
+    };
   }
 
   #job(bytes: number): Fields {

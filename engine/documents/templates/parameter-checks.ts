@@ -1,7 +1,7 @@
 import { nearest } from "../../lib/text/nearest.ts";
 import { readInterpreter } from "../../model/jobs/script-file.ts";
+import type { FieldCheck } from "../checks.ts";
 import { STEP_PARTS } from "../flows/each-job.ts";
-import { acceptAt, warningTexts } from "../warnings.ts";
 import { codeAt } from "./fill-placeholders.ts";
 import { type ParameterizedJob, parameterizedJobs } from "./parameterized-jobs.ts";
 import { MODIFIED, PLACEHOLDER, variableOf } from "./placeholder.ts";
@@ -14,44 +14,43 @@ type Scope = {
   readonly suggest: (name: string) => string | null;
 };
 
-/** Further warnings are dropped, and further unknown names are not compared with the parameters. */
-const WARNINGS_MAX = 20;
+/** Further unknown names are not compared with the parameters. */
 const SUGGESTIONS_MAX = 200;
 
 /** Steps are visited on their own, and programs have their own syntax in the other fields. */
 const SKIPPED = [...STEP_PARTS, "defaults", "description", "files", "stdin", "payload"];
 
 /** What looks like a use of a parameter in any kind of file, but does not get its value. */
-export function parameterWarnings(document: unknown): readonly string[] {
+export function parameterChecks(document: unknown): readonly FieldCheck[] {
   const jobs = parameterizedJobs(document);
   const budget = { suggestions: SUGGESTIONS_MAX };
-  // Steps, defaults and anchors share scripts, so any job's variable silences a warning.
+  // Steps, defaults and anchors share scripts, so any job's variable passes the check.
   const variables = new Set(jobs.flatMap(({ fields }) => [...jobVariables(fields)]));
-  const warnings = jobs.flatMap((job) => {
-    const sentences = jobWarnings(job, {
+  return jobs.flatMap((job) =>
+    jobChecks(job, {
       names: job.names,
       isVariable: (name) => variables.has(name),
       suggest: (name) => (budget.suggestions-- > 0 ? nearest(name, job.names) : null),
-    });
-    return warningTexts(
-      sentences.map((sentence) => ({ name: "parameter-syntax", sentence })),
-      { accept: acceptAt(document, job.path) },
-    );
-  });
-  return [...new Set(warnings)].slice(0, WARNINGS_MAX);
+    }),
+  );
 }
 
-function jobWarnings({ fields, path, isStep }: ParameterizedJob, scope: Scope): readonly string[] {
+function jobChecks({ fields, path, isStep }: ParameterizedJob, scope: Scope): FieldCheck[] {
   const code = codeAt(fields);
-  const visit = (value: unknown, field: string): readonly string[] => {
+  const visit = (value: unknown, field: string): readonly FieldCheck[] => {
     if (typeof value === "object" && value !== null) {
       return Object.entries(value).flatMap(([key, inner]) => visit(inner, `${field}.${key}`));
     }
     if (typeof value !== "string" || !value.includes("$")) return [];
     const isScript = field === "run" || code.get(field)?.isScript === true;
     if (!isScript && code.has(field)) return [];
-    const sentences = isScript ? scriptWarnings(value, scope) : textWarnings(value, scope);
-    return sentences.map((sentence) => `${[...path, field].join(".")}: ${sentence}`);
+    const sentences = isScript ? scriptMistakes(value, scope) : textMistakes(value, scope);
+    const at = [...path, ...field.split(".")];
+    return [...new Set(sentences)].map((sentence) => ({
+      name: "parameter-syntax",
+      sentence,
+      path: at,
+    }));
   };
   return Object.entries(fields)
     .filter(([field]) => !SKIPPED.includes(field) && (isStep || field !== "parameters"))
@@ -63,7 +62,7 @@ const NESTED_SCRIPT = /sh -\w{0,9}c '([^']*)'/g;
 const GUARD = /-[zn] +"?\$\{(\w+):?-\}/g;
 const ARITHMETIC = /\$\(\(([^)]{0,999})/g;
 
-function scriptWarnings(script: string, scope: Scope): readonly string[] {
+function scriptMistakes(script: string, scope: Scope): readonly string[] {
   if (readInterpreter(script)?.shellIndex === null) return [];
   const { references, assignments } = scanScript(script);
   const modified = [...script.matchAll(MODIFIED)];
@@ -95,7 +94,7 @@ function scriptWarnings(script: string, scope: Scope): readonly string[] {
     ...captured(NESTED_SCRIPT).flatMap(unsetVariables),
   ];
   return [
-    ...bare.filter(isIgnored).map(bareWarning),
+    ...bare.filter(isIgnored).map(bareMistake),
     ...misspelt,
     ...[...new Set(inner)]
       .filter((name) => isIgnored(name) && !script.includes(`${name}=`))
@@ -109,15 +108,15 @@ function unsetVariables(script: string): readonly string[] {
   return names.filter((name) => !assignments.has(name));
 }
 
-function textWarnings(text: string, { names, isVariable }: Scope): readonly string[] {
+function textMistakes(text: string, { names, isVariable }: Scope): readonly string[] {
   const isIgnored = (name: string): boolean => names.has(name) && !isVariable(name);
   const bare = [...text.matchAll(/\$(\w+)/g)].map(([, name = ""]) => name);
   const modified = [...text.matchAll(MODIFIED)].filter(([, , name = ""]) => isIgnored(name));
   return [
-    ...bare.filter(isIgnored).map(bareWarning),
+    ...bare.filter(isIgnored).map(bareMistake),
     ...modified.map(([start]) => `${start}…} stays text, because modifiers work only in scripts`),
   ];
 }
 
-const bareWarning = (name: string): string =>
+const bareMistake = (name: string): string =>
   `$${name} does not get the value of the parameter; write \${${name}}`;

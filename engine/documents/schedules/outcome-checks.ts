@@ -2,16 +2,16 @@ import { keepsFiles } from "../../model/files/outputs.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import { hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
 import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
+import type { When } from "../../model/schedule.ts";
+import type { FailedCheck } from "../checks.ts";
 import { type NamedStep, StepGraph } from "../flows/step-graph.ts";
-import { stepWarnings } from "../flows/step-warnings.ts";
-import { type Warning, warningTexts } from "../warnings.ts";
 
 /**
- * Warnings about valid schedules whose runs can end without the work that their author expects.
+ * Checks for valid schedules whose runs can end without the work that their author expects.
  *
- * Each of these graphs also has a correct use, which nl cannot tell from the mistake. So a warning
- * changes no outcome: it states what will happen, and names the step and a remedy. It depends only
- * on definitions, so a client can compute it for a cluster that it is about to upgrade.
+ * Each of these graphs also has a correct use, which nl cannot tell from the mistake. So the author
+ * decides, with a remedy or with `accept`. A check depends only on definitions, so a client can
+ * compute it for a cluster that it is about to upgrade.
  *
  * For example, in `dump → tidy`, only `tidy` has `empty_on_exit`. With nothing to tidy, the run is
  * empty although it has made a dump. In `fetch → load`, the same graph, that is the intent.
@@ -19,19 +19,13 @@ import { type Warning, warningTexts } from "../warnings.ts";
 
 export type ReviewedSchedule = {
   readonly name: string;
+  readonly when: When;
   readonly jobs: readonly NamedStep[];
   readonly needs?: readonly string[] | undefined;
   readonly accept?: string | undefined;
   readonly doneBy?: string | undefined;
   readonly noSuccessForMillis?: number | undefined;
 };
-
-type Settings = Omit<ReviewedSchedule, "jobs">;
-
-/** Whether the schedule with this name can have empty runs. */
-type MayBeEmpty = (name: string) => boolean;
-
-type Needed = Pick<ReviewedSchedule, "needs"> & { readonly hasPoll: boolean };
 
 /** A step that can have nothing to do, and what then becomes of the others. `leftOut` are last steps. */
 type Skip = {
@@ -48,11 +42,7 @@ export const hasCursor = ({ jobs }: Pick<ReviewedSchedule, "jobs">): boolean =>
   jobs.some(({ spec }) => spec.carry);
 
 /** The leader calls this for each request, so it must stay cheap at the limits of a schedule. */
-export function outcomeWarnings(
-  schedule: ReviewedSchedule,
-  mayBeEmpty: MayBeEmpty,
-  isLint = false,
-): readonly string[] {
+export function outcomeChecks(schedule: ReviewedSchedule): readonly FailedCheck[] {
   const { jobs } = schedule;
   const graph = new StepGraph(jobs);
   const polls = jobs.filter(isPoll);
@@ -64,61 +54,17 @@ export function outcomeWarnings(
   const ofRanges = hasCursor(schedule)
     ? skips.flatMap((skip) => heldCursor(skip, graph))
     : [...polls.flatMap(emptyRetry), ...skippedRanges(skips, graph)];
-  const warnings = [
-    ...stepWarnings(jobs),
-    ...polls.flatMap((poll) => pollAfterPoll(poll, graph)),
-    ...ofEmptyRuns,
-    ...ofRanges,
-  ];
-  return [...textsOf(schedule, warnings, isLint), ...quietNeedWarnings(schedule, mayBeEmpty)];
+  return [...polls.flatMap((poll) => pollAfterPoll(poll, graph)), ...ofEmptyRuns, ...ofRanges];
 }
 
-export function allOutcomeWarnings(
-  schedules: readonly ReviewedSchedule[],
-  isLint = false,
-): readonly string[] {
-  const byName = new Map(
-    schedules.map(({ name, needs, jobs }) => [name, { needs, hasPoll: jobs.some(isPoll) }]),
-  );
-  const mayBeEmpty = mayBeEmptyAmong((name) => byName.get(name));
-  return schedules.flatMap((schedule) => outcomeWarnings(schedule, mayBeEmpty, isLint));
-}
+export const TO_BE_ALERTED = "set alert.no_success_for to be alerted if that lasts";
 
-export function quietNeedWarnings(schedule: Settings, mayBeEmpty: MayBeEmpty): readonly string[] {
-  const { needs = [] } = schedule;
-  const quiet = needs.length > 1 && !reportsEmptyRuns(schedule) ? needs.filter(mayBeEmpty) : [];
-  if (quiet.length === 0) return [];
-  const sentence =
-    `it is skipped while ${quiet.join(" or ")} has only empty runs, even if another need has ` +
-    `work; remove that need, or ${TO_BE_ALERTED}`;
-  return textsOf(schedule, [{ name: "quiet-need", sentence }], false);
-}
-
-/** A run that needs an empty run is empty too. Each schedule is visited once, also in a cycle. */
-export function mayBeEmptyAmong(find: (name: string) => Needed | undefined): MayBeEmpty {
-  const known = new Map<string, boolean>();
-  const mayBeEmpty = (name: string): boolean => {
-    if (!known.has(name)) {
-      known.set(name, false);
-      const { hasPoll = false, needs = [] } = find(name) ?? {};
-      known.set(name, hasPoll || needs.some(mayBeEmpty));
-    }
-    return known.get(name) === true;
-  };
-  return mayBeEmpty;
-}
-
-const TO_BE_ALERTED = "set alert.no_success_for to be alerted if that lasts";
-
-const reportsEmptyRuns = ({ doneBy, noSuccessForMillis }: Settings): boolean =>
-  Boolean(doneBy || noSuccessForMillis);
-
-const textsOf = ({ name, accept }: Settings, warnings: readonly Warning[], isLint: boolean) =>
-  warningTexts(warnings, { accept, isLint }).map((text) => `schedule ${name}: ${text}`);
+export const reportsEmptyRuns = (schedule: Omit<ReviewedSchedule, "jobs">): boolean =>
+  Boolean(schedule.doneBy || schedule.noSuccessForMillis);
 
 const isNeed = ({ when }: Dependency): boolean => when === "success" || when === "not_failed";
 
-/** As in `state/runs/flow-work.ts`, so that warnings and outcomes agree. */
+/** As in `state/runs/flow-work.ts`, so that checks and outcomes agree. */
 function lastSteps(graph: StepGraph): readonly NamedStep[] {
   const usual = [...graph.completing(new Map())];
   const required = usual.filter(({ spec }) => !spec.isFinally && !spec.allowFailure);
@@ -137,7 +83,7 @@ function skipsOf(graph: StepGraph, last: readonly NamedStep[]): readonly Skip[] 
   });
 }
 
-function pollAfterPoll(poll: NamedStep, graph: StepGraph): readonly Warning[] {
+function pollAfterPoll(poll: NamedStep, graph: StepGraph): readonly FailedCheck[] {
   const earlier = graph.upstreamOf(poll).find(isPoll);
   if (earlier === undefined) return [];
   const sentence =
@@ -147,7 +93,7 @@ function pollAfterPoll(poll: NamedStep, graph: StepGraph): readonly Warning[] {
 }
 
 /** The work is a step that keeps something before a poll, or a last step that needs no poll. */
-function emptyDespiteWork(graph: StepGraph, last: readonly NamedStep[]): readonly Warning[] {
+function emptyDespiteWork(graph: StepGraph, last: readonly NamedStep[]): readonly FailedCheck[] {
   const isBeforePolls = (step: NamedStep): boolean => !graph.upstreamOf(step).some(isPoll);
   const independent = last.find((step) => !isPoll(step) && isBeforePolls(step));
   const keeps = ({ spec }: NamedStep): boolean => spec.carry || keepsFiles(spec);
@@ -161,7 +107,7 @@ function emptyDespiteWork(graph: StepGraph, last: readonly NamedStep[]): readonl
   });
 }
 
-function partialInput(skips: readonly Skip[], graph: StepGraph): readonly Warning[] {
+function partialInput(skips: readonly Skip[], graph: StepGraph): readonly FailedCheck[] {
   for (const skip of skips.filter(({ cause }) => isPoll(cause))) {
     const { cause, completing, leftOut } = skip;
     const independent = completing.difference(new Set(graph.upstreamOf(cause)));
@@ -180,7 +126,7 @@ function partialInput(skips: readonly Skip[], graph: StepGraph): readonly Warnin
 }
 
 /** A remedy at a later step than the first would make the steps in between optional, and lose their rows. */
-function heldCursor(skip: Skip, graph: StepGraph): readonly Warning[] {
+function heldCursor(skip: Skip, graph: StepGraph): readonly FailedCheck[] {
   const first = firstSkipped(skip, graph);
   const event = skipEvent(skip);
   if (first === undefined || event === null) return [];
@@ -194,7 +140,7 @@ function heldCursor(skip: Skip, graph: StepGraph): readonly Warning[] {
  * Without a cursor, nothing repeats what an empty array has skipped. A step that only combines the
  * array's elements has then missed nothing, unless the schedule selects a range.
  */
-function skippedRanges(skips: readonly Skip[], graph: StepGraph): readonly Warning[] {
+function skippedRanges(skips: readonly Skip[], graph: StepGraph): readonly FailedCheck[] {
   const hasRange = graph.steps.some(({ spec }) =>
     spec.command.some((word) => word.includes("NL_PREVIOUS_AT")),
   );
@@ -242,7 +188,7 @@ function skipEvent({ cause, completing }: Skip): string | null {
 }
 
 /** With `carry`, a retry is shown the same work as the attempt that failed. */
-function emptyRetry({ name, spec }: NamedStep): readonly Warning[] {
+function emptyRetry({ name, spec }: NamedStep): readonly FailedCheck[] {
   if (spec.retries.count === 0) return [];
   const sentence =
     `if ${name} fails after it has consumed its input, its retry finds nothing and the run is ` +

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
-import { allOutcomeWarnings } from "./outcome-warnings.ts";
+import { lintWarnings } from "./lint-warnings.ts";
 import { parseSchedule } from "./schedule-document.ts";
+import { needsAmong, scheduleErrors } from "./schedule-errors.ts";
 
 const POLL = { empty_on_exit: 99 };
 const CARRY = { carry: true, result: { from: "stdout" } };
@@ -9,7 +10,7 @@ const ARRAY = { array: { items_from: "a" } };
 const OUTPUTS = { here: "/data", outputs: "required" };
 const optional = (job: string): object => ({ job, when: "not_failed" });
 
-function warnings(
+function findings(
   schedules: Record<string, Record<string, object | number | string>>,
 ): readonly string[] {
   const parsed = Object.entries(schedules).map(([name, fields]) => {
@@ -19,12 +20,15 @@ function warnings(
     if (!read.ok) throw new Error(JSON.stringify(read.error));
     return { ...read.value, ...read.value.alert };
   });
-  return allOutcomeWarnings(parsed, true);
+  return parsed.flatMap((one) => [
+    ...scheduleErrors(one, needsAmong(parsed)).map(({ sentence }) => `${one.name}: ${sentence}`),
+    ...lintWarnings(one),
+  ]);
 }
 
 test.each<[string, object]>([
-  ["a has empty_on_exit: 1,", { a: { empty_on_exit: 1 } }],
-  ["a has empty_on_exit: 127,", { a: { empty_on_exit: 127 } }],
+  ["in a, ordinary errors also exit with 1,", { a: { empty_on_exit: 1 } }],
+  ["also exit with 127,", { a: { empty_on_exit: 127 } }],
   ["b is skipped whenever a is", { a: POLL, b: { after: [optional("a")] } }],
   [
     "whenever b and c are",
@@ -73,8 +77,8 @@ test.each<[string, object]>([
     "c is skipped and the run is empty",
     { a: POLL, b: POLL, c: { after: ["a", "b"] }, d: { after: "c" } },
   ],
-])("warns that %s", (text, jobs) => {
-  expect(warnings({ etl: { jobs } })).toEqual([expect.stringContaining(text)]);
+])("finds that %s", (text, jobs) => {
+  expect(findings({ etl: { jobs } })).toEqual([expect.stringContaining(text)]);
 });
 
 test.each<[string, object]>([
@@ -114,33 +118,24 @@ test.each<[string, object]>([
     },
   ],
 ])("accepts %s", (_, jobs) => {
-  expect(warnings({ etl: { jobs } })).toEqual([]);
+  expect(findings({ etl: { jobs } })).toEqual([]);
 });
 
-test("ignores a name in accept that no warning has, unless it looks like a mistake", () => {
-  const jobs = { a: { empty_on_exit: 1 } };
-  const accept = ["here-artifacts", "missing-resumes", "shared-files"];
-
-  expect(warnings({ etl: { jobs, accept } })).toEqual([
-    expect.stringContaining("common-exit-code"),
-  ]);
-  expect(() => warnings({ etl: { jobs, accept: ["quiet-needs"] } })).toThrow("mean quiet-need?");
-  expect(() => warnings({ etl: { jobs, accept: ["all"] } })).toThrow("no warning has the name");
-});
-
-test("warns of a quiet need among several, also of an indirect one", () => {
+test("finds a quiet need among several, also of an indirect one", () => {
   const needed = { orders: {}, poll: { jobs: { a: POLL } }, rates: { needs: ["poll"] } };
 
-  const found = warnings({ ...needed, report: { needs: ["orders", "rates"] } });
+  const found = findings({ ...needed, report: { needs: ["orders", "rates"] } });
 
-  expect(found).toEqual([expect.stringContaining("report: it is skipped while rates has")]);
+  expect(found).toEqual([
+    expect.stringContaining("report: the schedule is skipped while rates has"),
+  ]);
 });
 
 test.each([{ done_by: "07:00" }, { no_success_for: "26h" }])("%j reports empty runs", (alert) => {
   const jobs = { a: CARRY, b: { ...POLL, after: "a" } };
   const joined = { jobs: { a: POLL, b: POLL, c: { after: ["a", "b"] } }, alert };
 
-  const found = warnings({ a: joined, b: { jobs, alert }, c: { needs: ["a", "b"], alert } });
+  const found = findings({ a: joined, b: { jobs, alert }, c: { needs: ["a", "b"], alert } });
 
   expect(found).toEqual([]);
 });
@@ -150,7 +145,7 @@ test("the check of a crontab's line is no poll", () => {
     jobs: { a: { entrypoint: ["/bin/sh", "start"], empty_on_exit: 197, retries: 2 } },
   };
 
-  const texts = warnings({ dump: line, rates: line, report: { needs: ["dump", "rates"] } });
+  const texts = findings({ dump: line, rates: line, report: { needs: ["dump", "rates"] } });
 
   expect(texts).toEqual([]);
 });

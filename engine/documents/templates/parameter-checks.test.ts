@@ -1,7 +1,10 @@
 import { expect, test } from "bun:test";
-import { parameterWarnings } from "./parameter-warnings.ts";
+import { parameterChecks } from "./parameter-checks.ts";
 
 const parameters = [{ name: "region" }];
+
+const mistakesIn = (document: object): readonly string[] =>
+  parameterChecks(document).map(({ path, sentence }) => `${path.join(".")}: ${sentence}`);
 
 test.each([
   [{ run: 'echo "$region" $region' }, "run: $region does not get the value of the parameter"],
@@ -13,8 +16,8 @@ test.each([
   [{ command: ["echo", "$region"] }, "command.1: $region does not"],
   [{ image: "etl:${region:-eu}" }, "image: ${region:-…} stays text"],
   [{ finally: { a: { run: "echo $region" } } }, "finally.a.run: $region does not"],
-])("warns once about %j", (fields, warning) => {
-  expect(parameterWarnings({ parameters, ...fields })).toEqual([expect.stringContaining(warning)]);
+])("finds one mistake in %j", (fields, mistake) => {
+  expect(mistakesIn({ parameters, ...fields })).toEqual([expect.stringContaining(mistake)]);
 });
 
 test.each([
@@ -30,19 +33,19 @@ test.each([
   { run: "echo $region", env: { region: "${region}" } },
   { defaults: { env: { region: "eu" } }, jobs: { a: { run: "echo $region" } } },
   { command: ["perl", "-e", "print $region"], files: { "/work/x": "$region" } },
-])("has no warning about %j", (fields) => {
-  expect(parameterWarnings({ parameters, ...fields })).toEqual([]);
+])("finds no mistake in %j", (fields) => {
+  expect(mistakesIn({ parameters, ...fields })).toEqual([]);
 });
 
 test("each template and schedule of a file has its own parameters", () => {
   const jobs = { a: { run: "echo $region" } };
 
-  const warnings = parameterWarnings({
+  const mistakes = mistakesIn({
     templates: { t: { parameters, jobs } },
     schedules: { with: { parameters, jobs }, without: { jobs } },
   });
 
-  expect(warnings.map((warning) => warning.split(":")[0])).toEqual([
+  expect(mistakes.map((mistake) => mistake.split(":")[0])).toEqual([
     "templates.t.jobs.a.run",
     "schedules.with.jobs.a.run",
   ]);

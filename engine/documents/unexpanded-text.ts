@@ -1,0 +1,73 @@
+import type { FieldCheck } from "./checks.ts";
+import type { Fields } from "./document-error.ts";
+import { mapping } from "./flows/each-job.ts";
+
+/** At the start, in a list of paths, or after an option. `HOST:~/file` is expanded on that host. */
+const HOME = /^(?:[/.~$][^\s]*:|-[\w-]+=)?~(?=[/:]|$)/;
+const VARIABLE = /(?<![\\$])\$(?:\{(\w+)\}|([A-Za-z_]\w*))/g;
+const WELL_KNOWN = /^(?:HOME|PATH|PWD|USER|LOGNAME|TMPDIR|HOSTNAME|NL_\w+|XDG_\w+)$/;
+/** The dynamic linker and awk expand these. */
+const OF_OTHER_PROGRAMS = /^(?:ORIGIN|NF|NR)$/;
+/** Variables whose value is read by a shell, or is a single character. A template sets `NL_…`. */
+const LITERAL_VARIABLE =
+  /^(?:NL_|PS\d$|BASH_ENV$|ENV$)|(?:^|_)(?:COMMAND|CMD|SEP|SEPARATOR|DELIM|DELIMITER)$/;
+const EXPANDS_VALUES = /\b(?:eval|envsubst)\b/;
+/** The later words of such a command are read by a shell. */
+const STARTS_SHELL = /^-[a-z]*c$|^--command$|(?:^|\/)(?:ssh|eval|parallel|watch)$/;
+
+/**
+ * Text that a shell would expand, in fields that no shell reads. Passwords, hashes and the syntax of
+ * other programs also contain `$`, so only the usual forms of a variable count.
+ */
+export function unexpandedText(job: Fields, parameters: ReadonlySet<string>): FieldCheck[] {
+  const { approve, result, artifacts } = job;
+  const env = mapping(job["env"]);
+  const names = { parameters, env };
+  const script = textsOf(job["run"] ?? job["command"]).join(" ");
+  const found: FieldCheck[] = [];
+  const fail = (text: string | undefined, remedy: string, ...path: readonly string[]): void => {
+    const sentence = `${text} stays text, because no shell reads this field; ${remedy}`;
+    if (text !== undefined) found.push({ name: "unexpanded-text", path, sentence });
+  };
+  for (const [name, value] of Object.entries(env)) {
+    if (typeof value !== "string" || isLiteral(name, script)) continue;
+    const text = HOME.test(value) ? "~" : variableIn(value, names);
+    fail(text, `write the value itself, or export ${name} in the script`, "env", name);
+  }
+  fail(variableIn(textsOf(approve).join(), names), "use a parameter", "approve");
+  fail(variableIn(textsOf(artifacts).join(), names), "write * instead", "artifacts");
+  for (const [field, paths] of Object.entries({ result, artifacts, command: ownWords(job) })) {
+    const hasHome = textsOf(paths).some((path) => path.startsWith("~/"));
+    fail(hasHome || paths === "~" ? "~" : undefined, "write the whole path", field);
+  }
+  return found;
+}
+
+const textsOf = (value: unknown): readonly string[] =>
+  [value].flat().filter((one) => typeof one === "string");
+
+const isLiteral = (name: string, script: string): boolean =>
+  LITERAL_VARIABLE.test(name) || EXPANDS_VALUES.test(script) || script.includes(`-c "$${name}"`);
+
+/** The words of `command` that its program receives as they are. An entrypoint may be a shell. */
+function ownWords({ command, entrypoint }: Fields): readonly string[] {
+  const words = textsOf(entrypoint).some(Boolean) ? [] : textsOf(command);
+  const shell = words.findIndex((word) => STARTS_SHELL.test(word));
+  return shell < 0 ? words : words.slice(0, shell);
+}
+
+type Names = { readonly parameters: ReadonlySet<string>; readonly env: Fields };
+
+/** A name in lower case is not quoted, because it may be part of a password. */
+function variableIn(text: string, { parameters, env }: Names): string | undefined {
+  const [found] =
+    text.matchAll(VARIABLE).find(({ 0: whole, 1: braced, 2: bare, index }) => {
+      const name = braced ?? bare ?? "";
+      if (parameters.has(name) || OF_OTHER_PROGRAMS.test(name)) return false;
+      if (WELL_KNOWN.test(name) || Object.hasOwn(env, name)) return true;
+      const startsWord = braced !== undefined || /^[\s/:=_.,@"'-]?$/.test(text[index - 1] ?? "");
+      const isPath = text[index + whole.length] === "/";
+      return startsWord && (!/[a-z]/.test(name) || isPath || text === `\${${name}}`);
+    }) ?? [];
+  return found && (/[a-z]/.test(found) ? "a name after $" : found);
+}
