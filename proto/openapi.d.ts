@@ -162,6 +162,8 @@ export type JobDocument = {
     readonly batch?: number;
     readonly only?: ReadonlyArray<number>;
   };
+  /** With `all_nodes`, run on each node that can, and leave out the others */
+  readonly skip_unsuited?: boolean;
   /** Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse` */
   readonly concurrency?: string | {
     readonly key: string;
@@ -578,6 +580,8 @@ export type StepDocument = {
     readonly batch?: number | Placeholder;
     readonly only?: ReadonlyArray<number | Placeholder>;
   };
+  /** With `all_nodes`, run on each node that can, and leave out the others */
+  readonly skip_unsuited?: boolean | Placeholder;
   /** Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse` */
   readonly concurrency?: string | {
     readonly key: string;
@@ -713,6 +717,7 @@ export type JobSpec = {
     readonly columns?: number;
     readonly batch?: number;
   };
+  readonly skipUnsuited: boolean;
   readonly concurrency?: {
     readonly key: string;
     readonly overlap: "queue" | "replace" | "refuse";
@@ -889,6 +894,8 @@ export type JobDefinition = {
     readonly batch?: number;
     readonly only?: ReadonlyArray<number>;
   };
+  /** With `all_nodes`, run on each node that can, and leave out the others */
+  readonly skip_unsuited?: boolean;
   /** Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse` */
   readonly concurrency?: string | {
     readonly key: string;

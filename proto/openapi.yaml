@@ -3853,6 +3853,9 @@ components:
                     minimum: -9007199254740991
                     maximum: 9007199254740991
               additionalProperties: false
+        skip_unsuited:
+          description: "With `all_nodes`, run on each node that can, and leave out the others"
+          type: boolean
         concurrency:
           description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
           anyOf:
@@ -4521,6 +4524,8 @@ components:
             - items
             - only
           additionalProperties: {}
+        skipUnsuited:
+          type: boolean
         concurrency:
           type: object
           properties:
@@ -4612,6 +4617,7 @@ components:
         - submittedMemoryBytes
         - notify
         - after
+        - skipUnsuited
         - description
         - approve
         - allowFailure
@@ -5147,6 +5153,9 @@ components:
                     minimum: -9007199254740991
                     maximum: 9007199254740991
               additionalProperties: {}
+        skip_unsuited:
+          description: "With `all_nodes`, run on each node that can, and leave out the others"
+          type: boolean
         concurrency:
           description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
           anyOf:
@@ -6829,6 +6838,11 @@ components:
                         maximum: 9007199254740991
                       - $ref: "#/components/schemas/Placeholder"
               additionalProperties: false
+        skip_unsuited:
+          description: "With `all_nodes`, run on each node that can, and leave out the others"
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
         concurrency:
           description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
           anyOf:
@@ -9541,6 +9555,9 @@ components:
                     minimum: -9007199254740991
                     maximum: 9007199254740991
               additionalProperties: false
+        skip_unsuited:
+          description: "With `all_nodes`, run on each node that can, and leave out the others"
+          type: boolean
         concurrency:
           description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
           anyOf:
@@ -12008,6 +12025,11 @@ components:
                         maximum: 9007199254740991
                       - $ref: "#/components/schemas/Placeholder"
               additionalProperties: false
+        skip_unsuited:
+          description: "With `all_nodes`, run on each node that can, and leave out the others"
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
         concurrency:
           description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
           anyOf:

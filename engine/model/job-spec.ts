@@ -113,6 +113,8 @@ export type JobSpec = {
   readonly after: readonly Dependency[];
   /** Runs the job as an array; null = a single job. */
   readonly array: ArraySpec | null;
+  /** An `all_nodes` array has an element for each node that can run it, and for no other. */
+  readonly skipUnsuited: boolean;
   /** Only one job with the same key runs at a time; null = no key. */
   readonly concurrency: Concurrency | null;
   /** The question that a user must approve before the job starts; empty = none. */

@@ -28,11 +28,7 @@ export function idleNodes(
     }))
     .filter((one) => closedTo(one) === null && includes(one.node));
   const units = new MissingUnits(view);
-  const obstacleOn = (one: Capacity, demand: Demand): Obstacle | null => {
-    const obstacle =
-      permanentObstacle(one, demand) ?? units.on(one.node, demand.requirements.claims);
-    return obstacle?.kind === "units-held" ? null : obstacle;
-  };
+  const obstacleOn = (one: Capacity, demand: Demand) => idleObstacle(one, demand, units);
   const describe = (demand: Demand): string => {
     let closest = "";
     for (const one of intendedFirst(nodes, demand)) {
@@ -54,6 +50,27 @@ export function idleNodes(
     unmet: (demand) => known.getOrInsertComputed(demand.key, () => describe(demand)),
     suitableFor: (demand) => suitable.getOrInsertComputed(demand.key, () => findSuitable(demand)),
   };
+}
+
+/** Why a node could not run such a job even if it were idle; empty if it could, or may soon. */
+export function unsuitedText(view: ClusterView, node: NodeRecord, demand: Demand): string {
+  const [capacity] = capacitiesOf({ view }, [node]);
+  const obstacle =
+    capacity && idleObstacle({ ...capacity, machines: null }, demand, new MissingUnits(view));
+  const isPassing = obstacle?.kind === "joining" || obstacle?.kind === "unregistered";
+  return obstacle && !isPassing ? `${node.id} ${reasonFor(obstacle)}` : "";
+}
+
+/** Whether only a change to the nodes could let such a job start. A joining node may still suit it. */
+export const isUnrunnable = (view: ClusterView, demand: Demand): boolean =>
+  idleNodes(view, ({ seat }) => seat !== "leaving").suitableFor(demand).length === 0 &&
+  capacitiesOf({ view }, view.commonNodes.values()).every(
+    ({ node, awaitsExemptionEnd }) => node.registered && !awaitsExemptionEnd,
+  );
+
+function idleObstacle(one: Capacity, demand: Demand, units: MissingUnits): Obstacle | null {
+  const obstacle = permanentObstacle(one, demand) ?? units.on(one.node, demand.requirements.claims);
+  return obstacle?.kind === "units-held" ? null : obstacle;
 }
 
 /** A job with `here` is meant for the nodes that have its directory. */

@@ -302,7 +302,7 @@ export interface ClusterView {
   readonly owners: Pick<JobOwners, "of" | "all" | "runningElements"> & {
     readonly turns: Pick<JobOwners["turns"], "newest" | "lastTurn">;
   };
-  readonly waits: Pick<JobWaits, "forItems" | "forApproval" | "overdue">;
+  readonly waits: Pick<JobWaits, "forNodes" | "forItems" | "forApproval" | "overdue">;
   readonly blobs: Omit<BlobIndex, "note" | "noteJob">;
   /** The total size of the distinct specs of all stored jobs. */
   readonly specBytes: number;

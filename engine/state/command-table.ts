@@ -6,6 +6,7 @@ import { SET_TEAM } from "./access/set-team.ts";
 import { SET_USER } from "./access/set-user.ts";
 import { SET_ALERTS } from "./alerts/set-alerts.ts";
 import { DECIDE_APPROVAL } from "./approvals/decide-approval.ts";
+import { FAIL_UNSUITED } from "./arrays/fail-unsuited.ts";
 import { FAN_OUT } from "./arrays/fan-out.ts";
 import { FEED_ITEMS } from "./arrays/feed-items.ts";
 import { FINISH_EVACUATION } from "./blobs/evacuation.ts";
@@ -87,6 +88,7 @@ export const COMMANDS = {
   decideApproval: DECIDE_APPROVAL,
   timeOutPending: TIME_OUT_PENDING,
   fanOut: FAN_OUT,
+  failUnsuited: FAIL_UNSUITED,
   feedItems: FEED_ITEMS,
   removeJob: REMOVE_JOB,
   collectJobs: COLLECT_JOBS,

@@ -137,6 +137,16 @@ describe("nl up and nl down", () => {
     expect(output()).toBe(`try 1\nnl: ${id} was restarted: this is attempt 2\ntry 2\n`);
   });
 
+  test("run fails at once if no node can run its job, or one of all nodes cannot", async () => {
+    const [single, all] = await Promise.all([
+      cluster.nl(["run", "--require", "gpu=a100", "--", "true"]),
+      cluster.nl(["run", "--all-nodes", "--cpu", "900", "--", "true"]),
+    ]);
+
+    expect(single).toMatchObject({ code: 125, stderr: expect.stringMatching(/hint: .*gpu=a100/) });
+    expect(all).toMatchObject({ code: 8, stderr: expect.stringContaining("n2 is too small") });
+  });
+
   test("run passes bytes through unchanged and adds none", async () => {
     const run = await cluster.nl([
       "run",

@@ -3,6 +3,7 @@ import { pause } from "../../../engine/client/pause.ts";
 import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import type { NodeChange } from "../../../engine/model/node/node-change.ts";
 import type { Invocation } from "../../cli/invocation.ts";
+import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import { asTyped } from "../../cli/program-name.ts";
 import type { World } from "../../cli/world.ts";
 import { ProgressLine } from "../../print/progress-line.ts";
@@ -15,6 +16,8 @@ type ReportOptions = {
   /** Nothing is printed if the job starts within this time. */
   readonly quietMillis?: number;
   readonly pollMillis?: number;
+  /** Called instead of a report if no present node could ever run the job. */
+  readonly onUnrunnable?: (failure: NlFailure) => Promise<void>;
 };
 
 /** Most jobs start sooner, and so cost no extra call. */
@@ -42,19 +45,38 @@ async function pollAndReport(
   { line, signal }: { readonly line: ProgressLine; readonly signal: AbortSignal },
 ): Promise<void> {
   const reported = new Set<string>();
-  const { jobId, world, quietMillis = 1_500, pollMillis = 1_000 } = options;
-  // A terminal learns at once of a wait that only a change to a node can end.
-  let delayMillis = world.errIsTerminal ? Math.max(0, quietMillis - FIRST_CHECK_MILLIS) : 0;
+  const { jobId, quietMillis = 1_500, pollMillis = 1_000 } = options;
+  let delayMillis = checksEarly(options) ? Math.max(0, quietMillis - FIRST_CHECK_MILLIS) : 0;
   await pause(quietMillis - delayMillis, signal);
   while (!signal.aborted) {
     const waiting = await waitStatus(client, jobId);
     if (signal.aborted || waiting === null) break;
-    if (delayMillis === 0 || waiting.remedy !== "")
+    if (waiting.isUnrunnable && options.onUnrunnable) await giveUp(client, options);
+    else if (delayMillis === 0 || waiting.remedy !== "")
       await print(waiting, options, { line, reported });
     await pause(delayMillis || pollMillis, signal);
     delayMillis = 0;
   }
   line.clear();
+}
+
+/** These learn at once of a wait that only a change to a node can end. */
+const checksEarly = ({ world, onUnrunnable }: ReportOptions): boolean =>
+  world.errIsTerminal || onUnrunnable !== undefined;
+
+/** The state that was polled may be from before a change to a node, so the leader must confirm it. */
+async function giveUp(client: JobReader, options: ReportOptions): Promise<void> {
+  const answer = await client.getJob(options.jobId);
+  if (!answer.ok || !answer.value.isUnrunnable) return;
+  const { job, remedy = "", nodeChange } = answer.value;
+  const words = job?.waitingFor ?? "";
+  const reason = cleanLine(remedy === "" ? words : words.replace(`: ${remedy}`, ""));
+  const steps = [
+    await remedyFor({ remedy: cleanLine(remedy), nodeChange }, options),
+    "to wait for such a node, pass --pending-timeout TIME",
+  ];
+  const message = `no node can run this job: ${reason.replace(/^waits for/, "it needs")}`;
+  await options.onUnrunnable?.(nlFailure("refused", message, steps.filter(Boolean).join("; ")));
 }
 
 async function print(
@@ -75,13 +97,19 @@ async function print(
 /** The reason for a wait, and a second line with its remedy. */
 export async function withHint(
   { words, remedy, nodeChange }: Omit<Waiting, "state">,
+  options: Pick<ReportOptions, "invocation" | "world">,
+): Promise<string> {
+  const hint = asTyped(await remedyFor({ remedy, nodeChange }, options), options.world.env);
+  return `${words.replace(`: ${remedy}`, "")}\nhint: ${hint}\n`;
+}
+
+async function remedyFor(
+  { remedy, nodeChange }: Pick<Waiting, "remedy" | "nodeChange">,
   { invocation, world }: Pick<ReportOptions, "invocation" | "world">,
 ): Promise<string> {
   const { remedyHint, targetedCluster } = await import("./remedy-hint.ts");
   const local = invocation === undefined ? null : targetedCluster(invocation, world);
-  const text = nodeChange === undefined ? remedy : cleanLine(remedyHint(nodeChange, local));
-  const hint = asTyped(text, world.env);
-  return `${words.replace(`: ${remedy}`, "")}\nhint: ${hint}\n`;
+  return nodeChange === undefined ? remedy : cleanLine(remedyHint(nodeChange, local));
 }
 
 type Waiting = {
@@ -89,6 +117,7 @@ type Waiting = {
   readonly words: string;
   readonly remedy: string;
   readonly nodeChange?: NodeChange | undefined;
+  readonly isUnrunnable?: boolean | undefined;
 };
 
 const NOT_KNOWN: Waiting = { state: "", words: "", remedy: "" };
@@ -103,7 +132,8 @@ async function waitStatus(client: JobReader, jobId: string): Promise<Waiting | n
   // Avoid repeating the verb of "waits for build (01j9xk5a)".
   const waits = reason.startsWith("waits ") ? reason : `waits${why}`;
   const remedy = cleanLine(answer.value.remedy ?? "");
-  const { nodeChange } = answer.value;
-  if (state === "pending") return { state, words: `nl: ${id} ${waits}`, remedy, nodeChange };
+  const { nodeChange, isUnrunnable } = answer.value;
+  if (state === "pending")
+    return { state, words: `nl: ${id} ${waits}`, remedy, nodeChange, isUnrunnable };
   return state === "assigned" ? { state, words: why && `nl: ${id}${why}`, remedy } : null;
 }

@@ -76,12 +76,14 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
       return interrupted.aborted ? EXIT_INTERRUPTED : 0;
     }
     if (whole.array !== null) {
-      const { followNodes } = await import("../../map/follow-nodes.ts");
-      return await followNodes(client, jobId, { invocation, world });
+      const { followArray } = await import("../../map/follow-array.ts");
+      const printing = { inOrder: false, isTagged: true, cancels: true };
+      return await followArray({ client, invocation, world, jobId, ...printing });
     }
     const expectsRestart = whole.retries.count > 0 || invocation.text("on-lost") === "rerun";
     const output = new RunOutput({ client, jobId, world, expectsRestart });
-    const following = { client, jobId, world, output, invocation };
+    const awaitsNode = whole.pendingTimeoutMillis > 0;
+    const following = { client, jobId, world, output, invocation, awaitsNode };
     const job = await followWithInput(following, existed);
     const code = await reportExit(job, client, world);
     if (!interrupted.aborted) output.end();
@@ -206,6 +208,8 @@ type Following = CommandContext & {
   readonly client: Client;
   readonly jobId: JobId;
   readonly output: RunOutput;
+  /** It waits even if no present node could run the job. */
+  readonly awaitsNode: boolean;
 };
 
 /** A job that has already finished is compared first, so that no wrong output is printed. */
@@ -232,7 +236,13 @@ async function follow(following: Following, input: BufferedInput | null): Promis
   if (input !== null) void sendInput(input, sending);
   const interrupts = cancelOnInterrupt(client, jobId, world);
   const waiting = client.waitJob(jobId, letGo.signal);
-  const hasStarted = reportWaiting(client, { jobId, world, invocation });
+  const unrunnable: NlFailure[] = [];
+  const onUnrunnable = async (failure: NlFailure): Promise<void> => {
+    unrunnable.push(failure);
+    await client.cancelJob(jobId);
+  };
+  const givingUp = !following.awaitsNode && { onUnrunnable };
+  const hasStarted = reportWaiting(client, { jobId, world, invocation, ...givingUp });
   const copying = copyOutput({ client, jobId, output, hasStarted }, letGo.signal);
   try {
     const ended = await Promise.race([waiting, copying.then(() => waiting)]);
@@ -241,6 +251,7 @@ async function follow(following: Following, input: BufferedInput | null): Promis
         ...ended.error,
         hint: `to keep waiting for the job: nl wait ${jobId}`,
       });
+    if (unrunnable[0] && ended.value.state === "cancelled") throw unrunnable[0];
     await copying;
     await output.beginAttempt(lastStarted(ended.value));
     await output.release("stdout");

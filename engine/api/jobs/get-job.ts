@@ -5,6 +5,8 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import { changeMessage } from "../../model/node/node-change.ts";
+import { demandOf } from "../../scheduler/capacity.ts";
+import { isUnrunnable } from "../../scheduler/unmet-demands.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { newerRun } from "../../state/lineage/latest-runs.ts";
@@ -126,6 +128,7 @@ type CallContext = { readonly context: ApiContext; readonly caller: Caller };
 function answer({ context, caller }: CallContext, job: Job, reading: Reading): GetJobResponse {
   const why = whyWaiting(context);
   const waiting = why.of(job.id);
+  const lacksNode = waiting?.position === 0 && waiting.nodes.length > 0;
   return {
     job: redactJob(
       { caller, view: reading.view },
@@ -134,6 +137,7 @@ function answer({ context, caller }: CallContext, job: Job, reading: Reading): G
     ),
     remedy: waiting?.remedy,
     nodeChange: changeMessage(waiting?.nodeChange),
+    isUnrunnable: (lacksNode && isUnrunnable(reading.view, demandOf(job))) || undefined,
     index: reading.view.appliedIndex,
     ageMillis: reading.ageMillis,
   };

@@ -2,26 +2,33 @@ import { addCount } from "../../lib/collections/add-count.ts";
 import { err, type Result } from "../../lib/result.ts";
 import type { JobId } from "../../model/ids.ts";
 import { ITEMS_FROM_BYTES_MAX } from "../../model/job-fields/items-from.ts";
+import { demandOf } from "../../scheduler/capacity.ts";
 import { type ItemsSource, itemsSource } from "../../scheduler/items-source.ts";
-import { matchingNodes } from "../../scheduler/matching-nodes.ts";
+import { matchingNodes, skipsUnsuited } from "../../scheduler/matching-nodes.ts";
+import { unsuitedText } from "../../scheduler/unmet-demands.ts";
 import { activeMillis } from "../../state/cluster/pause.ts";
-import type { Job } from "../../state/cluster-state.ts";
+import type { Job, NodeRecord } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { Leadership } from "../leadership.ts";
 import { parseItems } from "./parse-items.ts";
 
 /** Per user, so that reads from an unresponsive node do not delay the arrays of other users. */
 const READS_PER_USER_MAX = 4;
+/** The reason may quote labels and paths. */
+const DETAIL_LENGTH_MAX = 300;
 
 /**
  * Lists the items of each array with `items_from` or `all_nodes` that has started, and proposes
- * `fan-out`. An unavailable result is waited for until the array's start timeout.
+ * `fan-out`. An unavailable result is waited for until the array's start timeout. An element of
+ * `all_nodes` fails if its node cannot run it.
  */
 export class FanOutArrays {
   readonly #leadership: Leadership;
   /** Arrays that are being read or proposed, or that wait for a retry. */
   readonly #busy = new Set<JobId>();
   readonly #readsByUser = new Map<string, number>();
+  /** Records are replaced when they change, so each pair is checked once. */
+  readonly #suited = new WeakMap<Job, NodeRecord>();
   #isCheckDue = false;
 
   constructor(leadership: Leadership) {
@@ -31,11 +38,12 @@ export class FanOutArrays {
   /** Call at the start of the term and whenever the state has changed. */
   checkSoon(): void {
     const { view } = this.#leadership.options.replica;
-    if (this.#isCheckDue || view.waits.forItems.size === 0) return;
+    if (this.#isCheckDue || view.waits.forItems.size + view.waits.forNodes.size === 0) return;
     this.#isCheckDue = true;
     this.#leadership.soon(() => {
       this.#isCheckDue = false;
       this.#check();
+      this.#checkElements();
     });
   }
 
@@ -49,6 +57,30 @@ export class FanOutArrays {
       if (specOf(job.spec).array?.allNodes) this.#propose(job, matchingNodes(view, job));
       else this.#readSource(job);
     }
+  }
+
+  #checkElements(): void {
+    const { view } = this.#leadership.options.replica;
+    for (const [nodeId, jobIds] of view.waits.forNodes) {
+      const node = view.nodes.get(nodeId);
+      for (const job of [...jobIds].flatMap((id) => view.jobs.get(id) ?? []))
+        if (node && this.#suited.get(job) !== node) this.#checkElement(job, node);
+    }
+  }
+
+  #checkElement(job: Job, node: NodeRecord): void {
+    const { view } = this.#leadership.options.replica;
+    if (this.#busy.has(job.id) || skipsUnsuited(view, specOf(job.spec))) return;
+    const cause = unsuitedText(view, node, demandOf(job));
+    if (cause === "") {
+      this.#suited.set(job, node);
+      return;
+    }
+    this.#busy.add(job.id);
+    const detail = `node ${cause}`.slice(0, DETAIL_LENGTH_MAX).toWellFormed();
+    this.#leadership.propose({ kind: "fail-unsuited", jobId: job.id, detail }, () =>
+      this.#retryLater(job),
+    );
   }
 
   #readSource(job: Job): void {

@@ -52,6 +52,11 @@ export const FORMER_STEP_DEFAULTS: readonly StepDefault[] = [
     appliesTo: ({ killMode }) => killMode === "control-group",
   },
   {
+    summary: "skip_unsuited is added, so that all_nodes still leaves out nodes that cannot run it",
+    fields: { skipUnsuited: true },
+    appliesTo: ({ array }) => array?.allNodes === true,
+  },
+  {
     summary: "outputs: optional is added, so that a step may still write none of its artifacts",
     fields: { mayLackArtifacts: true },
     appliesTo: ({ artifacts, here }) => artifacts.length > 0 && here === "",

@@ -177,8 +177,9 @@ function readRequirements(
   const labels = needs.map(({ label, writes }) => [label, writes]);
   const claims = claimsOf(decoded.value);
   const ignoresLowDisk = runsOnLowDisk(decoded.value);
-  // An older worker does what `kill_mode: stop` means (`task-request.ts`).
-  const hereLevel = isHere ? levelOfSpec({ ...decoded.value, killMode: "process" }) : undefined;
+  // The leader applies these fields, so an older personal worker need not know them.
+  const ofLeader = { killMode: "control-group", skipUnsuited: false } as const;
+  const hereLevel = isHere ? levelOfSpec({ ...decoded.value, ...ofLeader }) : undefined;
   const machines = machineList(decoded.value, bytes);
   const key = JSON.stringify([
     hereLevel,

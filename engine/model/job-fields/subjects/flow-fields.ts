@@ -72,6 +72,13 @@ export const FLOW_FIELDS = {
       },
     ],
   },
+  skipUnsuited: {
+    type: "boolean",
+    name: "skip_unsuited",
+    default: false,
+    level: 15,
+    description: "With `all_nodes`, run on each node that can, and leave out the others",
+  },
   concurrency: {
     type: "custom",
     name: "concurrency",

@@ -107,6 +107,7 @@ export interface Command {
     | { $case: "recordDelivery"; value: RecordDelivery }
     | { $case: "timeOutFlow"; value: TimeOutFlow }
     | { $case: "fanOut"; value: FanOut }
+    | { $case: "failUnsuited"; value: FailUnsuited }
     | { $case: "timeOutPending"; value: TimeOutPending }
     | { $case: "putTemplate"; value: PutTemplate }
     | { $case: "removeTemplate"; value: RemoveTemplate }
@@ -163,6 +164,12 @@ export interface FanOut {
   jobId: string;
   items: string[];
   error: string;
+}
+
+/** Fails an element of an `all_nodes` array whose node cannot run it. Requires feature level 15. */
+export interface FailUnsuited {
+  jobId: string;
+  detail: string;
 }
 
 /** The next items of an array with `items_hash`, or the reason why there are none. */
@@ -924,6 +931,9 @@ export const Command: MessageFns<Command> = {
       case "fanOut":
         FanOut.encode(message.kind.value, writer.uint32(362).fork()).join();
         break;
+      case "failUnsuited":
+        FailUnsuited.encode(message.kind.value, writer.uint32(3274).fork()).join();
+        break;
       case "timeOutPending":
         TimeOutPending.encode(message.kind.value, writer.uint32(370).fork()).join();
         break;
@@ -1469,6 +1479,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "fanOut", value: FanOut.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 409: {
+            if (tag !== 3274) {
+              break;
+            }
+
+            message.kind = { $case: "failUnsuited", value: FailUnsuited.decode(reader, reader.uint32()) };
             continue;
           }
           case 46: {
@@ -2039,6 +2057,12 @@ export const Command: MessageFns<Command> = {
         }
         break;
       }
+      case "failUnsuited": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "failUnsuited", value: FailUnsuited.fromPartial(object.kind.value) };
+        }
+        break;
+      }
       case "timeOutPending": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "timeOutPending", value: TimeOutPending.fromPartial(object.kind.value) };
@@ -2469,6 +2493,73 @@ export const FanOut: MessageFns<FanOut> = {
     message.jobId = object.jobId ?? "";
     message.items = object.items?.map((e) => e) || [];
     message.error = object.error ?? "";
+    return message;
+  },
+};
+
+function createBaseFailUnsuited(): FailUnsuited {
+  return { jobId: "", detail: "" };
+}
+
+export const FailUnsuited: MessageFns<FailUnsuited> = {
+  encode(message: FailUnsuited, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.jobId !== "") {
+      writer.uint32(10).string(message.jobId);
+    }
+    if (message.detail !== "") {
+      writer.uint32(18).string(message.detail);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FailUnsuited {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFailUnsuited();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FailUnsuited>): FailUnsuited {
+    return FailUnsuited.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FailUnsuited>): FailUnsuited {
+    const message = createBaseFailUnsuited();
+    message.jobId = object.jobId ?? "";
+    message.detail = object.detail ?? "";
     return message;
   },
 };

@@ -156,7 +156,11 @@ export interface GetJobResponse {
     | string
     | undefined;
   /** The same remedy as fields, if it changes a node's settings. */
-  nodeChange?: NodeChange | undefined;
+  nodeChange?:
+    | NodeChange
+    | undefined;
+  /** The job waits only for a node, and no present one could ever run it. */
+  isUnrunnable?: boolean | undefined;
 }
 
 /** A remedy that changes a node's settings. The command depends on how the node was started. */
@@ -1976,7 +1980,7 @@ export const GetJobRequest: MessageFns<GetJobRequest> = {
 };
 
 function createBaseGetJobResponse(): GetJobResponse {
-  return { job: undefined, index: 0, ageMillis: 0, remedy: undefined, nodeChange: undefined };
+  return { job: undefined, index: 0, ageMillis: 0, remedy: undefined, nodeChange: undefined, isUnrunnable: undefined };
 }
 
 export const GetJobResponse: MessageFns<GetJobResponse> = {
@@ -1995,6 +1999,9 @@ export const GetJobResponse: MessageFns<GetJobResponse> = {
     }
     if (message.nodeChange !== undefined) {
       NodeChange.encode(message.nodeChange, writer.uint32(42).fork()).join();
+    }
+    if (message.isUnrunnable !== undefined) {
+      writer.uint32(1640).bool(message.isUnrunnable);
     }
     return writer;
   },
@@ -2052,6 +2059,14 @@ export const GetJobResponse: MessageFns<GetJobResponse> = {
             message.nodeChange = NodeChange.decode(reader, reader.uint32());
             continue;
           }
+          case 205: {
+            if (tag !== 1640) {
+              break;
+            }
+
+            message.isUnrunnable = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2076,6 +2091,7 @@ export const GetJobResponse: MessageFns<GetJobResponse> = {
     message.nodeChange = (object.nodeChange !== undefined && object.nodeChange !== null)
       ? NodeChange.fromPartial(object.nodeChange)
       : undefined;
+    message.isUnrunnable = object.isUnrunnable ?? undefined;
     return message;
   },
 };

@@ -142,8 +142,10 @@ export interface JobSpec {
   oversubscribe: boolean;
   /**
    * The following fields require feature level 15.
-   * `outputs: optional` together with `artifacts`: the job completes although no file matches.
+   * An `all_nodes` array has an element for each node that can run it, and for no other.
    */
+  skipUnsuited: boolean;
+  /** `outputs: optional` together with `artifacts`: the job completes although no file matches. */
   mayLackArtifacts: boolean;
   /** The text that `carry` passes on may have several lines. */
   multilineCursor: boolean;
@@ -332,6 +334,7 @@ function createBaseJobSpec(): JobSpec {
     killMode: "",
     mailto: "",
     oversubscribe: false,
+    skipUnsuited: false,
     mayLackArtifacts: false,
     multilineCursor: false,
     lacksInput: false,
@@ -541,6 +544,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.oversubscribe !== false) {
       writer.uint32(928).bool(message.oversubscribe);
+    }
+    if (message.skipUnsuited !== false) {
+      writer.uint32(1640).bool(message.skipUnsuited);
     }
     if (message.mayLackArtifacts !== false) {
       writer.uint32(1680).bool(message.mayLackArtifacts);
@@ -1112,6 +1118,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.oversubscribe = reader.bool();
             continue;
           }
+          case 205: {
+            if (tag !== 1640) {
+              break;
+            }
+
+            message.skipUnsuited = reader.bool();
+            continue;
+          }
           case 210: {
             if (tag !== 1680) {
               break;
@@ -1250,6 +1264,7 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.killMode = object.killMode ?? "";
     message.mailto = object.mailto ?? "";
     message.oversubscribe = object.oversubscribe ?? false;
+    message.skipUnsuited = object.skipUnsuited ?? false;
     message.mayLackArtifacts = object.mayLackArtifacts ?? false;
     message.multilineCursor = object.multilineCursor ?? false;
     message.lacksInput = object.lacksInput ?? false;
