@@ -179,6 +179,8 @@ export type JobDocument = {
   readonly carry?: boolean;
   /** With `carry`, a text result may have several lines (`nl help carry`) */
   readonly multiline_cursor?: boolean;
+  /** Merge the inputs with the upload, and set `$NL_INPUTS` to `/work` (`nl help inputs`) */
+  readonly merge_inputs?: boolean;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number;
   /** Names of checks to skip, such as `[quiet-need]` (`nl help warnings`) */
@@ -597,6 +599,8 @@ export type StepDocument = {
   readonly carry?: boolean | Placeholder;
   /** With `carry`, a text result may have several lines (`nl help carry`) */
   readonly multiline_cursor?: boolean | Placeholder;
+  /** Merge the inputs with the upload, and set `$NL_INPUTS` to `/work` (`nl help inputs`) */
+  readonly merge_inputs?: boolean | Placeholder;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number | Placeholder;
   /** Names of checks to skip, such as `[quiet-need]` (`nl help warnings`) */
@@ -727,6 +731,7 @@ export type JobSpec = {
   readonly allowFailure: boolean;
   readonly carry: boolean;
   readonly multilineCursor: boolean;
+  readonly mergesInputs: boolean;
   readonly emptyOnExit: number;
   readonly isFinally: boolean;
   readonly flowTimeoutMillis: number;
@@ -911,6 +916,8 @@ export type JobDefinition = {
   readonly carry?: boolean;
   /** With `carry`, a text result may have several lines (`nl help carry`) */
   readonly multiline_cursor?: boolean;
+  /** Merge the inputs with the upload, and set `$NL_INPUTS` to `/work` (`nl help inputs`) */
+  readonly merge_inputs?: boolean;
   /** Exit code that means nothing to do: the step is skipped, and its run is empty */
   readonly empty_on_exit?: number;
 };

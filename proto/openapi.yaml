@@ -3888,6 +3888,9 @@ components:
         multiline_cursor:
           description: "With `carry`, a text result may have several lines (`nl help carry`)"
           type: boolean
+        merge_inputs:
+          description: "Merge the inputs with the upload, and set `$NL_INPUTS` to `/work` (`nl help inputs`)"
+          type: boolean
         empty_on_exit:
           description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
           type: integer
@@ -4551,6 +4554,8 @@ components:
           type: boolean
         multilineCursor:
           type: boolean
+        mergesInputs:
+          type: boolean
         emptyOnExit:
           type: number
         isFinally:
@@ -4623,6 +4628,7 @@ components:
         - allowFailure
         - carry
         - multilineCursor
+        - mergesInputs
         - emptyOnExit
         - isFinally
         - flowTimeoutMillis
@@ -5187,6 +5193,9 @@ components:
           type: boolean
         multiline_cursor:
           description: "With `carry`, a text result may have several lines (`nl help carry`)"
+          type: boolean
+        merge_inputs:
+          description: "Merge the inputs with the upload, and set `$NL_INPUTS` to `/work` (`nl help inputs`)"
           type: boolean
         empty_on_exit:
           description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
@@ -6880,6 +6889,11 @@ components:
             - $ref: "#/components/schemas/Placeholder"
         multiline_cursor:
           description: "With `carry`, a text result may have several lines (`nl help carry`)"
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
+        merge_inputs:
+          description: "Merge the inputs with the upload, and set `$NL_INPUTS` to `/work` (`nl help inputs`)"
           anyOf:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"
@@ -9590,6 +9604,9 @@ components:
         multiline_cursor:
           description: "With `carry`, a text result may have several lines (`nl help carry`)"
           type: boolean
+        merge_inputs:
+          description: "Merge the inputs with the upload, and set `$NL_INPUTS` to `/work` (`nl help inputs`)"
+          type: boolean
         empty_on_exit:
           description: "Exit code that means nothing to do: the step is skipped, and its run is empty"
           type: integer
@@ -12067,6 +12084,11 @@ components:
             - $ref: "#/components/schemas/Placeholder"
         multiline_cursor:
           description: "With `carry`, a text result may have several lines (`nl help carry`)"
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
+        merge_inputs:
+          description: "Merge the inputs with the upload, and set `$NL_INPUTS` to `/work` (`nl help inputs`)"
           anyOf:
             - type: boolean
             - $ref: "#/components/schemas/Placeholder"

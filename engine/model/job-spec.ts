@@ -124,6 +124,7 @@ export type JobSpec = {
   /** Its result is passed to the next run of its schedule, if the whole run succeeds. */
   readonly carry: boolean;
   readonly multilineCursor: boolean;
+  readonly mergesInputs: boolean;
   /** The exit code with which the job is skipped because it had nothing to do; 0 = none. */
   readonly emptyOnExit: number;
   /** A step under `finally`: it runs after all other steps of its flow, whatever their outcome. */

@@ -102,6 +102,16 @@ test("an input with the name of an uploaded directory fails the step once, with 
   expect((await holders(id, "upload")).length).toBeGreaterThanOrEqual(2);
 });
 
+test("with merge_inputs, an input shares its directory with the upload", async () => {
+  const after = await submit("w1", ["--name", "small", "--artifact", "f"], "echo new >f");
+  const run = 'cd "$NL_INPUTS/small"; test -e f; test -e sample';
+  const stdin = JSON.stringify({ after, upload: lab.path("src"), merge_inputs: true, run });
+
+  const ran = await cluster.nl(["submit", "--wait", ...on("w2"), "-f", "-"], { stdin });
+
+  expect(ran).toMatchObject({ code: 0 });
+});
+
 test("a worker cannot read data by its hash or attempt, from a server or from another worker", async () => {
   const ids = blobsOn("w1");
   const ranges = ids.map((id) => ({ id, offset: 0, length: 100 }));

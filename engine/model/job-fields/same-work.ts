@@ -12,7 +12,7 @@ const NEUTRAL: ReadonlySet<string> = new Set([
   ...["retries", "onLost", "isOnLostExplicit", "once", "resumes"],
   ...["require", "prefer", "placement", "priority"],
   ...["labels", "notify", "description", "held"],
-  ...["lacksInput", "skipUnsuited", "mayLackArtifacts", "multilineCursor"],
+  ...["lacksInput", "skipUnsuited", "mayLackArtifacts", "multilineCursor", "mergesInputs"],
   ...["oversubscribe", "mailto", "killMode", "callerEnv"],
 ]);
 

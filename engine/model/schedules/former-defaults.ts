@@ -66,6 +66,11 @@ export const FORMER_STEP_DEFAULTS: readonly StepDefault[] = [
     fields: { multilineCursor: true },
     appliesTo: ({ carry, resultFormat }) => carry && resultFormat === "text",
   },
+  {
+    summary: "merge_inputs is added, so that a step's inputs are still merged with its upload",
+    fields: { mergesInputs: true },
+    appliesTo: (spec) => hasUploadAndInputs(spec),
+  },
 ];
 
 export const FORMER_SCHEDULE_DEFAULTS: readonly ScheduleDefault[] = [
@@ -79,6 +84,9 @@ export const FORMER_SCHEDULE_DEFAULTS: readonly ScheduleDefault[] = [
 
 export const queuesDeliveries = ({ hasWebhook, overlap, jobs }: ScheduleFacts): boolean =>
   hasWebhook && overlap !== "allow" && jobs.every(({ spec }) => spec.concurrency === null);
+
+export const hasUploadAndInputs = ({ upload, after }: JobSpec): boolean =>
+  upload !== "" && after.length > 0;
 
 export const leavesDriverOpen = ({ driver, image, here }: JobSpec): boolean =>
   driver === "auto" && image === "" && here === "";

@@ -36,6 +36,7 @@ const NO_FORMER_DEFAULTS = {
   isOnLostExplicit: false,
   mayLackArtifacts: false,
   multilineCursor: false,
+  mergesInputs: false,
 } as const;
 
 const definitions = new WeakMap<Schedule["jobs"], Definition>();

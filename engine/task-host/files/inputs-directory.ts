@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { ok, type Result } from "../../lib/result.ts";
-import { INPUTS_MOUNT } from "../../model/files/artifact-paths.ts";
+import { INPUTS_MOUNT, WORK_DIRECTORY } from "../../model/files/artifact-paths.ts";
 import { INPUTS_VARIABLE, type JobSpec } from "../../model/job-spec.ts";
 import type { Mount } from "../drivers/task-driver.ts";
 import type { Ids } from "./job-directory.ts";
@@ -30,6 +30,10 @@ export async function inputsDirectory(
 ): Promise<Result<InputsDirectory, string>> {
   const { request, directory, hostDirectory, hasSandbox, mayMount } = preparing;
   if (request.spec.after.length === 0 && !request.inputs) return ok(NONE);
+  if (request.spec.mergesInputs && request.spec.upload !== "") {
+    const work = hasSandbox ? WORK_DIRECTORY : join(directory, UPLOAD_DIRECTORY);
+    return ok({ variables: { [INPUTS_VARIABLE]: work }, mounts: [] });
+  }
   if (!hasSandbox) return copied(preparing, names, user);
   const variables = { [INPUTS_VARIABLE]: INPUTS_MOUNT };
   if (names.length > 0) {

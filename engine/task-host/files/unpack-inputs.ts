@@ -37,7 +37,7 @@ export async function unpackInputs(
       ? createWorkDirectory(unpacking)
       : await unpackUpload({ ...unpacking, hash: blobHash(staged.upload) });
   if (!target.ok) return err(`upload: ${target.error}`);
-  const taken = new Set(readdirSync(target.value));
+  const taken = new Set(unpacking.mergesInputs ? [] : readdirSync(target.value));
   const clash = requiredNames(staged).find((name) => taken.has(name));
   if (clash !== undefined) {
     const why = "the upload has an entry with that name: rename that entry or the job";
@@ -185,7 +185,7 @@ async function unpack({ directory, user }: Part, file: Member<PackedFile>) {
   const { path, kind, target = "", executable, mode = executable ? 0o755 : 0o644 } = file;
   if (kind === "directory") return directory.makeDirectory(path, creation);
   if (directory.has(path, creation)) {
-    throw new JobPathError("another input has a file with that name");
+    throw new JobPathError("the upload, or another input, has a file with that name");
   }
   if (kind === "link") return directory.createSymlink(path, creation, Buffer.from(target));
   using opened = closing(directory.createFile(path, creation, mode));

@@ -53,6 +53,8 @@ export type Unpacking = {
   readonly confinesLinks?: boolean;
   /** Called whenever the work advances, with the bytes that the task's directory has gained. */
   readonly onUnpacked?: (bytes: number) => void;
+  /** Whether an input may share its directory with the upload. */
+  readonly mergesInputs?: boolean;
   /** Called with the names under which inputs are in /work. */
   readonly onInputs?: (names: readonly string[]) => void;
   /** The task host's directory. */

@@ -132,6 +132,14 @@ export const FLOW_FIELDS = {
     level: 15,
     description: "With `carry`, a text result may have several lines (`nl help carry`)",
   },
+  mergesInputs: {
+    type: "boolean",
+    name: "merge_inputs",
+    default: false,
+    level: 15,
+    description:
+      "Merge the inputs with the upload, and set `$NL_INPUTS` to `/work` (`nl help inputs`)",
+  },
   emptyOnExit: {
     type: "number",
     name: "empty_on_exit",

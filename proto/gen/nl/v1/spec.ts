@@ -142,8 +142,10 @@ export interface JobSpec {
   oversubscribe: boolean;
   /**
    * The following fields require feature level 15.
-   * An `all_nodes` array has an element for each node that can run it, and for no other.
+   * The inputs are unpacked over the upload, and $NL_INPUTS is /work.
    */
+  mergesInputs: boolean;
+  /** An `all_nodes` array has an element for each node that can run it, and for no other. */
   skipUnsuited: boolean;
   /** `outputs: optional` together with `artifacts`: the job completes although no file matches. */
   mayLackArtifacts: boolean;
@@ -334,6 +336,7 @@ function createBaseJobSpec(): JobSpec {
     killMode: "",
     mailto: "",
     oversubscribe: false,
+    mergesInputs: false,
     skipUnsuited: false,
     mayLackArtifacts: false,
     multilineCursor: false,
@@ -544,6 +547,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.oversubscribe !== false) {
       writer.uint32(928).bool(message.oversubscribe);
+    }
+    if (message.mergesInputs !== false) {
+      writer.uint32(1600).bool(message.mergesInputs);
     }
     if (message.skipUnsuited !== false) {
       writer.uint32(1640).bool(message.skipUnsuited);
@@ -1118,6 +1124,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.oversubscribe = reader.bool();
             continue;
           }
+          case 200: {
+            if (tag !== 1600) {
+              break;
+            }
+
+            message.mergesInputs = reader.bool();
+            continue;
+          }
           case 205: {
             if (tag !== 1640) {
               break;
@@ -1264,6 +1278,7 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.killMode = object.killMode ?? "";
     message.mailto = object.mailto ?? "";
     message.oversubscribe = object.oversubscribe ?? false;
+    message.mergesInputs = object.mergesInputs ?? false;
     message.skipUnsuited = object.skipUnsuited ?? false;
     message.mayLackArtifacts = object.mayLackArtifacts ?? false;
     message.multilineCursor = object.multilineCursor ?? false;
