@@ -31,9 +31,12 @@ const FIELDS: Readonly<Record<string, { readonly choice: string; readonly owner?
   "Jobs.ReadOutput": { choice: "*" },
   "Jobs.ReadArtifacts": { choice: "*" },
   "Jobs.CancelJob": { choice: "job_id" },
-  "Jobs.RerunJob": { choice: "job_id new_job_id only_failed current client_level", owner: "spec" },
+  "Jobs.RerunJob": {
+    choice: "job_id new_job_id only_failed current original client_level",
+    owner: "spec",
+  },
   "Flows.RerunFlow": {
-    choice: "flow new_flow_id only_failed from_steps only_step current dry_run",
+    choice: "flow new_flow_id only_failed from_steps only_step current original dry_run",
     owner: "jobs description",
   },
   // `rejectValues` denies every other field, whatever its name.
