@@ -52,6 +52,7 @@ const EXAMPLES: Record<
   "held-cursor": flow({ a: { ...LIST, carry: true }, b: ARRAY, c: { after: "b" } }),
   "ignored-file": { ...UPLOAD, run: "venv/bin/python" },
   "missing-path": { here: join(directory, "absent"), run: "true" },
+  "missing-result": flow({ a: LIST, b: { run: "echo $NL_RESULT_A" } }),
   "not-failed-alone": flow({ a: {}, b: { after: [{ job: "a", when: "not_failed" }] } }),
   "parameter-syntax": {
     parameters: [{ name: "p", default: "v" }],
@@ -110,7 +111,7 @@ test.each(examples("error"))(
 
 test.each([
   ...["common-exit-code", "empty-notify", "ignored-file", "stale-artifact", "unexpanded-text"],
-  ...["approval-result", "not-failed-alone", "parameter-syntax"],
+  ...["approval-result", "missing-result", "not-failed-alone", "parameter-syntax"],
 ] as const)("%s rejects a job or a flow, until it is accepted", async (name) => {
   const fields = EXAMPLES[name];
   const words = "jobs" in fields ? ["flow", "run", "-"] : ["submit", "-f", "-"];
@@ -257,4 +258,16 @@ test("--lint names the work that a failover can split between two directories", 
   const { err } = await runInProcess(["validate", "--lint", "-"], JSON.stringify({ schedules }));
 
   expect(err.match(/\w+(?=: it can switch to)/g)?.join()).toBe("cursor,dependent,files");
+});
+
+test.each<[object, string]>([
+  [{ run: "echo $NL_RESULT_A", after: "b" }, "0"],
+  [{ run: "echo $NL_RESULT_A", ...ARRAY }, "0"],
+  [{ run: "NL_RESULT_A=1; echo $NL_RESULT_A; env | grep NL_RESULT_PART_" }, "0"],
+  [{ run: "# not $NL_RESULT_A\ntrue" }, "0"],
+  [{ run: `echo \${NL_RESULT_A:-0}` }, "2 missing-result"],
+  [{ run: "echo $NL_RESULT_B", after: "b" }, "2 missing-result"],
+  [{ run: "echo $NL_RESULT_TYPO", after: "b" }, "2 missing-result"],
+])("where b follows a, which has a result, the step %j gives %j", async (step, outcome) => {
+  expect(outcomeOf(await validate(flow({ a: LIST, b: { after: "a" }, step })))).toBe(outcome);
 });

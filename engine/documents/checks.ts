@@ -23,6 +23,7 @@ export const CHECKS = {
   "held-cursor": { kind: "error", summary: "A skipped step can hold the cursor" },
   "ignored-file": { kind: "error", summary: "The upload lacks an ignored virtual environment" },
   "missing-path": { kind: "error", summary: "`here` or `upload` does not exist on this machine" },
+  "missing-result": { kind: "error", summary: "A step names a result that it does not receive" },
   "not-failed-alone": { kind: "error", summary: "`not_failed` is a step's only condition" },
   "parameter-syntax": { kind: "error", summary: "A use of a parameter does not get its value" },
   "partial-input": { kind: "error", summary: "One empty poll skips the work of another" },

@@ -2,6 +2,7 @@ import { EXIT_SKIP } from "../model/jobs/crontab-check.ts";
 import { acceptAt, type CheckName, errorsAmong, type FieldCheck } from "./checks.ts";
 import type { Fields } from "./document-error.ts";
 import { mapping, STEP_PARTS } from "./flows/each-job.ts";
+import { resultChecks } from "./flows/result-checks.ts";
 import { commonExitCode, notFailedAlone } from "./flows/step-checks.ts";
 import { withStepDefaults } from "./flows/step-defaults.ts";
 import { isReturnedJob, isScheduleRecord } from "./returned-records.ts";
@@ -49,6 +50,7 @@ function definitionChecks(outer: Fields): readonly FieldCheck[] {
     ...stepChecks(outer, "the job", {}),
     ...under(["defaults"], jobChecks(defaults, defaults, parameters)),
     ...steps,
+    ...resultChecks(outer),
   ];
 }
 
