@@ -69,6 +69,7 @@ test.each<[string, object]>([
   ["a bare step", {}],
   ["artifacts", { artifacts: ["a.csv"] }],
   ["a text cursor", { carry: true, result: { from: "stdout", format: "text" } }],
+  ["all_nodes", { array: { all_nodes: true } }],
   ["outputs", { outputs: "required" }],
   ["here", { here: "/srv", machine: "desk" }],
 ])("with %s, the source renders to the stored jobs, and an undo is accepted", async (_, fields) => {

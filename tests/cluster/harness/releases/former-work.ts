@@ -27,6 +27,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   helper: { fields: { ...HERE, run: "sleep 600 &" }, heading: "kill_mode: stop" },
   nofile: { fields: { parameters: DAY, jobs: { a: NO_FILE } }, heading: "outputs: optional" },
   cursor: { fields: { ...HERE, ...TEXT, run: "seq 2" }, heading: "multiline_cursor" },
+  everywhere: { fields: { run: "true", array: { all_nodes: true } }, heading: "skip_unsuited" },
   hook: {
     fields: { ...HERE, cron: undefined, webhook: { verify: "bearer", secret: "hook" } },
     heading: "overlap: allow",
