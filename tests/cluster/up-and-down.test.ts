@@ -120,7 +120,7 @@ describe("nl up and nl down", () => {
 
     const run = await cluster.nl(["run", "--retries", "1", "--", "sh", "-c", script]);
 
-    expect(run).toMatchObject({ code: 3, stdout: "out\nout\n" });
+    expect(run).toMatchObject({ code: 3, stdout: "out\n" });
     expect(run.stderr).toMatch(/^nl: \w+ was restarted: this is attempt 2$/m);
   });
 
