@@ -126,3 +126,17 @@ test("without timezone, a request keeps the stored zone, or gets the cluster's d
     { change: "created", nextAt: "2099-01-01T00:00:00.000Z" },
   ]);
 });
+
+test.each([
+  ["jobs", "unexpanded-text", { run: "a", env: { DEST: "~/backups" } }],
+  ["flows", "common-exit-code", { jobs: { a: { run: "a", empty_on_exit: 1 } } }],
+  ["templates/t", "parameter-syntax", { parameters: [{ name: "p" }], run: "echo $p" }],
+  ["schedules/quiet", "empty-notify", { every: "9d", driver: "auto", run: "a", notify: [] }],
+  ["schedules/bare", "empty-sandbox", { every: "9d", run: "a" }],
+])("POST /v1/%s is rejected by %s, until that is accepted", async (path, name, fields) => {
+  expect(await call(path, fields)).toMatchObject({
+    code: "invalid_spec",
+    detail: expect.stringContaining(`[${name}]`),
+  });
+  expect(await call(path, { ...fields, accept: [name] })).not.toHaveProperty("code");
+});
