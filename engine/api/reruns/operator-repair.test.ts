@@ -88,6 +88,14 @@ describe.each([
     });
   });
 
+  test("keeps its definition when an operator reruns it for an administrator", async () => {
+    const { name, rerun } = await failedRun("admin");
+
+    expect(await rerun(operator, false)).toMatchObject({ ok: true });
+
+    expect(value(await root.getRun(name, "last")).flow?.runChanges).toBeUndefined();
+  });
+
   test("is not repaired by others if the fix runs as the owner's Unix account", async () => {
     const { name, apply, rerun } = await failedRun();
     await apply({ ...FIXED, here: "/srv" });

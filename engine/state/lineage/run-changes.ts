@@ -188,7 +188,7 @@ function differs(view: ClusterView, job: Job, defined: JobSpec): boolean {
       ? !isChosenParameter(view, whole, name.slice(PARAMETER_PREFIX.length))
       : !differsByCaller(ran, defined, name);
   const written = (spec: JobSpec): JobSpec => ({
-    ...withoutRestriction(spec),
+    ...spec,
     ...NO_FORMER_DEFAULTS,
     killMode: spec.killMode === "stop" ? "control-group" : spec.killMode,
     labels: Object.fromEntries(Object.entries(spec.labels).filter(isWrittenLabel)),
@@ -199,7 +199,8 @@ function differs(view: ClusterView, job: Job, defined: JobSpec): boolean {
     stdin: whole.runCause === "webhook" && defined.stdin === "" ? "" : spec.stdin,
     array: spec.array && withoutItems(isPartial ? { ...spec.array, only: [] } : spec.array),
   });
-  const bytes = (spec: JobSpec) => encodeSpec(renameItemsSource(written(spec), () => ""));
+  const bytes = (spec: JobSpec) =>
+    encodeSpec(renameItemsSource(written(withoutRestriction(spec)), () => ""));
   const isSame = isSameBytes(bytes(ran), bytes(defined));
   compared.set(whole, { defined, differs: !isSame });
   return !isSame;
