@@ -8,6 +8,9 @@ import { storedErrors } from "../../schedules/stored-errors.ts";
 /** Returns what an upgrade says about a schedule. Schedules with the same text share a line. */
 type NewRule = (schedule: StoredDefinition, all: readonly StoredDefinition[]) => readonly string[];
 
+/** nl by its name, path or variable, with any flags before the command. */
+const APPLY = /(?:\bnl|\$\{?NL\w*\}?)["']?[ \t]+(?:-\S+[ \t]+(?:[^-\s]\S*[ \t]+)?)*apply\b/;
+
 const ofSteps =
   (summary: string, appliesTo: (spec: JobSpec) => boolean): NewRule =>
   ({ jobs }) =>
@@ -26,6 +29,10 @@ export const NEW_RULES: readonly NewRule[] = [
     storedErrors(schedule, all).map(
       ({ name }) => `the next apply would be rejected by the check ${name} (nl help warnings)`,
     ),
+  ofSteps(
+    "a step's nl apply will remove the added fields, or fail at a new check; pause it first",
+    ({ command }) => APPLY.test(command.join(" ")),
+  ),
   ofSteps(
     "a pipe in run will fail if any part fails, and needs bash or an sh with pipefail",
     ({ command }) => /^(?!#!).*(?<!\|)\|(?!\|)/s.test(scriptOf(command) ?? ""),

@@ -32,6 +32,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     fields: { ...HERE, cron: undefined, webhook: { verify: "bearer", secret: "hook" } },
     heading: "overlap: allow",
   },
+  deploy: { fields: { ...HERE, run: "true || nl apply -f schedules" }, heading: "nl apply" },
   pipe: {
     fields: { ...HERE, run: "(echo broken >&2; false) | cat" },
     heading: "a pipe",
