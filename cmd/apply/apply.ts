@@ -51,7 +51,7 @@ export const apply = command({
     "dry-run": switchFlag("Show the changes with their values, without applying them"),
     "exit-code": switchFlag(`With --dry-run, exit with ${EXIT_DIFFERENT} if anything would change`),
     "take-over": switchFlag(
-      "Take over the resources of other files, projects or users (operators)",
+      "Take over the resources of other files, checkouts, projects or users (operators)",
     ),
     prune: {
       type: "boolean",

@@ -7,7 +7,7 @@ import type { RunEffect } from "../../engine/records/schedule-record.ts";
 import type { World } from "../cli/world.ts";
 
 /** The fields of a schedule, or of one of its jobs. */
-type Versions = { readonly before: Values; readonly after: Values };
+export type Versions = { readonly before: Values; readonly after: Values };
 
 const WRITE_VARIABLES =
   "a job with machine takes nothing from your shell, so set what it needs in the file";
@@ -51,7 +51,7 @@ function previousOwnerFields({ before, after }: Versions, shell: World["env"]): 
     .map(([name]) => name);
 }
 
-const hereJobs = ({ before, after }: Versions): readonly Versions[] =>
+export const hereJobs = ({ before, after }: Versions): readonly Versions[] =>
   ["jobs", "finally"]
     .flatMap((part) =>
       Object.entries(mapping(after[part])).map(([name, job]) => ({

@@ -1,4 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
+import { renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { value } from "../../../engine/api/testing/live-cluster.ts";
 import { Repository } from "../testing/repository.ts";
@@ -200,6 +201,57 @@ describe("the schedule of another source", () => {
     expect((await apply("crm", SHOP)).err).toContain("nothing to change");
     expect(await sourceOf("backup")).toBe("crm/nl.yaml");
     expect(await repository.nl(["schedule", "undo", "backup"])).toMatchObject({ code: 0 });
+  });
+});
+
+describe("a schedule with here", () => {
+  const running = (here: string): string =>
+    `schedules: {backup: {cron: '@yearly', here: ${here}, run: cd}}`;
+  const files = { "nl.yaml": running("."), "sub/x": "" };
+  const clone = { ...files, ...remote("git@example.com:shop") };
+  const applyClone = () => apply("shop/nl.yaml", clone);
+
+  test.each<readonly [string, Files, string, Files]>([
+    ["clone", clone, "other/nl.yaml", clone],
+    ["clone that renames the file", clone, "other/b.yaml", { ...clone, "b.yaml": running(".") }],
+    ["copy of its project", files, "other/nl.yaml", files],
+  ])("moves to another %s only with --take-over", async (_, first, path, second) => {
+    await apply("shop/nl.yaml", first, "--project", "p");
+
+    const { code, err } = await apply(path, second, "--project", "p", "--yes");
+
+    expect(err).toContain("schedule backup: would move from shop to other");
+    expect(code).not.toBe(0);
+    expect((await apply(path, second, "--project", "p", "--take-over")).err).toContain("1 changed");
+  });
+
+  test("moves to the caller's machine only with --take-over", async () => {
+    await apply("shop/nl.yaml", { "nl.yaml": running("., machine: desk") });
+
+    const { err } = await apply("shop/nl.yaml", files);
+
+    expect(err).toContain("would move from desk:shop to ");
+  });
+
+  test("moves if its file says so", async () => {
+    await applyClone();
+    const other = repository.write("other", clone);
+
+    for (const here of ["sub", ".", other, `${other}, machine: desk`]) {
+      const { err } = await apply("shop/nl.yaml", { ...clone, "nl.yaml": running(here) });
+      expect(err).toContain("1 changed");
+    }
+  });
+
+  test("follows a checkout that has been moved, or that a link leads to", async () => {
+    await applyClone();
+    renameSync(join(repository.root, "shop"), repository.write("other", {}));
+    symlinkSync("other", join(repository.root, "current"));
+
+    for (const directory of ["other", "current"]) {
+      const { err } = await repository.nl(["apply", join(repository.root, directory, "nl.yaml")]);
+      expect(err).toContain("1 changed");
+    }
   });
 });
 
