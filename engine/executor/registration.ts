@@ -3,6 +3,7 @@ import type { NlError } from "../model/error-code.ts";
 import type { Index } from "../model/ids.ts";
 import { capabilityLabels } from "../model/node/driver-capabilities.ts";
 import { limitLabels } from "../model/node/limit-enforcement.ts";
+import { registeredDrivers } from "../model/node/registered-drivers.ts";
 import type { DriverStatus } from "../platform/task-host.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import type { RegisterNode } from "../state/command.ts";
@@ -97,7 +98,7 @@ export function withDrivers(
 ): RegisterNode {
   const usable = drivers.filter((driver) => driver.usable);
   const labels = { ...node.labels, ...capabilityLabels(usable), ...limitLabels(drivers) };
-  return { ...node, labels, drivers: usable.map((driver) => driver.name) };
+  return { ...node, labels, drivers: registeredDrivers(usable.map(({ name }) => name)) };
 }
 
 function isSame(record: NodeRecord, wanted: RegisterNode): boolean {

@@ -1,4 +1,5 @@
 import type { Node as NodeMessage } from "../../../proto/gen/nl/v1/nodes.ts";
+import { usableDrivers } from "../../model/node/registered-drivers.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
 import { eligibilityOf, livenessOf, observedStatus } from "../../scheduler/observed-status.ts";
 import { uncopiedData } from "../../state/blobs/uncopied-data.ts";
@@ -30,7 +31,7 @@ export function nodeMessage(
     running,
     // Without queued attempts, because clients show the sum of both as the slots in use.
     assigned: Math.max(0, held.slots + held.oversubscribed - running),
-    drivers: [...node.drivers],
+    drivers: usableDrivers(node),
     labels: { ...node.labels },
     version: node.version,
     resources: [],
