@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { CONFINEMENT_LEVEL, FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import { driverFallback } from "../../engine/task-host/drivers/driver-fallback.ts";
 import { exitReason, mergedWarnings, printNodes } from "./start-report.ts";
 
@@ -74,8 +75,26 @@ test.each([
     const print = (line: string): void => void lines.push(line.trim());
     const steps = { line: print, note: print, warn: print };
 
-    printNodes([{ nodeId: "n1", warnings }], Object.keys(working), { steps, world: { env: {} } });
+    const nodes = [{ nodeId: "n1", warnings, featureLevel: FEATURE_LEVEL }];
+    printNodes(nodes, Object.keys(working), { steps, world: { env: {} } });
 
     expect(lines).toEqual([...expected, "low disk"]);
   },
 );
+
+test.each([
+  [CONFINEMENT_LEVEL, "✓ jobs run in their own directories, confined by Landlock"],
+  [CONFINEMENT_LEVEL - 1, "WARNING: no sandbox: jobs run as plain processes until"],
+])("at feature level %d, a node with Landlock reports: %s", (featureLevel, expected) => {
+  const drivers = (["unshare", "landlock", "plain"] as const).map((name) => {
+    return { name, usable: name !== "unshare", detail: "", limits: LIMITS };
+  });
+  const nodes = [{ nodeId: "n1", warnings: [driverFallback(drivers, "auto")], featureLevel }];
+  const lines: string[] = [];
+  const print = (line: string): void => void lines.push(line.trim());
+  const steps = { line: print, note: print, warn: print };
+
+  printNodes(nodes, ["landlock", "plain"], { steps, world: { env: {} } });
+
+  expect(lines[0]).toStartWith(expected);
+});

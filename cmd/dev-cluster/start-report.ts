@@ -1,4 +1,5 @@
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { CONFINEMENT_LEVEL } from "../../engine/model/feature-level.ts";
 import { type Fallback, readFallback } from "../../engine/task-host/drivers/driver-fallback.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
@@ -36,12 +37,12 @@ type Warned = readonly { readonly nodeId: string; readonly warnings: readonly st
  * The reasons for a driver are left to `nl doctor`.
  */
 export function printNodes(
-  nodes: Warned,
+  nodes: readonly (Warned[number] & { readonly featureLevel: number })[],
   drivers: readonly string[],
   { steps, world, keepsDriver = false }: Reporting,
 ): void {
-  const fallbacks = nodes.flatMap(({ warnings }) =>
-    warnings.flatMap((one) => readFallback(one) ?? []),
+  const fallbacks = nodes.flatMap(({ warnings, featureLevel }) =>
+    warnings.flatMap((one) => readFallback(one) ?? []).map((one) => atLevel(one, featureLevel)),
   );
   const worst = fallbacks.find(({ kind }) => kind === "none") ?? fallbacks[0];
   const doctor = asTyped("nl doctor", world.env);
@@ -58,6 +59,13 @@ export function printNodes(
     warnings: node.warnings.filter((warning) => readFallback(warning) === null),
   }));
   for (const warning of mergedWarnings(others)) steps.warn(warning);
+}
+
+function atLevel(fallback: Fallback, featureLevel: number): Fallback {
+  const isConfined = fallback.kind === "sandbox" && fallback.driver === "landlock";
+  if (!isConfined || featureLevel >= CONFINEMENT_LEVEL) return fallback;
+  const effect = `jobs run as plain processes until the feature level is ${CONFINEMENT_LEVEL}; then Landlock confines them`;
+  return { kind: "none", effect };
 }
 
 const SURROUNDINGS: Readonly<Record<string, string>> = {
