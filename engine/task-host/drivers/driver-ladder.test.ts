@@ -84,6 +84,14 @@ test.each<[string, Working, Partial<DriverPolicy>, Partial<JobSpec>, string]>([
   expect(await chosen(steps, job(spec))).toBe(expected);
 });
 
+test("a job that lacks only consent gets no list of the other drivers' errors", async () => {
+  const rejection = await ladder({ plain: true }).choose(byAlice(job()), signal);
+
+  expect(rejection).toMatchObject({
+    error: { detail: expect.stringMatching(/^this node has no sandbox.*nl up --driver plain/) },
+  });
+});
+
 test("a node reports that it lacks consent, so that jobs avoid it", async () => {
   const labels = async (works: Working, hasPlainFallback: boolean) =>
     capabilityLabels(await ladder(works, { ...ALLOWED, hasPlainFallback }).statuses());
@@ -142,7 +150,7 @@ test("the node's driver setting restricts the job's", async () => {
 });
 
 test("if no driver works, the error gives the reason for each", async () => {
-  const steps = ladder({ docker: false, unshare: false, bubblewrap: false, plain: false });
+  const steps = ladder({ plain: false }, { ...ALLOWED, hasPlainFallback: true });
 
   const rejection = await steps.choose(byAlice(job()), signal);
 

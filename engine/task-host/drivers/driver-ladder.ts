@@ -39,8 +39,8 @@ export const NO_PLAIN =
   "jobs without a sandbox are not allowed by this node's configuration: nl agent --allow plain";
 
 const NO_CONSENT =
-  "plain: a job runs unconfined only with consent: give the job --here or --driver plain, " +
-  "or start the node with --driver plain, as in nl up --driver plain (nl help confinement)";
+  "this node has no sandbox (nl doctor shows why), and runs a job unconfined only with consent: " +
+  "give the job --here or --driver plain, or start the node with --driver plain, as in nl up --driver plain (nl help confinement)";
 
 type Chooser = Pick<TaskRequest, "spec" | "principal" | "mayBeUnconfined">;
 
@@ -275,6 +275,9 @@ export class DriverLadder {
 function summaryOf(failures: readonly StartFailure[]): StartFailure {
   const [only] = failures;
   if (only !== undefined && failures.length === 1) return only;
+  // The other drivers' errors would bury the way out.
+  const unconsented = failures.find((failure) => failure.detail === NO_CONSENT);
+  if (unconsented !== undefined) return unconsented;
   const detail = [...new Set(failures.map((failure) => failure.detail))].join("; ");
   const isExcluded = failures.every((failure) => failure.detail.startsWith(OTHER_CHOICE));
   const remedy = isExcluded ? "; to allow every driver, start the node with --driver auto" : "";
