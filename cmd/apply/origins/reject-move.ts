@@ -10,8 +10,8 @@ import { directoryNames } from "./path-names.ts";
 type Location = { readonly here: string; readonly machine: string };
 
 /**
- * All checkouts of a file are one source, but each gives `here` its own directory and machine. Throws
- * if a schedule would move for that reason, which no review of the file shows.
+ * All checkouts of a file are one source, but each gives `here` its own directory and machine.
+ * Throws if a schedule would move for that reason, which no review of the file shows.
  */
 export async function rejectMove(
   { file, asWritten }: NamedResource,
@@ -40,7 +40,7 @@ const locationOf = ({ here, machine = "" }: Versions["before"]): Location => ({
   machine: `${machine}`,
 });
 
-/** Whether `stored` is to another checkout, or to another copy of the file, what `wanted` is to this one. */
+/** Whether the two are the same directory of two checkouts, or of two copies of the file. */
 function isOtherCopy(stored: string, wanted: string, file: string): boolean {
   const [from, to, own] = [realPath(stored), realPath(wanted), realPath(file)];
   if (from === null || to === null || from === to) return false;
