@@ -55,7 +55,7 @@ test("the schedule of a disabled user has no next run", async () => {
 test("a short flag is not mistaken for an unrelated one", async () => {
   const error = await nl("schedule add x --set a=b -- true").catch((thrown: unknown) => thrown);
 
-  expect(JSON.stringify(error)).toContain("see --help");
+  expect(error).toMatchObject({ message: "unknown flag --set", hint: "" });
 });
 
 test.each([

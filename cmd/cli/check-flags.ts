@@ -166,8 +166,7 @@ function unknownFlag(
   const completed = words.filter((word) => word.startsWith(written));
   const similar = isTiny || completed.length > 0 ? completed : words;
   const guess = nearestFlag(written, similar) ?? (isTiny ? null : (completed[0] ?? null));
-  const hint =
-    strict.takesCommand && !hasSeparator ? "flags of your command go after --" : "see --help";
+  const hint = strict.takesCommand && !hasSeparator ? "flags of your command go after --" : "";
   const instead = guess === null ? hint : `did you mean ${guess}?`;
   // A short flag may have its value attached: `-I{}`.
   const foreign = strict.foreign[isLong(written) ? written : written.slice(0, 2)];

@@ -33,7 +33,7 @@ export async function findCommand(root: CommandDef, words: readonly string[]): P
   if (isLeaf(command)) return { command, leaf: command, path, rest };
   if (next !== undefined) throw await unknownCommand(command, next, path);
   const stray = words[head.length];
-  if (stray !== undefined) throw strayFlag(stray, path);
+  if (stray !== undefined) throw strayFlag(stray);
   return { command, leaf: null, path, rest };
 }
 
@@ -94,15 +94,12 @@ async function unknownCommand(
     ? word
     : (verbSynonyms(word, known) ?? nearest(word, [...known, ...Object.keys(guesses)]));
   const guess = close === null ? null : (guesses[close] ?? close);
-  return new UsageError(
-    message,
-    guess === null ? `see: ${path.join(" ")} --help` : `did you mean "${guess}"?`,
-  );
+  return new UsageError(message, guess === null ? "" : `did you mean "${guess}"?`);
 }
 
-function strayFlag(word: string, path: readonly string[]): UsageError {
+function strayFlag(word: string): UsageError {
   if (word === "--") return new UsageError("no command before --", "try: nl run -- echo hello");
   const flag = GLOBAL_SPELLINGS.get(word);
   if (flag !== undefined) return missingValue(word, flag.name);
-  return new UsageError(`unknown flag ${word} before a command`, `see: ${path.join(" ")} --help`);
+  return new UsageError(`unknown flag ${word} before a command`);
 }

@@ -20,7 +20,7 @@ export const certsInit = command({
   positionals: { name: "DIR", min: 1, max: 1 },
   async run(invocation, world) {
     const directory = resolve(invocation.first());
-    const clusterId = invocation.required("cluster", "see: nl certs init --help");
+    const clusterId = invocation.required("cluster", "for example: --cluster prod");
     if (existsSync(join(directory, "ca.pem"))) {
       throw nlFailure(
         "wrong_state",

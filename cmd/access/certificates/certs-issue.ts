@@ -32,7 +32,7 @@ export const certsIssue = command({
     ),
   },
   run: async (invocation, world) => {
-    const user = invocation.required("user", "see: nl certs issue --help");
+    const user = invocation.required("user", "for example: --user alice");
     const role = invocation.required("role", "see: nl help roles");
     const directory = resolve(invocation.text("out") ?? user);
     rejectExistingIdentity(directory);
