@@ -95,7 +95,7 @@ export const apply = command({
       if (isForPeople(format))
         world.err(count === 0 ? "nothing to change\n" : `${count} changed\n`);
       const isNewSchedule = ({ kind, change }: Step) => kind === "schedule" && change === "created";
-      if (steps.some(isNewSchedule)) warnUnlessAtBoot(context);
+      await warnUnlessAtBoot(client, steps.filter(isNewSchedule).length, context);
       return 0;
     });
   },

@@ -90,7 +90,7 @@ export const scheduleAdd = command({
         invocation,
         world,
       });
-      if (change === "created") warnUnlessAtBoot({ invocation, world });
+      if (change === "created") await warnUnlessAtBoot(client, 1, { invocation, world });
     });
   },
 });

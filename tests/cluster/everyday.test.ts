@@ -105,8 +105,9 @@ test("nl doctor names a schedule whose directory is missing", async () => {
 });
 
 test("nl ps and nl cancel lead to a one-time schedule", async () => {
-  await nl("schedule add tonight --at 2099-01-01T23:00 --here -- true");
+  const added = await nl("schedule add tonight --at 2099-01-01T23:00 --here -- true");
 
+  expect(added.stderr).not.toContain("at a reboot");
   expect((await nl("ps")).stderr).toContain("schedule tonight runs once");
   expect((await nl("cancel tonight")).stderr).toContain("nl schedule rm tonight");
 });

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import type { Client } from "../../../engine/client/client.ts";
 import { err, ok, type Result } from "../../../engine/lib/result.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import { quoted, unitDirectory } from "../../agent/service-unit.ts";
@@ -48,9 +49,15 @@ export function atBootCommand({ invocation }: CommandContext): string {
   return `nl up --at-boot${data === null ? "" : ` --data ${shellWord(data)}`}`;
 }
 
-/** For commands that create a schedule, which would silently stop at the next reboot. */
-export function warnUnlessAtBoot(context: CommandContext): void {
-  if (localBootState(context)?.ok !== false) return;
+/** Only for a cluster's first schedules. After that, `nl status` and `nl doctor` report it. */
+export async function warnUnlessAtBoot(
+  client: Pick<Client, "listSchedules">,
+  createdCount: number,
+  context: CommandContext,
+): Promise<void> {
+  if (createdCount === 0 || localBootState(context)?.ok !== false) return;
+  const listed = await client.listSchedules();
+  if (listed.ok && listed.value.schedules.length > createdCount) return;
   const { err: print, env } = context.world;
   print(
     `! schedules stop at a reboot unless the cluster starts at boot: ${asTyped(atBootCommand(context), env)}\n`,
