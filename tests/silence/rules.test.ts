@@ -76,7 +76,9 @@ test("a dependent passes over a failed later run, and is dropped when none can c
   load.skipToHour(5, { load: FAILED });
 
   expect(load.run(3, "report").outcome).toBe("skipped");
-  expect(load.alerts("report")).toMatch(/^stuck: .* did not run; to run it: nl schedule backfill/);
+  expect(load.alerts("report")).toMatch(
+    /^stuck: .* did not run; to run it without its needs: nl schedule backfill .* --ignore-needs/,
+  );
 });
 
 test.each([

@@ -121,7 +121,11 @@ function owedTime({ schedule: { id } }: Review, run: ScheduledRun, more = ""): O
   // The detail is the id of a job, or a reason.
   const reason = detail.includes(" ") ? detail : `job ${detail} was still active`;
   const fate = state === "cancelled" ? "replaced before it had finished" : `${state}: ${reason}`;
-  const remedy = `to run it: nl schedule backfill ${id} --from ${time} --to ${time}`;
+  const backfill = `nl schedule backfill ${id} --from ${time} --to ${time}`;
+  const remedy =
+    isExcepted || run.remarks?.[0]?.kind === "absent-need"
+      ? `to run it without its needs: ${backfill} --ignore-needs`
+      : `to run it: ${backfill}`;
   const intended = isExcepted ? `; to skip such dates on purpose, add them to except of ${id}` : "";
   return {
     at,
