@@ -8,8 +8,8 @@ import { specOf } from "../state/jobs/spec-of.ts";
 import { mayReceive } from "../state/nodes/personal-workers.ts";
 import { capacitiesOf, demandOf } from "./capacity.ts";
 import { hasLabel, unsuitedFor } from "./feasibility.ts";
+import { reasonFor } from "./reason-for.ts";
 import { idleNodes } from "./unmet-demands.ts";
-import { reasonFor } from "./why-waiting.ts";
 
 /**
  * The items of an `all_nodes` array: each node that it is meant for, by name. One that cannot run

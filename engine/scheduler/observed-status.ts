@@ -2,7 +2,7 @@ import { type FailureReport, nodeStatus, type StatusWithCause } from "../model/n
 import { isEvacuated } from "../state/blobs/evacuation.ts";
 import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
 import { awaitsExemptionEnd } from "../state/nodes/lease-exemption.ts";
-import { reasonFor } from "./why-waiting.ts";
+import { reasonFor } from "./reason-for.ts";
 
 /** What only the leader knows about a node. */
 type Contact = {

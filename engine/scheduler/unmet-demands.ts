@@ -4,7 +4,7 @@ import type { Demand } from "../state/store/demand.ts";
 import { type Capacity, capacitiesOf } from "./capacity.ts";
 import { closedTo, type Obstacle, permanentObstacle } from "./feasibility.ts";
 import { MissingUnits } from "./missing-units.ts";
-import { reasonFor } from "./why-waiting.ts";
+import { reasonFor } from "./reason-for.ts";
 
 /** What the closest node lacks; empty if a node could run the job once it is idle and open. */
 export type UnmetDemand = (demand: Demand) => string;

@@ -1,4 +1,3 @@
-import { unreachable } from "../lib/assert.ts";
 import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
 import type { NodeChange } from "../model/node/node-change.ts";
 import { pauseText } from "../model/notes/pause-text.ts";
@@ -26,7 +25,6 @@ import { AvoidedNodes, type AvoidInput } from "./failures/avoided-nodes.ts";
 import {
   closedTo,
   isOutdated,
-  type Missing,
   NAME_LABEL,
   type Obstacle,
   obstacleFor,
@@ -39,7 +37,8 @@ import { machineSlots } from "./machine-slots.ts";
 import { MissingUnits } from "./missing-units.ts";
 import { startPosition } from "./order/next-starts.ts";
 import { PLAN_LIMITS, reservationsAgainst } from "./plan.ts";
-import { tenureCause, tenureReason } from "./tenure-obstacle.ts";
+import { reasonFor } from "./reason-for.ts";
+import { tenureCause } from "./tenure-obstacle.ts";
 
 /** Why a job is waiting: a summary, and the obstacle on each node. */
 export type Waiting = {
@@ -353,65 +352,6 @@ function remainingCause(closest: NodeGap, requirements: NodeRequirements): Cause
   return lacksDriver && isReserved && requirements.drivers.length === 0
     ? { words: "waits for a node with a sandbox: running without one needs the admin role" }
     : { words: "waits for a node with the driver it needs" };
-}
-
-export function reasonFor(obstacle: Obstacle): string {
-  switch (obstacle.kind) {
-    case "unregistered":
-      return "has not registered yet";
-    case "not-a-worker":
-      return "does not run jobs";
-    case "lost":
-      return "is lost";
-    case "suspect":
-      return "is not responding";
-    case "low-disk":
-      return "is low on disk space";
-    case "joining":
-      return "waits until every node of the first machine is running or removed";
-    case "personal":
-      return "runs only its owner's jobs with here";
-    case "outdated":
-      return "has a version of nl that is too old for this job";
-    case "draining":
-      return "is draining";
-    case "no-driver":
-      return obstacle.drivers.length === 0
-        ? "has no sandbox, and does not allow this job to run without one"
-        : `has none of the drivers ${obstacle.drivers.join(", ")}`;
-    case "lacks":
-      return `does not offer ${obstacle.need.what}`;
-    case "unlabelled":
-      return `lacks the label ${obstacle.label}`;
-    case "fallback":
-      return `gets the job only if ${obstacle.preferred} is lost or drained`;
-    case "too-small":
-      return `is too small: it lacks ${amount(obstacle.missing)}`;
-    case "full":
-      return `is full: it lacks ${amount(obstacle.missing)}`;
-    case "units-held":
-    case "too-few-units":
-      return obstacle.reason;
-    case "temporary":
-      return tenureReason(obstacle);
-    default:
-      return unreachable(obstacle);
-  }
-}
-
-const MIB = 1024 * 1024;
-
-function amount(missing: Missing): string {
-  switch (missing.what) {
-    case "slots":
-      return missing.count === 1 ? "a slot" : `${missing.count} slots`;
-    case "cpu":
-      return `${missing.cpuMillis / 1000} cpu`;
-    case "memory":
-      return `${Math.ceil(missing.memoryBytes / MIB)} MiB of memory`;
-    default:
-      return unreachable(missing);
-  }
 }
 
 function inBackoff(view: ClusterView, job: Job, remainingMillis: number): string {

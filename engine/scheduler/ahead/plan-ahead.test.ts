@@ -48,6 +48,28 @@ function submitAsBob(number: number): void {
   cluster.change({ kind: "submit-jobs", jobs }, { principal: "user/bob" });
 }
 
+const HERE = { driver: "plain", here: "/home", machine: "desk" } as const;
+
+test.each<[string, Partial<JobSpec>, number, boolean]>([
+  ["plain", { driver: "plain" }, 2, false],
+  ["here in a shared directory", { ...HERE, here: "/nfs" }, 2, false],
+  ["plain on the only node", { driver: "plain" }, 1, true],
+  ["plain with on_lost: rerun", { driver: "plain", isOnLostExplicit: true }, 2, true],
+  ["here on one machine", HERE, 2, true],
+])("a job with %s is queued only if a loss cannot repeat it", (_, spec, nodes, isQueued) => {
+  cluster = new TestCluster({ nodes });
+  ["desk", "spare"].slice(0, nodes).forEach((machine, at) => {
+    const labels = { "nl.machine": machine, "nl.account/user/alice": "", "nl.shared//nfs": "" };
+    const own = { labels, drivers: ["plain"], rpcAddress: `${machine}:7170` };
+    cluster.run({ kind: "register-node", node: nodeInfo(at + 1, own) });
+  });
+  submit(1, 20, spec);
+
+  const { assignments } = schedule(SLOTS);
+
+  expect(assignments.some(({ isAhead }) => isAhead)).toBe(isQueued);
+});
+
 test("queues half of the recent turnover, within limits per slot", () => {
   submit(5, 100);
 

@@ -6,9 +6,12 @@ import {
   QUEUED_PER_SLOT_MAX,
   slotKeyOf,
 } from "../../state/jobs/attempts/assigned-ahead.ts";
+import { isUnsafeToRepeat } from "../../state/jobs/attempts/restart-rules.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
 import type { Demand } from "../../state/store/demand.ts";
 import { isBefore, queuePriority } from "../../state/store/pending-queue.ts";
 import type { QueueMember } from "../../state/store/slot-queues.ts";
+import { createBinding } from "../bind-assignments.ts";
 import { type Capacity, demandOf } from "../capacity.ts";
 import { closedTo, permanentObstacle } from "../feasibility.ts";
 import { JobsInOrder } from "../jobs-in-order.ts";
@@ -79,10 +82,12 @@ class AheadDraft {
   readonly #outranking = new Set<string | null>();
   readonly #lowestPriority: number;
   readonly #millisUntilRun: ReadonlyMap<NodeId, number>;
+  readonly #isBound: ReturnType<typeof createBinding>;
 
   constructor(input: PlanInput, filled: Filled) {
     this.#input = input;
     this.#filled = filled;
+    this.#isBound = createBinding(input.view);
     this.#queues = queuesOf(input, filled);
     this.#lowestPriority = Math.min(...this.#queues.map(({ job }) => queuePriority(job)));
     const capacities = this.#queues.map(({ capacity }) => capacity);
@@ -172,9 +177,15 @@ class AheadDraft {
       if (queue.key !== key || !this.#hasSpace(queue)) continue;
       if (permanentObstacle(queue.capacity, demand) === null) best = queue;
     }
-    if (best === undefined) return false;
+    if (best === undefined || this.#couldRepeat(job, best.capacity.node.id)) return false;
     this.#add(job, best);
     return true;
+  }
+
+  /** A node that is cut off starts its queue without a report, and the loss then requeues all of it. */
+  #couldRepeat(job: QueuedJob, nodeId: NodeId): boolean {
+    const hasOtherNodes = this.#input.view.nodes.size > 1;
+    return hasOtherNodes && isUnsafeToRepeat(specOf(job.spec), "") && !this.#isBound(job, nodeId);
   }
 
   #add(job: QueuedJob, queue: Queue): void {
