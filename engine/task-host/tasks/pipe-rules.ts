@@ -1,4 +1,5 @@
 import {
+  type AndOr,
   type Command,
   type CommandNode,
   forEachChild,
@@ -38,13 +39,17 @@ const FUNCTIONS =
 const CUT_OFF = "141";
 const ANY_CODE = "'*'";
 
-const GREP = /(?:^|\/)[ef]?grep$/;
+const GREP = /(?:^|\/)(?:z|bz|xz|zstd)?[ef]?grep$/;
 /** The letters of the class take a value, which may contain a q. */
 const QUIET_OPTION = /^-[^-efmABCdD]*q|^--(?:quiet|silent)$/;
 const PATTERN_FOLLOWS = /^-[^-efmABCdD]*[ef]$|^--(?:regexp|file)$/;
 /** An expansion that means the same in double quotes. */
 const QUOTABLE = /^\$(?:\w+$|\(|\{[^'"~\\]*$)/;
 const NO_FILE = /^\/dev\/(?:null|stdout|stderr)$/;
+const COMPOUND: ReadonlySet<SyntaxNode["type"]> = new Set([
+  ...(["Statement", "Redirected", "BraceGroup", "Subshell"] as const),
+  ...(["For", "While", "If", "Elif", "Case", "CaseItem"] as const),
+]);
 
 /** Null if the script has no pipe. */
 export function withPipeRules(script: string): PipedScript | null {
@@ -57,8 +62,8 @@ export function withPipeRules(script: string): PipedScript | null {
   if (!needsPipefail) return { text: script, needsPipefail };
   const tested = testedNodes(nodes);
   const insertions = pipes.flatMap((pipe) => insertionsFor(pipe, tested.has(pipe.node)));
-  const quotes = located.flatMap(quotesForTarget);
-  return { text: FUNCTIONS + inserted(script, [...quotes, ...insertions]), needsPipefail };
+  const all = [...located.flatMap(quotesForTarget), ...pipes.flatMap(guardsAsIf), ...insertions];
+  return { text: FUNCTIONS + inserted(script, all), needsPipefail };
 }
 
 /** Parents come before their children. */
@@ -150,6 +155,41 @@ function insertionsFor({ node, positionOf }: Located<Pipeline>, isTested: boolea
     const call = isGrep(part) && part.name ? [at(part.name.pos, "nl_grep ")] : [];
     return [at(part.pos, opening), ...call, at(part.end, " ) ) ")];
   });
+}
+
+/**
+ * `-e` ignores a false test in `TEST && COMMAND`, but a loop or group that ends with one exits with
+ * 1. Before the last part of a pipe, it therefore becomes `if TEST; then COMMAND; fi`.
+ */
+function guardsAsIf({ node, positionOf }: Located<Pipeline>): Insertion[] {
+  const at = (offset: number, text: string): Insertion => ({ position: positionOf(offset), text });
+  return node.commands
+    .slice(0, -1)
+    .flatMap(finalLists)
+    .flatMap(({ commands, operators, pos, end }) => {
+      const work = commands.findIndex((one, index) => !isTest(one) || index === operators.length);
+      const guard = commands[work - 1];
+      if (guard === undefined || operators.includes("||")) return [];
+      return [at(pos, "if "), at(guard.end, "; then :"), at(end, "; fi")];
+    });
+}
+
+/** The lists with `&&` or `||` that can be the last thing that a compound command runs. */
+function finalLists(node: SyntaxNode): readonly AndOr[] {
+  if (node.type === "AndOr") return [node];
+  if (node.type === "CompoundList") return node.commands.slice(-1).flatMap(finalLists);
+  const found: AndOr[] = [];
+  if (!COMPOUND.has(node.type)) return found;
+  forEachChild(node, (child) => {
+    if (!conditionsOf(node).includes(child)) found.push(...finalLists(child));
+  });
+  return found;
+}
+
+function isTest(node: SyntaxNode | undefined): boolean {
+  if (node?.type === "Pipeline") return isTest(node.commands.at(-1));
+  if (node?.type !== "Command") return node?.type === "TestCommand";
+  return /^(?:\[|test)$/.test(nameOf(node)) || (isGrep(node) && isQuiet(node));
 }
 
 /** Unlike sh, bash splits the path in `>$file` into words, and then rejects it. */
