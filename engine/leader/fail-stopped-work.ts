@@ -3,7 +3,7 @@ import { parseAttemptId } from "../model/ids.ts";
 import { BACKGROUND_REMEDY, needsBackgroundWork } from "../model/jobs/background-work.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";
-import { specOf } from "../state/jobs/spec-of.ts";
+import { upgradedSpec } from "../state/runs/upgraded-spec.ts";
 
 /**
  * Turns a success into a failure if the node had to stop background work (ADR-0184). The leader
@@ -16,7 +16,8 @@ export function failStoppedWork(view: ClusterView, given: AttemptReport): Attemp
   // An older personal worker also names daemons.
   const isExact = (view.nodes.get(report.nodeId)?.featureLevel ?? 0) >= BACKGROUND_LEVEL;
   const isSuccess = report.end === "exited" && report.exitCode === 0;
-  if (!isSuccess || !isExact || !job || !needsBackgroundWork(specOf(job.spec))) return report;
+  if (!isSuccess || !isExact || !job || !needsBackgroundWork(upgradedSpec(view, job)))
+    return report;
   const cause = `the command exited with 0, but nl had to stop ${killedProcesses}: ${BACKGROUND_REMEDY}`;
   const detail = [cause, report.detail].filter((part) => part !== "").join("; ");
   return { ...report, exitCode: 1, isOverruled: true, carriedResult: undefined, detail };

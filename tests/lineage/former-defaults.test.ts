@@ -6,6 +6,7 @@ import { renderJobs } from "../../engine/api/schedules/schedule-parameters.ts";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import { readSchedule } from "../../engine/documents/schedules/read-schedule.ts";
 import { taskRequest } from "../../engine/executor/task-request.ts";
+import { failStoppedWork } from "../../engine/leader/fail-stopped-work.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../engine/model/feature-level.ts";
 import type { JobId } from "../../engine/model/ids.ts";
@@ -118,6 +119,18 @@ test.each([
 
   const request = taskRequest(nl.state, attempt, { clusterId: "c1", specOf });
   expect(request?.mayBeUnconfined === true).toBe(expected);
+});
+
+test("a job that began before the rise may still leave a background process", async () => {
+  const nl = oldCluster(["plain"]);
+  await put(nl, REPORT);
+  const attempt = nl.state.attemptsOf(fail(nl, "plain"))[0] as Attempt;
+  const report = reportOf(attempt, { end: "exited", exitCode: 0, killedProcesses: "1 (redis)" });
+
+  nl.upgrade();
+  nl.apply({ kind: "register-node", node: nodeInfo(1, { featureLevel: FEATURE_LEVEL }) });
+
+  expect(failStoppedWork(nl.state, report).exitCode).toBe(0);
 });
 
 function oldCluster(drivers: readonly string[]): ApiCluster {
