@@ -68,7 +68,7 @@ test("the logs of a misspelt schedule lead to the list of schedules", async () =
 });
 
 test("a run fails if nl has to stop its background work", async () => {
-  await apply("web", { here: ".", kill_grace: "100ms", run: "sleep 90 >/dev/null 2>&1 &" });
+  await apply("web", { here: ".", kill_grace: "100ms", run: "tail -f /dev/null >&2 &" });
 
   const { code, stderr } = await nl("schedule run web --follow");
 

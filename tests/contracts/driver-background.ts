@@ -6,6 +6,8 @@ const sh = (script: string): readonly string[] => ["sh", "-c", script];
 
 /** Runs in the background until the main process has exited and been reaped. */
 const AFTER_EXIT = "while kill -0 $$ 2>/dev/null; do sleep 0.01; done";
+/** One process that never ends. */
+const WORK = "tail -f /dev/null";
 
 /** What a driver does with the processes that outlive the main one. */
 export function waitsForBackground(lab: DriverLab): void {
@@ -55,16 +57,17 @@ export function waitsForBackground(lab: DriverLab): void {
   });
 
   test("a background process that does not hold the output is killed and reported", async () => {
-    const { exit } = await lab.run(sh("sleep 90 >/dev/null 2>&1 &"), { killGraceMillis: 50 });
+    const { exit } = await lab.run(sh(`${WORK} >/dev/null 2>&1 &`), { killGraceMillis: 50 });
 
     expect(exit.exitCode).toBe(0);
-    expect(exit.killedProcesses?.join()).toMatch(/^(?:sleep|sh)$/);
+    expect(exit.killedProcesses?.join()).toMatch(/^(?:tail|sh)$/);
   });
 
   test.each([
     ["ends by itself a moment later", `(${AFTER_EXIT}; sleep 0.5) &`],
     ["is a daemon", "setsid sleep 90 &"],
     ["only reads from a daemon", "setsid sleep 90 | cat &"],
+    ["is the sleep of a killed watchdog", "kill $( (sleep 90 >&- & exec >&-; wait) & echo $!)"],
   ])("a background process that %s is not reported", async (_, script) => {
     const { exit } = await lab.run(sh(`exec >/dev/null 2>&1; ${script}`));
 
@@ -74,9 +77,7 @@ export function waitsForBackground(lab: DriverLab): void {
   test.each(["terminate", "kill"] as const)(
     "%s ends the wait for a background process, and the exit stays the task's own",
     async (stop) => {
-      const started = await lab.start(
-        sh(`(${AFTER_EXIT}; echo alone >&2; exec sleep 90) & exit 3`),
-      );
+      const started = await lab.start(sh(`(${AFTER_EXIT}; echo alone >&2; exec ${WORK}) & exit 3`));
       // A container reports the exit in this stream, and the two streams have no common order.
       await until("the command has exited", () => started.output.stderr.length > 0);
 
@@ -89,7 +90,7 @@ export function waitsForBackground(lab: DriverLab): void {
   );
 
   test("the wait for a background process ends with the grace period", async () => {
-    const { exit } = await lab.run(sh("sleep 90 &"), { killGraceMillis: 50 });
+    const { exit } = await lab.run(sh(`${WORK} &`), { killGraceMillis: 50 });
 
     expect(exit.exitCode).toBe(0);
     expect(exit.killedProcesses).toHaveLength(1);

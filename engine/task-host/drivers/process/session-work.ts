@@ -1,6 +1,7 @@
 import { readdirSync, readlinkSync } from "node:fs";
 import { orNull } from "../../../lib/result.ts";
 import { tryReadFile } from "../../../storage/small-files/try-read-file.ts";
+import { processName } from "./process-table.ts";
 
 /** Whether a process is in the session of a job's command. A daemon has left it. */
 export type IsInSession = (pid: number) => boolean;
@@ -26,13 +27,14 @@ export function sessionBelow(parentPid: number, mainPid: number | null): IsInSes
 /**
  * The processes that still do the command's work. One that reads a pipe from a daemon only waits
  * for that daemon, as the proxy of an SSH master does, or a `tee` whose input a daemon has inherited.
+ * `sleep` does no work, and remains when a script kills its watchdog or heartbeat loop.
  */
 export function sessionWork(pids: readonly number[], isInSession: IsInSession): readonly number[] {
   const members = pids.filter(isInSession);
   if (members.length === 0) return members;
   const daemons = pids.filter((pid) => !members.includes(pid));
   const pipes = new Set(daemons.flatMap(openFiles).filter((file) => file.startsWith("pipe:")));
-  return members.filter((pid) => !pipes.has(openFile(pid, "0")));
+  return members.filter((pid) => !pipes.has(openFile(pid, "0")) && processName(pid) !== "sleep");
 }
 
 /** Its session in each pid namespace, from the outermost. Empty if it has exited. */

@@ -24,7 +24,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   tilde: { fields: { ...HERE, env: { TO: "~/a" } }, heading: "check unexpanded-text" },
   poll: { fields: { ...HERE, empty_on_exit: 1 }, heading: "check common-exit-code" },
   unconfined: { fields: { run: "test -e ../../.." }, heading: "driver: plain" },
-  helper: { fields: { ...HERE, run: "sleep 600 &" }, heading: "kill_mode: stop" },
+  helper: { fields: { ...HERE, run: "tail -f /dev/null &" }, heading: "kill_mode: stop" },
   nofile: { fields: { parameters: DAY, jobs: { a: NO_FILE } }, heading: "outputs: optional" },
   cursor: { fields: { ...HERE, ...TEXT, run: "seq 2" }, heading: "multiline_cursor" },
   everywhere: { fields: { run: "true", array: { all_nodes: true } }, heading: "skip_unsuited" },

@@ -109,6 +109,7 @@ static int add_if_running(long processes, long process) {
   while (*name && *name++ != '(') {}
   background.count++;
   if ((background.is_daemon = has_own_session(end)) || is_daemon_pipe(pipe_of(process, "fd/0"))) return 1;
+  if (after(name, "sleep") == end) return 1;
   background.work_count++;
   if (background.report_bytes + (end - name) + 2 > REPORT_BYTES_MAX) return 1;
   for (append('/'); name < end; name++) append(*name == '/' || *name == SEPARATOR ? '?' : *name);
