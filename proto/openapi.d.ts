@@ -295,6 +295,13 @@ export type JobWithAttempts = {
       readonly command: string;
     };
   };
+  /** For one job, and in the list of what needs attention, while its flow has failed */
+  readonly failedRun?: {
+    /** The newest flow of the run */
+    readonly flowId: string;
+    /** Such as: step load has not run */
+    readonly reason: string;
+  };
   /** Of a scheduled job, in an overview, and in events with latestRuns */
   readonly origin?: {
     /** The flow that the job's run began with, if any */
@@ -1113,6 +1120,13 @@ export type Job = {
       /** Starts the run again as the new owner */
       readonly command: string;
     };
+  };
+  /** For one job, and in the list of what needs attention, while its flow has failed */
+  readonly failedRun?: {
+    /** The newest flow of the run */
+    readonly flowId: string;
+    /** Such as: step load has not run */
+    readonly reason: string;
   };
   /** Of a scheduled job, in an overview, and in events with latestRuns */
   readonly origin?: {

@@ -4085,6 +4085,20 @@ components:
             - step
           additionalProperties: {}
           description: What has happened to a scheduled run since it started; not in lists
+        failedRun:
+          type: object
+          properties:
+            flowId:
+              type: string
+              description: The newest flow of the run
+            reason:
+              type: string
+              description: "Such as: step load has not run"
+          required:
+            - flowId
+            - reason
+          additionalProperties: {}
+          description: "For one job, and in the list of what needs attention, while its flow has failed"
         origin:
           type: object
           properties:
@@ -5374,6 +5388,20 @@ components:
             - step
           additionalProperties: {}
           description: What has happened to a scheduled run since it started; not in lists
+        failedRun:
+          type: object
+          properties:
+            flowId:
+              type: string
+              description: The newest flow of the run
+            reason:
+              type: string
+              description: "Such as: step load has not run"
+          required:
+            - flowId
+            - reason
+          additionalProperties: {}
+          description: "For one job, and in the list of what needs attention, while its flow has failed"
         origin:
           type: object
           properties:

@@ -23,6 +23,7 @@ export function jobRecord(job: Job): JobRecord {
     ...linksOf(job),
     ...(job.newerRun === undefined ? {} : { newerRun: job.newerRun }),
     ...standingOf(job),
+    ...(job.failedRun && { failedRun: job.failedRun }),
     ...(job.origin === undefined ? {} : { origin: job.origin }),
     ...(job.runCause && { runCause: job.runCause }),
     ...(job.approval === undefined ? {} : { approval: approvalRecord(job.approval) }),

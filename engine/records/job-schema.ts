@@ -161,6 +161,13 @@ const jobFields = z.strictObject({
   newerRun: text.describe("The latest run of this job, if that is another job").exactOptional(),
   outOfDate: outOfDate.describe("For one job whose step is out of date").exactOptional(),
   runChanges: runChanges.exactOptional(),
+  failedRun: z
+    .strictObject({
+      flowId: text.describe("The newest flow of the run"),
+      reason: text.describe("Such as: step load has not run"),
+    })
+    .describe("For one job, and in the list of what needs attention, while its flow has failed")
+    .exactOptional(),
   origin: origin
     .describe("Of a scheduled job, in an overview, and in events with latestRuns")
     .exactOptional(),

@@ -29,8 +29,7 @@ export async function benchHistory(_lab: unknown, { rounds }: BenchOptions): Pro
     "history NAME": () => history(view, { ...day, name: "job-7" }),
     "history '*'": () => history(view, { ...day, name: "*" }),
     timeline: () => periodTimeline(view, { ...day, now: NOW, name: "", nodeId: "" }),
-    attention: () =>
-      attention(view, { limit: 100, now: NOW }, (job) => jobSummaryMessage(job, view)),
+    attention: () => attention(view, { limit: 100 }, (job) => jobSummaryMessage(job, view)),
     overview: () => overview(view, day, (job) => jobSummaryMessage(job, view)),
   };
   console.log(`${view.jobs.size} jobs; the worst of ${rounds} rounds, in milliseconds`);

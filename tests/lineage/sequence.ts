@@ -1,5 +1,6 @@
 import { overrideLimits } from "../../engine/model/limits.ts";
 import { SimRandom } from "../sim/world/sim-random.ts";
+import { compareColours } from "./colours.ts";
 import { compareFamilies } from "./kept-families.ts";
 import { OPERATIONS, passWeeks, runJobs, startRun } from "./operations.ts";
 import { compareReaders } from "./readers.ts";
@@ -24,6 +25,7 @@ export async function runSequence(seed: number): Promise<World> {
     if (state === compared && state.appliedIndex === index) return;
     [compared, index] = [state, state.appliedIndex];
     for (const subject of world.subjects) await compareReaders(world, subject);
+    await compareColours(world);
     compareFamilies(world);
   };
   try {

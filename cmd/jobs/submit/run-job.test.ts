@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { err, ok } from "../../../engine/lib/result.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
+import { Repository } from "../../apply/testing/repository.ts";
 import { Interrupted } from "../../cli/interrupted.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
@@ -29,6 +30,25 @@ test("a submission with an unknown outcome is reported with its id", async () =>
 
   expect(failure).toBeInstanceOf(NlFailure);
   expect(failure.error.hint).toContain(`nl inspect ${jobId}`);
+});
+
+test("a failure needs attention unless nl run has shown it on a terminal", async () => {
+  const repository = await Repository.start();
+  const { tasks } = repository;
+  tasks.runMillis = null;
+  tasks.onStart = ({ attemptId }) => queueMicrotask(() => tasks.exit(attemptId, 3));
+  const target = () => ({ write: async () => {}, truncate: () => false });
+
+  for (const [name, errIsTerminal] of Object.entries({ watched: true, scripted: false })) {
+    const ran = await repository.nl(["run", "--name", name, "--", "work"], { errIsTerminal, target });
+    expect(ran.code).toBe(3);
+  }
+  const [status, queue] = [await repository.nl(["status"]), await repository.nl(["dlq", "ls"])];
+  await repository.stop();
+
+  expect(status.err).toContain("job scripted failed");
+  expect(status.err).not.toContain("watched");
+  expect(queue.out).toContain("watched");
 });
 
 test("a numeric id is a string in YAML", () => {

@@ -1,7 +1,7 @@
 import type { Client, Job } from "../../../engine/client/client.ts";
 import { idFromKey, KEY_LENGTH_MAX } from "../../../engine/documents/jobs/id-from-key.ts";
 import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
-import { LACKING_INPUT_LEVEL } from "../../../engine/model/feature-level.ts";
+import { LACKING_INPUT_LEVEL, SHOWN_FAILURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { isJobId, type JobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { versioned } from "../../../engine/records/versioned.ts";
@@ -78,7 +78,8 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
     if (whole.array !== null) {
       const { followArray } = await import("../../map/follow-array.ts");
       const printing = { inOrder: false, isTagged: true, cancels: true };
-      return await followArray({ client, invocation, world, jobId, ...printing });
+      const code = await followArray({ client, invocation, world, jobId, ...printing });
+      return await markShown(code, { client, jobId, world });
     }
     const expectsRestart = whole.retries.count > 0 || invocation.text("on-lost") === "rerun";
     const output = new RunOutput({ client, jobId, world, expectsRestart });
@@ -87,10 +88,24 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
     const job = await followWithInput(following, existed);
     const code = await reportExit(job, client, world);
     if (!interrupted.aborted) output.end();
-    return code;
+    return await markShown(code, following);
   } finally {
     client.close();
   }
+}
+
+/**
+ * A failure that the user has watched needs no further attention. If the mark cannot be set, the
+ * failure stays listed. Returns the exit code that it was given.
+ */
+async function markShown(
+  code: number,
+  { client, jobId, world }: Pick<Following, "client" | "jobId" | "world">,
+): Promise<number> {
+  if (code === 0 || !world.errIsTerminal || world.interrupted.aborted) return code;
+  const canMark = await client.hasLevel(SHOWN_FAILURE_LEVEL);
+  if (canMark.ok && canMark.value) await client.dropDeadLetters([jobId], { wasShown: true });
+  return code;
 }
 
 async function reportExit(job: Job, client: Client, world: World): Promise<number> {

@@ -1,21 +1,24 @@
 import { expect, test } from "bun:test";
+import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { RecordedSchedule } from "../../state/testing/recorded-schedule.ts";
-import { job } from "../../state/testing/test-cluster.ts";
+import { job, specWith } from "../../state/testing/test-cluster.ts";
 import { minute } from "../../state/testing/test-schedule.ts";
 import { jobSummaryMessage } from "../jobs/job-message.ts";
+import { RerunCluster } from "../reruns/testing/rerun-cluster.ts";
+import { scheduleMessage } from "../schedules/schedule-message.ts";
 import { attention } from "./attention.ts";
 import { DAY_MILLIS } from "./period.ts";
 
-function attentionOf({ state, now }: RecordedSchedule, limit = 0) {
-  const work = attention(state, { limit, now }, (one) => jobSummaryMessage(one, state));
+function attentionOf({ state }: Pick<RecordedSchedule, "state">, limit = 0) {
+  const work = attention(state, { limit }, (one) => jobSummaryMessage(one, state));
   for (;;) {
     const slice = work.next();
     if (slice.done === true) return slice.value;
   }
 }
 
-const failedIds = (cluster: RecordedSchedule): readonly string[] =>
+const failedIds = (cluster: Pick<RecordedSchedule, "state">): readonly string[] =>
   attentionOf(cluster).jobs.map(({ id }) => id);
 
 /** Submits a job in the minute of its number, and ends it. */
@@ -70,23 +73,44 @@ test("a later run also ends the failure of a run that started hours late", () =>
   expect(attentionOf(cluster)).toMatchObject({ schedules: [], jobs: [] });
 });
 
-test("the failed day of a backfill stays listed while its schedule is well", () => {
+test("the failed day of a backfill is listed, and fails its schedule, until it is repaired", () => {
   const cluster = new RecordedSchedule();
   cluster.pass(1);
   cluster.pass(2);
 
-  cluster.backfill(1, 201, 3);
+  const states = () => {
+    const { state, stateReason, backfill } = scheduleMessage(
+      cluster.schedule,
+      cluster.state,
+      "names",
+    );
+    return [failedIds(cluster), state, stateReason, backfill?.state];
+  };
 
-  expect(attentionOf(cluster)).toMatchObject({ schedules: [], jobs: [{ id: job(201) }] });
+  cluster.backfill(1, 201, 3);
+  cluster.pass(3);
+  const failed = states();
+  cluster.rerun(job(201), 202);
+  cluster.exit(202, 0);
+
+  expect(failed).toEqual([[job(201)], "failed", "backfill of 1970-01-01", "failed"]);
+  expect(states()).toEqual([[], "completed", undefined, "completed"]);
 });
 
 const [BUILD, SCRIPT] = [
   { name: "build", command: ["make", "a"] },
   { name: "sh", command: ["sh", "-c", "a"] },
 ];
+const STEPS = [
+  specWith({ name: "a" }),
+  specWith({ name: "b" }),
+  specWith({ name: "load", after: ["a", "b"].map((step) => ({ job: step, when: "success" })) }),
+];
 const copying = (text: string) => ({
   files: [{ path: "/work/in", content: btoa(text), executable: false }],
 });
+const reading = (name: string) => ({ secrets: [{ name, variable: "KEY" }] });
+const uploading = (digit: string) => ({ upload: digit.repeat(64) });
 const mounting = (source: string) => ({ volumes: [{ source, target: "/in", readOnly: true }] });
 
 test.each([
@@ -95,6 +119,11 @@ test.each([
   ["its success with other variables", SCRIPT, { ...SCRIPT, env: { CUSTOMER: "b" } }, 0, [1]],
   ["its success with another copied file", copying("a"), copying("b"), 0, [1]],
   ["its success with another volume", mounting("/a"), mounting("/b"), 0, [1]],
+  ["its success with another image", { image: "a" }, { image: "b" }, 0, [1]],
+  ["its success with another secret", reading("a"), reading("b"), 0, [1]],
+  ["its success with the same secret", reading("a"), reading("a"), 0, []],
+  ["its success with another upload", uploading("a"), uploading("b"), 0, [1]],
+  ["its success with the same upload", uploading("a"), uploading("a"), 0, []],
   ["a newer failure of its name", BUILD, BUILD, 1, [2]],
   ["the success of another name", BUILD, { ...BUILD, name: "lint" }, 0, [1]],
   ["the success of its command", SCRIPT, SCRIPT, 0, []],
@@ -137,17 +166,71 @@ test("the jobs of one batch end none of each other's failures, and all are count
   expect(attentionOf(cluster, 1)).toMatchObject({ jobs: [{ id: job(2) }], jobsTotal: 2 });
 });
 
-test("a rerun, a day or allow_failure takes a job off the list", () => {
+test("only a rerun that has completed takes a job off the list, and allow_failure keeps it off", () => {
   const cluster = new RecordedSchedule();
   runJob(cluster, 1, 1, BUILD);
-  runJob(cluster, 2, 1, SCRIPT);
-  runJob(cluster, 3, 1, { name: "optional", allowFailure: true });
+  runJob(cluster, 2, 1, { name: "optional", allowFailure: true });
+  const changes = [
+    () => runJob(cluster, 2 * (DAY_MILLIS / 60_000), 0, SCRIPT),
+    () => cluster.rerun(job(1), 101),
+    () => cluster.run({ kind: "cancel-job", jobId: job(101) }),
+    () => [cluster.rerun(job(101), 102), cluster.exit(102, 1)],
+    () => [cluster.rerun(job(102), 103), cluster.exit(103, 0)],
+    () => cluster.rerun(job(103), 104),
+  ];
+
+  const lists = changes.map((change) => {
+    change();
+    return failedIds(cluster);
+  });
+
+  expect(lists).toEqual([[1], [1], [1], [102], [], []].map((numbers) => numbers.map(job)));
+});
+
+test("a failure that a terminal has shown is not listed, and hides no earlier one", () => {
+  const cluster = new RecordedSchedule();
+  runJob(cluster, 1, 1, BUILD);
+  runJob(cluster, 2, 1, BUILD);
+
+  cluster.run({ kind: "drop-dead-letters", jobIds: [job(2)], wasShown: true });
+
+  expect(failedIds(cluster)).toEqual([job(1)]);
+});
+
+test("a job that a failure has kept from running is listed once that failure is repaired", () => {
+  const cluster = new RecordedSchedule();
+  cluster.submit(1, BUILD);
+  cluster.submit(2, { after: [{ job: job(1), when: "success" }] });
+  cluster.exit(1, 1);
+  const before = failedIds(cluster);
 
   cluster.rerun(job(1), 101);
-  const afterRerun = failedIds(cluster);
-  cluster.now = minute(2 + DAY_MILLIS / 60_000);
+  cluster.exit(101, 0);
 
-  expect([afterRerun, failedIds(cluster)]).toEqual([[job(2)], []]);
+  expect([before, failedIds(cluster)]).toEqual([[job(1)], [job(2)]]);
+});
+
+test.each<[string, (cluster: RerunCluster) => unknown]>([
+  ["the rerun of what has not completed", (cluster) => cluster.rerun({ onlyFailed: true })],
+  ["a full rerun", (cluster) => cluster.rerun({})],
+  ["the same flow", (cluster) => cluster.submitFile(STEPS)],
+])("a flow is listed once, until %s completes it", (_, repair) => {
+  const cluster = new RerunCluster(FEATURE_LEVEL);
+  const listed = () => attentionOf(cluster).jobs.map(({ spec }) => spec?.name);
+  cluster.submitFile(STEPS);
+  cluster.runJobs((name) => name !== "load/0");
+  const lists = [listed()];
+  for (const onlyStep of ["a", "b"]) {
+    cluster.rerun({ onlyStep });
+    cluster.runJobs();
+    lists.push(listed());
+  }
+
+  cluster.now = minute(1);
+  repair(cluster);
+  cluster.runJobs();
+
+  expect([...lists, listed()]).toEqual([["a"], ["b"], ["load"], []]);
 });
 
 test("a paused schedule is listed, but is no problem", () => {

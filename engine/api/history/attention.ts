@@ -1,21 +1,23 @@
 import type { GetAttentionResponse, ScheduleAttention } from "../../../proto/gen/nl/v1/history.ts";
 import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { jobsOfRun } from "../../state/runs/run-jobs.ts";
+import { flowById } from "../../state/flows/flow.ts";
+import { allJobsOf } from "../../state/runs/run-jobs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { healthMessage } from "../schedules/alerts.ts";
 import { failureText, standingFailure } from "../schedules/schedule-state.ts";
+import { mayFailRun } from "./failed-jobs.ts";
 import { listLength, ROW_RECORDS, rows } from "./overview.ts";
 import { mapInSlices, type Sliced } from "./slices.ts";
 import { TopList } from "./top-list.ts";
-import { isOwnFailure, unrepairedFailures } from "./unrepaired-failures.ts";
+import { causeOfRun, unrepairedFailures } from "./unrepaired-failures.ts";
 
 /** The cost of a schedule's state, in records. */
 const SCHEDULE_RECORDS = 20;
 const WORST_FIRST = ["failed", "alerting", "paused"];
 
-type Request = { readonly limit: number; readonly now: number };
+type Request = { readonly limit: number };
 type Finding = Omit<ScheduleAttention, "job"> & { readonly cause: Job | undefined };
 
 /**
@@ -39,7 +41,7 @@ export function* attention(
     .sort((a, b) => rank(a) - rank(b) || (a.name < b.name ? -1 : 1));
   const pausedTotal = schedules.filter(({ state }) => state === "paused").length;
   const jobs = new TopList<Job>(limit);
-  for (const job of yield* unrepairedFailures(view, request.now)) {
+  for (const job of yield* unrepairedFailures(view)) {
     jobs.add(job, job.run?.finishedAt ?? 0);
   }
   return {
@@ -66,7 +68,7 @@ function findingOf(view: ClusterView, schedule: Schedule): Finding | undefined {
     return {
       ...common,
       state: "failed",
-      reason: failureText(run),
+      reason: failureText(view, run),
       since,
       cause: causeOf(view, run),
     };
@@ -78,5 +80,6 @@ function findingOf(view: ClusterView, schedule: Schedule): Finding | undefined {
 }
 
 function causeOf(view: ClusterView, run: ScheduledRun): Job | undefined {
-  return jobsOfRun(view, run).find((job) => isOwnFailure(view, job));
+  const jobs = allJobsOf(view, run).filter((job) => mayFailRun(view, job));
+  return causeOfRun(view, flowById(view, run.flowId), jobs.toReversed());
 }

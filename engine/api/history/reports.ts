@@ -20,6 +20,7 @@ import type { Handler, RequestOf, ResponseOf } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
+import { failedRunOf } from "../reruns/failed-run.ts";
 import { latestRow, wasStoppedByTimeout } from "../reruns/latest-row.ts";
 import { type CarriedReader, carriedReader } from "../schedules/carried-reader.ts";
 import { mayListFiles } from "../schedules/remark-messages.ts";
@@ -102,8 +103,12 @@ export const getOverview: Report<"getOverview"> = function* (reading, request) {
 };
 
 export const getAttention: Report<"getAttention"> = function* (reading, { limit }) {
-  const { view, now } = reading;
-  return ok(yield* attention(view, { limit, now }, (job) => rowOf(reading, job)));
+  const { view } = reading;
+  const summarize = (job: Job): JobMessage | undefined => {
+    const row = rowOf(reading, job);
+    return row && { ...row, failedRun: failedRunOf(view, job) };
+  };
+  return ok(yield* attention(view, { limit }, summarize));
 };
 
 function rowOf({ context, caller, view }: Reading, job: Job): JobMessage | undefined {

@@ -7,6 +7,7 @@ import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { healthMessage } from "../schedules/alerts.ts";
+import { pastFailure } from "../schedules/past-failures.ts";
 import { awaitsResume } from "../schedules/queued-run.ts";
 import {
   activity,
@@ -42,7 +43,8 @@ export function scheduleStatus(facts: ScheduleFacts): Finding {
   const day = facts.day.filter(isRegular);
   const records = () => regularRuns(view, schedule);
   const decisive = day.find(isDecisive) ?? records().find(isDecisive);
-  if (decisive?.state === "failed") return about(decisive, "failed", failure(decisive));
+  const failed = decisive?.state === "failed" ? decisive : pastFailure(view, schedule);
+  if (failed !== undefined) return about(failed, "failed", failure(failed));
   const result = day.find(hasResult) ?? records().find(hasResult);
   const latest = records().next().value;
   const unfinished = unfinishedRuns(view, schedule);

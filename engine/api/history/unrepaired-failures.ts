@@ -1,48 +1,124 @@
+import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { type Flow, flowById } from "../../state/flows/flow.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
-import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
-import { numberIn } from "../../state/jobs/spec-codec.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
 import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
+import { memberOf } from "../../state/lineage/find-lineage.ts";
+import { flowOutcome, flowState } from "../../state/lineage/flow-outcome.ts";
+import { currentFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
+import { isRerun } from "../../state/lineage/run.ts";
 import { runForJob } from "../../state/runs/read-runs.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { TRIAL_RUN_INDEX } from "../../state/schedules/schedule-link.ts";
-import { isCurrentFailure, jobOrigin } from "../reruns/latest-row.ts";
+import { flowFailure } from "../reruns/failed-run.ts";
+import { jobOrigin } from "../reruns/latest-row.ts";
+import { outlastsLaterRuns } from "../schedules/past-failures.ts";
 import { standingFailure } from "../schedules/schedule-state.ts";
-import { wasLeftOut } from "./job-times.ts";
-import { DAY_MILLIS } from "./period.ts";
+import {
+  isOwnFailure,
+  lineagesSince,
+  mayFailRun,
+  wasOwnFailure,
+  wasRedone,
+} from "./failed-jobs.ts";
 import { filterInSlices, mapInSlices, type Sliced, scanJobs } from "./slices.ts";
 import { jobName } from "./spec-texts.ts";
 
-/** The cost of `workOf`, in records. */
+/** The cost of `workOf`, and that of reading a job's reruns, in records. */
 const WORK_RECORDS = 4;
 
-/** A job that failed because of a dependency would only repeat that failure. */
-export const isOwnFailure = (view: ClusterView, job: Job): boolean =>
-  isCurrentFailure(view, job) &&
-  !wasLeftOut(job) &&
-  numberIn(job.spec.bytes, SPEC_FIELD.allowFailure) === 0;
+/** A run that has not completed. `flow` is that of its latest attempt, if it has steps. */
+type OpenRun = { readonly key: string; readonly flow: Flow | undefined };
 
 /**
- * The failures of the last day that no later run has ended, except those that the state of a
- * schedule shows.
+ * One job for each failed run that has not been repaired, except those that the state of a
+ * schedule shows (ADR-0202).
  *
- * A later run is a rerun, or the same work if it was submitted after the failure and has completed
- * or failed. So a nightly script that keeps failing is listed once, but the success of another
- * job of the same batch ends no failure.
+ * A run is repaired when a rerun completes it, or when the same work is submitted after the failure
+ * and completes. A newer failure of that work takes its place, so a nightly script that keeps
+ * failing is listed once. The success of another job of the same batch repairs nothing.
  */
-export function* unrepairedFailures(view: ClusterView, now: number): Sliced<Job[]> {
-  const failures: Job[] = [];
+export function* unrepairedFailures(view: ClusterView): Sliced<Job[]> {
+  const suspects: Job[] = [];
   yield* scanJobs(view, (job) => {
-    const isRecent = (job.run?.finishedAt ?? 0) > now - DAY_MILLIS;
-    if (isRecent && !isElement(job) && isOwnFailure(view, job)) failures.push(job);
+    if (mayFailRun(view, job)) suspects.push(job);
     return true;
   });
-  const open = yield* filterInSlices(failures, (job) => !isLeftToSchedule(view, job));
+  const runs = new Map<string, OpenRun & { readonly jobs: Job[] }>();
+  yield* mapInSlices(
+    suspects,
+    () => WORK_RECORDS,
+    (job) => {
+      const run = isStored(view, job) && !isLeftToSchedule(view, job) && openRunOf(view, job);
+      if (run) runs.getOrInsertComputed(run.key, () => ({ ...run, jobs: [] })).jobs.push(job);
+    },
+  );
+  const causes = yield* mapInSlices(
+    runs.values(),
+    ({ jobs }) => jobs.length * WORK_RECORDS,
+    ({ flow, jobs }) => causeOfRun(view, flow && flowById(view, flow.id), jobs),
+  );
+  const open = causes.filter((job) => job !== undefined);
   const submittedAt = yield* latestSubmissions(view, open);
   return yield* filterInSlices(
     open,
     (job) => (submittedAt.get(workOf(view, job)) ?? 0) <= (job.run?.finishedAt ?? 0),
   );
+}
+
+/** A job can be deleted between two slices. */
+const isStored = (view: ClusterView, { id }: Job): boolean => view.jobs.has(id);
+
+/** Undefined if the job's run has completed. A full rerun of a flow stands for the earlier one. */
+function openRunOf(view: ClusterView, job: Job): OpenRun | undefined {
+  const record = runForJob(view, job);
+  if (record !== undefined) {
+    const isDone = record.state === "completed" || record.standing === "completed";
+    return isDone ? undefined : { key: record.id, flow: flowById(view, record.flowId) };
+  }
+  const own = memberOf(view, job.id);
+  const flows = lineagesSince(view, own).flatMap(({ jobs }) =>
+    jobs.slice(-1).flatMap((latest) => currentFlow(view, latest) ?? []),
+  );
+  if (flows.some((flow) => flowState(view, flow) === "completed")) return undefined;
+  const flow = flows.at(-1);
+  return { key: flow?.id ?? own.lineage.first.id, flow };
+}
+
+/** The job that shows why a run needs attention; undefined if it needs none. */
+export function causeOfRun(
+  view: ClusterView,
+  flow: Flow | undefined,
+  newestFirst: readonly Job[],
+): Job | undefined {
+  const jobs = newestFirst.filter((job) => isStored(view, job));
+  const failure = flowFailure(view, flow);
+  if (failure !== undefined) return failure.job ?? jobs[0];
+  const failed = jobs.filter((job) => wasOwnFailure(view, job));
+  return (
+    jobs.find((job) => isOwnFailure(view, job)) ??
+    failed.find((job) => !wasRedone(view, job)) ??
+    (flow === undefined
+      ? jobs.find((job) => isLeftBehind(view, job))
+      : failed.find(() => lacksSteps(view, flow)))
+  );
+}
+
+/** The repair of a flow has passed the failed step, but is under way or was cancelled. */
+const lacksSteps = (view: ClusterView, flow: Flow): boolean =>
+  flowOutcome(view, flow).steps.some(
+    ({ status, allowFailure, own }) =>
+      status !== "skipped" && !allowFailure && !own.lineage.hasWork,
+  );
+
+/** It never ran because of a failure, whose repair has not run it either. */
+function isLeftBehind(view: ClusterView, job: Job): boolean {
+  if (job.reason !== "dependency" || wasRedone(view, job)) return false;
+  return specOf(job.spec).after.some(({ job: id }) => {
+    const before = view.jobs.get(id as JobId);
+    return before?.state === "failed" && wasRedone(view, before);
+  });
 }
 
 /**
@@ -66,8 +142,7 @@ function* latestSubmissions(
   const submittedAt = new Map<string, number>();
   yield* scanJobs(view, (job) => {
     const works = wanted.get(jobName(job));
-    const hasResult = isJobFinished(job) && job.state !== "cancelled" && !wasLeftOut(job);
-    if (works !== undefined && hasResult && !isElement(job)) {
+    if (works !== undefined && decidesWork(view, job)) {
       const work = workOf(view, job);
       if (works.delete(work)) submittedAt.set(work, job.submittedAt);
       if (works.size === 0) wanted.delete(jobName(job));
@@ -77,18 +152,28 @@ function* latestSubmissions(
   return submittedAt;
 }
 
+/** Its whole run has completed, or it is a failure that takes the place of earlier ones. */
+function decidesWork(view: ClusterView, job: Job): boolean {
+  if (isElement(job)) return false;
+  const flow = currentFlow(view, job);
+  if (flow?.isStepTrial) return false;
+  if (job.state !== "completed") return !isRerun(job) && wasOwnFailure(view, job);
+  if (flow !== undefined) return flowState(view, flow) === "completed";
+  return !isRerun(job) || ownRuns(view, job).state === "completed";
+}
+
 /**
  * The state of a schedule decides about its runs, and a removed schedule has no problem. Only the
- * failed days of a backfill and runs with other parameter values need rows of their own.
+ * runs that a later success does not repair, and those with other parameter values, need rows.
  */
 function isLeftToSchedule(view: ClusterView, job: Job): boolean {
   const { scheduled } = job;
   if (scheduled === null || scheduled.createdIndex === TRIAL_RUN_INDEX) return false;
   const schedule = view.records(SCHEDULE).get(scheduled.schedule);
-  if (schedule?.createdIndex !== scheduled.createdIndex) return true;
   const run = runForJob(view, job);
-  if (run?.hasOwnValues === true) return false;
-  return run?.cause !== "backfill" || standingFailure(view, schedule)?.at === scheduled.at;
+  if (schedule?.createdIndex !== scheduled.createdIndex || run === undefined) return true;
+  if (run.hasOwnValues === true) return false;
+  return !outlastsLaterRuns(view, schedule, run) || standingFailure(view, schedule)?.at === run.at;
 }
 
 /** What a loop over files or customers varies. A repair may change the other fields. */
@@ -98,6 +183,9 @@ const STEP_FIELDS = [
   SPEC_FIELD.stdin,
   SPEC_FIELD.here,
   SPEC_FIELD.array,
+  SPEC_FIELD.upload,
+  SPEC_FIELD.secrets,
+  SPEC_FIELD.image,
 ];
 const JOB_FIELDS = [...STEP_FIELDS, SPEC_FIELD.command, SPEC_FIELD.files, SPEC_FIELD.volumes];
 

@@ -9,13 +9,14 @@ import { demandOf } from "../../scheduler/capacity.ts";
 import { isUnrunnable } from "../../scheduler/unmet-demands.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
-import { newerRun } from "../../state/lineage/latest-runs.ts";
+import { newerRun, replacedJob } from "../../state/lineage/latest-runs.ts";
 import type { ExpiredJob } from "../../state/store/expired-jobs.ts";
 import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
 import { type Reading, readView } from "../pipeline/read.ts";
+import { failedRunOf } from "../reruns/failed-run.ts";
 import { jobStanding } from "../reruns/job-standing.ts";
 import { jobOrigin } from "../reruns/latest-row.ts";
 import { jobMessage } from "./job-message.ts";
@@ -37,6 +38,8 @@ export const getJob: Handler<"getJob"> = async (context, caller, request) => {
   const runs = {
     newerRun: newerRun(view, job)?.id,
     standing: jobStanding(view, job),
+    failedRun: failedRunOf(view, job),
+    replacedJob: replacedJob(view, job)?.id,
     ...(job.scheduled && { origin: jobOrigin(view, job) }),
   };
   return ok({ ...found.value, job: { ...found.value.job, ...runs } });

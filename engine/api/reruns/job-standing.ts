@@ -1,6 +1,6 @@
 import type { JobStanding, OutOfDate } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { memberOf } from "../../state/lineage/find-lineage.ts";
+import { familyOf, memberOf } from "../../state/lineage/find-lineage.ts";
 import { isDue, type StepOutcome, stepOf } from "../../state/lineage/flow-outcome.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
 import { type Run, shapeOf } from "../../state/lineage/run.ts";
@@ -34,6 +34,7 @@ export function jobStanding(view: ClusterView, job: Job): JobStanding {
   const hasOutput = job.state === "completed" || !!job.links?.elements?.completed;
   return {
     runId,
+    firstJobId: familyOf(view, run.id).lineages[0]?.first.id,
     flowId: found?.flow.id ?? "",
     step: found?.step.name ?? "",
     outOfDate: found && outOfDateOf(found.step, found.steps),

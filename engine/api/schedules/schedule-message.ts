@@ -27,6 +27,7 @@ import { specWithoutCommand, specWithoutSecrets } from "../jobs/job-message.ts";
 import { withoutDefault } from "../templates/template-values.ts";
 import { healthMessage } from "./alerts.ts";
 import { awaitedNeed } from "./backfill/need-verdicts.ts";
+import { withRepairs } from "./past-failures.ts";
 import { scheduleHistory } from "./schedule-history.ts";
 import { declaredParameters } from "./schedule-parameters.ts";
 import { type StateFinding, scheduleState } from "./schedule-state.ts";
@@ -112,8 +113,9 @@ function specMessage({ spec }: ScheduledJob, detail: Detail): SpecMessage | unde
 }
 
 export function backfillMessage(view: ClusterView, name: string): BackfillMessage | undefined {
-  const backfill = view.records(BACKFILL).get(name);
-  if (backfill === undefined) return undefined;
+  const [stored, schedule] = [view.records(BACKFILL).get(name), view.records(SCHEDULE).get(name)];
+  if (stored === undefined) return undefined;
+  const backfill = schedule ? withRepairs(view, schedule, stored) : stored;
   const need = awaitedNeed(view, backfill);
   const detail = need === undefined ? backfill.detail : `it waits for ${need.name}`;
   return { ...backfill, id: backfill.backfillId, running: backfill.running.length, detail };

@@ -1,8 +1,10 @@
+import { localTime } from "../../lib/time/local-time.ts";
 import { awaitsApproval } from "../../model/jobs/approval.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
 import { qualifier, type ScheduleState } from "../../model/schedules/schedule-state.ts";
 import { healthOf } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { flowById } from "../../state/flows/flow.ts";
 import { runAt, runsBefore } from "../../state/runs/read-runs.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";
 import { obstacleOf, outcomeOf } from "../../state/runs/run-outcome.ts";
@@ -10,6 +12,8 @@ import { isEarly } from "../../state/runs/run-state.ts";
 import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { isRunRepaired } from "../history/repairs.ts";
+import { flowFailure } from "../reruns/failed-run.ts";
+import { pastFailure } from "./past-failures.ts";
 import { queuedFor } from "./queued-run.ts";
 import { remarksOfRun } from "./remark-messages.ts";
 
@@ -27,9 +31,11 @@ const RECORDS_MAX = 200;
 export function scheduleState(view: ClusterView, schedule: Schedule): StateFinding {
   const { alerts } = healthOf(view, schedule.id, view.appliedAt);
   const names = alerts.map(({ kind }) => kind).join(", ");
-  const failed = standingFailure(view, schedule);
+  const latest = standingFailure(view, schedule);
+  const failed = latest ?? pastFailure(view, schedule);
   if (failed !== undefined) {
-    const reason = [failureText(failed), names && `alerts: ${names}`].filter(Boolean).join("; ");
+    const cause = [!latest && pastRunName(failed), failureText(view, failed)].filter(Boolean);
+    const reason = [cause.join(", "), names && `alerts: ${names}`].filter(Boolean).join("; ");
     return { state: "failed", reason, run: failed };
   }
   if (names !== "") return { state: "alerting", reason: names };
@@ -62,9 +68,15 @@ export function standingFailure(view: ClusterView, schedule: Schedule): Schedule
   return latest?.state === "cancelled" ? latest : undefined;
 }
 
-export function failureText({ state, failedStep, detail = "" }: ScheduledRun): string {
+/** `backfill of 2026-12-24` */
+const pastRunName = ({ cause, at, timezone }: ScheduledRun): string =>
+  `${cause === "backfill" ? cause : "rerun"} of ${localTime(at, timezone || "UTC").slice(0, "YYYY-MM-DD".length)}`;
+
+export function failureText(view: ClusterView, run: ScheduledRun): string {
+  const { state, failedStep, flowId, detail = "" } = run;
   if (state === "refused") return `rejected: ${rejectionText(detail)}`;
-  if (state === "failed") return failedStep === undefined ? "" : `step ${failedStep}`;
+  if (state === "failed" && failedStep !== undefined) return `step ${failedStep}`;
+  if (state === "failed") return flowFailure(view, flowById(view, flowId))?.reason ?? "";
   return state === "cancelled" ? state : "being rerun";
 }
 
@@ -112,7 +124,7 @@ function resultOf(view: ClusterView, run: ScheduledRun): StateFinding {
     const reason = detail.includes(" ") ? detail : `${detail} was still active`;
     return { state: qualifier(run) ?? state, reason };
   }
-  if (state !== "completed") return { state: "failed", reason: failureText(run) };
+  if (state !== "completed") return { state: "failed", reason: failureText(view, run) };
   const [held] = (obstacleOf(run) && remarksOfRun(view, run, false).remarks?.items) ?? [];
   const reason = held?.message ?? (isRunRepaired(view, run) ? "repaired" : "");
   return { state: qualifier(run) ?? state, reason };

@@ -1,11 +1,14 @@
+import { SHOWN_FAILURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
-import { number, text } from "../store/record-fields.ts";
+import { flag, number, omittable, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
 /** A job that failed permanently. The record stays until the job is rerun or dismissed. */
 export type DeadLetter = {
   readonly id: JobId;
   readonly failedAt: UnixMillis;
+  /** `nl run` has shown the failure on a terminal, so it needs no further attention. */
+  readonly wasShown?: boolean | undefined;
 };
 
 export const DEAD_LETTER = recordKind<DeadLetter>({
@@ -14,5 +17,5 @@ export const DEAD_LETTER = recordKind<DeadLetter>({
   level: 3,
   deletion: "by-command",
   isRestored: true,
-  fields: { id: text(), failedAt: number() },
+  fields: { id: text(), failedAt: number(), wasShown: omittable(SHOWN_FAILURE_LEVEL, flag()) },
 });

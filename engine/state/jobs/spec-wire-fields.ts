@@ -21,6 +21,7 @@ export const SPEC_FIELD = {
   files: 27,
   upload: 28,
   volumes: 29,
+  secrets: 30,
   devices: 32,
   gpus: 33,
   require: 34,

@@ -36,6 +36,9 @@ const SELECTIONS = {
   holding: (run) => run.isCursorHeld === true,
   withoutNeed: (run) => run.state === "skipped" && obstacleOf(run) !== undefined,
   withResult: hasResult,
+  unsuccessful: (run) => hasStarted(run) && run.state !== "completed",
+  failedAgain: ({ state, hasOwnValues, cause, rerunId }) =>
+    state === "failed" && !hasOwnValues && (cause === "backfill" || rerunId !== undefined),
   // The alert `missed` reports the times of an outage, and a need's holiday may be harmless.
   dropped: (run) =>
     !run.isExcepted && ["absence", "replaced", "skipped"].includes(dropOf(run) ?? ""),

@@ -43,9 +43,7 @@ export function overdueText(job: Job, overview: Model["polled"]["overview"]): st
 
 /** The polls reach further back than the watch, but the watch is more current. */
 function findAttention({ jobs, polled: { overview, attention } }: Model): Urgent {
-  const problems = problemsOf(attention).filter(
-    ({ kind, id }) => kind === "schedule" || jobs.get(id)?.newerRun === undefined,
-  );
+  const problems = problemsOf(attention);
   // Only the polled row knows that the timeout of its flow has cancelled a step.
   const failures = problems.flatMap(({ job }) => job ?? []);
   const reported = [...(overview?.overdue ?? []), ...(overview?.waiting ?? [])];
@@ -56,7 +54,9 @@ function findAttention({ jobs, polled: { overview, attention } }: Model): Urgent
   const lateTotal = (overview?.overdueTotal ?? 0) + (overview?.waitingTotal ?? 0);
   const overdueRuns = (overview?.lateSchedules ?? []).filter(({ kind }) => kind === "overdue");
   const undecided = [...jobs.values()].filter(awaitsApproval).slice(0, UNDECIDED_MAX);
-  const first = [...undecided, ...failures.slice(0, FAILED_MAX), ...late.slice(0, LATE_MAX)];
+  // A list has the rerun in the place of the job that it replaces.
+  const shown = failures.filter((job) => (jobs.get(job.id) ?? job).newerRun === undefined);
+  const first = [...undecided, ...shown.slice(0, FAILED_MAX), ...late.slice(0, LATE_MAX)];
   return {
     problems,
     failures: byId(failures),

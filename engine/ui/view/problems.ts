@@ -44,11 +44,11 @@ export function problemText({ state, reason, alerts }: Problem): string {
   return details === "" ? state : `${state}${state === "paused" ? " " : ": "}${details}`;
 }
 
-/** `2 schedules, 1 failed job, 1 paused`, including what is not listed. */
+/** `2 schedules, 1 failed run, 1 paused`, including what is not listed. */
 export const problemCounts = ({ schedulesTotal, jobsTotal, pausedTotal }: Attention): string =>
   [
     schedulesTotal > 0 && counted(schedulesTotal, "schedule"),
-    jobsTotal > 0 && counted(jobsTotal, "failed job"),
+    jobsTotal > 0 && counted(jobsTotal, "failed run"),
     pausedTotal > 0 && `${formatCount(pausedTotal)} paused`,
   ]
     .filter(Boolean)
@@ -57,7 +57,7 @@ export const problemCounts = ({ schedulesTotal, jobsTotal, pausedTotal }: Attent
 function scheduleProblem(schedule: Attention["schedules"][number]): Problem {
   const { name, state, since, job, paused, pausedUntil, timezone } = schedule;
   const until = pausedUntil ? `until ${runDate(pausedUntil, timezone)} ${timezone || "UTC"}` : "";
-  const failure = [schedule.reason, job && causeText(job)].filter(Boolean).join(", ");
+  const failure = [...new Set([schedule.reason, job && causeText(job)])].filter(Boolean).join(", ");
   const pause = paused && `paused ${until}`.trim();
   return {
     ...statusMark(state),
@@ -79,13 +79,14 @@ const jobProblem = (job: Job): Problem => ({
   name: [originPrefix(job), jobTitle(job)].filter(Boolean).join(" › "),
   state: "failed",
   since: job.finishedAt,
-  reason: causeText(job),
+  reason: [causeText(job), job.newerRun && "no rerun has repaired it"].filter(Boolean).join("; "),
   alerts: [],
   job,
 });
 
-/** `exit 3`, `3 of 200 elements`, or why nl stopped the job. */
+/** `exit 3`, `3 of 200 elements`, why nl stopped the job, or why its run has failed without it. */
 function causeText(job: Job): string {
+  if (job.failedRun && job.state !== "failed") return cleanLine(job.failedRun.reason);
   if (job.elements?.failed) return `${stateText(job).replace("failed ", "")} elements`;
   const code = failureExitCode(job);
   if (code === null) return cleanLine(job.detail || job.reason);

@@ -216,7 +216,7 @@ test("many failures are counted, and leave the running jobs on the first page", 
   const jobs = Array.from({ length: 50 }, (_, at) => job(`bad${at}x`, failed(-1 - at)));
   const attention = GetAttentionResponse.fromPartial({ jobs, jobsTotal: 51 });
 
-  expect(text(morning(jobs, { attention }))).toMatch(/in all: 51 failed jobs.*nightly › train/s);
+  expect(text(morning(jobs, { attention }))).toMatch(/in all: 51 failed runs.*nightly › train/s);
 });
 
 test("a late job is listed with its usual duration", () => {

@@ -58,7 +58,7 @@ function NeedsAttention({ attention, now, length }: ListsProps) {
         {!isListed && <span className="muted">{problemCounts(attention)}</span>}
         {toggle}
       </header>
-      {total === 0 && <p className="muted">No schedule is failing, and no failed job is open.</p>}
+      {total === 0 && <p className="muted">No schedule is failing, and no run needs a repair.</p>}
       <ul>
         {rows.map((problem) => (
           <ProblemItem key={problemKey(problem)} problem={problem} now={now} />

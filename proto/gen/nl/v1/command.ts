@@ -353,6 +353,8 @@ export interface RecordDelivery {
 /** Removes failed jobs from the dead-letter queue. */
 export interface DropDeadLetters {
   jobIds: string[];
+  /** Marks the records instead of deleting them. Since feature level 15. */
+  wasShown?: boolean | undefined;
 }
 
 export interface CancelJob {
@@ -4411,13 +4413,16 @@ export const RecordDelivery: MessageFns<RecordDelivery> = {
 };
 
 function createBaseDropDeadLetters(): DropDeadLetters {
-  return { jobIds: [] };
+  return { jobIds: [], wasShown: undefined };
 }
 
 export const DropDeadLetters: MessageFns<DropDeadLetters> = {
   encode(message: DropDeadLetters, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.jobIds) {
       writer.uint32(10).string(v!);
+    }
+    if (message.wasShown !== undefined) {
+      writer.uint32(2040).bool(message.wasShown);
     }
     return writer;
   },
@@ -4443,6 +4448,14 @@ export const DropDeadLetters: MessageFns<DropDeadLetters> = {
             message.jobIds.push(reader.string());
             continue;
           }
+          case 255: {
+            if (tag !== 2040) {
+              break;
+            }
+
+            message.wasShown = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4461,6 +4474,7 @@ export const DropDeadLetters: MessageFns<DropDeadLetters> = {
   fromPartial(object: DeepPartial<DropDeadLetters>): DropDeadLetters {
     const message = createBaseDropDeadLetters();
     message.jobIds = object.jobIds?.map((e) => e) || [];
+    message.wasShown = object.wasShown ?? undefined;
     return message;
   },
 };

@@ -276,7 +276,10 @@ export interface GetAttentionResponse {
   /** The number of failed or alerting schedules, and of the other paused ones. */
   schedulesTotal: number;
   pausedTotal: number;
-  /** Summaries of the last day's other failures that no later run has ended, latest first. */
+  /**
+   * For each other failed run that has not been repaired, a summary of the job that shows why.
+   * Latest first.
+   */
   jobs: Job[];
   jobsTotal: number;
   index: number;

@@ -274,6 +274,14 @@ export interface Job {
   standing?:
     | JobStanding
     | undefined;
+  /** From GetJob and GetAttention, while the flow of this step, or of the step that it reruns, has failed. */
+  failedRun?:
+    | FailedRun
+    | undefined;
+  /** From GetJob: the latest stored run of this job or element before it. */
+  replacedJob?:
+    | string
+    | undefined;
   /** From WaitAny, whose jobs have no spec. Absent for a deleted job. */
   name?: string | undefined;
 }
@@ -299,7 +307,18 @@ export interface JobStanding {
     | RunChanges
     | undefined;
   /** In a list: the schedule whose `keep` covers the job, or whose last success it belongs to. */
-  keptBy?: string | undefined;
+  keptBy?:
+    | string
+    | undefined;
+  /** The job or array that all of its reruns go back to, in any flow. */
+  firstJobId?: string | undefined;
+}
+
+export interface FailedRun {
+  /** The newest flow of the run. A rerun with `only_failed` continues it. */
+  flowId: string;
+  /** Such as "step load failed", "step load has not run" or "the flow timed out". */
+  reason: string;
 }
 
 /** What has happened to a scheduled run since it started. Absent if nothing has. */
@@ -593,6 +612,11 @@ export interface DebugJobResponse {
 
 export interface DropDeadLettersRequest {
   jobIds: string[];
+  /**
+   * A terminal has shown these failures. They leave the list of GetAttention, and stay in the
+   * queue. Requires feature level 15.
+   */
+  wasShown?: boolean | undefined;
 }
 
 export interface DropDeadLettersResponse {
@@ -2282,6 +2306,8 @@ function createBaseJob(): Job {
     origin: undefined,
     approval: undefined,
     standing: undefined,
+    failedRun: undefined,
+    replacedJob: undefined,
     name: undefined,
   };
 }
@@ -2401,6 +2427,12 @@ export const Job: MessageFns<Job> = {
     }
     if (message.standing !== undefined) {
       JobStanding.encode(message.standing, writer.uint32(2002).fork()).join();
+    }
+    if (message.failedRun !== undefined) {
+      FailedRun.encode(message.failedRun, writer.uint32(2042).fork()).join();
+    }
+    if (message.replacedJob !== undefined) {
+      writer.uint32(2050).string(message.replacedJob);
     }
     if (message.name !== undefined) {
       writer.uint32(2322).string(message.name);
@@ -2725,6 +2757,22 @@ export const Job: MessageFns<Job> = {
             message.standing = JobStanding.decode(reader, reader.uint32());
             continue;
           }
+          case 255: {
+            if (tag !== 2042) {
+              break;
+            }
+
+            message.failedRun = FailedRun.decode(reader, reader.uint32());
+            continue;
+          }
+          case 256: {
+            if (tag !== 2050) {
+              break;
+            }
+
+            message.replacedJob = reader.string();
+            continue;
+          }
           case 290: {
             if (tag !== 2322) {
               break;
@@ -2800,6 +2848,10 @@ export const Job: MessageFns<Job> = {
     message.standing = (object.standing !== undefined && object.standing !== null)
       ? JobStanding.fromPartial(object.standing)
       : undefined;
+    message.failedRun = (object.failedRun !== undefined && object.failedRun !== null)
+      ? FailedRun.fromPartial(object.failedRun)
+      : undefined;
+    message.replacedJob = object.replacedJob ?? undefined;
     message.name = object.name ?? undefined;
     return message;
   },
@@ -2816,6 +2868,7 @@ function createBaseJobStanding(): JobStanding {
     holdsOutput: false,
     runChanges: undefined,
     keptBy: undefined,
+    firstJobId: undefined,
   };
 }
 
@@ -2847,6 +2900,9 @@ export const JobStanding: MessageFns<JobStanding> = {
     }
     if (message.keptBy !== undefined) {
       writer.uint32(74).string(message.keptBy);
+    }
+    if (message.firstJobId !== undefined) {
+      writer.uint32(2042).string(message.firstJobId);
     }
     return writer;
   },
@@ -2936,6 +2992,14 @@ export const JobStanding: MessageFns<JobStanding> = {
             message.keptBy = reader.string();
             continue;
           }
+          case 255: {
+            if (tag !== 2042) {
+              break;
+            }
+
+            message.firstJobId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2966,6 +3030,74 @@ export const JobStanding: MessageFns<JobStanding> = {
       ? RunChanges.fromPartial(object.runChanges)
       : undefined;
     message.keptBy = object.keptBy ?? undefined;
+    message.firstJobId = object.firstJobId ?? undefined;
+    return message;
+  },
+};
+
+function createBaseFailedRun(): FailedRun {
+  return { flowId: "", reason: "" };
+}
+
+export const FailedRun: MessageFns<FailedRun> = {
+  encode(message: FailedRun, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.flowId !== "") {
+      writer.uint32(10).string(message.flowId);
+    }
+    if (message.reason !== "") {
+      writer.uint32(18).string(message.reason);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FailedRun {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFailedRun();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.flowId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FailedRun>): FailedRun {
+    return FailedRun.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FailedRun>): FailedRun {
+    const message = createBaseFailedRun();
+    message.flowId = object.flowId ?? "";
+    message.reason = object.reason ?? "";
     return message;
   },
 };
@@ -5396,13 +5528,16 @@ export const DebugJobResponse: MessageFns<DebugJobResponse> = {
 };
 
 function createBaseDropDeadLettersRequest(): DropDeadLettersRequest {
-  return { jobIds: [] };
+  return { jobIds: [], wasShown: undefined };
 }
 
 export const DropDeadLettersRequest: MessageFns<DropDeadLettersRequest> = {
   encode(message: DropDeadLettersRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.jobIds) {
       writer.uint32(10).string(v!);
+    }
+    if (message.wasShown !== undefined) {
+      writer.uint32(2040).bool(message.wasShown);
     }
     return writer;
   },
@@ -5428,6 +5563,14 @@ export const DropDeadLettersRequest: MessageFns<DropDeadLettersRequest> = {
             message.jobIds.push(reader.string());
             continue;
           }
+          case 255: {
+            if (tag !== 2040) {
+              break;
+            }
+
+            message.wasShown = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5446,6 +5589,7 @@ export const DropDeadLettersRequest: MessageFns<DropDeadLettersRequest> = {
   fromPartial(object: DeepPartial<DropDeadLettersRequest>): DropDeadLettersRequest {
     const message = createBaseDropDeadLettersRequest();
     message.jobIds = object.jobIds?.map((e) => e) || [];
+    message.wasShown = object.wasShown ?? undefined;
     return message;
   },
 };
