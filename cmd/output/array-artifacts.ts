@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
 import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
@@ -7,12 +8,13 @@ import { jobPages } from "../jobs/select/job-pages.ts";
 import { ElementProblems } from "../map/array-report.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { mayHaveNoFiles } from "./may-have-no-files.ts";
+import { isRerunOf, removeReplaced } from "./remove-replaced.ts";
 import { noArtifacts, writeFiles } from "./write-artifacts.ts";
 
 const READS_MAX = 8;
 
 type Reading = {
-  readonly client: Pick<Client, "readArtifacts" | "listJobs" | "getFlow">;
+  readonly client: Pick<Client, "readArtifacts" | "listJobs" | "getFlow" | "getJob">;
   readonly world: World;
   readonly array: Job;
   /** Read the latest run of each element, from the array, its reruns and the runs it repeats. */
@@ -30,7 +32,7 @@ export function copyArrayArtifacts(
   reading: Reading,
   { target, isFlat }: { readonly target: string; readonly isFlat: boolean },
 ): Promise<number> {
-  const { array, path, world } = reading;
+  const { client, array, path, world } = reading;
   if (target === "-") {
     throw new UsageError("an array has no single file", `nl cp ${array.id}/INDEX:${path} -`);
   }
@@ -43,16 +45,14 @@ export function copyArrayArtifacts(
       "leave out --flat to get one directory for each element",
     );
   };
-  return eachElement(reading, false, (element, chunks) =>
-    isFlat
-      ? writeFiles(chunks, {
-          path,
-          world,
-          target: `${target}/`,
-          claim: (to) => claimFor(element, to),
-        })
-      : writeFiles(chunks, { path, world, target: `${target}/${element.arrayIndex}/` }),
-  );
+  return eachElement(reading, false, async (element, chunks) => {
+    const where = { path, target: isFlat ? `${target}/` : `${target}/${element.arrayIndex}/` };
+    const mayHaveOlder = isRerunOf(element, array.standing) && existsSync(where.target);
+    const claim = (to: string): void => claimFor(element, to);
+    const count = await writeFiles(chunks, { ...where, world, claim });
+    if (mayHaveOlder) await removeReplaced(element.id, { ...where, client, writers });
+    return count;
+  });
 }
 
 /** The files of all elements, each under its index, and the exit code. */

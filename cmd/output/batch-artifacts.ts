@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
@@ -7,10 +8,11 @@ import type { CommandContext } from "../cli/world.ts";
 import { type Batch, collect } from "./batch-jobs.ts";
 import { jobDirectories } from "./job-directories.ts";
 import { mayHaveNoFiles } from "./may-have-no-files.ts";
+import { isRerunOf, removeReplaced } from "./remove-replaced.ts";
 import { noArtifacts, writeFiles } from "./write-artifacts.ts";
 
 type Reading = CommandContext & {
-  readonly client: Pick<Client, "readArtifacts">;
+  readonly client: Pick<Client, "readArtifacts" | "getJob">;
   /** Empty = everything. */
   readonly path: string;
 };
@@ -23,7 +25,7 @@ export function copyBatchArtifacts(
 ): Promise<number> {
   const { invocation, world, path } = reading;
   if (target === "-") throw new UsageError("a filter has no single file", "specify a directory");
-  const directories = jobDirectories(batch.jobs);
+  const directories = jobDirectories(batch.unfiltered);
   const writers = new Map<string, string>();
   const claimFor = (id: string, destination: string): void => {
     const other = writers.getOrInsert(destination, id);
@@ -33,10 +35,12 @@ export function copyBatchArtifacts(
   };
   const read = async (job: Job) => {
     const { id } = job;
-    const where = invocation.isSet("flat")
-      ? { target: `${target}/`, claim: (to: string) => claimFor(id, to) }
-      : { target: `${target}/${directories.get(id)}/` };
-    const count = await writeFiles(chunksOf(id, reading, false), { path, world, ...where });
+    const directory = invocation.isSet("flat") ? `${target}/` : `${target}/${directories.get(id)}/`;
+    const where = { path, target: directory };
+    const mayHaveOlder = isRerunOf(job, job.standing) && existsSync(directory);
+    const claim = (to: string): void => claimFor(id, to);
+    const count = await writeFiles(chunksOf(id, reading, false), { ...where, world, claim });
+    if (mayHaveOlder) await removeReplaced(id, { ...where, client: reading.client, writers });
     return count > 0 || mayHaveNoFiles(job) ? ok(null) : err(noArtifacts().error);
   };
   return collect(batch, { invocation, world, read, line: () => "" });
@@ -44,7 +48,7 @@ export function copyBatchArtifacts(
 
 /** The files of all jobs, each under its directory, and the exit code. */
 export async function listBatchArtifacts(batch: Batch, reading: Reading) {
-  const directories = jobDirectories(batch.jobs);
+  const directories = jobDirectories(batch.unfiltered);
   const lists = new Map<string, readonly ArtifactPiece[]>();
   const read = async ({ id }: Job) => {
     const files = await Array.fromAsync(chunksOf(id, reading, true), orFail);

@@ -22,6 +22,8 @@ import { withJobId } from "./with-job-id.ts";
 /** The jobs and array elements from which `nl cp` or `nl result` collects, oldest first. */
 export type Batch = {
   readonly jobs: readonly Job[];
+  /** With those that `--state` omits, which decide whether a name is unique. */
+  readonly unfiltered: readonly Job[];
   /** Some of its elements or steps are not stored, which has been reported. */
   readonly hasGaps: boolean;
 };
@@ -58,19 +60,18 @@ export async function selectBatch(
     const runs = await expandArrays(client, { ...one, job }, { latestRuns: one.isByName });
     const found = runs.filter(isCurrent);
     gaps.push(...absentElements({ ...one, job }, found, states.length > 0));
-    return found;
+    return found.map((run) => ({ ...run, job: run.job && { ...run.job, standing: job.standing } }));
   };
   const all = await expandGroups(inSubmissionOrder(listed.jobs), expand);
-  const jobs = all.flatMap(({ job }) =>
-    job !== null && (states.length === 0 || states.includes(job.state)) ? job : [],
-  );
+  const unfiltered = all.flatMap(({ job }) => job ?? []);
+  const jobs = unfiltered.filter(({ state }) => states.length === 0 || states.includes(state));
   rejectIncompleteBatch(jobs, listed.flow, context.invocation);
   printRepairNotes([...notes, ...gaps], world);
   if (listed.jobs.length === 0 || (all.length > 0 && jobs.length === 0)) {
     world.err(await unknownFilterWarnings(client, context.invocation));
     throw nlFailure("not_found", "no jobs match", "to list all jobs: nl ps --all");
   }
-  return { jobs, hasGaps: gaps.length > 0 };
+  return { jobs, unfiltered, hasGaps: gaps.length > 0 };
 }
 
 /** Reads from each job, prints what it gets in order, and returns the exit code. */

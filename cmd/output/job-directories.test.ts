@@ -4,6 +4,7 @@ import { jobDirectories } from "./job-directories.ts";
 
 const job = (id: string, name: string, array = "", arrayIndex = 0) =>
   ({ id, spec: { name }, array, arrayIndex }) as Job;
+const rerun = (first: string, one: Job) => ({ ...one, standing: { firstJobId: first } }) as Job;
 
 test.each([
   ["distinct names", [job("1", "a"), job("2", "b")], ["a", "b"]],
@@ -15,6 +16,13 @@ test.each([
     "an array with its partial rerun",
     [job("1", "a", "x", 0), job("2", "a", "y", 1)],
     ["a/0", "a/1"],
+  ],
+  ["a rerun", [job("1", "sh"), rerun("2", job("3", "sh"))], ["1", "2"]],
+  ["two runs of one job", [job("1", "sh"), rerun("1", job("3", "sh"))], ["1", "3"]],
+  [
+    "a rerun of an element",
+    [job("1", "", "x", 0), rerun("x", job("2", "", "y", 1))],
+    ["x/0", "x/1"],
   ],
   ["two arrays", [job("1", "a", "x", 0), job("2", "a", "y", 0)], ["x/0", "y/0"]],
   ["an array and a job", [job("1", "a", "x", 1), job("2", "a")], ["x/1", "2"]],

@@ -4,16 +4,20 @@ import type { Job } from "../../engine/client/client.ts";
 const USABLE_NAME = /^[^./\p{C}][^/\p{C}]{0,59}$/u;
 
 /**
- * A different directory for each job: its name, or its id if the name is missing, unusable or not
- * unique. An element's directory is `INDEX` below that of its array.
+ * A different directory for each job: its name, or the id of its first run if the name is missing,
+ * unusable or not unique. So a rerun has the directory of the job that it replaces. An element's directory is `INDEX` below that of its array.
  */
 export function jobDirectories(jobs: readonly Job[]): ReadonlyMap<string, string> {
-  const ids = new Set(jobs.map(({ id, array }) => array || id));
+  const idOf = directoryIds(jobs);
+  const ids = new Set(jobs.map(idOf));
   // Some file systems ignore case and the form of accents.
   const named = Map.groupBy(jobs, ({ spec }) => (spec?.name ?? "").normalize().toLowerCase());
   const entries = [...named].flatMap(([name, group]) => {
     const usesName = isUnique(group) && USABLE_NAME.test(name) && !ids.has(name);
-    return group.map((job) => [job.id, directoryOf(job, usesName)] as const);
+    return group.map((job) => {
+      const parent = usesName ? (job.spec?.name ?? "") : idOf(job);
+      return [job.id, job.array ? `${parent}/${job.arrayIndex}` : parent] as const;
+    });
   });
   return new Map(entries);
 }
@@ -24,7 +28,11 @@ function isUnique(namesakes: readonly Job[]): boolean {
   return namesakes.length === 1 || indexes.size === namesakes.length;
 }
 
-function directoryOf({ id, array, arrayIndex, spec }: Job, usesName: boolean): string {
-  const parent = usesName ? (spec?.name ?? "") : array || id;
-  return array ? `${parent}/${arrayIndex}` : parent;
+/** Two runs of one job keep their own ids, as after a flow was rerun in full. */
+function directoryIds(jobs: readonly Job[]): (job: Job) => string {
+  const ownId = ({ id, array }: Job): string => array || id;
+  const firstId = (job: Job): string => job.standing?.firstJobId ?? ownId(job);
+  const runs = Map.groupBy(jobs, firstId);
+  const shared = new Set([...runs].flatMap(([id, group]) => (isUnique(group) ? [] : id)));
+  return (job) => (shared.has(firstId(job)) ? ownId(job) : firstId(job));
 }

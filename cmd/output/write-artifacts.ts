@@ -194,7 +194,10 @@ function partPath(path: string): string {
 }
 
 /** The destination path; files in a requested directory keep their relative paths. */
-function destinationOf(found: string, { path, target }: Wanted): string {
+export function destinationOf(
+  found: string,
+  { path, target }: Pick<Wanted, "path" | "target">,
+): string {
   // Paths come from another machine and are not trusted.
   if (found.split("/").includes("..")) throw unsafePath(found);
   const isDirectory = statSync(target, { throwIfNoEntry: false })?.isDirectory() === true;

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
@@ -29,6 +29,27 @@ test("a step gets its upload, and the artifacts and the result of its dependency
 
   expect(flow).toMatchObject({ code: 0 });
   expect(logs.stdout).toBe("100 7 uploaded\n");
+});
+
+test("collecting a repaired batch again replaces the files of its failed jobs", async () => {
+  const [flag, out] = [lab.path("repaired"), lab.path("collected")];
+  const run = `cd "$NL_OUTPUTS"; touch rows; test -e ${flag} || { touch part edited; exit 1; }`;
+  const lines = [{ run: 'touch "$NL_OUTPUTS"/rows' }, { run }, { run, array: 1 }];
+  const stdin = lines.map((one) => JSON.stringify({ ...one, outputs: "required" })).join("\n");
+  const nl = (line: string) => cluster.nl(line.split(" "), { stdin });
+  const [good, bad, array] = (await nl("submit --jsonl -l b=1 --wait")).stdout.split("\n");
+  for (const state of ["completed", "failed"]) await nl(`cp -l b=1 --state ${state} ${out}`);
+  writeFileSync(`${out}/${bad}/edited`, "mine");
+  writeFileSync(flag, "");
+
+  await nl("rerun --failed -l b=1 --wait");
+  const again = await nl(`cp -l b=1 ${out}`);
+
+  const files = readdirSync(out, { recursive: true }).filter((path) => /\/\D/.test(`${path}`));
+  expect(again).toMatchObject({ code: 0 });
+  expect(files.sort()).toEqual(
+    [`${good}/rows`, `${bad}/edited`, `${bad}/rows`, `${array}/0/rows`].sort(),
+  );
 });
 
 test("each element has a private directory until it ends", async () => {
