@@ -35,10 +35,13 @@ export async function changeJobs(host: Host, effect: JobsEffect): Promise<Messag
     drawnAt = performance.now();
     host.store.showMessage({ text: bulkProgressText(during, progress), tone: "plain" });
   };
-  onProgress({ done: 0, total: effect.jobIds.length });
-  const waves = await wavesOf(host, effect);
+  const flowIds = (effect.kind === "rerun" && effect.flowIds) || [];
+  const ids = [...flowIds, ...effect.jobIds];
+  onProgress({ done: 0, total: ids.length });
+  const first = flowIds.length === 0 ? [] : [flowIds.map((id) => ({ id }))];
+  const waves = [...first, ...(await wavesOf(host, effect))];
   const results = await bulkChange({ waves, call: (id) => call(host, effect, id), onProgress });
-  return bulkOutcome(after, effect.jobIds, results);
+  return bulkOutcome(after, ids, results, flowIds.length === 0 ? "job" : "run");
 }
 
 async function wavesOf(
@@ -80,6 +83,10 @@ function call(host: Host, effect: JobsEffect, jobId: string): CallResult<unknown
       return client.dropDeadLetters([jobId]);
     case "rerun": {
       const { current, original } = effect;
+      if (effect.flowIds?.includes(jobId)) {
+        const options = { onlyFailed: true, current, original };
+        return client.rerunFlow({ flow: jobId, newFlowId: newId(), ...options });
+      }
       const job = findJob(store.ui, store.model, jobId);
       const onlyFailed = job !== undefined && keepsElements(job);
       return client.rerunJob({

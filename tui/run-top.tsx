@@ -149,7 +149,7 @@ function change(host: Host, effect: Change): Promise<Message> {
       const { flowId: flow, onlyStep, current, original } = effect;
       const options = { onlyFailed: onlyStep === undefined, onlyStep, current, original };
       const call = client.rerunFlow({ flow, newFlowId: newId(), ...options });
-      return report(`resumed flow ${flow}`, call);
+      return report(`continuing the run ${flow}`, call);
     }
     default:
       return effect satisfies never;

@@ -204,6 +204,56 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
     await page.getByText(`2024-01-01 01:00 ${ZONE}`).waitFor();
   });
 
+  test("the rerun of a step offers to continue its run, which stays listed until it is repaired", async () => {
+    const flag = lab.path("repaired");
+    const jobs = { first: { run: `test -e ${flag}` }, last: { run: "true", after: "first" } };
+    await apply({ "zz-half": { cron: "0 1 1 1 *", jobs } });
+    await cluster.nl(
+      "schedule backfill zz-half --from 2023-01-01 --to 2024-01-01 --wait".split(" "),
+    );
+    await Bun.write(flag, "");
+    const button = (name: string) => page.getByRole("button", { name, exact: true });
+
+    await visit("/schedules/zz-half");
+    await page.getByRole("region", { name: "Cause of the failure" }).getByRole("link").click();
+    await button("Rerun").click();
+    await button("Rerun only this job").click();
+    await page.getByText("has failed: step last has not run").waitFor();
+    expect(await accessibilityViolations(page, "Job")).toEqual([]);
+    await visit("/");
+    await page.getByRole("region", { name: PROBLEMS }).getByText("last has not run").waitFor();
+    await visit("/schedules/zz-half");
+    await page.getByText("The run has failed: step last has not run.").waitFor();
+    await page.getByRole("region", { name: "Cause of the failure" }).getByRole("link").click();
+    await button("Rerun").click();
+    await button("Rerun only this job").waitFor();
+    await page.keyboard.press("Enter");
+    await page.waitForURL("**/flows/*");
+    await nl("flow wait zz-half --date 2024-01-01");
+    expect(await nl("schedule ls")).toMatch(
+      /zz-half .* failed: backfill of 2023-01-01, step first/,
+    );
+
+    await visit("/jobs");
+    await page.getByLabel("Filter").fill("first state:failed");
+    await page.getByRole("row", { name: /first/ }).getByRole("checkbox").first().check();
+    await button("Rerun 1").click();
+    await button("Continue runs").click();
+    await page.getByText(/^Resubmitted/).waitFor();
+    await nl("flow wait zz-half --date 2023-01-01");
+    expect(await nl("schedule backfill zz-half")).toContain("completed: 2 of 2 done (2 completed)");
+  });
+
+  test("a schedule's page names the timeout of its flow as the cause", async () => {
+    const jobs = { slow: { run: "sleep 60" }, next: { run: "true", after: "slow" } };
+    await apply({ "zz-slow": { cron: inHours(9), timeout: "1s", jobs } });
+    await cluster.nl(["schedule", "run", "zz-slow", "--wait"]);
+
+    await visit("/schedules/zz-slow");
+
+    await page.getByText("The run has failed: the flow timed out.").waitFor();
+  });
+
   test("a member of its team can run a schedule, and is not offered its parameters", async () => {
     const member = await (await browser.newContext({ viewport: LAPTOP })).newPage();
     await member.goto(await nl("user invite bea --team data"));

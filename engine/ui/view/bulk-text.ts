@@ -15,6 +15,7 @@ export function bulkOutcome(
   verb: string,
   jobIds: readonly string[],
   results: readonly Result<unknown, Problem>[],
+  noun = "job",
 ): Message {
   const errors = results.flatMap((result) => (result.ok ? [] : result.error));
   if (jobIds.length === 1) {
@@ -26,12 +27,12 @@ export function bulkOutcome(
   const failures = errors.filter(({ code }) => code !== "already_over");
   const [first] = failures;
   if (first !== undefined) {
-    const count = `${formatCount(failures.length)} of ${formatCount(jobIds.length)} jobs`;
+    const count = `${formatCount(failures.length)} of ${counted(jobIds.length, noun)}`;
     return { text: `${count}: ${first.message}`, tone: "error" };
   }
   const finished = errors.length > 0 ? `; ${formatCount(errors.length)} had already finished` : "";
   return {
-    text: `${verb} ${counted(jobIds.length - errors.length, "job")}${finished}`,
+    text: `${verb} ${counted(jobIds.length - errors.length, noun)}${finished}`,
     tone: "ok",
   };
 }

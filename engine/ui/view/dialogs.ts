@@ -2,10 +2,11 @@ import type { FlowInfo, Job, Schedule } from "../../client/client.ts";
 import { awaitsApproval } from "../../model/jobs/approval.ts";
 import { hasVote } from "../../model/node/peer-role.ts";
 import { pauseText } from "../../model/notes/pause-text.ts";
-import { formatCount } from "./format.ts";
+import { counted, formatCount } from "./format.ts";
 import { approvalText, jobTitle } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 import { isSingleServer, isUp } from "./peer-rows.ts";
+import { continuedRuns } from "./runs/continued-runs.ts";
 import type { Dialog, Effect, OpenFlow } from "./ui-state.ts";
 
 /** Number of job IDs that fit in a dialog's command line. */
@@ -50,31 +51,51 @@ export function rerunDialog(jobs: readonly Job[]): Dialog | string | null {
   return over.every(keepsElements) ? { ...dialog, cli: `${dialog.cli} --failed` } : dialog;
 }
 
-/** For a step that did not complete or is out of date, because its rerun alone repairs no flow. */
-export function resumeStepDialog(jobs: readonly Job[], open: OpenFlow | null): Dialog | null {
-  const [job, ...others] = jobs;
-  const flowId = job && (job.flow || job.origin?.flowId);
-  if (!flowId || others.length > 0 || !isFinished(job)) return null;
-  const isOutOfDate = open?.steps.some((step) => step.job?.id === job.id && step.outOfDate);
-  if (job.state === "completed" && !isOutOfDate) return null;
-  return resumeDialog(isOutOfDate && open ? open.info.id : flowId, [
-    `for ${jobTitle(job)} alone: nl rerun ${job.id}`,
-  ]);
+/** Like `rerunDialog`, but it continues the run of a step that did not complete or is out of date. */
+export function repairDialog(jobs: readonly Job[], open: OpenFlow | null): Dialog | string | null {
+  const alone = rerunDialog(jobs);
+  if (alone === null || typeof alone === "string") return alone;
+  const isOutOfDate =
+    jobs.length === 1 && open?.steps.some((step) => step.job?.id === jobs[0]?.id && step.outOfDate);
+  const continuing =
+    isOutOfDate && open ? resumeDialog(open.info.id) : continueDialog(jobs.filter(isFinished));
+  if (continuing === null) return alone;
+  const withKey = (dialog: Dialog, text: string): Dialog => ({
+    ...dialog,
+    facts: [...dialog.facts, `press o to ${text}`],
+  });
+  return {
+    ...withKey(continuing, `rerun only the selected job${jobs.length === 1 ? "" : "s"}`),
+    other: withKey(alone, "also run the later steps"),
+  };
+}
+
+/** Null if no run is to be continued. */
+export function continueDialog(finished: readonly Job[]): Dialog | null {
+  const { flowIds, others } = continuedRuns(finished);
+  const [first] = flowIds;
+  if (first === undefined) return null;
+  const one = resumeDialog(first);
+  if (flowIds.length === 1 && others.length === 0) return one;
+  const rest = others.length === 0 ? "" : `, and rerun ${counted(others.length, "job")}`;
+  const effect = { kind: "rerun", flowIds, jobIds: others.map(({ id }) => id) } as const;
+  const title = `Continue ${counted(flowIds.length, "run")}${rest}?`;
+  return confirmDialog(title, `${one.cli}; …`, effect, one.facts);
 }
 
 export function resumeFlowDialog(flow: FlowInfo | undefined): Dialog | string | null {
   if (flow === undefined) return null;
   if (flow.state === "running") return `${flow.id} has not finished`;
   const isDone = flow.state === "completed" && !flow.outOfDateSteps;
-  return isDone ? `${flow.id} has completed` : resumeDialog(flow.id, []);
+  return isDone ? `${flow.id} has completed` : resumeDialog(flow.id);
 }
 
-const resumeDialog = (flowId: string, facts: readonly string[]): Dialog =>
+const resumeDialog = (flowId: string): Dialog =>
   confirmDialog(
-    `Resume flow ${flowId}?`,
+    `Continue the run ${flowId}?`,
     `nl flow rerun --failed ${flowId}`,
     { kind: "resume-flow", flowId },
-    ["unsuccessful and out-of-date steps run again,", "then the steps after them", ...facts],
+    ["unsuccessful and out-of-date steps run again,", "then the steps after them"],
   );
 
 /** The confirmation dialog for removing jobs from the dead-letter queue. */

@@ -2,7 +2,7 @@ import type { ScheduleRun } from "../../client/client.ts";
 import { cachedAttention } from "./attention.ts";
 import { hasFailed } from "./job-rows.ts";
 import type { Model } from "./model.ts";
-import { standingFailure } from "./runs/run-outcome.ts";
+import { failingStep, standingFailure } from "./runs/run-outcome.ts";
 import { chosenSchedule, listedRuns, selectedRun } from "./schedule-selection.ts";
 import { findJob, listedJobs, selectedJob } from "./selection.ts";
 import type { UiState } from "./ui-state.ts";
@@ -34,12 +34,9 @@ function failedRun(ui: UiState): ScheduleRun | undefined {
 
 /** The server names the step that began a failure. For another run, its record does. */
 function failedJobOfSchedule(ui: UiState, model: Model): string | null {
-  const { steps = [], failedStep } = failedRun(ui) ?? {};
+  const run = failedRun(ui);
   const { failures } = cachedAttention(model);
-  const step =
-    steps.find(({ jobId }) => failures.has(jobId)) ??
-    steps.find(({ name }) => name === failedStep) ??
-    steps.find(({ state }) => state === "failed");
+  const step = run && (run.steps.find(({ jobId }) => failures.has(jobId)) ?? failingStep(run));
   return step?.jobId ?? null;
 }
 

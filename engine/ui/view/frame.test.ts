@@ -50,6 +50,21 @@ test.each(SCREENS)("the %p screen matches its golden frame", async (name, keys) 
   await expectGolden(name, draw(model, pressed(model, ...keys)));
 });
 
+test.each([
+  ["continue-dialog", ["2", "r"]],
+  ["continue-runs-dialog", ["2", " ", " ", " ", "r"]],
+  ["rerun-only-dialog", ["2", "r", "o"]],
+])("the %p screen of failed steps matches its golden frame", async (name, keys) => {
+  const model = sampleModel();
+  const failed = [...model.jobs.values()].filter(({ state }) => state === "failed").slice(0, 1);
+  const jobs = ["01j9xk7faaaa", "01j9xk7fbbbb", ""].flatMap((flow, at) =>
+    failed.map((job) => ({ ...job, id: `01j9xk7j000${at}`, flow, submittedIndex: 9 - at })),
+  );
+  const steps = { ...model, jobs: new Map(jobs.map((job) => [job.id, job])) };
+
+  await expectGolden(name, draw(steps, pressed(steps, ...keys)));
+});
+
 test("no screen sends control characters to the terminal", () => {
   const model = sampleModel();
   model.clusterName = "\u001b[2J\u202e";

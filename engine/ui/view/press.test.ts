@@ -201,6 +201,8 @@ test("r offers to resume the flow of a step that did not complete, and reruns on
   };
 
   expect(run(withStep("failed"), "2", "r", "y").effects).toEqual([resume]);
+  expect(run(withStep("failed"), "2", "r", "o", "y").effects).toMatchObject([{ kind: "rerun" }]);
+  expect(run(withStep("failed"), "2", "r", "o", "o", "y").effects).toEqual([resume]);
   expect(run(withStep("completed"), "2", "r", "y").effects).toMatchObject([{ kind: "rerun" }]);
 });
 

@@ -3,9 +3,8 @@ import {
   cancelDialog,
   dropDialog,
   pauseDialog,
-  rerunDialog,
+  repairDialog,
   resumeFlowDialog,
-  resumeStepDialog,
   runDialog,
   transferDialog,
 } from "./dialogs.ts";
@@ -249,9 +248,7 @@ function repair(ui: UiState, model: Model): Pressed {
   }
   const jobs = isOfFlow ? [] : failed ? [failed] : actedOn(ui, model);
   const flow = isOfFlow ? selectedFlow(ui) : undefined;
-  const dialog = isOfFlow
-    ? resumeFlowDialog(flow)
-    : (resumeStepDialog(jobs, ui.flow) ?? rerunDialog(jobs));
+  const dialog = isOfFlow ? resumeFlowDialog(flow) : repairDialog(jobs, ui.flow);
   const isScheduled = [flow, ...jobs].some((one) => one?.scheduledAt !== undefined);
   if (!isScheduled || !dialog || typeof dialog === "string") return only(withDialog(ui, dialog));
   return { ui: withDialog(ui, whileChecking(dialog)), effects: [{ kind: "check-run", dialog }] };
@@ -299,6 +296,8 @@ function pressInDialog(ui: UiState, dialog: Dialog, key: string): Pressed {
         dialog: { ...dialog, ...alternative, alternative: { cli, effect, warnings } },
       });
     }
+    case "o":
+      return only({ ...ui, dialog: otherScope(dialog) });
     case "y":
       return taken;
     case "return":
@@ -314,5 +313,8 @@ function pressInDialog(ui: UiState, dialog: Dialog, key: string): Pressed {
       return only(ui);
   }
 }
+
+const otherScope = ({ other, ...dialog }: Dialog): Dialog =>
+  other === undefined ? dialog : { ...other, focus: dialog.focus, other: dialog };
 
 const only = (ui: UiState): Pressed => ({ ui, effects: [] });

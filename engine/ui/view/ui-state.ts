@@ -83,6 +83,8 @@ export type Dialog = {
   readonly warnings?: readonly string[];
   /** The other way to confirm, which `c` switches to. */
   readonly alternative?: Pick<Dialog, "cli" | "effect" | "warnings">;
+  /** The other scope of a rerun, which `o` switches to. */
+  readonly other?: Dialog | undefined;
 };
 
 export const DRAIN_FIELDS = ["nodes", "deadline", "reason"] as const;
@@ -95,6 +97,8 @@ export type Effect =
   | { readonly kind: "undrain" | "transfer"; readonly nodeId: string }
   | {
       readonly kind: "rerun";
+      /** The runs that are continued before the jobs are rerun. */
+      readonly flowIds?: readonly string[];
       readonly jobIds: readonly string[];
       readonly current?: true;
       readonly original?: true;

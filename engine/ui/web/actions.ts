@@ -105,7 +105,11 @@ type Subject = { readonly view: "job" | "flow"; readonly id: string };
 type Rerun = Subject & { readonly command: string; readonly options: object };
 type Step = Pick<RunChanges, "flowId" | "step">;
 type Choices = { readonly earlier: Rerun; readonly present: (step: Step) => Rerun };
-type Found = { readonly runChanges?: RunChanges; readonly flow?: string; readonly name: string };
+type Found = Pick<Job, "state" | "failedRun"> & {
+  readonly runChanges?: RunChanges;
+  readonly flow?: string;
+  readonly name: string;
+};
 
 export function rerun(job: Pick<Job, "id" | "state" | "elements">): Promise<void> {
   const [{ id }, onlyFailed] = [job, keepsElements(job)];
@@ -159,12 +163,30 @@ async function chooseOnce(choices: Choices): Promise<void> {
 }
 
 /** Reads the run again, because a fix is usually applied while its page is open. */
-async function chooseRerun({ earlier, present }: Choices): Promise<void> {
-  const { view, id } = earlier;
+async function chooseRerun(choices: Choices): Promise<void> {
+  const { view, id, command } = choices.earlier;
   const found = await request<Record<typeof view, Found>>("GET", `/v1/${view}s/${id}`);
   if (!found.ok) return showProblem(found.error);
-  const { runChanges: changes, flow = "", name } = found.value[view];
-  const title = `Rerun ${id}?`;
+  const { state, failedRun, name } = found.value[view];
+  const alone = () => chooseDefinition(choices, found.value[view]);
+  if (failedRun === undefined || state === "completed") return alone();
+  openQuestion.set({
+    title: `Continue the run of ${name}?`,
+    facts: [
+      "The steps that have not completed run again, and then the steps after them.",
+      "A rerun of only this job starts no other step.",
+    ],
+    command: `nl flow rerun ${failedRun.flowId} --failed`,
+    verb: "Continue the run",
+    isDefault: true,
+    onYes: () => void rerunFlow(failedRun.flowId, true),
+    alternative: { command, verb: "Rerun only this job", onYes: () => void alone() },
+  });
+}
+
+async function chooseDefinition({ earlier, present }: Choices, found: Found): Promise<void> {
+  const { runChanges: changes, flow = "", name } = found;
+  const title = `Rerun ${earlier.id}?`;
   const step = changes ?? { flowId: flow, step: name };
   const alternative = { ...submitting(present(step)), verb: "Present definition" };
   // Only the server knows whether a member of the schedule's team may repeat the run unchanged.

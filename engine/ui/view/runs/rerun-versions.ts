@@ -11,10 +11,11 @@ import type { Dialog } from "../ui-state.ts";
 export const whileChecking = (dialog: Dialog): Dialog => ({
   ...dialog,
   effect: null,
+  other: undefined,
   warnings: ["comparing the run with its schedule …"],
 });
 
-/** Completes the dialog of a rerun. `all` has an entry for its flow, or for each of its jobs. */
+/** Completes the dialog of a rerun. `all` has an entry for each of its flows and jobs. */
 export function withRunChanges(dialog: Dialog, all: readonly (RunChanges | undefined)[]): Dialog {
   const notes = all.some((one) => one?.isReplaced)
     ? [REPLACED_TEXT, "the rerun has its old inputs, and does not count"]
@@ -55,7 +56,7 @@ function currentRerun(
   all: readonly (RunChanges | undefined)[],
 ): Pick<Dialog, "effect" | "cli"> | null {
   if (effect?.kind !== "rerun" && effect?.kind !== "resume-flow") return null;
-  if (effect.kind === "resume-flow" || all.every((one) => one?.flowId === "")) {
+  if (effect.kind === "resume-flow" || all.every((one) => one?.flowId === "" || one?.step === "")) {
     return { effect: { ...effect, current: true }, cli: `${cli} --current` };
   }
   const [changes] = all;

@@ -29,10 +29,24 @@ function remarksOf(run: Qualified): readonly RemarkText[] {
   }));
 }
 
-/** The newest failed run, unless a later one has completed. `runs` starts with the newest. */
-export function standingFailure<Run extends { readonly state: string }>(
-  runs: readonly Run[],
-): Run | undefined {
+/**
+ * The newest failed run, unless a later one has completed, and else a failed backfill.
+ * `runs` starts with the newest.
+ */
+export function standingFailure<
+  Run extends { readonly state: string; readonly cause?: string | undefined },
+>(runs: readonly Run[]): Run | undefined {
   const decisive = runs.find(({ state }) => state === "failed" || state === "completed");
-  return decisive?.state === "failed" ? decisive : undefined;
+  if (decisive?.state === "failed") return decisive;
+  return runs.find(({ state, cause }) => state === "failed" && cause === "backfill");
+}
+
+/** A run also fails if its timeout has cancelled a step, or if a failure has kept one from running. */
+export function failingStep<Step extends { readonly name: string; readonly state: string }>(run: {
+  readonly steps: readonly Step[];
+  readonly failedStep?: string | null | undefined;
+}): Step | undefined {
+  const first = (wanted: string) => run.steps.find(({ state }) => state === wanted);
+  const named = run.steps.find(({ name }) => name === run.failedStep);
+  return named ?? first("cancelled") ?? first("failed") ?? first("skipped") ?? run.steps.at(-1);
 }

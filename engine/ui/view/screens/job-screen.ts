@@ -45,7 +45,11 @@ function aroundLog(job: Job, scene: Scene): AroundLog {
     return { above: [[span(" "), ...stateLine(job, scene), span(" "), title]], below: [] };
   const state = [span(" "), ...stateLine(job, scene)];
   const why = waitReason(job, model);
-  const notes = [...(why === "" ? [] : [plainLine(` ${why}`, "warn")]), ...newerRunLines(job)];
+  const notes = [
+    ...(why === "" ? [] : [plainLine(` ${why}`, "warn")]),
+    ...newerRunLines(job),
+    ...failedRunLines(job),
+  ];
   const [details, table] = [facts(job, scene), attempts(job, scene)];
   if (job.state !== "failed") {
     return {
@@ -72,7 +76,15 @@ export function detailedJob(ui: UiState, model: Model, id: string): Job | undefi
   const [row, detail] = [findJob(ui, model, id), ui.detail];
   if (row === undefined || detail?.id !== row.id) return row;
   const { attempts, waitingFor, spec, origin = row.origin, newerRun = row.newerRun } = detail;
-  return { ...row, attempts, waitingFor, origin, newerRun, spec: spec ?? row.spec };
+  return {
+    ...row,
+    attempts,
+    waitingFor,
+    origin,
+    newerRun,
+    failedRun: detail.failedRun,
+    spec: spec ?? row.spec,
+  };
 }
 
 export function stateLine(job: Job, { now }: Scene): Line {
@@ -96,6 +108,12 @@ function facts(job: Job, scene: Scene): readonly Line[] {
 
 export const newerRunLines = ({ newerRun }: Pick<Job, "newerRun">): readonly Line[] =>
   newerRun === undefined ? [] : [plainLine(` it has a newer run: ${newerRun}`, "warn")];
+
+/** A failed step shows that by itself. */
+const failedRunLines = ({ failedRun, state }: Job): readonly Line[] =>
+  failedRun === undefined || state === "failed"
+    ? []
+    : [plainLine(` its run has failed: ${cleanLine(failedRun.reason)}`, "error")];
 
 /** The command, shown below the name. An unnamed job shows it as the title instead. */
 function commandLine(job: Job): readonly Line[] {

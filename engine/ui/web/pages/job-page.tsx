@@ -22,7 +22,7 @@ import { Changes } from "../parts/changes.tsx";
 import { openQuestion } from "../parts/confirm.tsx";
 import { Copied } from "../parts/copied.tsx";
 import { ElementTable } from "../parts/element-table.tsx";
-import { Failure } from "../parts/failure.tsx";
+import { FailedRunNote, Failure } from "../parts/failure.tsx";
 import { JobFiles } from "../parts/job-files.tsx";
 import { OwnLog } from "../parts/job-log.tsx";
 import { JobState } from "../parts/job-table.tsx";
@@ -78,6 +78,7 @@ export function JobPage({ model, id, now }: DetailPageProps) {
           <Link to={{ view: "job", id: job.newerRun }}>{job.newerRun}</Link>
         </p>
       )}
+      <FailedRunNote job={job} />
       {job.state === "failed" && <FailedOutput job={job} model={model} />}
       <WhyWaiting job={job} nodes={model.nodes} />
       <Changes job={job} now={now} />

@@ -8,6 +8,8 @@ export type Question = {
   readonly command: string;
   readonly verb: string;
   readonly onYes: () => void;
+  /** Enter confirms. Otherwise it answers no. */
+  readonly isDefault?: boolean;
   /** A second way to confirm. */
   readonly alternative?: Pick<Question, "command" | "verb" | "onYes">;
 };
@@ -22,12 +24,17 @@ export function Confirm(): ReactNode {
   const title = useId();
   useEffect(() => {
     if (question !== null) dialog.current?.showModal();
+    if (question?.isDefault) dialog.current?.querySelector<HTMLElement>(".strong")?.focus();
   }, [question]);
   if (question === null) return null;
   const close = (): void => dialog.current?.close();
+  // The event comes after the answer, which may have opened the next question.
+  const onClose = (): void => {
+    if (openQuestion.now() === question && !dialog.current?.open) openQuestion.set(null);
+  };
   const answers = question.alternative ? [question, question.alternative] : [question];
   return (
-    <dialog ref={dialog} onClose={() => openQuestion.set(null)} aria-labelledby={title}>
+    <dialog ref={dialog} onClose={onClose} aria-labelledby={title}>
       <h2 id={title}>{question.title}</h2>
       {question.facts.map((fact) => (
         <p key={fact}>{fact}</p>

@@ -4,7 +4,7 @@ import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import type { JobDetail } from "../../../records/job-schema.ts";
 import { hasFailed, jobDisplayName } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
-import { standingFailure } from "../../view/runs/run-outcome.ts";
+import { failingStep, standingFailure } from "../../view/runs/run-outcome.ts";
 import { runDate } from "../../view/runs/run-text.ts";
 import { waitReason } from "../../view/wait-reasons.ts";
 import { rerun, rerunFlow } from "../actions.ts";
@@ -44,7 +44,8 @@ function ArrayCause({ job, ...rest }: FailureProps) {
 }
 
 function Cause({ job, model, children }: FailureProps) {
-  const why = waitReason(job, model);
+  const ofRun = job.state !== "failed" && job.failedRun;
+  const why = ofRun ? `The run has failed: ${ofRun.reason}.` : waitReason(job, model);
   return (
     <section className="card failure" aria-label="Cause of the failure">
       <header className="title">
@@ -60,19 +61,36 @@ function Cause({ job, model, children }: FailureProps) {
   );
 }
 
+/** A step that has not failed itself does not show that its run has. */
+export function FailedRunNote({
+  job: { failedRun, state, principal, schedule },
+}: {
+  readonly job: Job;
+}) {
+  if (failedRun === undefined || state === "failed") return null;
+  const { flowId: id, reason } = failedRun;
+  return (
+    <p className="why">
+      <Link to={{ view: "flow", id }}>Its run</Link> has failed: {reason}.{" "}
+      <Allowed to="Flows.RerunFlow" owner={principal} schedule={schedule}>
+        <button type="button" className="strong" onClick={() => void rerunFlow(id, true)}>
+          Continue the run
+        </button>
+      </Allowed>
+    </p>
+  );
+}
+
 type RunFailureProps = {
   readonly runs: ScheduleRunsRecord["runs"];
   readonly timezone: string;
   readonly model: Model;
 };
 
-/** The failure of a schedule's latest result. The timeout of a flow cancels a step instead. */
+/** The failure of a schedule's latest result. */
 export function RunFailure({ runs, timezone, model }: RunFailureProps) {
   const run = standingFailure(runs.toReversed());
-  const step =
-    run?.steps.find(({ name }) => name === run.failedStep) ??
-    run?.steps.find(({ state }) => state === "failed") ??
-    run?.steps.find(({ state }) => state === "cancelled");
+  const step = run && failingStep(run);
   const { value } = useRequest<{ readonly job: JobDetail }>(
     step ? `/v1/jobs/${step.id}` : null,
     "",

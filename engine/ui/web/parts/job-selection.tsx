@@ -45,14 +45,18 @@ export function SelectionBar({ jobs, selection: { ids, set } }: BarProps) {
     chosen.filter(({ principal, schedule }) => mayOffer(viewer, operation, principal, schedule));
   const unfinished = allowed("Jobs.CancelJob").filter(({ finishedAt }) => finishedAt === 0);
   const finished = allowed("Jobs.RerunJob").filter(({ finishedAt }) => finishedAt > 0);
+  const clearing = <Answer extends Pick<Question, "onYes">>(answer: Answer): Answer => ({
+    ...answer,
+    onYes() {
+      set(new Set());
+      answer.onYes();
+    },
+  });
   const confirm = (question: Question | null): void =>
     openQuestion.set(
       question && {
-        ...question,
-        onYes() {
-          set(new Set());
-          question.onYes();
-        },
+        ...clearing(question),
+        ...(question.alternative && { alternative: clearing(question.alternative) }),
       },
     );
   const isAll = chosen.length === jobs.length;
