@@ -201,13 +201,13 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
           in: query
           required: false
-          description: "with date: the step, if the run has several"
+          description: "the step, if {id} is a run that has several"
           schema:
             type: string
       responses:
@@ -262,13 +262,13 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
           in: query
           required: false
-          description: "with date: the step, if the run has several"
+          description: "the step, if {id} is a run that has several"
           schema:
             type: string
       responses:
@@ -294,6 +294,18 @@ paths:
         - name: id
           in: path
           required: true
+          schema:
+            type: string
+        - name: date
+          in: query
+          required: false
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          schema:
+            type: string
+        - name: step
+          in: query
+          required: false
+          description: "the step, if {id} is a run that has several"
           schema:
             type: string
       responses:
@@ -406,13 +418,13 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
           in: query
           required: false
-          description: "with date: the step, if the run has several"
+          description: "the step, if {id} is a run that has several"
           schema:
             type: string
         - name: Idempotency-Key
@@ -519,13 +531,13 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
           in: query
           required: false
-          description: "with date: the step, if the run has several"
+          description: "the step, if {id} is a run that has several"
           schema:
             type: string
         - name: Last-Event-ID
@@ -684,13 +696,13 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
           in: query
           required: false
-          description: "with date: the step, if the run has several"
+          description: "the step, if {id} is a run that has several"
           schema:
             type: string
       responses:
@@ -735,13 +747,13 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
           in: query
           required: false
-          description: "with date: the step, if the run has several"
+          description: "the step, if {id} is a run that has several"
           schema:
             type: string
         - name: Range
@@ -872,7 +884,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
       responses:
@@ -903,7 +915,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
       responses:
@@ -935,7 +947,7 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: Idempotency-Key
@@ -1032,6 +1044,18 @@ paths:
         - name: id
           in: path
           required: true
+          schema:
+            type: string
+        - name: date
+          in: query
+          required: false
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
+          schema:
+            type: string
+        - name: step
+          in: query
+          required: false
+          description: "the step, if {id} is a run that has several"
           schema:
             type: string
       responses:
@@ -2765,13 +2789,13 @@ paths:
         - name: date
           in: query
           required: false
-          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success. The response has the state of that run in the header Nl-Run-State"
+          description: "{id} is a schedule; use its run for this date or time, yesterday, last or last-success"
           schema:
             type: string
         - name: step
           in: query
           required: false
-          description: "with date: the step, if the run has several"
+          description: "the step, if {id} is a run that has several"
           schema:
             type: string
       responses:
@@ -3260,6 +3284,59 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/CertifyTokenResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/selection:
+    get:
+      operationId: selectJobs
+      tags:
+        - selection
+      summary: "Find the job, flow or scheduled run that a word means, and list its jobs"
+      parameters:
+        - name: word
+          in: query
+          required: true
+          description: "an id, or the name of a schedule, flow or job"
+          schema:
+            type: string
+        - name: date
+          in: query
+          required: false
+          description: "for a schedule: a date or time, last or last-success"
+          schema:
+            type: string
+        - name: name
+          in: query
+          required: false
+          description: only the steps with this name; * matches any text
+          schema:
+            default: ""
+            type: string
+        - name: state
+          in: query
+          required: false
+          description: "only the steps in these states: pending, assigned, running, completed, failed, cancelled"
+          schema:
+            default: ""
+            type: string
+        - name: cursor
+          in: query
+          required: false
+          description: nextCursor of the previous page
+          schema:
+            default: ""
+            type: string
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SelectJobsResponse"
         default:
           description: error
           content:
@@ -13353,4 +13430,101 @@ components:
         - user
         - role
         - addresses
+      additionalProperties: {}
+    SelectJobsResponse:
+      type: object
+      properties:
+        kind:
+          type: string
+          enum:
+            - job
+            - flow
+            - schedule
+        id:
+          type: string
+          description: "of the job, or of the run's newest flow; empty while a run waits"
+        state:
+          type: string
+          description: completed only if the latest attempt at all of it has completed
+        hasFlow:
+          type: boolean
+          description: id is that of a flow
+        hasFailedRun:
+          type: boolean
+          description: "for a job: the latest attempt at its run has failed"
+        run:
+          anyOf:
+            - type: object
+              properties:
+                flow:
+                  anyOf:
+                    - $ref: "#/components/schemas/Flow"
+                    - type: "null"
+                steps:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                      after:
+                        type: array
+                        items:
+                          type: string
+                      finally:
+                        type: boolean
+                      allowFailure:
+                        type: boolean
+                      outOfDate:
+                        type: object
+                        properties:
+                          becauseOf:
+                            type: array
+                            items:
+                              type: string
+                            description: "The dependencies that have run again, or are out of date themselves"
+                          wasForced:
+                            type: boolean
+                            description: "It ran before they had completed, and must run again"
+                        required:
+                          - becauseOf
+                          - wasForced
+                        additionalProperties: {}
+                      job:
+                        anyOf:
+                          - $ref: "#/components/schemas/Job"
+                          - type: "null"
+                    required:
+                      - name
+                      - after
+                      - finally
+                      - allowFailure
+                      - job
+                    additionalProperties: {}
+                index:
+                  type: number
+              required:
+                - flow
+                - steps
+                - index
+              additionalProperties: {}
+            - type: "null"
+          description: null for a job
+        jobs:
+          type: array
+          items:
+            $ref: "#/components/schemas/Job"
+          description: "the job, or the latest job of each step, newest first"
+        nextCursor:
+          type: string
+          description: empty on the last page
+      required:
+        - kind
+        - id
+        - state
+        - hasFlow
+        - hasFailedRun
+        - run
+        - jobs
+        - nextCursor
       additionalProperties: {}

@@ -63,6 +63,8 @@ const PLAIN_PATHS = [
   /^Schedules\.PutSchedule together\.names$/,
   // A filter of a list that every user can read.
   /^Jobs\.ListJobs owner$/,
+  // The filters of `Jobs.ListJobs`, and parts of the run that a word names.
+  /^Selection\.SelectJobs (date|default_states|filter\.(name|owner|schedule)|one_job\.(step|reads))$/,
   // A label of the caller's own resource: projects of different users are unrelated.
   /^(Schedules\.PutSchedule schedule\.|Templates\.PutTemplate )project$/,
   // Steps of the flow or schedule that another field names.

@@ -24,6 +24,7 @@ import {
   SecretsService,
   SetSecretRequest,
 } from "../../../proto/gen/nl/v1/secrets.ts";
+import { SelectionService } from "../../../proto/gen/nl/v1/selection.ts";
 import { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
 import { SlurmService } from "../../../proto/gen/nl/v1/slurm.ts";
 import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
@@ -192,9 +193,13 @@ describe.each(OWNERS)("access to the work of %s matches the role table", (owner,
       ...[SchedulesService, SecretsService, SharesService, TemplatesService, UpkeepService],
       ...[HistoryService, NotificationsService, ProgramsService, WatchService, WorkerService],
     ];
-    const methods = [...services, CallsService, DiagnosisService, SlurmService].flatMap((service) =>
-      Object.values<Rpc>({ ...service }),
-    );
+    const methods = [
+      ...services,
+      CallsService,
+      DiagnosisService,
+      SelectionService,
+      SlurmService,
+    ].flatMap((service) => Object.values<Rpc>({ ...service }));
     await keepThings(owner);
     for (const caller of callers) {
       const channel = openChannel(await certificateOf(caller));

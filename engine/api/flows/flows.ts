@@ -1,4 +1,4 @@
-import type { FlowInfo, FlowStep } from "../../../proto/gen/nl/v1/flows.ts";
+import type { FlowInfo, FlowStep, GetFlowResponse } from "../../../proto/gen/nl/v1/flows.ts";
 import { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
@@ -30,7 +30,7 @@ import { isOwner } from "../access/as-owner.ts";
 import { jobMessage } from "../jobs/job-message.ts";
 import { maySeeValues, redactJob } from "../jobs/redact-job.ts";
 import { whyWaiting } from "../jobs/why-waiting.ts";
-import { withView } from "../operations/handler.ts";
+import { type ViewCall, withView } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { outOfDateOf } from "../reruns/job-standing.ts";
@@ -39,14 +39,16 @@ import { remarksOfFlow } from "../schedules/remark-messages.ts";
 
 export const getFlow = withView<"getFlow">(({ context, caller, view, request }) => {
   const found = findFlowOrTombstone(view, caller, request.flow);
-  if (!found.ok) return found;
-  const flow = found.value;
-  if (isDeleted(flow)) return ok({ ...deletedFlowMessages(view, flow), index: view.appliedIndex });
+  return found.ok ? ok(describeFlow({ context, caller, view }, found.value)) : found;
+});
+
+export function describeFlow({ context, caller, view }: ViewCall, flow: Flow): GetFlowResponse {
+  if (isDeleted(flow)) return { ...deletedFlowMessages(view, flow), index: view.appliedIndex };
   const steps = stepMessages(context, caller, flow);
   const runChanges = changesOfFlow(view, flow);
   const info = infoOf(view, flow, maySeeValues(caller, flow));
-  return ok({ flow: { ...info, runChanges }, steps, index: view.appliedIndex });
-});
+  return { flow: { ...info, runChanges }, steps, index: view.appliedIndex };
+}
 
 function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep[] {
   const { view } = context.replica;
@@ -168,7 +170,7 @@ export function findFlow(view: ClusterView, caller: Caller, text: string): Resul
   return found.ok && isDeleted(found.value) ? expiredFlow(found.value.id) : found;
 }
 
-function findFlowOrTombstone(
+export function findFlowOrTombstone(
   view: ClusterView,
   caller: Caller,
   text: string,
@@ -186,7 +188,7 @@ function findFlowOrTombstone(
 }
 
 /** The newest flow, preferably the caller's own, and a run with work rather than a later one without. */
-function namedFlow(view: ClusterView, caller: Caller, text: string): Flow | undefined {
+export function namedFlow(view: ClusterView, caller: Caller, text: string): Flow | undefined {
   const isNamed = ({ name }: Pick<Flow, "name">): boolean => name === text;
   const passesOver = hasStoredWork(view, text);
   const isIdle = (flow: Flow): boolean => {

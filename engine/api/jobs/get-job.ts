@@ -7,11 +7,11 @@ import type { JobId } from "../../model/ids.ts";
 import { changeMessage } from "../../model/node/node-change.ts";
 import { demandOf } from "../../scheduler/capacity.ts";
 import { isUnrunnable } from "../../scheduler/unmet-demands.ts";
-import type { Job } from "../../state/cluster-state.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { newerRun, replacedJob } from "../../state/lineage/latest-runs.ts";
 import type { ExpiredJob } from "../../state/store/expired-jobs.ts";
-import type { Handler } from "../operations/handler.ts";
+import type { Handler, ViewCall } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { draining, overloaded } from "../pipeline/errors.ts";
@@ -30,11 +30,22 @@ export const WAIT_MILLIS_MAX = 30_000;
 export const WAITERS_MAX = 10_000;
 
 export const getJob: Handler<"getJob"> = async (context, caller, request) => {
-  const found = await readJob(context, caller, request);
-  if (!found.ok || found.value.job === undefined) return found;
-  const { view } = context.replica;
-  const job = view.jobs.get(found.value.job.id as JobId);
-  if (job === undefined) return found;
+  const reading = await readView(context, caller, request.stale);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  const job = resolveJob(view, request.jobId);
+  if (!job.ok) return job;
+  const found = answer({ context, caller }, job.value, reading.value);
+  return ok({ ...found, job: found.job && withRuns(view, job.value, found.job) });
+};
+
+/** The job as `GetJob` returns it. */
+export function describeJob(call: ViewCall, job: Job): JobMessage | undefined {
+  const message = answer(call, job, { view: call.view, ageMillis: 0 }).job;
+  return message && withRuns(call.view, job, message);
+}
+
+function withRuns(view: ClusterView, job: Job, message: JobMessage): JobMessage {
   const runs = {
     newerRun: newerRun(view, job)?.id,
     standing: jobStanding(view, job),
@@ -42,8 +53,8 @@ export const getJob: Handler<"getJob"> = async (context, caller, request) => {
     replacedJob: replacedJob(view, job)?.id,
     ...(job.scheduled && { origin: jobOrigin(view, job) }),
   };
-  return ok({ ...found.value, job: { ...found.value.job, ...runs } });
-};
+  return { ...message, ...runs };
+}
 
 const readJob: Handler<"getJob"> = async (context, caller, request) => {
   const reading = await readView(context, caller, request.stale);

@@ -1,4 +1,8 @@
-import type { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
+import type {
+  Job as JobMessage,
+  ListJobsRequest,
+  ListJobsResponse,
+} from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { Index, JobId } from "../../model/ids.ts";
@@ -8,7 +12,7 @@ import type { ClusterView, Job, JobState, Submission } from "../../state/cluster
 import { DEAD_LETTER } from "../../state/jobs/dead-letter.ts";
 import { newerRun } from "../../state/lineage/latest-runs.ts";
 import { stateAt } from "../history/job-times.ts";
-import type { Handler } from "../operations/handler.ts";
+import type { Handler, ViewCall } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
 import { jobStanding } from "../reruns/job-standing.ts";
 import { latestRow } from "../reruns/latest-row.ts";
@@ -33,21 +37,45 @@ const STATES: ReadonlySet<string> = new Set(JOB_STATES);
 
 /** Newest first. A page without `nextCursor` is the last one, however short the others were. */
 export const listJobs: Handler<"listJobs"> = async (context, caller, request) => {
+  const reading = await readView(context, caller, request.stale);
+  if (!reading.ok) return reading;
+  const { view, ageMillis } = reading.value;
+  const page = listPage({ context, caller, view }, request);
+  if (!page.ok) return page;
+  const { owner, withElements, activeAt } = request;
+  const repeated = { filtered: true, owner, withElements, activeAt };
+  return ok({ ...page.value, index: view.appliedIndex, ageMillis, ...repeated });
+};
+
+/** `among` replaces the scan of all jobs. It is newest first. */
+export function listPage(
+  call: ViewCall,
+  request: ListJobsRequest,
+  among?: readonly Job[],
+): Result<Pick<ListJobsResponse, "jobs" | "nextCursor" | "total">, NlError> {
   const unknown = request.states.find((state) => !STATES.has(state));
   if (unknown !== undefined) return err(unknownState());
   const cursor = parseCursor(request.cursor);
   if (!cursor.ok) return cursor;
   const search = parseSearch(request.search ?? "");
   if (!search.ok) return search;
-  const reading = await readView(context, caller, request.stale);
-  if (!reading.ok) return reading;
-  const { view, ageMillis } = reading.value;
-  const maySee = (job: Job): boolean => maySeeItems({ caller, view }, job);
+  const { view } = call;
+  const maySee = (job: Job): boolean => maySeeItems(call, job);
   const isSelected = jobMatcher(view, request, maySee);
   const isFound = searchTest(view, search.value, maySee);
   const matches = (job: Job): boolean => isSelected(job) && isFound(job);
-  const page = collect(chosen(view, request, cursor.value), matches, request);
-  const isAll = cursor.value === null && page.nextCursor === "";
+  const candidates = among ? after(among, cursor.value) : chosen(view, request, cursor.value);
+  const { jobs, nextCursor } = collect(candidates, matches, request);
+  const isAll = cursor.value === null && nextCursor === "";
+  const total = isAll ? jobs.length : countOf(view, request);
+  return ok({ jobs: jobs.map(listedJob(call, request)), nextCursor, total });
+}
+
+/** Builds the rows of a list, as the caller may see them. */
+export function listedJob(
+  { context, caller, view }: ViewCall,
+  request: ListJobsRequest,
+): (job: Job) => JobMessage {
   const why = whyWaiting(context);
   const { activeAt } = request;
   const row = (job: Job) => {
@@ -65,18 +93,8 @@ export const listJobs: Handler<"listJobs"> = async (context, caller, request) =>
     const then = activeAt === undefined ? null : stateAt(view, job, activeAt);
     return then === null ? message : { ...message, stateThen: then.state, nodeThen: then.nodeId };
   };
-  return ok({
-    jobs: page.jobs.map((job) => redactJob({ caller, view }, job, row(job))),
-    nextCursor: page.nextCursor,
-    total: isAll ? page.jobs.length : countOf(view, request),
-    index: view.appliedIndex,
-    ageMillis,
-    filtered: true,
-    owner: request.owner,
-    withElements: request.withElements,
-    activeAt,
-  });
-};
+  return (job) => redactJob({ caller, view }, job, row(job));
+}
 
 /** Dead letters have their own index; other jobs are scanned. */
 function* chosen(
@@ -89,9 +107,11 @@ function* chosen(
     return;
   }
   const jobs = [...view.records(DEAD_LETTER).keys()].flatMap((id) => view.jobs.get(id) ?? []);
-  const after = cursor === null ? -1 : jobs.findIndex(({ id }) => id === cursor.id);
-  yield* after < 0 ? jobs.reverse() : jobs.slice(0, after).reverse();
+  yield* after(jobs.reverse(), cursor);
 }
+
+const after = (newestFirst: readonly Job[], cursor: Submission | null): readonly Job[] =>
+  newestFirst.slice(newestFirst.findIndex(({ id }) => id === cursor?.id) + 1);
 
 function collect(
   candidates: Iterable<Job>,

@@ -13,6 +13,7 @@ import type { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
 import type { QueueService } from "../../../proto/gen/nl/v1/queue.ts";
 import type { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { SecretsService } from "../../../proto/gen/nl/v1/secrets.ts";
+import type { SelectionService } from "../../../proto/gen/nl/v1/selection.ts";
 import type { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
 import type { SlurmService } from "../../../proto/gen/nl/v1/slurm.ts";
 import type { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
@@ -41,6 +42,7 @@ type Rpcs = AccessService &
   QueueService &
   SchedulesService &
   SecretsService &
+  SelectionService &
   SharesService &
   SlurmService &
   TemplatesService &
@@ -53,12 +55,16 @@ export type ResponseOf<Name extends keyof Rpcs> = ReturnType<Rpcs[Name]["respons
 /** The handler of a unary RPC. Its request and response types follow from the RPC's name. */
 export type Handler<Name extends keyof Rpcs> = RpcHandler<RequestOf<Name>, ResponseOf<Name>>;
 
-type ViewHandler<Req, Res> = (call: {
+/** A call that has read the state. */
+export type ViewCall = {
   readonly context: ApiContext;
   readonly caller: Caller;
   readonly view: ClusterView;
-  readonly request: Req;
-}) => Result<Res, NlError> | Promise<Result<Res, NlError>>;
+};
+
+type ViewHandler<Req, Res> = (
+  call: ViewCall & { readonly request: Req },
+) => Result<Res, NlError> | Promise<Result<Res, NlError>>;
 
 /** A handler that starts with a read, which is linearizable unless the request sets `stale`. */
 export function withView<Name extends keyof Rpcs>(

@@ -21,9 +21,10 @@ import { callMany } from "../pipeline/call-many.ts";
 import type { Method } from "../pipeline/method.ts";
 import { QUOTA_OPERATIONS } from "../quotas/operations.ts";
 import { RESOURCE_OPERATIONS } from "../resources/operations.ts";
-import { withDateParameter } from "../schedules/dated-routes.ts";
 import { SCHEDULE_OPERATIONS } from "../schedules/operations.ts";
 import { SECRET_OPERATIONS } from "../secrets/operations.ts";
+import { SELECTION_OPERATIONS } from "../selection/operations.ts";
+import { withWords } from "../selection/word-routes.ts";
 import { SLURM_OPERATIONS } from "../slurm/operations.ts";
 import { TEMPLATE_OPERATIONS } from "../templates/operations.ts";
 import { UPLOAD_OPERATIONS } from "../uploads/operations.ts";
@@ -38,6 +39,7 @@ const FEATURE_OPERATIONS: readonly Operation[] = [
   ...FLOW_OPERATIONS,
   ...APPROVAL_OPERATIONS,
   ...SCHEDULE_OPERATIONS,
+  ...SELECTION_OPERATIONS,
   ...HOOK_OPERATIONS,
   ...TEMPLATE_OPERATIONS,
   ...SECRET_OPERATIONS,
@@ -73,9 +75,7 @@ export const OPERATIONS: readonly Operation[] = [
 /** Every unary method by its gRPC path. gRPC, HTTP and forwarded calls all dispatch through it. */
 export const METHODS: ReadonlyMap<string, Method> = methodsByPath(OPERATIONS);
 
-export const ROUTES: readonly Route[] = OPERATIONS.flatMap(({ routes }) => routes).map(
-  withDateParameter,
-);
+export const ROUTES: readonly Route[] = OPERATIONS.flatMap(({ routes }) => routes).map(withWords);
 
 /** The policies by operation name, which `scripts/generate.ts` writes to `proto/operations.ts`. */
 export const DECLARED_POLICIES: Readonly<Record<string, OperationPolicy>> = Object.fromEntries(

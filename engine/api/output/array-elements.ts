@@ -1,5 +1,5 @@
 import { CallsService, type FinishedElement } from "../../../proto/gen/nl/v1/calls.ts";
-import { type Job, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { type Job, JobsService, ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { indexesOf } from "../../state/arrays/element-id.ts";
@@ -44,8 +44,46 @@ export async function* arrayElements(
   array: Job,
   { follow, from }: { readonly follow: boolean; readonly from: number },
 ): AsyncGenerator<Result<Element, NlError>> {
-  const rejection = (await rejectReader(call, array)) ?? (follow ? null : rejectUnfinished(array));
+  const mayFollow = follow && !isAmended(call, array);
+  const rejection =
+    (await rejectReader(call, array)) ?? (mayFollow ? null : rejectUnfinished(array));
   if (rejection !== null) return yield err(rejection);
+  if (!isAmended(call, array)) return yield* ownElements(call, array, from);
+  const latest = await latestElements(call, array);
+  yield* latest.ok ? latest.value.slice(from).map(ok) : [latest];
+}
+
+/** A name has selected a rerun of some elements, and means the latest run of every element. */
+export const isAmended = ({ wholeJobId }: Call, { id }: Job): boolean =>
+  Boolean(wholeJobId) && wholeJobId !== id;
+
+export async function latestElements(call: Call, array: Job): Promise<Result<Element[], NlError>> {
+  const whole = await findJob({ ...call, id: call.wholeJobId ?? array.id });
+  if (!whole.ok) return whole;
+  const stored = new Map<number, Job>();
+  const filter = ListJobsRequest.fromPartial({ array: array.id, latestRuns: true, limit: 1_000 });
+  do {
+    const page = await callApi(call, JobsService.listJobs, filter);
+    if (!page.ok) return page;
+    for (const job of page.value.jobs) stored.set(job.arrayIndex, job);
+    filter.cursor = page.value.nextCursor;
+  } while (filter.cursor !== "");
+  const own = indexesOf(whole.value.spec?.array ?? { count: 0, only: [] });
+  const indexes = [...new Set([...own, ...stored.keys()])].sort((a, b) => a - b);
+  return ok(
+    indexes.map((index, position) => {
+      // The latest array has no such element either, so an older one does not take its place.
+      const { array: id = array.id, state: outcome = "" } = stored.get(index) ?? {};
+      return { id: `${id}/${index}`, index, position, outcome, mayHaveOutput: true };
+    }),
+  );
+}
+
+async function* ownElements(
+  call: Call,
+  array: Job,
+  from: number,
+): AsyncGenerator<Result<Element, NlError>> {
   let position = from;
   for (let isDone = false; !isDone; ) {
     if (call.caller.signal.aborted) return;

@@ -9,7 +9,14 @@ import { count, flag, invalid, queryOf, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import { type Call, json, type RouteDeclaration, withQuery } from "../http/route.ts";
 import { orAbort, streamOf } from "../http/stream-of.ts";
-import { collectElements, type Element, findJob, isWholeArray } from "./array-elements.ts";
+import {
+  collectElements,
+  type Element,
+  findJob,
+  isAmended,
+  isWholeArray,
+  latestElements,
+} from "./array-elements.ts";
 import { downloadHeaders } from "./download-headers.ts";
 import { storedPath } from "./read-artifacts.ts";
 
@@ -102,7 +109,11 @@ async function download(call: Call): Promise<Response> {
   if (path === undefined) return file(call);
   const job = await findJob(call);
   if (!job.ok) return problemResponse(job.error);
-  return file(isWholeArray(job.value) ? { ...call, id: `${job.value.id}/${index}`, path } : call);
+  if (!isWholeArray(job.value)) return file(call);
+  const latest = isAmended(call, job.value) ? await latestElements(call, job.value) : ok([]);
+  if (!latest.ok) return problemResponse(latest.error);
+  const element = latest.value.find((one) => one.index === Number(index));
+  return file({ ...call, id: element?.id ?? `${job.value.id}/${index}`, path });
 }
 
 async function file(call: Call): Promise<Response> {

@@ -2,12 +2,13 @@ import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
 import { FlowsService, RerunOptions } from "../../../proto/gen/nl/v1/flows.ts";
 import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
-import { CancelJobRequest, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { CancelJobRequest, JobsService, ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { NotificationsService } from "../../../proto/gen/nl/v1/notifications.ts";
 import { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
 import { QueueService } from "../../../proto/gen/nl/v1/queue.ts";
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { SecretsService } from "../../../proto/gen/nl/v1/secrets.ts";
+import { SelectionService } from "../../../proto/gen/nl/v1/selection.ts";
 import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
@@ -204,6 +205,15 @@ const JOB_ROWS: readonly Row[] = [
   row(WatchService.watch, "array", "viewer", async (named) => ({ array: await named.job() })),
   row(JobsService.listJobs, "array", "viewer", async (named) => ({ array: await named.job() })),
   row(JobsService.listJobs, "flow", "viewer", async (named) => ({ flow: await named.flow() })),
+  row(SelectionService.selectJobs, "words", "viewer", async (named) => ({
+    words: [await named.job()],
+  })),
+  row(SelectionService.selectJobs, "filter.flow", "viewer", async (named) => ({
+    filter: ListJobsRequest.fromPartial({ flow: await named.flow() }),
+  })),
+  row(SelectionService.selectJobs, "filter.array", "viewer", async (named) => ({
+    filter: ListJobsRequest.fromPartial({ array: await named.array() }),
+  })),
   row(JobsService.cancelJob, "job_id", "operator", job),
   row(JobsService.holdJob, "job_id", "operator", job),
   row(JobsService.releaseJob, "job_id", "operator", job),

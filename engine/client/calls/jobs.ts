@@ -12,12 +12,13 @@ import { bulkEncoder } from "../../lib/bytes/bulk-encoder.ts";
 import { err, ok } from "../../lib/result.ts";
 import { OLDEST_LEVEL } from "../../model/feature-level.ts";
 import { outcomeError } from "../call-error.ts";
-import type { CallResult, ExecProgram, JobSelection, Submission } from "../client.ts";
+import type { CallResult, ExecProgram, JobSelection, Selector, Submission } from "../client.ts";
 import { levelOf, SUBMIT_JOB, submissionBytes } from "../submission-bytes.ts";
 import { submitBatches } from "../submit-batches.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 import { runExec } from "./exec.ts";
 import { listJobs } from "./list-jobs.ts";
+import { selectJobs } from "./select-jobs.ts";
 
 export type JobCalls = ReturnType<typeof jobCalls>;
 
@@ -46,6 +47,8 @@ export function jobCalls(calls: UnaryCalls) {
     getJob: (jobId: string, options?: { readonly stale?: boolean }) =>
       calls.call(JobsService.getJob, { jobId, stale: options?.stale ?? false }),
     listJobs: (request: JobSelection) => listJobs(calls, request),
+    /** What words and a filter mean: jobs, a flow or a scheduled run. Pass `next` on as the filter. */
+    selectJobs: (selector: Selector) => selectJobs(calls, selector),
     /** The next finished elements of an array. Pass `next` and `open` on to the following call. */
     waitElements: (request: WaitElementsRequest, signal: AbortSignal) =>
       calls.call(CallsService.waitElements, request, { signal }),

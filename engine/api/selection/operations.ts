@@ -1,0 +1,66 @@
+import { z } from "zod";
+import { SelectionService, SelectJobsRequest } from "../../../proto/gen/nl/v1/selection.ts";
+import { JOB_STATES } from "../../model/jobs/run-facts.ts";
+import { flowRecord, stepRecord } from "../../records/flow-record.ts";
+import { flowWithSteps } from "../../records/flow-schema.ts";
+import { jobRecord } from "../../records/job-record.ts";
+import { job } from "../../records/job-schema.ts";
+import { problemResponse } from "../http/problem.ts";
+import { json, type RouteDeclaration, withQuery } from "../http/route.ts";
+import { type Operation, read } from "../operations/declare.ts";
+import { USERS } from "../operations/grants.ts";
+import { selectJobs } from "./select-jobs.ts";
+import { selectWord } from "./word-routes.ts";
+
+const QUERY = z.strictObject({
+  word: z.string().describe("an id, or the name of a schedule, flow or job"),
+  date: z.string().optional().describe("for a schedule: a date or time, last or last-success"),
+  name: z.string().default("").describe("only the steps with this name; * matches any text"),
+  state: z
+    .string()
+    .default("")
+    .describe(`only the steps in these states: ${JOB_STATES.join(", ")}`),
+  cursor: z.string().default("").describe("nextCursor of the previous page"),
+});
+
+const selection = z.looseObject({
+  kind: z.enum(["job", "flow", "schedule"]),
+  id: z.string().describe("of the job, or of the run's newest flow; empty while a run waits"),
+  state: z.string().describe("completed only if the latest attempt at all of it has completed"),
+  hasFlow: z.boolean().describe("id is that of a flow"),
+  hasFailedRun: z.boolean().describe("for a job: the latest attempt at its run has failed"),
+  run: flowWithSteps.nullable().describe("null for a job"),
+  jobs: z.array(job).describe("the job, or the latest job of each step, newest first"),
+  nextCursor: z.string().describe("empty on the last page"),
+});
+
+const route: RouteDeclaration = {
+  route: "GET /v1/selection",
+  summary: "Find the job, flow or scheduled run that a word means, and list its jobs",
+  query: QUERY,
+  response: { "application/json": selection },
+  handle: withQuery(QUERY, async (call, { word, date, name, state, cursor }) => {
+    const filter = { name, states: state.split(",").filter(Boolean), cursor, limit: 1_000 };
+    const request = SelectJobsRequest.fromPartial({ words: [word], date, filter });
+    const found = await selectWord(call, request);
+    if (!found.ok) return problemResponse(found.error);
+    const { target, jobs, next } = found.value;
+    const { kind, id, hasFailedRun, run } = target;
+    return json({
+      kind,
+      id,
+      state: target.state,
+      hasFlow: run?.hasFlow ?? false,
+      hasFailedRun,
+      run: run?.flow
+        ? { flow: flowRecord(run.flow), steps: run.steps.map(stepRecord), index: run.index }
+        : null,
+      jobs: [target, ...jobs].flatMap((one) => (one.job ? jobRecord(one.job) : [])),
+      nextCursor: next?.cursor ?? "",
+    });
+  }),
+};
+
+export const SELECTION_OPERATIONS: readonly Operation[] = [
+  read(SelectionService.selectJobs, selectJobs, { roles: USERS, routes: [route] }),
+];
