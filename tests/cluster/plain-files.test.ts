@@ -33,8 +33,8 @@ test("a step gets its upload, and the artifacts and the result of its dependency
 
 test("collecting a repaired batch again replaces the files of its failed jobs", async () => {
   const [flag, out] = [lab.path("repaired"), lab.path("collected")];
-  const run = `cd "$NL_OUTPUTS"; touch rows; test -e ${flag} || { touch part edited; exit 1; }`;
-  const lines = [{ run: 'touch "$NL_OUTPUTS"/rows' }, { run }, { run, array: 1 }];
+  const run = `cd "$NL_OUTPUTS"; echo 1 >rows; test -e ${flag} || { touch part edited; exit 1; }`;
+  const lines = [{ run: 'echo 1 >"$NL_OUTPUTS"/rows' }, { run }, { run, array: 1 }];
   const stdin = lines.map((one) => JSON.stringify({ ...one, outputs: "required" })).join("\n");
   const nl = (line: string) => cluster.nl(line.split(" "), { stdin });
   const [good, bad, array] = (await nl("submit --jsonl -l b=1 --wait")).stdout.split("\n");
