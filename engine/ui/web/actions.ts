@@ -1,4 +1,3 @@
-import type { ChangeTarget } from "../../client/bulk/bulk-change.ts";
 import type { Job } from "../../client/client.ts";
 import {
   affectsRerun,
@@ -9,7 +8,7 @@ import {
   takeOverText,
 } from "../../model/notes/run-changes.ts";
 import { keepsElements } from "../view/dialogs.ts";
-import { cancelAll, newId } from "./bulk-actions.ts";
+import { newId } from "./bulk-actions.ts";
 import { openQuestion, type Question } from "./parts/confirm.tsx";
 import { type Problem, problemMessage, request } from "./request.ts";
 import { go } from "./route.ts";
@@ -139,13 +138,18 @@ type OnProblem = (problem: Problem) => void;
 
 const showProblem: OnProblem = (problem) => toasts.show(problemMessage(problem), "error");
 
+/** The ids of the reruns that may have started, by command. A second try then starts no other. */
+const unanswered = new Map<string, string>();
+
 /** Submits the rerun and opens its page. */
 const submitting = ({ view, id: earlier, command, options }: Rerun, onProblem = showProblem) => ({
   command,
   onYes: async (): Promise<void> => {
-    const id = newId();
+    const id = unanswered.get(command) ?? newId();
+    unanswered.set(command, id);
     const body = { id, ...options };
     const answer = await request("POST", `/v1/${view}s/${earlier}/rerun`, { body });
+    if (answer.ok || !["unreachable", "indefinite"].includes(answer.error.code)) unanswered.delete(command);
     if (!answer.ok) return onProblem(answer.error);
     toasts.show(`Submitted ${id}`, "ok");
     go({ view, id });
@@ -225,19 +229,15 @@ export const cancelJob = (id: string, name: string): Question => ({
   onYes: () => void post(`/v1/jobs/${id}/cancel`, `Cancelling ${id}`),
 });
 
-type OpenFlow = {
-  readonly id: string;
-  readonly name: string;
-  readonly jobs: readonly ChangeTarget[];
-};
+type OpenFlow = { readonly id: string; readonly name: string; readonly unfinished: number };
 
-export const cancelFlow = ({ id, name, jobs }: OpenFlow): Question => ({
+/** The server chooses the jobs, because more may have been released since the page was drawn. */
+export const cancelFlow = ({ id, name, unfinished }: OpenFlow): Question => ({
   title: `Cancel ${name}?`,
-  facts: [jobs.length === 1 ? "1 job has not finished." : `${jobs.length} jobs have not finished.`],
+  facts: [unfinished === 1 ? "1 job has not finished." : `${unfinished} jobs have not finished.`],
   command: `nl flow cancel ${id}`,
   verb: "Cancel flow",
-  // Dependents come first, because they would fail along with their dependencies.
-  onYes: () => void cancelAll(jobs.toReversed().map((job) => [job])),
+  onYes: () => void post(`/v1/flows/${id}/cancel`, `Cancelling ${name}`),
 });
 
 /** Opens the new flow's page. Resolves to an error for the form, or to "". */

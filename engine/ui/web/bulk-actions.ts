@@ -18,7 +18,7 @@ export const newId = (): string =>
 
 /** `jobs` are unfinished, and start with the newest. */
 export const cancelJobs = (jobs: readonly Job[]): Question | null =>
-  questionOf(cancelDialog(jobs), "Cancel jobs", () => cancelAll([jobs]));
+  questionOf(cancelDialog(jobs), "Cancel jobs", () => changeAll({ waves: [jobs], action: "cancel", verb: "Cancelling" }));
 
 /** `jobs` are finished. The default answer continues the runs of the steps that did not complete. */
 export function rerunJobs(jobs: readonly Job[]): Question | null {
@@ -51,9 +51,6 @@ function rerunAll(jobs: readonly Job[], flowIds: readonly string[]): Promise<voi
     body: (earlier) => ({ id: newId(), onlyFailed: partial.has(earlier) }),
   });
 }
-
-export const cancelAll = (waves: Change["waves"]): Promise<void> =>
-  changeAll({ waves, action: "cancel", verb: "Cancelling" });
 
 /** The questions are those of `nl top`. */
 function questionOf(

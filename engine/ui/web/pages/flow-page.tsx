@@ -1,3 +1,4 @@
+import { stepsToCancel } from "../../../model/jobs/steps-to-cancel.ts";
 import { useState } from "react";
 import type { FlowStep, Job } from "../../../client/client.ts";
 import { awaitsApproval } from "../../../model/jobs/approval.ts";
@@ -184,13 +185,11 @@ type ActionsProps = {
 function FlowActions({ flow, steps, step }: ActionsProps) {
   const { id, name, state } = flow;
   const [isFormOpen, setFormOpen] = useState(false);
-  const open = steps.flatMap(({ job, isFinally }) =>
-    job === undefined || job.finishedAt > 0 || isFinally ? [] : [job],
-  );
+  const open = stepsToCancel(steps);
   if (state === "running") {
     // Only finally steps may be left, and a cancellation of the flow does not stop them.
     return open.length === 0 ? null : (
-      <button type="button" onClick={() => openQuestion.set(cancelFlow({ id, name, jobs: open }))}>
+      <button type="button" onClick={() => openQuestion.set(cancelFlow({ id, name, unfinished: open.length }))}>
         Cancel
       </button>
     );
