@@ -41,6 +41,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "cmd/crontab/move-lines.test.ts",
     "cmd/crontab/sync.test.ts",
     "cmd/jobs/select/current-jobs.test.ts",
+    "cmd/jobs/select/selection.test.ts",
     "cmd/ordinary-messages.test.ts",
     "cmd/schedules/changes/schedule-undo.test.ts",
     "cmd/schedules/choose-zone.test.ts",

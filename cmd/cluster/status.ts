@@ -26,19 +26,23 @@ import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { bootFields } from "../dev-cluster/at-boot/boot-state.ts";
 import { localNodeIds, restartHint } from "../dev-cluster/restart-hint.ts";
+import { isNamed } from "../jobs/select/selection.ts";
 import { printStatusWord } from "../jobs/status-word.ts";
 import { isForPeople, outputFormat, printRecord } from "../print/print.ts";
+import { DATE_ARGS } from "../schedules/named-run.ts";
 import { problemNotes } from "./problem-notes.ts";
 import { lossNotes, readLosses } from "./report-losses.ts";
 
 export const status = command({
   name: "status",
-  summary: "Show a summary of the cluster, or a job's status: running, success or failed",
+  summary:
+    "Show a summary of the cluster, or the status of a job or run: running, success or failed",
   operation: "Cluster.GetStatus",
-  examples: ["nl status", "nl status -o json", "nl status 01j9xk5a"],
+  examples: ["nl status", "nl status -o json", "nl status 01j9xk5a", "nl status nightly"],
+  args: DATE_ARGS,
   positionals: { name: "ID", min: 0, max: 1 },
   run: usingClient(async (client, { invocation, world }) => {
-    if (invocation.positionals.length > 0) return printStatusWord(client, { invocation, world });
+    if (isNamed(invocation)) return printStatusWord(client, { invocation, world });
     const format = outputFormat(invocation);
     const [answer, listed] = await Promise.all([client.getStatus(), client.probeNodes()]);
     const found = orFail(answer);

@@ -1,5 +1,4 @@
-import type { Client, FlowInfo, FlowStep } from "../../engine/client/client.ts";
-import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import type { FlowInfo } from "../../engine/client/client.ts";
 import { flowRecord, stepRecord } from "../../engine/records/flow-record.ts";
 import { changesRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
@@ -8,19 +7,18 @@ import { runDate, runDuration } from "../../engine/ui/view/runs/run-text.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { EXIT_NOT_MET } from "../cli/report-error.ts";
-import type { World } from "../cli/world.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
 import { usingScheduleClient } from "../connection/with-schedule-client.ts";
 import { fetchChanges, printChanges } from "../history/changes.ts";
-import { LIVE_STATES } from "../jobs/select/job-states.ts";
+import { findRun } from "../jobs/select/targets.ts";
 import { isForPeople, numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
 import { shortTime } from "../print/short-time.ts";
-import { DATE_ARGS, runName, runOfFlowWord } from "../schedules/named-run.ts";
+import { DATE_ARGS } from "../schedules/named-run.ts";
 import { printRemarks } from "../schedules/print-remarks.ts";
 import { printFailures } from "../schedules/run-failures.ts";
-import { finishedRun } from "../schedules/wait-for-run.ts";
+import { waitForRun } from "../schedules/wait-for-run.ts";
+import { cancelRun } from "./cancel-run.ts";
 import {
   descriptionLines,
   flowLine,
@@ -30,7 +28,6 @@ import {
   waitingLines,
 } from "./flow-lines.ts";
 import { outOfDateFlowNote, printRepairNotes } from "./repair-notes.ts";
-import { finishedFlow, flowExitCode } from "./wait-for-flow.ts";
 
 export const flowLs = command({
   name: "ls",
@@ -66,17 +63,16 @@ export const flowShow = command({
   args: DATE_ARGS,
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: usingScheduleClient(async (client, { invocation, world }) => {
-    const run = await runOfFlowWord(client, invocation.first(), { invocation, world });
-    const { flow, steps } = run ?? orFail(await client.getFlow(invocation.first()));
-    if (flow === undefined) return;
-    const hasFailure = run?.hasFlow !== false && steps.some(({ job }) => job?.state === "failed");
+    const run = await findRun(client, { invocation, world });
+    const { flow, steps } = run;
+    const hasFailure = run.hasFlow && steps.some(({ job }) => job?.state === "failed");
     const changes = hasFailure ? await fetchChanges(client, { flow: flow.id }, world) : [];
     if (isForPeople(outputFormat(invocation))) {
       const about = [
         ...descriptionLines(flow),
         ...scheduleLines(flow),
         ...parameterLines(steps),
-        ...waitingLines(run?.waiting),
+        ...waitingLines(run.waiting),
       ];
       const lines = [flowLine(flow), ...about, ...stepTexts(stepRows(steps, world.now()))];
       world.out(`${lines.join("\n")}\n`);
@@ -112,21 +108,10 @@ export const flowWait = command({
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: (invocation, world) => {
     const limit = waitLimit(invocation, world);
-    return withClient({ invocation, world }, async (client) => {
-      const word = invocation.first();
-      const run = await limit.within(runOfFlowWord(client, word, { invocation, world }));
-      const flow = await (run === null
-        ? finishedFlow(client, word, { world, limit })
-        : finishedRun(client, run, { world, limit }));
-      if (flow === null) {
-        world.err(`nl: not finished after ${invocation.text("timeout")}\n`);
-        return EXIT_NOT_MET;
-      }
-      if (!isForPeople(outputFormat(invocation))) {
-        printData(versioned(flowRecord(flow)), [flow.id], { invocation, world });
-      }
-      return flowExitCode(flow);
-    });
+    const waiting = { invocation, world, limit };
+    return withClient(waiting, async (client) =>
+      waitForRun(client, await limit.within(findRun(client, waiting)), waiting),
+    );
   },
 });
 
@@ -137,29 +122,13 @@ export const flowCancel = command({
   examples: ["nl flow cancel nightly", "nl flow cancel report --date 2026-12-24"],
   args: DATE_ARGS,
   positionals: { name: "FLOW", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    const run = await runOfFlowWord(client, invocation.first(), { invocation, world });
-    if (run?.waiting !== undefined) {
-      orFail(await client.cancelWaitingRun(run.flow.schedule, run.waiting.instant));
-      world.err(`cancelled ${runName(run.flow)}, which was waiting\n`);
-    }
-    const { steps } = run ?? orFail(await client.getFlow(invocation.first()));
-    const live = steps.filter(({ job }) => LIVE_STATES.includes(job?.state ?? ""));
-    // Cancel in reverse order, or cancelling one job could start its dependents.
-    for (const step of live.filter(({ isFinally }) => !isFinally).toReversed()) {
-      await cancelStep(client, step, world);
-    }
-    const kept = live.filter(({ isFinally }) => isFinally).map(({ name }) => cleanLine(name));
-    if (kept.length > 0) world.err(`finally steps still run: ${kept.join(", ")}\n`);
+  run: usingClient(async (client, context) => {
+    await cancelRun(client, await findRun(client, context), {
+      world: context.world,
+      line: ({ jobId, state }, { name }) => `${jobId} ${name} ${state}\n`,
+    });
   }),
 });
-
-async function cancelStep(client: Client, { name, job }: FlowStep, world: World): Promise<void> {
-  if (job === undefined) return;
-  const cancelled = await client.cancelJob(job.id);
-  if (cancelled.ok) world.out(`${job.id} ${name} ${cancelled.value.state}\n`);
-  else if (cancelled.error.code !== "already_over") orFail(cancelled);
-}
 
 const printing = (now: number): Printing<FlowInfo> => ({
   columns: [

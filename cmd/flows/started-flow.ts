@@ -17,12 +17,12 @@ export const START_ARGS = {
   schedule: valueFlag("NAME", "The schedule to use, if the file has several"),
 } as const;
 
-type Started = { readonly flowId: string; readonly onlyStep: string | undefined };
+export type StartedFlow = { readonly flowId: string; readonly onlyStep: string | undefined };
 
-/** Obeys `--wait` and `--follow`. With `onlyStep`, the exit code is about that step alone. */
+/** Obeys `--wait` and `--follow`. The exit code of a trial of `onlyStep` is that of the step. */
 export async function awaitStarted(
   client: Client,
-  { flowId, onlyStep }: Started,
+  { flowId, onlyStep }: StartedFlow,
   { invocation, world }: CommandContext,
 ): Promise<number> {
   if (!invocation.isSet("wait") && !invocation.isSet("follow")) return 0;
@@ -34,5 +34,5 @@ export async function awaitStarted(
   if (job?.state === "completed" && code !== 0) {
     world.err(`nl: to run the remaining steps: ${resumeCommand(flowId, flow?.runChanges)}\n`);
   }
-  return job === undefined || flow?.timedOut ? code : flowExitCode(job);
+  return job === undefined || !flow?.isStepTrial || flow.timedOut ? code : flowExitCode(job);
 }

@@ -1,11 +1,13 @@
 import type { Client } from "../../engine/client/client.ts";
-import type { JobId } from "../../engine/model/ids.ts";
 import { withVersions } from "../../engine/model/notes/run-changes.ts";
+import { switchFlag, valueFlag } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
+import { newId } from "../jobs/new-id.ts";
 import { printId } from "../jobs/submit/run-job.ts";
 import { outputFormat, printRows } from "../print/print.ts";
 import { type NamedRun, onlyJob, runName } from "../schedules/named-run.ts";
+import { definitionFlags } from "./definition-flags.ts";
 import {
   noteChangedSteps,
   noteKeptSteps,
@@ -20,17 +22,40 @@ import {
   remainderNotes,
   runChangeNotes,
 } from "./repair-notes.ts";
-import { awaitStarted } from "./started-flow.ts";
+import type { StartedFlow } from "./started-flow.ts";
+import { stepFlag } from "./step-flag.ts";
 
 /** What `nl flow rerun` and `nl rerun` have in common. */
 
-/** Reruns a flow, prints its id and notes, and obeys `--wait`. */
+export const RERUN_STEP_ARGS = {
+  "from-step": valueFlag(
+    "STEP",
+    "Rerun this step, the steps after it and finally steps; may be repeated",
+  ),
+  only: valueFlag("STEP", "Rerun only this step"),
+  "dry-run": switchFlag("Show what would run, and start nothing"),
+} as const;
+
+type Rerun = Pick<Parameters<Client["rerunFlow"]>[0], "flow" | "jobs" | "description"> & {
+  readonly onlyFailed?: boolean;
+};
+
+/** Reruns a flow as the flags say, and prints its id and notes. Null after a dry run. */
 export async function submitRerun(
   client: Client,
-  request: Parameters<Client["rerunFlow"]>[0] & { readonly newFlowId: JobId },
+  rerun: Rerun,
   context: CommandContext,
-): Promise<number> {
+): Promise<StartedFlow | null> {
   const { invocation, world } = context;
+  const request = {
+    newFlowId: newId(),
+    onlyFailed: invocation.isSet("failed"),
+    fromSteps: stepFlag(invocation, "from-step"),
+    onlyStep: stepFlag(invocation, "only")[0],
+    ...definitionFlags(invocation),
+    dryRun: invocation.isSet("dry-run"),
+    ...rerun,
+  };
   const { newFlowId: flowId, onlyStep, dryRun, current, jobs } = request;
   const { plan } = orFail(await client.rerunFlow(request));
   const format = outputFormat(invocation);
@@ -40,7 +65,7 @@ export async function submitRerun(
   printRepairNotes(runChangeNotes(plan?.remainder?.runChanges, isEarlier), world);
   printRepairNotes(parameterNotes(plan?.remainder?.parameters), world);
   printRepairNotes(ownerNotes(plan?.remainder), world);
-  if (dryRun) return 0;
+  if (dryRun) return null;
   printRepairNotes(remainderNotes(flowId, plan?.remainder), world);
   if (plan !== undefined && !isEarlier) {
     noteChangedSteps(plan, world);
@@ -50,7 +75,7 @@ export async function submitRerun(
     noteOlderFiles(plan, world);
     noteOlderItems(plan, world);
   }
-  return awaitStarted(client, { flowId, onlyStep }, context);
+  return { flowId, onlyStep };
 }
 
 /** The job to rerun for a run that has no flow. */
@@ -60,7 +85,7 @@ export function jobToRerun(run: NamedRun, onlyFailed: boolean): string {
   if (state === "running" || (onlyFailed && state === "completed")) {
     const hint =
       state === "running"
-        ? `nl flow wait ${schedule} --date ${run.date}`
+        ? `nl wait ${schedule} --date ${run.date}`
         : withVersions("omit --failed", run.flow.runChanges);
     throw nlFailure("wrong_state", `${runName(run.flow)} is ${state}`, hint);
   }

@@ -8,7 +8,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
-import { selectedNodeId } from "../jobs/select/resolve-selection.ts";
+import { selectedNodeId } from "../jobs/select/node-filter.ts";
 import { isForPeople, outputFormat } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
 import { printLines } from "../print/print-lines.ts";

@@ -1,25 +1,30 @@
 import type { Client, Job } from "../../engine/client/client.ts";
-import { isJobId } from "../../engine/model/ids.ts";
-import type { Invocation } from "../cli/invocation.ts";
-import { NlFailure } from "../cli/nl-failure.ts";
-import { asTyped } from "../cli/program-name.ts";
-import { isForPeople, outputFormat } from "../print/print.ts";
-import { changeJobs, selectingCommand } from "./select/change-jobs.ts";
+import { ERROR_CODES, nlError } from "../../engine/model/error-code.ts";
+import { EXIT_PARTLY_FAILED, reportError } from "../cli/report-error.ts";
+import type { CommandContext } from "../cli/world.ts";
+import { cancelRun } from "../flows/cancel-run.ts";
+import { outputFormat } from "../print/print.ts";
+import { DATE_ARGS, type NamedRun, runName } from "../schedules/named-run.ts";
+import { listLine } from "./select/call-each.ts";
+import { changeJobs, selectForChange, selectingCommand } from "./select/change-jobs.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
-import { isOneWord } from "./select/selection.ts";
+import type { Selection } from "./select/select-jobs.ts";
+import { isNamed, type Selected } from "./select/selection.ts";
 
 type Cancelled = { readonly jobId: string; readonly state: string };
 
 const CANCEL = {
   name: "cancel",
-  summary: "Cancel jobs (SIGTERM, then SIGKILL after the grace period)",
+  summary: "Cancel jobs or runs (SIGTERM, then SIGKILL after the grace period)",
   operation: "Jobs.CancelJob",
   examples: [
     "nl cancel 01j9xk5a",
     "nl cancel 01j9 01ja",
+    "nl cancel nightly --date yesterday",
     "nl cancel --name 'train-*' --since 1h",
     "nl ps -q | nl cancel -",
   ],
+  args: DATE_ARGS,
   states: LIVE_STATES,
   // Requests overlap, so the flow could release its finally step just before that is cancelled.
   takes: ({ spec, reason }: Job) => !(spec?.isFinally && reason === "blocked"),
@@ -32,26 +37,43 @@ const CANCEL = {
 } as const;
 
 export const cancel = selectingCommand(CANCEL, async (client, context) => {
-  const { invocation, world } = context;
-  const code = await changeJobs(client, context, CANCEL).catch(async (failure: unknown) => {
-    if (!(failure instanceof NlFailure) || !UNRESOLVED.includes(failure.error.code)) throw failure;
-    const hint = await scheduleHint(client, invocation);
-    throw hint === null ? failure : new NlFailure({ ...failure.error, hint });
-  });
-  // A name can also look like the prefix of an id, or select the finished job of an earlier run.
-  const isExplained = code !== 0 && isForPeople(outputFormat(invocation));
-  const hint = isExplained ? await scheduleHint(client, invocation) : null;
-  if (hint !== null) world.err(`hint: ${asTyped(hint, world.env)}\n`);
-  return code;
+  const all = await selectForChange(client, context, CANCEL);
+  const isRun = ({ isWhole }: Selection): boolean => isWhole && isNamed(context.invocation);
+  const codes: number[] = [];
+  for (const { run } of all.filter(isRun))
+    if (run) codes.push(await cancelWhole(client, run, context));
+  const selections = all.filter((one) => !isRun(one));
+  if (selections.length > 0)
+    codes.push(await changeJobs(client, context, { ...CANCEL, selections, narrow: withReruns }));
+  return new Set(codes).size > 1 ? EXIT_PARTLY_FAILED : (codes[0] ?? 0);
 });
 
-const UNRESOLVED: readonly string[] = ["not_found", "ambiguous_id"];
-
-async function scheduleHint(client: Client, invocation: Invocation): Promise<string | null> {
-  if (!isOneWord(invocation)) return null;
-  const name = invocation.first();
-  if (isJobId(name) || !(await client.getSchedule(name)).ok) return null;
-  return `${name} is a schedule; to remove it: nl schedule rm ${name}; to stop a run: nl flow cancel ${name} --date last`;
+async function cancelWhole(
+  client: Client,
+  run: NamedRun,
+  context: CommandContext,
+): Promise<number> {
+  const { invocation, world } = context;
+  const format = outputFormat(invocation);
+  const line = (one: Cancelled): string =>
+    listLine(CANCEL.record(one), `${one.jobId} ${CANCEL.word(one)}`, format);
+  if (await cancelRun(client, run, { world, line })) return 0;
+  const { schedule, id } = run.flow;
+  const hint = run.date
+    ? `for another run, add --date; to remove the schedule: nl schedule rm ${schedule}`
+    : `nl flow show ${id}`;
+  reportError(
+    nlError("already_over", `${runName(run.flow)} has already finished`, hint),
+    world,
+    format,
+  );
+  return ERROR_CODES.already_over.exit;
 }
+
+/** The name of an array also means the reruns of its elements. */
+const withReruns = (selected: readonly Selected[]): readonly Selected[] =>
+  selected.flatMap((one): readonly Selected[] | Selected =>
+    one.unfinishedIds?.length ? one.unfinishedIds.map((id) => ({ id, job: null })) : one,
+  );
 
 const stateNow = (state: string): string => (state === "cancelled" ? "cancelled" : "cancelling");

@@ -11,10 +11,9 @@ import { newId } from "./new-id.ts";
 import { withinParallelLimits } from "./parallel-reruns.ts";
 import { jobPrinting } from "./print-jobs.ts";
 import { changeCommand, changeJobs, selectingCommand } from "./select/change-jobs.ts";
-import { jobPages } from "./select/job-pages.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
-import { resolveSelection } from "./select/resolve-selection.ts";
-import { SELECT_ARGS, SELECT_REPEAT, type Selected, selectionOf } from "./select/selection.ts";
+import { selectJobs } from "./select/select-jobs.ts";
+import { SELECT_ARGS, SELECT_REPEAT, type Selected } from "./select/selection.ts";
 import { SubmittedReruns } from "./submitted-reruns.ts";
 
 export const dlqLs = command({
@@ -26,10 +25,11 @@ export const dlqLs = command({
   repeat: SELECT_REPEAT,
   run: usingClient(async (client, { invocation, world }) => {
     const format = outputFormat(invocation);
-    const given = { ...selectionOf(invocation, world, []), withElements: isForPeople(format) };
-    const selection = await resolveSelection(client, { ...given, deadLetters: true }, world);
+    const selects = { deadLetters: true, withElements: isForPeople(format) };
+    const [selection] = await selectJobs(client, { invocation, world }, { states: [], selects });
     const list = new PrintedList<Job>(jobPrinting(world.now()), format, world);
-    for await (const { jobs } of jobPages(client, selection)) {
+    for await (const page of selection?.pages() ?? []) {
+      const jobs = page.jobs.flatMap(({ job }) => job ?? []);
       list.add(isForPeople(format) ? await withFailedItems(client, jobs) : jobs);
     }
     list.end();

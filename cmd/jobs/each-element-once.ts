@@ -1,4 +1,4 @@
-import { elementIndexes, isArray, latestRunId } from "./select/replacements.ts";
+import { elementIndexes, isArray, latestRunId } from "./select/current-jobs.ts";
 import type { Selected } from "./select/selection.ts";
 
 /** Omits a partial rerun if the rerun of an earlier selected array will have all of its elements. */

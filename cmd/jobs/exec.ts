@@ -3,7 +3,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { runExecSession, SHELL, TERMINAL_ARGS } from "./exec-session.ts";
-import { resolveJobId } from "./submit/resolve-job-id.ts";
+import { findJob } from "./select/targets.ts";
 
 export const exec = command({
   name: "exec",
@@ -19,7 +19,7 @@ export const exec = command({
   positionals: { name: "ID", min: 1, max: 1 },
   takesCommand: true,
   run: usingClient(async (client, { invocation, world }) => {
-    const jobId = await resolveJobId(client, invocation.first());
+    const { id: jobId } = await findJob(client, invocation.first());
     const { command } = invocation;
     const ended = await runExecSession(client, world, {
       jobId,

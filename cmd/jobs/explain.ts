@@ -1,37 +1,38 @@
 import type { Client } from "../../engine/client/client.ts";
 import { isJobId } from "../../engine/model/ids.ts";
 import { command } from "../cli/command.ts";
-import { asFailure, orFail } from "../cli/nl-failure.ts";
+import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { printRecord } from "../print/print.ts";
-import {
-  explainSchedule,
-  pendingSteps,
-  scheduleInsteadOfJob,
-} from "../schedules/explain-schedule.ts";
+import { explainSchedule } from "../schedules/explain-schedule.ts";
+import { DATE_ARGS } from "../schedules/named-run.ts";
 import { changeJobs } from "./select/change-jobs.ts";
-import { isOneWord, SOME_JOBS } from "./select/selection.ts";
-import { resolveJobId } from "./submit/resolve-job-id.ts";
+import { jobsOf, type Selection, selectJobs } from "./select/select-jobs.ts";
+import { hasFilter, isNamed, isOneWord, SOME_JOBS } from "./select/selection.ts";
 
 export const explain = command({
   name: "explain",
   summary: "Explain why a job is pending and what blocks it on each node",
   operation: "Queue.ExplainJob",
-  examples: ["nl explain 01j9xk5a", "nl explain --name 'train-*'"],
+  examples: ["nl explain 01j9xk5a", "nl explain nightly", "nl explain --name 'train-*'"],
   ...SOME_JOBS,
-  run: usingClient(async (client, { invocation, world }) => {
-    if (!isOneWord(invocation)) return explainEach(client, { invocation, world });
-    const word = invocation.first();
-    if (!isJobId(word) && (await explainSchedule(client, word, { invocation, world }))) return 0;
-    const steps = isJobId(word) ? [] : await pendingSteps(client, word);
-    if (steps.length > 0) return explainEach(client, { invocation, world }, steps);
-    const explained = await resolveJobId(client, word)
-      .then(async (id) => orFail(await client.explainJob(id)))
-      .catch(async (cause: unknown) => {
-        throw await scheduleInsteadOfJob(client, word, asFailure(cause));
-      });
+  args: { ...SOME_JOBS.args, ...DATE_ARGS },
+  run: usingClient(async (client, context) => {
+    const { invocation, world } = context;
+    const isName = isOneWord(invocation) && !isJobId(invocation.first());
+    const isWhole = isName && !invocation.isGiven("date") && !hasFilter(invocation);
+    if (isWhole && (await explainSchedule(client, invocation.first(), context))) return 0;
+    const states = isNamed(invocation) ? [] : ["pending", "assigned"];
+    const selections = await selectJobs(client, context, {
+      states,
+      selects: { withElements: true },
+    });
+    const isOne = isOneWord(invocation) && !selections[0]?.isListed;
+    const [only] = isOne ? await jobsOf(selections) : [];
+    if (only === undefined) return explainEach(client, context, selections);
+    const explained = orFail(await client.explainJob(only.id));
     const { id, state, waitingFor, nodes } = explained;
     const isWaiting = waitingFor !== "";
     const more = `for details: ${programName(world.env)} inspect ${id}`;
@@ -54,13 +55,14 @@ export const explain = command({
 const explainEach = (
   client: Client,
   context: CommandContext,
-  ids?: readonly string[],
+  selections: readonly Selection[],
 ): Promise<number> =>
   changeJobs(client, context, {
-    jobs: ids?.map((id) => ({ id, job: null })) ?? null,
+    selections,
     name: "explain",
-    states: ["pending", "assigned"],
-    selects: () => ({ withElements: true }),
+    states: [],
+    // A run is read from its first step.
+    narrow: (selected) => (selections[0]?.run ? selected.toReversed() : selected),
     call: (_, id) => client.explainJob(id),
     record: (explained) => explained,
     word: ({ state, waitingFor }) => (waitingFor === "" ? state : `${state}: ${waitingFor}`),

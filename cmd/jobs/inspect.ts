@@ -9,11 +9,10 @@ import { usingClient } from "../connection/with-client.ts";
 import { noteNewerRun } from "../output/note-newer-run.ts";
 import { isForPeople, outputFormat, PrintedList } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
-import { DATE_ARGS } from "../schedules/named-run.ts";
+import { DATE_ARGS, noteOutcome } from "../schedules/named-run.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
-import { hasFilter, jobsOfRun, selectRun } from "./select/run-selection.ts";
-import { isOneWord, type Selected, SOME_JOBS } from "./select/selection.ts";
-import { resolveLatestRun } from "./submit/resolve-job-id.ts";
+import { jobsOf, type Selection, selectJobs } from "./select/select-jobs.ts";
+import { isOneWord, isSelection, SOME_JOBS } from "./select/selection.ts";
 import { RunningUsage } from "./usage/running-usage.ts";
 
 export const INSPECT_SUMMARY = "Show all details of a job as JSON (or -o yaml)";
@@ -30,27 +29,28 @@ export const inspect = command({
   ],
   ...SOME_JOBS,
   args: { ...SOME_JOBS.args, ...DATE_ARGS },
-  run: usingClient(async (client, context) => {
-    const { invocation } = context;
-    const selection = await selectRun(client, context);
-    if (selection === null && isOneWord(invocation))
-      return printJob(client, invocation.first(), context);
-    const [only] = selection?.jobs ?? [];
-    if (only !== undefined && !hasFilter(invocation)) return printJob(client, only.id, context);
-    return inspectMany(client, selection && (await jobsOfRun(client, selection, context)), context);
-  }),
+  run: usingClient(inspectJobs),
 });
 
-export const inspectOne = usingClient((client, context) =>
-  printJob(client, context.invocation.first(), context),
-);
+export const inspectOne = usingClient(inspectJobs);
+
+async function inspectJobs(client: Client, context: CommandContext): Promise<number> {
+  const { invocation, world } = context;
+  const selections = await selectJobs(client, context, {
+    states: [],
+    selects: { withElements: false },
+  });
+  for (const { run } of selections) noteOutcome(run?.flow, world);
+  const isOne = (isOneWord(invocation) || isSelection(invocation)) && !selections[0]?.isListed;
+  const [only] = isOne ? await jobsOf(selections) : [];
+  return only ? printJob(client, only.id, context) : inspectMany(client, selections, context);
+}
 
 async function printJob(
   client: Client,
-  word: string,
+  id: string,
   { invocation, world }: CommandContext,
 ): Promise<number> {
-  const { id } = await resolveLatestRun(client, word);
   const { job } = orFail(await client.getJob(id));
   noteNewerRun(job, world);
   const usage = new RunningUsage(client);
@@ -63,7 +63,7 @@ async function printJob(
 /** Prints the jobs as a single list, whatever their number. */
 async function inspectMany(
   client: Client,
-  ofRun: readonly Selected[] | null,
+  selections: readonly Selection[],
   context: CommandContext,
 ): Promise<number> {
   const format = outputFormat(context.invocation);
@@ -73,7 +73,7 @@ async function inspectMany(
   const list = new PrintedList(printing, isForPeople(format) ? "json" : format, context.world);
   const missing = new Missing(context);
   let count = 0;
-  for await (const { jobs } of namedJobPages(client, { ...context, jobs: ofRun }, missing.add)) {
+  for await (const { jobs } of namedJobPages(client, { selections, stale: false }, missing.add)) {
     await usage.load(jobs);
     list.add(jobs);
     count += jobs.length;

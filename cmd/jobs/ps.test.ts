@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import type { Job } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
+import { SelectJobsResponse } from "../../proto/gen/nl/v1/selection.ts";
 import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { listJobs } from "./ps.ts";
@@ -24,17 +25,15 @@ const JOBS = Array.from({ length: 250 }, (_, at) => ({ ...JOB, id: `job${at}` })
 const client: Parameters<typeof listJobs>[0] = {
   listSchedules: () => expect.unreachable(),
   whoAmI: async () => err(nlError("not_found", "no user")),
-  getRun: () => expect.unreachable(),
-  getSchedule: () => expect.unreachable(),
+  listJobs: () => expect.unreachable(),
   getLiveUsage: async () => err(nlError("not_found", "no usage")),
   getJob: async () => err(nlError("not_found", "no job")),
-  getFlow: async () => err(nlError("not_found", "no flow")),
   listNodes: async () => err(nlError("not_found", "no node")),
-  listJobs: async ({ cursor = "", limit = 0 }) => {
+  selectJobs: async ({ filter: { cursor = "", limit = 0 } = {} }) => {
     const end = Number(cursor) + Math.min(limit, PAGE_MAX);
-    const jobs = JOBS.slice(Number(cursor), end);
-    const nextCursor = end < JOBS.length ? String(end) : "";
-    return ok({ jobs, nextCursor, total: JOBS.length, index: 1, ageMillis: 0, filtered: true });
+    const jobs = JOBS.slice(Number(cursor), end).map((job) => ({ job }));
+    const next = end < JOBS.length ? { cursor: String(end) } : undefined;
+    return ok(SelectJobsResponse.fromPartial({ jobs, next, total: JOBS.length }));
   },
 };
 

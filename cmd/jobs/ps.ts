@@ -1,4 +1,4 @@
-import type { Client, Job, JobSelection } from "../../engine/client/client.ts";
+import type { Client, Job } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
 import { UNKNOWN_AGE_MILLIS } from "../../engine/model/wire/unknown-age.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
@@ -11,18 +11,17 @@ import type { CommandContext, World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat } from "../print/print.ts";
 import { afterControl, CLEAR_SCREEN } from "../print/terminal-controls.ts";
-import { DATE_ARGS } from "../schedules/named-run.ts";
+import { DATE_ARGS, noteOutcome } from "../schedules/named-run.ts";
 import { noteOneTimeSchedules } from "../schedules/note-one-time.ts";
 import { withFailedItems } from "../schedules/run-failures.ts";
 import { LIMIT_ARG, LIMIT_DEFAULT, listLimit } from "./list-limit.ts";
 import { OwnedList } from "./owned-list.ts";
 import { jobPrinting, pastJobPrinting } from "./print-jobs.ts";
-import { type JobPage, jobPages } from "./select/job-pages.ts";
+import type { JobPage } from "./select/job-pages.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
-import { resolveSelection } from "./select/resolve-selection.ts";
-import { hasFilter, jobsOfRun, type RunFinder, selectRun } from "./select/run-selection.ts";
-import { SELECT_ARGS, SELECT_REPEAT, SOME_JOBS, selectionOf } from "./select/selection.ts";
+import { type JobSelector, type Selection, selectJobs } from "./select/select-jobs.ts";
+import { hasFilter, isNamed, SELECT_ARGS, SELECT_REPEAT, SOME_JOBS } from "./select/selection.ts";
 import { readSortOrder } from "./select/sort-jobs.ts";
 import { RunningUsage } from "./usage/running-usage.ts";
 
@@ -58,7 +57,7 @@ export const ps = command({
   ),
 });
 
-type Lister = RunFinder & Pick<Client, "getLiveUsage" | "listSchedules" | "whoAmI">;
+type Lister = JobSelector & Pick<Client, "getJob" | "getLiveUsage" | "listSchedules" | "whoAmI">;
 
 const WATCH_MILLIS = 2_000;
 /** Rows taken by the header, the footer and the cursor line. */
@@ -93,31 +92,12 @@ export async function listJobs(
   const activeAt = pastTimeOf(invocation, world);
   const missing = new Missing({ invocation, world });
   const context = { invocation, world };
-  const run = await selectRun(client, context);
-  if (run !== null) {
-    const withElements = isForPeople(outputFormat(invocation));
-    const jobs = await jobsOfRun(client, run, { world, withElements });
-    const all = namedJobPages(client, { ...context, jobs }, missing.add);
-    const listed = await printPages(client, sorted(all, order ?? (() => 0), limit), context);
-    if (listed.isCut) reportOmittedJobs(listed, invocation, world);
-    return missing.exitCode(listed.count);
-  }
-  const pages =
-    invocation.positionals.length === 0
-      ? jobPages(
-          client,
-          await resolveSelection(client, { ...selected(invocation, world), activeAt }, world),
-          order === null ? limit : Infinity,
-        )
-      : namedJobPages(client, { ...context, jobs: null }, missing.add);
-  const listed = await printPages(
-    client,
-    order === null ? pages : sorted(pages, order, limit),
-    context,
-  );
+  const isList = !isNamed(invocation);
+  const pages = await pagesToPrint(client, context, { limit, order, activeAt, missing });
+  const listed = await printPages(client, pages, context);
   if (invocation.isSet("stale")) reportStaleness(listed.ageMillis, world);
-  if (invocation.positionals.length > 0) return missing.exitCode(listed.count);
-  reportOmittedJobs(listed, invocation, world);
+  if (isList || listed.isCut) reportOmittedJobs(listed, invocation, world);
+  if (!isList) return missing.exitCode(listed.count);
   if (listed.count === 0 && isPlainTable(invocation)) await noteOneTimeSchedules(client, world);
   return 0;
 }
@@ -127,16 +107,40 @@ const isPlainTable = (invocation: Invocation): boolean =>
   !hasFilter(invocation.without("all")) &&
   !["flow", "at", "stale", "watch"].some((flag) => invocation.isGiven(flag));
 
-const selected = (invocation: Invocation, world: World): JobSelection => ({
-  ...selectionOf(
-    invocation,
-    world,
-    invocation.isSet("all") || invocation.isGiven("at") ? [] : LIVE_STATES,
-  ),
-  stale: invocation.isSet("stale"),
+type Listing = {
+  readonly limit: number;
+  readonly order: ReturnType<typeof readSortOrder>;
+  readonly activeAt: number | undefined;
+  readonly missing: Missing;
+};
+
+async function pagesToPrint(
+  client: Lister,
+  context: CommandContext,
+  { limit, order, activeAt, missing }: Listing,
+): Promise<AsyncIterable<JobPage>> {
+  const { invocation, world } = context;
+  const stale = invocation.isSet("stale");
   // Programs pass this list on to commands that destroy jobs.
-  withElements: isForPeople(outputFormat(invocation)),
-});
+  const selects = { stale, activeAt, withElements: isForPeople(outputFormat(invocation)) };
+  if (isNamed(invocation)) {
+    const selections = await selectJobs(client, context, { states: [], selects });
+    for (const { run } of selections) noteOutcome(run?.flow, world);
+    const pages = namedJobPages(client, { selections, stale }, missing.add);
+    const isCut = order !== null || selections.some(({ isListed }) => isListed);
+    return isCut ? sorted(pages, order ?? (() => 0), limit) : pages;
+  }
+  const states = invocation.isSet("all") || activeAt !== undefined ? [] : LIVE_STATES;
+  const wanted = { states, selects, ...(order === null && { limit }) };
+  const pages = listedPages(await selectJobs(client, context, wanted));
+  return order === null ? pages : sorted(pages, order, limit);
+}
+
+async function* listedPages(selections: readonly Selection[]): AsyncGenerator<JobPage> {
+  for await (const { jobs, isLast, ...page } of selections[0]?.pages() ?? []) {
+    yield { ...page, jobs: jobs.flatMap(({ job }) => job ?? []), nextCursor: isLast ? "" : "more" };
+  }
+}
 
 function pastTimeOf(invocation: Invocation, world: World): number | undefined {
   if (!invocation.isGiven("at")) return undefined;

@@ -27,7 +27,7 @@ const PART = "job b has only 1 of 3 elements, and so does its rerun; to run all:
 
 test.each([
   ["a partial rerun", { rerunOf: "a" }, [1], `${PART} rerun the original array`],
-  ["a resumed step", { rerunOf: "a", flow: "f" }, [1], `${PART} nl flow rerun f --only part`],
+  ["a resumed step", { rerunOf: "a", flow: "f" }, [1], `${PART} nl rerun f --only part`],
   ["a full rerun", { rerunOf: "a" }, [], null],
   ["a rerun of every element", { rerunOf: "a" }, [0, 1, 2], null],
   ["an array submitted with some indexes", {}, [1], null],

@@ -7,7 +7,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
-import { isSelection, SELECT_ARGS, type Selected } from "./select/selection.ts";
+import { hasFilter, isSelection, SELECT_ARGS, type Selected } from "./select/selection.ts";
 
 const NAMED_JOBS_MAX = 5;
 
@@ -19,7 +19,8 @@ const RM = {
   args: { "dry-run": switchFlag("List the selected jobs, without removing them") },
   states: FINISHED_STATES,
   isFinal: true,
-  selects: () => ({ withStanding: true, withReruns: true }),
+  confirmsRuns: true,
+  selects: () => ({ withStanding: true, latestRuns: false, withReruns: true }),
   record: ({ jobId: id }: { readonly jobId: string }) => ({ id }),
   word: () => "removed",
 } as const;
@@ -28,7 +29,8 @@ export const rm = selectingCommand(RM, (client, context) => {
   const call = (_: Client, id: string) => client.removeJob(id);
   const narrow = (selected: readonly Selected[]) =>
     withoutCurrentOutput(withoutKeptRuns(selected, context), context);
-  const change = isSelection(context.invocation) ? { narrow } : { note: currentOutputNote };
+  const isFiltered = isSelection(context.invocation) || hasFilter(context.invocation);
+  const change = isFiltered ? { narrow } : { note: currentOutputNote };
   const action = context.invocation.isSet("dry-run") ? DRY_RUN : { call };
   return changeJobs(client, context, { ...RM, ...action, ...change });
 });

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { LiveCluster, newJobId, specOf, value } from "../../engine/api/testing/live-cluster.ts";
 import type { Client, Job } from "../../engine/client/client.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
-import { err, ok } from "../../engine/lib/result.ts";
+import { err } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { Invocation } from "../cli/invocation.ts";
@@ -83,16 +83,9 @@ test("a job that waits for a retry or is held is running", async () => {
   expect(await status(id)).toEqual(RUNNING);
 });
 
-test("a flow is not reported as an unknown job", async () => {
-  const getFlow = async () => ok({ flow: { state: "running" } });
-
-  expect(await status(newJobId(), { getFlow } as unknown as Client)).toEqual(RUNNING);
-});
-
 test("no word is printed for a mistyped name, or if the cluster does not respond", async () => {
   const silent = async () => err(nlError("no_leader", "no leader"));
 
-  await expect(status("nightly")).rejects.toThrow("no job matches");
-  await expect(status(newJobId(), { getJob: silent })).rejects.toThrow("no leader");
-  await expect(status(newJobId(), { getFlow: silent })).rejects.toThrow("no leader");
+  await expect(status("nightly")).rejects.toThrow("no job, flow or schedule matches");
+  await expect(status(newJobId(), { selectJobs: silent })).rejects.toThrow("no leader");
 });

@@ -1,68 +1,61 @@
-import type { Client, Job } from "../../engine/client/client.ts";
-import { assert } from "../../engine/lib/assert.ts";
+import type { Client, Job, Target } from "../../engine/client/client.ts";
+import { fromFailure } from "../../engine/model/error-code.ts";
 import { isJobId } from "../../engine/model/ids.ts";
-import { orFail } from "../cli/nl-failure.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { outputFormat } from "../print/print.ts";
+import { outcomeSentence } from "../schedules/named-run.ts";
 import { endSentence } from "./job-exit-code.ts";
 import { listLine } from "./select/call-each.ts";
-import { FINISHED_STATES } from "./select/job-states.ts";
-import { resolveJobId } from "./submit/resolve-job-id.ts";
+import { LIVE_STATES } from "./select/job-states.ts";
+import { checked, dateOf, findTarget, runOfTarget } from "./select/targets.ts";
 
-type Reader = Pick<Client, "getJob" | "waitJob" | "listJobs" | "getFlow">;
+type Reader = Pick<Client, "selectJobs" | "waitJob">;
 
-type Status = {
-  readonly id: string;
-  readonly status: "running" | "success" | "failed";
-  /** Why the job failed, or empty. */
-  readonly cause: string;
-};
+/** `cause` is why it did not succeed. */
+type Outcome = { readonly id: string; readonly state: string; readonly cause: string };
 
 /**
- * Prints a job's status in the three words that workflow engines poll for. They take any exit code
- * but 0 as "the status is unknown", so a failed job is not an error.
+ * Prints the status of a job or a run in the three words that workflow engines poll for. They take
+ * any exit code but 0 as "the status is unknown", so a failure is not an error.
  */
-export async function printStatusWord(
-  client: Reader,
-  { invocation, world }: CommandContext,
-): Promise<number> {
-  const named = await resolveJobId(client, invocation.first());
-  const { id, status, cause } = await fetchStatus(client, named, world.interrupted);
-  if (cause !== "") world.err(`nl: ${cause}\n`);
+export async function printStatusWord(client: Reader, context: CommandContext): Promise<number> {
+  const { invocation, world } = context;
+  const selector = { words: [...invocation.positionals], date: dateOf(invocation) };
+  const target = checked(await findTarget(client, selector));
+  const { id, state, cause } = await outcomeOf(client, target, context);
+  const status = statusForState(state);
+  if (status === "failed") world.err(`nl: ${cause}\n`);
   world.out(listLine({ id, status }, status, outputFormat(invocation)));
   return 0;
 }
 
-async function fetchStatus(client: Reader, id: string, signal: AbortSignal): Promise<Status> {
-  const found = await client.getJob(id);
+async function outcomeOf(
+  client: Reader,
+  target: Target,
+  context: CommandContext,
+): Promise<Outcome> {
+  const { id, state, job, failure } = target;
+  const run = runOfTarget(target, context);
+  if (run !== null) return { id, state, cause: outcomeSentence({ ...run.flow, state }) };
+  if (failure === undefined) {
+    const cause = job?.state === state ? causeOf(job) : `some elements of ${id} did not complete`;
+    return { id, state, cause };
+  }
   // The outcome of a removed or expired job is remembered, and a wait returns it at once.
-  if (!found.ok && found.error.code === "expired") {
-    return ofJob(orFail(await client.waitJob(id, signal)));
+  if (failure.code === "expired") {
+    const ended = orFail(await client.waitJob(id, context.world.interrupted));
+    return { id: ended.id, state: ended.state, cause: causeOf(ended) };
   }
   // A full id was once printed by a submission. Anything else is more likely a typing error.
-  if (found.ok || found.error.code !== "not_found" || !isJobId(id)) {
-    const { job } = orFail(found);
-    assert(job !== undefined, "a response without an error has the job");
-    return ofJob(job);
-  }
-  const flow = await client.getFlow(id);
-  if (!flow.ok && flow.error.code === "not_found") {
-    return { id, status: "failed", cause: found.error.message };
-  }
-  return { id, status: statusForState(orFail(flow).flow?.state ?? ""), cause: "" };
+  if (failure.code !== "not_found" || !isJobId(id)) throw new NlFailure(fromFailure(failure));
+  return { id, state: "failed", cause: failure.message };
 }
 
-function ofJob(job: Job): Status {
-  const status = statusForState(job.state);
-  if (status !== "failed") return { id: job.id, status, cause: "" };
-  return {
-    id: job.id,
-    status,
-    cause: endSentence(job) || `${job.id} exited with code ${job.exitCode}`,
-  };
-}
+const causeOf = (job: Job): string =>
+  endSentence(job) || `${job.id} exited with code ${job.exitCode}`;
 
-function statusForState(state: string): Status["status"] {
-  if (!FINISHED_STATES.includes(state)) return "running";
+function statusForState(state: string): "running" | "success" | "failed" {
+  if (state === "waiting" || LIVE_STATES.includes(state)) return "running";
   return state === "completed" ? "success" : "failed";
 }

@@ -1,13 +1,15 @@
 import { expect, test } from "bun:test";
-import type { FlowInfo, FlowStep, Job } from "../../engine/client/client.ts";
+import type { Job } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { WaitElementsResponse } from "../../proto/gen/nl/v1/calls.ts";
+import { SelectJobsResponse } from "../../proto/gen/nl/v1/selection.ts";
 import { waitLimit } from "../cli/input/wait-timeout.ts";
 import { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
-import { EXIT_NOT_MET, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
+import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
+import { selectJobs } from "./select/select-jobs.ts";
 import { waitForJobs } from "./wait.ts";
 
 const silence = () => new Promise<never>(() => {});
@@ -34,7 +36,8 @@ const client: Waiter = {
   waitElements: silence,
   getJob: async () => err(nlError("not_found", "no job")),
   listJobs: silence,
-  getFlow: silence,
+  selectJobs: async ({ words = [] }) =>
+    ok(SelectJobsResponse.fromPartial({ targets: words.map((id) => ({ id, kind: "job" })) })),
   listNodes: silence,
   async *waitJobs(ids) {
     for (const id of ids.toReversed()) {
@@ -61,10 +64,6 @@ async function wait(
       out += text;
     },
     interrupted,
-    async *inputLines() {
-      yield ONE;
-      await silence();
-    },
   } as unknown as World;
   const invocation = new Invocation({
     flags: new Map(Object.entries(flags)),
@@ -72,55 +71,17 @@ async function wait(
     command: [],
   });
   const limit = waitLimit(invocation, world);
-  const code = await waitForJobs({ ...client, ...overrides }, { invocation, world, limit });
+  const selections = await selectJobs(client, { invocation, world }, { states: [] });
+  const code = await waitForJobs({ ...client, ...overrides }, selections, {
+    invocation,
+    world,
+    limit,
+  });
   return { code, out, stderr };
 }
 
 test("a missing job is reported immediately, without waiting for the others", async () => {
   await expect(wait([ONE, "zzzzzzzzzzzz"], {})).rejects.toBeInstanceOf(NlFailure);
-});
-
-/** A flow with the array step `part`, in which no filter but the array matches a job. */
-const FAN_OUT: Partial<Waiter> = {
-  getFlow: async () => {
-    const steps = [{ name: "part", job: { id: ONE } } as FlowStep];
-    return ok({ flow: { id: TWO } as FlowInfo, steps, index: 1 });
-  },
-  listJobs: async ({ array }) => {
-    const jobs = array === ONE ? [{ id: `${ONE}/1`, arrayIndex: 1 } as Job] : [];
-    return ok({ jobs, nextCursor: "", total: 0, index: 1, ageMillis: 0, filtered: true });
-  },
-};
-
-test.each([
-  ["prat", "flow etl has no step prat"],
-  ["part/7", "has no element 7"],
-  ["part/1", `its id is ${ONE}/1`],
-])("--name %s is rejected, because the flow has no such step", async (name, message) => {
-  await expect(wait([], { flow: "etl", name }, FAN_OUT)).rejects.toThrow(message);
-});
-
-test.each<Flags>([{ flow: "etl", name: "x*" }, { name: "prat" }, { name: "a", state: ["running"] }])(
-  "the filter %j, which matches no job in any state, is rejected",
-  async (flags: Flags) => {
-    await expect(wait([], flags, FAN_OUT)).rejects.toThrow("no jobs match");
-  },
-);
-
-test.each<Flags>([{ name: "a", state: ["running"] }, { state: ["running"] }, { all: true }])(
-  "%j succeeds if nothing is left to wait for",
-  async (flags: Flags) => {
-    const listJobs: Waiter["listJobs"] = async ({ states = [], name = "" }) => {
-      const jobs = states.length === 0 && name !== "" ? [end(ONE, 0)] : [];
-      return ok({ jobs, nextCursor: "", total: 0, index: 1, ageMillis: 0, filtered: true });
-    };
-
-    expect(await wait([], flags, { listJobs })).toEqual({ code: 0, out: "", stderr: "" });
-  },
-);
-
-test("--timeout also applies while ids are still being read", async () => {
-  expect(await wait(["-"], { timeout: "10ms" })).toMatchObject({ code: EXIT_NOT_MET });
 });
 
 test("each finished job is printed as a record in the requested format", async () => {

@@ -1,49 +1,56 @@
 import type { Client, Job } from "../../engine/client/client.ts";
+import { pause } from "../../engine/client/pause.ts";
+import { fromFailure } from "../../engine/model/error-code.ts";
 import { isJobId } from "../../engine/model/ids.ts";
 import { formatCount } from "../../engine/ui/view/format.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { createWaitLimit, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
-import { nlFailure, orFail } from "../cli/nl-failure.ts";
+import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { outputFormat } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
-import { noteLastRun } from "../schedules/named-run.ts";
+import { DATE_ARGS, onlyJob, outcomeSentence } from "../schedules/named-run.ts";
 import { printFailedJobs } from "../schedules/run-failures.ts";
+import { waitForRun, whenStarted } from "../schedules/wait-for-run.ts";
 import { jobExitCode } from "./job-exit-code.ts";
 import { type ElementReader, NotePrinter } from "./notes/note-printer.ts";
 import { reportEnd } from "./notes/report-end.ts";
 import { listLine } from "./select/call-each.ts";
-import { isCurrent, isReplacedElement } from "./select/current-jobs.ts";
-import { remainingState } from "./select/replacements.ts";
-import { checkStepName } from "./select/resolve-step.ts";
+import { isArray, isCurrent, isReplacedElement } from "./select/current-jobs.ts";
+import { collectJobs } from "./select/job-pages.ts";
+import { LIVE_STATES } from "./select/job-states.ts";
+import { type JobSelector, jobsOf, type Selection, selectJobs } from "./select/select-jobs.ts";
 import {
+  hasFilter,
   isOneWord,
-  isSelection,
   SELECT_ARGS,
   SELECT_REPEAT,
   type Selected,
   SOME_JOBS,
-  selectedJobs,
 } from "./select/selection.ts";
+import { checkStepName, findTarget, findTargets } from "./select/targets.ts";
 import { reportWaiting } from "./submit/report-waiting.ts";
 
 /** Naming the run of a failed job takes a call, so only the first failures are named. */
 const NAMED_MAX = 10;
+const POLL_MILLIS = 500;
 
 export const wait = command({
   name: "wait",
-  summary: "Wait for jobs to finish; for a single job, return its exit code",
+  summary: "Wait for jobs or runs to finish; for a single job, return its exit code",
   operation: "Jobs.WaitJob",
   examples: [
     "nl wait 01j9xk5a",
     "nl wait --timeout 10m 01j9 01ja",
+    "nl wait nightly --date yesterday",
     "nl ps -q | nl wait - -o jsonl",
     "nl wait --any --label batch=7",
   ],
   args: {
     ...SELECT_ARGS,
+    ...DATE_ARGS,
     any: switchFlag("Wait only for the first job to finish and return its exit code"),
     timeout: valueFlag("TIME", "Stop waiting after this time and exit 9"),
   },
@@ -51,25 +58,77 @@ export const wait = command({
   positionals: SOME_JOBS.positionals,
   async run(invocation, world) {
     const limit = waitLimit(invocation, world);
-    return withClient({ invocation, world }, async (client) => {
-      await limit.within(noteLastRun(client, invocation.text("flow"), world));
-      return waitForJobs(client, { invocation, world, limit });
-    });
+    const waiting = { invocation, world, limit };
+    return withClient(waiting, (client) => waitForSelection(client, waiting));
   },
 });
 
-type Waiter = ElementReader &
-  Pick<Client, "waitJob" | "waitJobs" | "getJob" | "listJobs" | "listNodes" | "getFlow">;
+type Waiter = ElementReader & JobSelector & Pick<Client, "waitJob" | "waitJobs" | "getJob">;
 type Waiting = CommandContext & {
   readonly limit: WaitLimit;
-  /** By id, the selected arrays of which reruns have replaced some elements. */
+  /** By id, the selected jobs that count together with reruns: by their name, or by a filter. */
   readonly amended?: ReadonlyMap<string, Selected>;
+  /** By the id of each of their jobs, the selected flows. */
+  readonly flows?: ReadonlyMap<string, string>;
 };
 
+const WANTED = { states: [], marksReplaced: true };
+
 /** The timeout also applies while ids are still being read. */
-export async function waitForJobs(client: Waiter, waiting: Waiting): Promise<number> {
-  const awaited = await waiting.limit.within(jobsToWaitFor(client, waiting));
-  return waitForIds(client, awaited?.ids ?? null, { ...waiting, ...awaited });
+async function waitForSelection(client: Client, waiting: Waiting): Promise<number> {
+  const { invocation, limit } = waiting;
+  const selections = await limit.within(selectJobs(client, waiting, WANTED));
+  const { run, isWhole } = selections?.[0] ?? {};
+  if (!run || !isWhole || !isOneWord(invocation) || invocation.isSet("any"))
+    return waitForJobs(client, selections, waiting);
+  const started = await limit.within(whenStarted(client, run, waiting));
+  if (started === null || started.hasFlow) return waitForRun(client, started, waiting);
+  // The run of one job has the exit code of that job.
+  const known = onlyJob(started);
+  const one = { id: known.id, job: null, known, isByName: true };
+  return waitForIds(client, [one.id], { ...waiting, amended: new Map([[one.id, one]]) });
+}
+
+/** `selections` is null if the time limit has already passed. */
+export async function waitForJobs(
+  client: Waiter,
+  selections: readonly Selection[] | null,
+  waiting: Waiting,
+): Promise<number> {
+  const { invocation, limit } = waiting;
+  const awaited = selections && (await limit.within(jobsToWaitFor(client, selections, waiting)));
+  const code = await waitForIds(client, awaited?.ids ?? null, { ...waiting, ...awaited });
+  if (code !== 0 || invocation.isSet("any")) return code;
+  return flowsExitCode(client, selections ?? [], waiting);
+}
+
+/** A flow can have failed although each of its stored jobs has completed. */
+async function flowsExitCode(
+  client: Waiter,
+  selections: readonly Selection[],
+  waiting: Waiting,
+): Promise<number> {
+  const { limit, world } = waiting;
+  for (const { run, isWhole } of selections) {
+    if (!run?.hasFlow || !isWhole) continue;
+    const state = await limit.within(finalState(client, run.flow.id, limit));
+    if (state === null) return waitForIds(client, null, waiting);
+    if (state === "completed") continue;
+    world.err(`nl: ${outcomeSentence({ ...run.flow, state })}\n`);
+    return EXIT_PARTLY_FAILED;
+  }
+  return 0;
+}
+
+/** The state of a job with the reruns of its elements, or of a flow with its partial reruns. */
+async function finalState(client: Waiter, id: string, { signal }: WaitLimit): Promise<string> {
+  for (;;) {
+    const { run, state, wholeState, failure } = await findTarget(client, { words: [id] });
+    if (failure) throw new NlFailure(fromFailure(failure));
+    const now = run ? state : wholeState;
+    if (!LIVE_STATES.includes(now) || signal.aborted) return now;
+    await pause(POLL_MILLIS, signal);
+  }
 }
 
 /** For `--wait`. The records go to standard error, so that standard output has only the new ids. */
@@ -106,58 +165,74 @@ async function waitForIds(
   return EXIT_NOT_MET;
 }
 
-type Awaiting = Pick<Waiting, "invocation" | "amended"> & { readonly ids: readonly string[] };
+type Awaiting = Pick<Waiting, "amended" | "flows"> & { readonly ids: readonly string[] };
 
-async function jobsToWaitFor(client: Waiter, context: Waiting): Promise<Awaiting> {
-  const { invocation } = context;
-  const ids: string[] = [];
-  const amended = new Map<string, Selected>();
-  for await (const page of selectedJobs(client, context, { states: [], marksReplaced: true })) {
-    for (const one of page.filter(isCurrent)) {
-      ids.push(one.id);
-      if (one.replaced !== undefined) amended.set(one.id, one);
-    }
-  }
-  if (ids.length === 0 && isSelection(invocation)) await rejectUnmatched(client, context);
-  const [only = ""] = ids;
-  if (ids.length === 1 && invocation.positionals[0] === "-" && (await isFlowId(client, only))) {
-    const ofFlow = invocation.withPositionals([]).with(new Map([["flow", only]]));
-    return jobsToWaitFor(client, { ...context, invocation: ofFlow });
-  }
-  if (ids.length <= 1) return { invocation, amended, ids };
+async function jobsToWaitFor(
+  client: Waiter,
+  selections: readonly Selection[],
+  context: Waiting,
+): Promise<Awaiting> {
+  const parts = await Promise.all(selections.map((one) => jobsOf([one])));
+  const jobs = parts.flat().filter(isCurrent);
+  const ids = jobs.map(({ id }) => id);
+  const isAmended = ({ replaced, isByName }: Selected) => replaced !== undefined || isByName;
+  const amended = new Map(jobs.filter(isAmended).map((one) => [one.id, one]));
+  const flows = new Map(
+    selections.flatMap(({ run }, at) =>
+      run?.hasFlow ? (parts[at] ?? []).map(({ id }) => [id, run.flow.id] as const) : [],
+    ),
+  );
+  if (ids.length === 0 && selections[0]?.isListed)
+    await rejectUnmatched(client, selections[0], context);
+  if (ids.length <= 1) return { amended, flows, ids };
   // Standard input may contain id prefixes.
   const whole = ids.map(async (id) =>
     isJobId(id) ? id : (orFail(await client.getJob(id)).job?.id ?? id),
   );
-  return { invocation, amended, ids: [...new Set(await Promise.all(whole))] };
+  return { amended, flows, ids: [...new Set(await Promise.all(whole))] };
 }
 
 /** A batch that has finished has no running jobs, but a mistyped filter has none in any state. */
-async function rejectUnmatched(client: Waiter, { invocation, world }: Waiting): Promise<void> {
-  const filter = invocation.without("state").without("all");
-  if (!Object.keys(SELECT_ARGS).some((flag) => filter.isGiven(flag))) return;
+async function rejectUnmatched(
+  client: Waiter,
+  { run, filter, isWhole }: Selection,
+  { invocation }: Waiting,
+): Promise<void> {
+  const flags = invocation.without("state").without("all");
+  if (isWhole || !(hasFilter(flags) || flags.isGiven("flow"))) return;
   if (invocation.isGiven("state")) {
-    for await (const page of selectedJobs(client, { invocation: filter, world }, { states: [] })) {
-      if (page.length > 0) return;
-    }
+    if ((await collectJobs(client, { ...filter, states: [] }, 1)).length > 0) return;
   }
-  await checkStepName(client, invocation);
+  await checkStepName(client, run, invocation);
   throw nlFailure("not_found", "no jobs match", "to list all jobs: nl ps --all");
 }
 
-/** `nl rerun` prints the id of a flow if it repeats a schedule's run that has several steps. */
-async function isFlowId(client: Waiter, id: string): Promise<boolean> {
-  if (!isJobId(id) || (await client.getJob(id)).ok) return false;
-  const found = await client.getFlow(id);
-  return found.ok && found.value.flow?.id === id;
+/** An array has completed if the run of each element that counts has. */
+async function withoutReplaced(client: Waiter, ended: Job, waiting: Waiting): Promise<Job> {
+  const one = waiting.amended?.get(ended.id);
+  const state = one && mayBeArray(one) ? await amendedState(client, one, waiting) : ended.state;
+  if (state === ended.state) return ended;
+  return { ...ended, state, reason: state === "completed" ? "" : "elements", detail: "" };
 }
 
-/** An array has completed if all of its elements that no rerun has replaced have. */
-async function withoutReplaced(client: Waiter, ended: Job, { amended }: Waiting): Promise<Job> {
-  const { job, replaced } = amended?.get(ended.id) ?? {};
-  if (!job || typeof replaced !== "object") return ended;
-  const state = await remainingState(client, { ...ended, spec: job.spec }, replaced);
-  return state === ended.state ? ended : { ...ended, state, reason: "", detail: "" };
+const mayBeArray = ({ job, known }: Selected): boolean => {
+  const seen = job ?? known;
+  return seen === undefined || isArray(seen);
+};
+
+async function amendedState(client: Waiter, one: Selected, waiting: Waiting): Promise<string> {
+  if (one.replaced === undefined) return finalState(client, one.id, waiting.limit);
+  if (one.job?.finishedAt && one.remainingState) return one.remainingState;
+  // It was unfinished when it was selected.
+  const jobs = await jobsOf(
+    await selectJobs(
+      client,
+      { ...waiting, invocation: waiting.invocation.without("state") },
+      WANTED,
+    ),
+  );
+  const now = jobs.find(({ id }) => id === one.id);
+  return now?.remainingState || finalState(client, one.id, waiting.limit);
 }
 
 async function waitForOne(client: Waiter, id: string, waiting: Waiting): Promise<number | null> {
@@ -191,7 +266,8 @@ async function waitForAll(
       await notes.addElements(client, job, isSkipped);
     }
   };
-  let [over, failed] = [0, 0];
+  let over = 0;
+  const failed: string[] = [];
   while (over < ids.length) {
     const next = await limit.within(ends.next());
     progress.clear();
@@ -204,17 +280,17 @@ async function waitForAll(
       return reportEnd(first, { client, world });
     }
     record(jobs, waiting);
-    if (failed < NAMED_MAX) await nameFailedRuns(client, jobs, waiting);
+    if (failed.length < NAMED_MAX) await nameFailedRuns(client, jobs, waiting);
     await addNotes(jobs);
-    failed += jobs.filter((job) => jobExitCode(job) !== 0).length;
+    failed.push(...jobs.filter((job) => jobExitCode(job) !== 0).map(({ id }) => id));
     over += jobs.length;
     const counts =
-      `${formatCount(over)} of ${formatCount(ids.length)} finished, ${formatCount(failed)} ` +
+      `${formatCount(over)} of ${formatCount(ids.length)} finished, ${formatCount(failed.length)} ` +
       "failed or cancelled";
     progress.show(over / ids.length, counts);
   }
   progress.clear();
-  return failed === 0 || (await isFlowCompleted(client, ids, waiting)) ? 0 : EXIT_PARTLY_FAILED;
+  return (await areExcused(client, failed, waiting)) ? 0 : EXIT_PARTLY_FAILED;
 }
 
 /** An id shows neither the schedule nor the day of a job that has failed. */
@@ -232,17 +308,14 @@ async function nameFailedRuns(
 }
 
 /** A flow completes in spite of skipped steps and allowed failures. */
-async function isFlowCompleted(
+async function areExcused(
   client: Waiter,
-  [newest = ""]: readonly string[],
-  { invocation }: Waiting,
+  failed: readonly string[],
+  { flows }: Waiting,
 ): Promise<boolean> {
-  if (!invocation.isGiven("flow")) return false;
-  // Found through a job, because a newer flow may have taken the name meanwhile.
-  const job = await client.getJob(newest);
-  const { flow, standing } = (job.ok && job.value.job) || {};
-  const found = job.ok ? await client.getFlow(flow || (standing?.flowId ?? "")) : job;
-  return found.ok && found.value.flow?.state === "completed";
+  const ids = [...new Set(failed.map((id) => flows?.get(id) ?? ""))];
+  if (ids.includes("")) return false;
+  return (await findTargets(client, ids)).every(({ state }) => state === "completed");
 }
 
 /** Whether to print one line per job. For a single known job the exit code is enough by default. */

@@ -7,7 +7,7 @@ import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { resolveLatestRun } from "../jobs/submit/resolve-job-id.ts";
+import { findJob } from "../jobs/select/targets.ts";
 import { completeSpec, idFor, printId, submitted } from "../jobs/submit/run-job.ts";
 import { SPEC_ARGS, SPEC_REPEAT } from "../jobs/submit/spec-flags.ts";
 import { outputFormat } from "../print/print.ts";
@@ -74,7 +74,7 @@ function attach(invocation: Invocation, world: World): Promise<number> {
     );
   }
   return withClient({ invocation, world }, async (client) => {
-    const { id: jobId, isByName } = await resolveLatestRun(client, invocation.text("attach") ?? "");
+    const { id: jobId, isByName } = await findJob(client, invocation.text("attach") ?? "");
     const { job } = orFail(await client.getJob(jobId));
     const isPartial = isByName && job !== undefined && (job.spec?.array?.only.length ?? 0) > 0;
     return followArray({

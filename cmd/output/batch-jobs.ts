@@ -1,19 +1,23 @@
-import type { Client, FlowInfo, Job } from "../../engine/client/client.ts";
+import type { Client, Job } from "../../engine/client/client.ts";
 import { err, type Result } from "../../engine/lib/result.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
 import { counted } from "../../engine/ui/view/format.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { callEach } from "../jobs/select/call-each.ts";
-import { inSubmissionOrder, isCurrent } from "../jobs/select/current-jobs.ts";
-import { elementIndexes, isArray } from "../jobs/select/replacements.ts";
-import { selectRun } from "../jobs/select/run-selection.ts";
-import { type Selected, selectedJobs, selectionOf } from "../jobs/select/selection.ts";
+import {
+  elementIndexes,
+  inSubmissionOrder,
+  isArray,
+  isCurrent,
+} from "../jobs/select/current-jobs.ts";
+import { jobsOf, selectJobs } from "../jobs/select/select-jobs.ts";
+import { type Selected, selectionOf } from "../jobs/select/selection.ts";
 import { unknownFilterWarnings } from "../jobs/select/unknown-filters.ts";
 import { outputFormat } from "../print/print.ts";
+import { noteOutcome } from "../schedules/named-run.ts";
 import { deletedStepNotes } from "./deleted-notes.ts";
 import { expandArrays, expandGroups } from "./expand-arrays.ts";
 import { rejectIncompleteBatch } from "./reject-incomplete.ts";
@@ -34,12 +38,6 @@ type Collecting<T> = CommandContext & {
   readonly line: (value: T) => string;
 };
 
-type Listed = {
-  readonly jobs: readonly Selected[];
-  readonly invocation: Invocation;
-  readonly flow: FlowInfo | undefined;
-};
-
 const READS_MAX = 8;
 
 /** Reads the filter flags. `fits` leaves out the jobs that have nothing to collect. */
@@ -48,13 +46,21 @@ export async function selectBatch(
   context: CommandContext,
   fits: (spec: NonNullable<Job["spec"]>) => boolean,
 ): Promise<Batch> {
-  const { world } = context;
-  const listed = await listedJobs(client, context);
-  const { states = [], name, flow = "" } = selectionOf(listed.invocation, world, []);
-  const gaps = [...(await deletedStepNotes(client, { flow, name }))];
+  const { invocation, world } = context;
+  // In all states, because `--state` selects among the elements of an array.
+  const selects = { states: [], withStanding: true, latestRuns: false };
+  const selections = await selectJobs(client, context, {
+    states: [],
+    selects,
+    marksReplaced: true,
+  });
+  const listed = { jobs: await jobsOf(selections), run: selections[0]?.run ?? null };
+  const { states = [], name } = selectionOf(invocation, world, []);
+  noteOutcome(listed.run?.flow, world);
+  const gaps = [...deletedStepNotes(listed.run, name)];
   const notes: (string | null)[] = [];
   const expand = async (one: Selected): Promise<readonly Selected[]> => {
-    const job = one.job ?? orFail(await client.getJob(one.id)).job;
+    const job = one.job ?? one.known ?? orFail(await client.getJob(one.id)).job;
     if (job?.spec === undefined || !fits(job.spec) || job.reason === "skipped") return [];
     notes.push(outOfDateNote(job));
     const runs = await expandArrays(client, { ...one, job }, { latestRuns: one.isByName });
@@ -65,13 +71,22 @@ export async function selectBatch(
   const all = await expandGroups(inSubmissionOrder(listed.jobs), expand);
   const unfiltered = all.flatMap(({ job }) => job ?? []);
   const jobs = unfiltered.filter(({ state }) => states.length === 0 || states.includes(state));
-  rejectIncompleteBatch(jobs, listed.flow, context.invocation);
+  rejectIncompleteBatch(jobs, listed.run, context.invocation);
   printRepairNotes([...notes, ...gaps], world);
   if (listed.jobs.length === 0 || (all.length > 0 && jobs.length === 0)) {
     world.err(await unknownFilterWarnings(client, context.invocation));
     throw nlFailure("not_found", "no jobs match", "to list all jobs: nl ps --all");
   }
   return { jobs, unfiltered, hasGaps: gaps.length > 0 };
+}
+
+/** The elements of one array. */
+export async function arrayBatch(client: Client, { world }: CommandContext, one: Selected): Promise<Batch> {
+  const found = await expandArrays(client, one, { latestRuns: one.isByName });
+  const gaps = one.job ? absentElements({ ...one, job: one.job }, found, false) : [];
+  printRepairNotes(gaps, world);
+  const jobs = found.flatMap(({ job }) => job ?? []);
+  return { jobs, unfiltered: jobs, hasGaps: gaps.length > 0 };
 }
 
 /** Reads from each job, prints what it gets in order, and returns the exit code. */
@@ -96,18 +111,6 @@ export async function collect<T>(batch: Batch, collecting: Collecting<T>): Promi
 function asResult(cause: unknown): Result<never, NlError> {
   if (cause instanceof NlFailure) return err(cause.error);
   throw cause;
-}
-
-/** In all states, because `--state` selects among the elements of an array. */
-async function listedJobs(client: Client, context: CommandContext): Promise<Listed> {
-  const run = await selectRun(client, context);
-  const { invocation } = run ?? context;
-  const word = invocation.text("flow");
-  const flow = run?.run.flow ?? (word ? orFail(await client.getFlow(word)).flow : undefined);
-  if (run?.jobs) return { jobs: run.jobs, invocation, flow };
-  const wanted = { states: [], selects: { states: [], withStanding: true }, marksReplaced: true };
-  const pages = selectedJobs(client, { ...context, invocation }, wanted);
-  return { jobs: (await Array.fromAsync(pages)).flat(), invocation, flow };
 }
 
 /** An element that was never created has no state, so `--state` does not select it. */

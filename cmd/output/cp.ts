@@ -11,9 +11,8 @@ import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
-import { resolveStep, STEP_ARGS } from "../jobs/select/resolve-step.ts";
-import { hasFilter } from "../jobs/select/run-selection.ts";
-import { SELECT_ARGS, SELECT_REPEAT } from "../jobs/select/selection.ts";
+import { hasFilter, SELECT_ARGS, SELECT_REPEAT, STEP_ARGS } from "../jobs/select/selection.ts";
+import { findJobToRead } from "../jobs/select/targets.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
 import { copyArrayArtifacts, listArrayArtifacts } from "./array-artifacts.ts";
@@ -21,7 +20,6 @@ import { copyBatchArtifacts, listBatchArtifacts } from "./batch-artifacts.ts";
 import { selectBatch } from "./batch-jobs.ts";
 import { mayHaveNoFiles } from "./may-have-no-files.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
-import { rejectIncomplete } from "./reject-incomplete.ts";
 import { noArtifacts, writeArtifacts, writeFiles } from "./write-artifacts.ts";
 
 export const cp = command({
@@ -36,7 +34,7 @@ export const cp = command({
     "nl cp --ls 01j9xk5a:",
     "nl cp -l batch=7 results/",
     "nl cp -l batch=7 --state completed :out/report.csv results/",
-    "nl cp --flow etl merge:report.csv .",
+    "nl cp etl:report.csv . --name merge",
     "nl cp --flow etl --date yesterday merge:report.csv .",
     "nl cp pgdump:shop.dump . --date last-success",
   ],
@@ -62,13 +60,13 @@ export const cp = command({
     if (target === undefined && !list) throw noTarget();
     const path = storedPath(rest.join(":"));
     const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
-    const { id: jobId, isByName } = await resolveStep(
-      client,
-      { word, fits: keepsFiles, stepForm: "STEP:PATH" },
-      { invocation, world },
-    );
-    const { job } = orFail(await client.getJob(jobId));
-    await rejectIncomplete(client, job, { invocation, word, isByName });
+    const wanted = {
+      word,
+      step: invocation.text("name"),
+      reads: "files",
+      stepForm: "STEP:PATH",
+    } as const;
+    const { job, latestRuns } = await findJobToRead(client, wanted, { invocation, world });
     noteNewerRun(job, world);
     printRepairNotes([outOfDateNote(job)], world);
     const copying = {
@@ -76,12 +74,12 @@ export const cp = command({
       invocation,
       world,
       path,
-      latestRuns: isByName,
+      latestRuns,
       target: list ? undefined : target,
     };
-    if (job !== undefined) await printCopiedNotes(copying, job, attempt);
-    const isArray = job?.spec?.array !== undefined && job.array === "";
-    return isArray ? copyArray(copying, job) : copyJob(copying, { job, jobId, attempt });
+    await printCopiedNotes(copying, job, attempt);
+    const isArray = job.spec?.array !== undefined && job.array === "";
+    return isArray ? copyArray(copying, job) : copyJob(copying, { job, jobId: job.id, attempt });
   }),
 });
 
@@ -97,33 +95,34 @@ function isBatch(invocation: Invocation): boolean {
   const { positionals } = invocation;
   const hasSource = positionals.length > (invocation.isSet("ls") ? 0 : 1);
   const namesStep = hasSource || positionals.some((word) => word.includes(":"));
-  return hasFilter(invocation) || (invocation.isGiven("flow") && !namesStep);
+  const isOfRun = /^[^:/]+:/.test(positionals[0] ?? "") && !invocation.isGiven("flow");
+  const isOneStep = isOfRun && !invocation.text("name")?.includes("*");
+  const filter = isOneStep ? invocation.without("name") : invocation;
+  return hasFilter(filter) || (invocation.isGiven("flow") && !namesStep);
 }
 
-/** The arguments are `[:PATH] DEST`, or `[:PATH]` for a list. */
+/** The arguments are `[[RUN]:PATH] DEST`, or `[[RUN]:PATH]` for a list. */
 function batchArguments(positionals: readonly string[], list: boolean) {
   const words = [...positionals];
   if (words.length === 1 && SOURCE.test(words[0] ?? "") && !list) throw noTarget();
   const target = list && words.length < 2 ? undefined : words.pop();
   if (target === undefined && !list) throw noTarget();
   const [from = ""] = words;
-  if (from.indexOf(":") > 0) {
-    throw new UsageError("a job cannot be combined with filter flags", "for a path alone: :PATH");
-  }
-  return { from, target };
+  const [word = "", ...path] = from.includes(":") ? from.split(":") : ["", from];
+  return { word, path: path.join(":"), target };
 }
 
 async function copyBatch(client: Client, given: CommandContext): Promise<number> {
   const list = given.invocation.isSet("ls");
-  const { from, target } = batchArguments(given.invocation.positionals, list);
+  const { word, path, target } = batchArguments(given.invocation.positionals, list);
   if (given.invocation.isGiven("attempt")) {
     throw new UsageError("--attempt applies to one job", "nl cp --attempt N ID: DEST");
   }
-  const context = { ...given, invocation: given.invocation.withPositionals([]) };
+  const context = { ...given, invocation: given.invocation.withPositionals(word ? [word] : []) };
   const fits = (spec: Spec): boolean => keepsFiles(spec) || resultName(spec) !== "";
   const batch = await selectBatch(client, context, fits);
   if (batch.jobs.length === 0 && !batch.hasGaps && !list) throw noArtifacts("no selected job has");
-  const reading = { ...context, client, path: storedPath(from.replace(/^:/, "")) };
+  const reading = { ...context, client, path: storedPath(path) };
   if (target !== undefined && !list) return copyBatchArtifacts(batch, reading, target);
   const { files, code } = await listBatchArtifacts(batch, reading);
   printRows(files, PRINTING, context);

@@ -1,5 +1,6 @@
-import type { Client, Job } from "../../engine/client/client.ts";
+import type { Job } from "../../engine/client/client.ts";
 import { patternTest } from "../../engine/lib/text/text-pattern.ts";
+import type { NamedRun } from "../schedules/named-run.ts";
 import { expectedElements } from "./array-artifacts.ts";
 
 /** Notes on what has been deleted, so that a part of the output is not taken for the whole. */
@@ -19,13 +20,12 @@ export function deletedElementsNote(
 }
 
 /** `name` is a pattern for the steps, or empty for all. */
-export async function deletedStepNotes(
-  client: Pick<Client, "getFlow">,
-  { flow, name }: { readonly flow: string; readonly name: string | undefined },
-): Promise<readonly string[]> {
-  const found = flow === "" ? null : await client.getFlow(flow);
+export function deletedStepNotes(
+  run: NamedRun | null,
+  name: string | undefined,
+): readonly string[] {
   const isSelected = patternTest(name || "*");
-  return (found?.ok ? found.value.steps : [])
+  return (run?.steps ?? [])
     .filter((step) => step.job?.spec === undefined && isSelected(step.name))
     .map((step) => `the latest job of step ${step.name} has been deleted`);
 }

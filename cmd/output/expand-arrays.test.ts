@@ -10,10 +10,9 @@ const array = { id: "aaaaaaaaaaaa", array: "", elements: { total: 3 }, spec } as
 const element = (arrayIndex: number) =>
   ({ id: `element${arrayIndex}`, array: array.id, arrayIndex, spec }) as unknown as Job;
 
-const client: Pick<Client, "getJob" | "getFlow" | "listJobs"> = {
+const client: Pick<Client, "getJob" | "listJobs"> = {
   getJob: async (id) =>
     id === array.id ? ok({ job: array, index: 1, ageMillis: 0 }) : err(nlError("not_found", "")),
-  getFlow: async () => err(nlError("not_found", "")),
   listJobs: async (request) => {
     const jobs = request.array === array.id ? [10, 2, 0].map(element) : [];
     return ok({ jobs, nextCursor: "", total: 0, index: 1, ageMillis: 0, filtered: true });

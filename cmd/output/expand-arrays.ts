@@ -1,7 +1,6 @@
 import type { Job, JobSelection } from "../../engine/client/client.ts";
-import { isCurrent, isReplacedElement } from "../jobs/select/current-jobs.ts";
+import { isCurrent, isReplacedElement, latestRunId } from "../jobs/select/current-jobs.ts";
 import { collectJobs, type JobFinder } from "../jobs/select/job-pages.ts";
-import { latestRunId } from "../jobs/select/replacements.ts";
 import type { Selected } from "../jobs/select/selection.ts";
 
 const AT_ONCE = 1_000;
@@ -13,15 +12,18 @@ export async function expandArrays(
   selection: JobSelection,
   onJob: (job: Job, elementCount: number) => void = () => {},
 ): Promise<readonly Selected[]> {
-  const found = one.job === null ? await client.getJob(one.id) : null;
-  const job = found?.ok === true ? found.value.job : one.job;
+  const found = (one.job ?? one.known) ? null : await client.getJob(one.id);
+  const job = found?.ok === true ? found.value.job : (one.job ?? one.known);
   // A rerun that has not started has no elements yet, but may keep those of an earlier run.
   const keepsElements = selection.latestRuns && job?.rerunOf && job.spec?.array && !job.array;
   if (!job || (job.elements === undefined && !keepsElements)) {
     if (job) onJob(job, 0);
     return [one];
   }
-  const elements = await collectJobs(client, { ...selection, array: job.id });
+  const { states = [] } = selection;
+  const elements =
+    one.elements?.filter(({ state }) => states.length === 0 || states.includes(state)) ??
+    (await collectJobs(client, { ...selection, array: job.id }));
   onJob(job, elements.length);
   elements.sort((a, b) => a.arrayIndex - b.arrayIndex);
   return elements.map((element) => ({

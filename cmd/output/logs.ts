@@ -8,20 +8,18 @@ import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { inSubmissionOrder, isCurrent } from "../jobs/select/current-jobs.ts";
 import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
-import { resolveSelection } from "../jobs/select/resolve-selection.ts";
-import { checkStepName } from "../jobs/select/resolve-step.ts";
-import { selectRun } from "../jobs/select/run-selection.ts";
+import { jobsOf, type Selection, selectJobs } from "../jobs/select/select-jobs.ts";
 import {
-  isSelection,
+  isNamed,
   SELECT_ARGS,
   SELECT_REPEAT,
   type Selected,
   SOME_JOBS,
-  selectedJobs,
   selectionOf,
 } from "../jobs/select/selection.ts";
+import { checkStepName } from "../jobs/select/targets.ts";
 import { outputFormat } from "../print/print.ts";
-import { DATE_ARGS, noteLastRun, noteOutcome } from "../schedules/named-run.ts";
+import { DATE_ARGS, noteOutcome } from "../schedules/named-run.ts";
 import { deletedElementsNote, deletedStepNotes } from "./deleted-notes.ts";
 import { eachAttempt } from "./each-attempt.ts";
 import { expandArrays, expandGroups, withLatestOutput } from "./expand-arrays.ts";
@@ -73,7 +71,7 @@ export const logs = command({
     const given = { invocation: invocation.without("since"), world };
     const schedule = await wholeSchedule(client, { invocation, world });
     const jobs = await (schedule === null
-      ? selectJobs(client, given)
+      ? jobsToRead(client, given)
       : selectAllRuns(client, given, { schedule, since: options.since }));
     const parts = hasAllAttempts(invocation) ? await eachAttempt(client, jobs) : jobs;
     if (parts.length === 0 && jobs.length > 0) world.err("no attempts match\n");
@@ -83,48 +81,27 @@ export const logs = command({
   }),
 });
 
-async function selectJobs(client: Client, given: CommandContext): Promise<readonly NamedJob[]> {
-  const { invocation, world } = given;
-  const run = await selectRun(client, given);
-  if (run === null) noteOutcome(await noteLastRun(client, invocation.text("flow"), world), world);
-  const context = { invocation: run?.invocation ?? given.invocation, world };
-  const states = defaultStates(invocation, run !== null);
-  const {
-    flow = "",
-    name,
-    array,
-    states: wanted = [],
-  } = selectionOf(context.invocation, world, states);
-  const isNamed = (flow !== "" || name !== "") && array === "";
-  const selects = {
-    latestRuns: isNamed || invocation.positionals.length > 0,
-    withStanding: true,
-  };
-  const notes = new Set<string | null>(await deletedStepNotes(client, { flow, name }));
-  const fetched = new Map<string, Job>();
-  const marksReplaced = !KEEPS_REPLACED.some((flag) => invocation.isGiven(flag));
-  const pages = run?.jobs
-    ? [run.jobs]
-    : await Array.fromAsync(selectedJobs(client, context, { states, selects, marksReplaced }));
-  const isGrouped = marksReplaced && isSelection(context.invocation);
-  const printed = new Set(isGrouped ? pages.flat().map(({ id }) => id) : []);
-  const expand = (one: Selected): Promise<readonly Selected[]> => {
-    const latestRuns = one.isByName ?? isNamed;
-    return expandArrays(client, one, { states: wanted, flow, latestRuns }, (job, found) => {
-      fetched.set(one.id, job);
-      if (!isCurrent(one)) return;
-      const isWithRerun = one.replaced !== undefined || printed.has(job.newerRun ?? "");
-      if (!latestRuns && !isWithRerun) noteNewerRun(job, world);
-      notes.add(outOfDateNote(job));
-      if (hasAllFinished(wanted)) notes.add(deletedElementsNote(job, found, latestRuns));
-    });
-  };
-  const groups = inOutputOrder(pages.flat(), { isGrouped, flow });
-  const jobs = withLatestOutput(await expandGroups(groups, expand));
+async function jobsToRead(client: Client, context: CommandContext): Promise<readonly NamedJob[]> {
+  const { invocation, world } = context;
+  const isOfName = ["flow", "name"].some((flag) => invocation.text(flag));
+  const selections = await selectJobs(client, context, {
+    states: defaultStates(invocation, isNamed(invocation)),
+    selects: {
+      withStanding: true,
+      ...(isOfName && !invocation.text("array") && { latestRuns: true }),
+    },
+    marksReplaced: omitsReplaced(invocation),
+    expandsArrays: true,
+  });
+  const reading = { ...context, notes: new Set<string | null>(), fetched: new Map<string, Job>() };
+  const parts = await Promise.all(selections.map((one) => expandSelection(client, one, reading)));
+  // Two words may mean the same job.
+  const jobs = [...new Map(parts.flat().map((one) => [one.id, one])).values()];
+  const { notes, fetched } = reading;
   noteReplacedJobs(jobs, world);
   printRepairNotes(notes, world);
   if (jobs.length === 0) {
-    await checkStepName(client, context.invocation);
+    await checkStepName(client, selections[0]?.run, invocation);
     world.err("no jobs match\n");
   }
   if (invocation.isSet("follow") && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
@@ -133,6 +110,44 @@ async function selectJobs(client: Client, given: CommandContext): Promise<readon
   noteFailures(jobs, world);
   return withNames(jobs).map((one) => ({ ...one, job: one.job ?? fetched.get(one.id) ?? null }));
 }
+
+type Reading = CommandContext & {
+  readonly notes: Set<string | null>;
+  /** The jobs that were selected by a word. */
+  readonly fetched: Map<string, Job>;
+};
+
+/** The jobs and elements that have the output, in the order in which it is printed. */
+async function expandSelection(
+  client: Client,
+  selection: Selection,
+  { invocation, world, notes, fetched }: Reading,
+): Promise<readonly Selected[]> {
+  const { run, isListed, filter } = selection;
+  const { flow = "" } = filter;
+  noteOutcome(run?.flow, world);
+  for (const note of deletedStepNotes(run, filter.name)) notes.add(note);
+  const defaults = defaultStates(invocation, run !== null && isNamed(invocation));
+  const { states = [] } = selectionOf(invocation, world, defaults);
+  const listed = await jobsOf([selection]);
+  const isGrouped = omitsReplaced(invocation) && isListed;
+  const printed = new Set(isGrouped ? listed.map(({ id }) => id) : []);
+  const expand = (one: Selected): Promise<readonly Selected[]> => {
+    const latestRuns = one.isByName ?? filter.latestRuns === true;
+    return expandArrays(client, one, { states, flow, latestRuns }, (job, found) => {
+      fetched.set(one.id, job);
+      if (!isCurrent(one)) return;
+      const isWithRerun = one.replaced !== undefined || printed.has(job.newerRun ?? "");
+      if (!latestRuns && !isWithRerun) noteNewerRun(job, world);
+      notes.add(outOfDateNote(job));
+      if (hasAllFinished(states)) notes.add(deletedElementsNote(job, found, latestRuns));
+    });
+  };
+  return withLatestOutput(await expandGroups(inOutputOrder(listed, { isGrouped, flow }), expand));
+}
+
+const omitsReplaced = (invocation: Invocation): boolean =>
+  !KEEPS_REPLACED.some((flag) => invocation.isGiven(flag));
 
 /** The output of these jobs stands in for that of a rerun that has not started. */
 function noteReplacedJobs(jobs: readonly Selected[], world: CommandContext["world"]): void {
@@ -153,9 +168,10 @@ async function selectAllRuns(
   { invocation, world }: CommandContext,
   { schedule, since }: { readonly schedule: string; readonly since: number },
 ): Promise<readonly NamedJob[]> {
-  const filters = selectionOf(invocation, world, defaultStates(invocation, true));
-  const selection = { ...(await resolveSelection(client, filters, world)), schedule };
-  const jobs = await jobsOfSchedule(client, selection, since);
+  const flags = { invocation: invocation.withPositionals([]), world };
+  const wanted = { states: defaultStates(invocation, true), limit: 1 };
+  const [selection] = await selectJobs(client, flags, wanted);
+  const jobs = await jobsOfSchedule(client, { ...selection?.filter, schedule }, since);
   printRepairNotes([await deletedRunsNote(client, schedule, since)], world);
   if (jobs.length === 0) world.err("no jobs match\n");
   noteFailures(jobs, world);

@@ -2,8 +2,7 @@ import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { HISTORY_PAGE_MAX } from "../../engine/model/schedule.ts";
 import { firingRecord } from "../../engine/records/schedule-record.ts";
-import { firingText, lastRun } from "../../engine/ui/view/schedule-text.ts";
-import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
+import { firingText } from "../../engine/ui/view/schedule-text.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { printRecord } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
@@ -42,29 +41,4 @@ export async function explainSchedule(
   const records = waiting.map((run) => ({ ...firingRecord(run), remedy: run.remedy }));
   printRecord({ fields, data: { schedule: name, runs: records }, name }, context);
   return true;
-}
-
-/** The jobs of a schedule's runs that have not started. Empty if a step has the schedule's name. */
-export async function pendingSteps(client: Client, name: string): Promise<readonly string[]> {
-  const found = await client.getSchedule(name);
-  const { definition, history = [] } = (found.ok && found.value.schedule) || {};
-  if (definition?.jobs.some((job) => job.name === name)) return [];
-  return history.flatMap(({ jobs }) =>
-    jobs.flatMap(({ id, state }) => (state === "pending" ? id : [])),
-  );
-}
-
-/** Improves the error for a name that no job has, if a schedule has it. Its runs may have no jobs. */
-export async function scheduleInsteadOfJob(
-  client: Client,
-  name: string,
-  failure: NlFailure,
-): Promise<NlFailure> {
-  if (failure.error.code !== "not_found") return failure;
-  const found = await client.getSchedule(name);
-  if (!found.ok) return failure;
-  const last = lastRun(found.value.schedule?.history ?? []);
-  const outcome = last === undefined ? "it has not run yet" : `last run: ${firingText(last)}`;
-  const hint = `for its runs: nl schedule history ${name}; for their jobs: nl ps ${name} --date last`;
-  return nlFailure("not_found", `${name} is a schedule, not a job; ${outcome}`, hint);
 }

@@ -36,7 +36,7 @@ test.each(["nightly", "a1b2"])("nl explain knows the schedule %s without jobs", 
 
   const { err } = await repository.nl(["explain", name]);
 
-  expect(err).toContain(`${name} is a schedule, not a job`);
+  expect(err).toContain(`${name} is a schedule that has not run yet`);
   expect(err).toContain(`nl schedule history ${name}`);
   expect(err).toContain("not_found");
 });

@@ -1,9 +1,12 @@
 import type { Client, FlowInfo } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { flowRecord } from "../../engine/records/flow-record.ts";
+import { versioned } from "../../engine/records/versioned.ts";
 import { createWaitLimit, type WaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { EXIT_INTERRUPTED, EXIT_NOT_MET } from "../cli/report-error.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { flowLine } from "../flows/flow-lines.ts";
 import { followFlow } from "../flows/follow-flow.ts";
@@ -12,6 +15,8 @@ import { LIVE_STATES } from "../jobs/select/job-states.ts";
 import { reportWaiting } from "../jobs/submit/report-waiting.ts";
 import { followArray } from "../map/follow-array.ts";
 import { readLogs, WHOLE_LOG } from "../output/read-logs.ts";
+import { isForPeople, outputFormat } from "../print/print.ts";
+import { printData } from "../print/print-data.ts";
 import { fetchRun, type NamedRun, onlyJob, runName } from "./named-run.ts";
 import { printRemarks } from "./print-remarks.ts";
 import { printFailures } from "./run-failures.ts";
@@ -33,8 +38,28 @@ export async function awaitRun(
   return flowExitCode(await finishedRun(client, run, { world, limit, follow }));
 }
 
+/** `nl wait` and `nl flow wait` for a run. It is null if the time limit has already passed. */
+export async function waitForRun(
+  client: Client,
+  run: NamedRun | null,
+  { invocation, world, limit }: CommandContext & { readonly limit: WaitLimit },
+): Promise<number> {
+  let flow = run && (await finishedRun(client, run, { world, limit }));
+  // A partial rerun belongs to the run, and may fail where this flow has succeeded.
+  while (flow?.state === "completed" && flow.newerRun)
+    flow = await finishedFlow(client, flow.newerRun, { world, limit });
+  if (flow === null) {
+    if (world.interrupted.aborted) return EXIT_INTERRUPTED;
+    world.err(`nl: not finished after ${invocation.text("timeout")}\n`);
+    return EXIT_NOT_MET;
+  }
+  if (!isForPeople(outputFormat(invocation)))
+    printData(versioned(flowRecord(flow)), [flow.id], { invocation, world });
+  return flowExitCode(flow);
+}
+
 /** Like `finishedFlow`, also for a run that has not started or has one job. */
-export async function finishedRun(
+async function finishedRun(
   client: Client,
   first: NamedRun,
   waiting: Waiting,
@@ -57,10 +82,14 @@ export async function finishedRun(
 const sameRun = (client: Client, { flow }: NamedRun): Promise<NamedRun> =>
   fetchRun(client, flow.schedule, new Date(flow.scheduledAt ?? 0).toISOString());
 
-async function whenStarted(client: Client, first: NamedRun, waiting: Waiting): Promise<NamedRun> {
+export async function whenStarted(
+  client: Client,
+  first: NamedRun,
+  waiting: Waiting,
+): Promise<NamedRun> {
   const { world, limit } = waiting;
   let run = first;
-  for (let printed = ""; run.steps.length === 0 && !limit.signal.aborted; ) {
+  for (let printed = ""; !run.hasFlow && run.steps.length === 0 && !limit.signal.aborted; ) {
     const { detail = "", remedy = "" } = run.waiting ?? {};
     const line = cleanLine(`${runName(run.flow)} is waiting for ${detail}; ${remedy}`);
     if (line !== printed) world.err(`nl: ${line}\n`);

@@ -43,7 +43,7 @@ describe("an invalid command line", () => {
     {
       words: ["ps", "surplus"],
       code: 3,
-      expected: ["no job matches the name or id prefix surplus"],
+      expected: ["no job, flow or schedule matches the name or id prefix surplus"],
     },
     { words: ["ps", "--limit", "many"], code: 2, expected: ["limit"] },
     { words: ["ps", "-o", "xml"], code: 2, expected: ['unknown output format "xml"', "jsonl"] },

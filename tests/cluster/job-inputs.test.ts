@@ -303,7 +303,7 @@ test.skipIf(isMissing("sandbox"))(
     const other = await cluster.nl(["flow", "rerun", "fan-out", "--dry-run", "-f", "-"], { stdin });
     expect(other).toMatchObject({ code: 2, stderr: expect.stringContaining("other, not fan-out") });
     const part = (await cluster.nl(["ps", "--all", "-q", "--name", "part"])).stdout.split("\n")[0];
-    expect((await cluster.nl(["result", `${part}`])).stderr).toContain("is an array");
+    expect((await cluster.nl(["result", `${part}`])).stdout).toContain('"index":0');
   },
 );
 

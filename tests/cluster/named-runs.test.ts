@@ -126,19 +126,13 @@ describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
   });
 
   test.each([
-    "logs --flow sales",
-    "result --flow sales report",
-    "cp --flow sales --ls report:",
-    "debug --flow sales --name none",
-    "wait --flow sales",
-    "flow show sales -o json",
-    "flow wait sales",
-    "flow cancel sales",
-    "flow rerun sales --dry-run",
-  ])("nl %s notes that it does not use the last scheduled run", async (line) => {
-    expect((await nl(line)).stderr).toContain(
-      "for 2020-01-02 00:30; the last scheduled run of sales is for 2020-01-03 00:30",
-    );
+    ["logs --flow sales", "day 2020-01-03"],
+    ["result --flow sales report", "day 2020-01-03"],
+    ["cp sales:r.txt -", "day 2020-01-03"],
+    ["flow show sales", "scheduled for 2020-01-03"],
+    ["flow wait sales -o json", "2020-01-02T15:30:00"],
+  ])("nl %s uses the latest run, not that of the last backfill", async (line, expected) => {
+    expect((await nl(line)).stdout).toContain(expected);
   });
 
   test("nl logs prints the last run of a schedule", async () => {

@@ -206,7 +206,7 @@ test.each(uses)("%s reports an unknown name, and one in another letter case", as
       `^warning: .* ${name}\\b.*; did you mean ${known.slice(0, -1)}.\\?$`,
       "im",
     );
-    const rejection = new RegExp(`${name}|valid \\w+ name|name of one team|no job matches`);
+    const rejection = new RegExp(`${name}|valid \\w+ name|name of one team|no job.* matches`);
     expect(out + err).toMatch(code === 0 ? (OWN_WORDS[use] ?? warning) : rejection);
   }
 });

@@ -5,6 +5,8 @@ import { LiveCluster, value } from "../../../engine/api/testing/live-cluster.ts"
 import type { Client } from "../../../engine/client/client.ts";
 import type { FakeTaskHost } from "../../../engine/executor/testing/fake-task-host.ts";
 import type { UnixMillis } from "../../../engine/model/ids.ts";
+import type { Logger } from "../../../engine/platform/logger.ts";
+import type { Role } from "../../../engine/security/identity.ts";
 import { saveIdentity } from "../../../engine/security/certificates/certificate-files.ts";
 import { issueClientCertificate } from "../../../engine/security/certificates/certificates.ts";
 import { Invocation } from "../../cli/invocation.ts";
@@ -26,8 +28,8 @@ export class Repository {
     this.#cluster = cluster;
   }
 
-  static async start(): Promise<Repository> {
-    const cluster = await LiveCluster.start(1);
+  static async start(logger?: Logger): Promise<Repository> {
+    const cluster = await LiveCluster.start(1, logger && { logger });
     const repository = new Repository(cluster);
     for (const user of ["ci", "ann", "viewer", "admin"]) {
       const role = user === "viewer" || user === "admin" ? user : "operator";
@@ -63,6 +65,10 @@ export class Repository {
     const { code, out, err } = await runInProcess([...connection, ...words], stdin, world);
     const relative = (text: string): string => text.replaceAll(`${this.root}/`, "");
     return { code, out: relative(out), err: relative(err) };
+  }
+
+  client(user: string, role: Role = "operator"): Promise<Client> {
+    return this.#cluster.client({ user, role });
   }
 
   /** The flags with which the user ci connects. */

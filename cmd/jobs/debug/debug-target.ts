@@ -1,14 +1,13 @@
-import type { Job, JobSelection } from "../../../engine/client/client.ts";
+import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import type { CommandContext } from "../../cli/world.ts";
-import { noteLastRun } from "../../schedules/named-run.ts";
+import { noteOutcome } from "../../schedules/named-run.ts";
 import { collectJobs } from "../select/job-pages.ts";
-import { resolveSelection } from "../select/resolve-selection.ts";
-import { checkStepName } from "../select/resolve-step.ts";
-import { type RunFinder, selectRun } from "../select/run-selection.ts";
-import { isSelection, selectionOf } from "../select/selection.ts";
-import { resolveLatestRun } from "../submit/resolve-job-id.ts";
+import { type JobSelector, jobsOf, selectJobs } from "../select/select-jobs.ts";
+import { checkStepName } from "../select/targets.ts";
+
+type RunFinder = JobSelector & Pick<Client, "getJob">;
 
 /** A selection is decided among this many of its newest jobs. */
 const CANDIDATES_MAX = 1_000;
@@ -24,19 +23,14 @@ export async function debugTarget(client: RunFinder, context: CommandContext): P
 }
 
 async function targetId(client: RunFinder, context: CommandContext): Promise<string> {
-  const run = await selectRun(client, context);
-  const { invocation, jobs } = run ?? { ...context, jobs: undefined };
-  if (run === null) await noteLastRun(client, invocation.text("flow"), context.world);
-  if (jobs !== undefined) return (jobs[0] ?? chooseJob([])).id;
-  if (isSelection(invocation)) return (await selectedJob(client, { ...context, invocation })).id;
-  return (await resolveLatestRun(client, invocation.first())).id;
-}
-
-async function selectedJob(client: RunFinder, { invocation, world }: CommandContext): Promise<Job> {
-  const selection = await resolveSelection(client, selectionOf(invocation, world, []), world);
-  const jobs = await newestJobs(client, selection);
-  if (jobs.length === 0) await checkStepName(client, invocation);
-  return chooseJob(jobs);
+  const wanted = { states: [], selects: { latestRuns: true }, limit: CANDIDATES_MAX };
+  const selections = await selectJobs(client, context, wanted);
+  const { run, isListed } = selections[0] ?? {};
+  noteOutcome(run?.flow, context.world);
+  const selected = await jobsOf(selections);
+  if (!isListed && selected[0] !== undefined) return selected[0].id;
+  if (selected.length === 0) await checkStepName(client, run, context.invocation);
+  return chooseJob(selected.flatMap(({ job }) => job ?? [])).id;
 }
 
 /** The newest job, if all have one name; otherwise the newest failed one, if those have. */

@@ -18,14 +18,8 @@ import { outputFormat } from "../../print/print.ts";
 import { callEach, listLine } from "./call-each.ts";
 import { isCurrent } from "./current-jobs.ts";
 import { collectJobs } from "./job-pages.ts";
-import {
-  isSelection,
-  SELECT_ARGS,
-  SELECT_REPEAT,
-  type Selected,
-  SOME_JOBS,
-  selectedJobs,
-} from "./selection.ts";
+import { jobsOf, type Selection, selectJobs } from "./select-jobs.ts";
+import { SELECT_ARGS, SELECT_REPEAT, type Selected, SOME_JOBS } from "./selection.ts";
 import { unknownFilterWarnings } from "./unknown-filters.ts";
 
 type Note = (job: Job) => string | null;
@@ -55,6 +49,8 @@ type ChangeOptions<T> = {
   readonly movedOn?: ErrorCode;
   /** The change is irreversible, so a selection needs confirmation. */
   readonly isFinal?: boolean;
+  /** A schedule's name needs confirmation also if its run is one job. */
+  readonly confirmsRuns?: boolean;
   /** Process dependencies before the jobs that depend on them. */
   readonly inOrder?: boolean;
   /** The change stops running jobs, so their states are read if only ids are given. */
@@ -72,8 +68,8 @@ type ChangeOptions<T> = {
 };
 
 type Change<T> = Omit<ChangeOptions<T>, "summary" | "operation" | "examples"> & {
-  /** The jobs of a schedule's run, if the command line names one. */
-  readonly jobs?: readonly Selected[] | null;
+  /** What the command line selects, if the command has read that already. */
+  readonly selections?: readonly Selection[];
 };
 
 type Run = (client: Client, context: CommandContext) => Promise<number>;
@@ -106,8 +102,13 @@ export async function changeJobs<T>(
 ): Promise<number> {
   const { invocation, world } = context;
   const format = outputFormat(invocation);
-  const matching = await jobsToChange(client, context, options);
-  const isFiltered = Boolean(options.jobs) || isSelection(invocation);
+  const { takes = () => true } = options;
+  const selections = options.selections ?? (await selectForChange(client, context, options));
+  const current = (await jobsOf(selections)).filter(isCurrent);
+  const matching = current.filter(({ job }) => job === null || takes(job));
+  const isFiltered = selections.some(
+    ({ isListed, run }) => isListed || (run && options.confirmsRuns),
+  );
   const selected = options.narrow?.(matching) ?? matching;
   if (isFiltered && matching.length === 0)
     world.err(`no jobs match the selection\n${await unknownFilterWarnings(client, invocation)}`);
@@ -160,21 +161,21 @@ async function printNotes(
   }
 }
 
-async function jobsToChange<T>(
+/** What the command line selects for a change. */
+export function selectForChange(
   client: Client,
   context: CommandContext,
-  { jobs, states, selects, omitsReplaced = false, takes = () => true }: Change<T>,
-): Promise<readonly Selected[]> {
-  if (jobs) return jobs;
-  const found: Selected[] = [];
-  const selection = { states, selects: { withElements: false, ...selects?.(context.invocation) } };
-  for await (const page of selectedJobs(client, context, {
-    ...selection,
+  {
+    states,
+    selects,
+    omitsReplaced = false,
+  }: Pick<Change<unknown>, "states" | "selects" | "omitsReplaced">,
+): Promise<readonly Selection[]> {
+  return selectJobs(client, context, {
+    states,
+    selects: { withElements: false, ...selects?.(context.invocation) },
     marksReplaced: omitsReplaced,
-  })) {
-    found.push(...page.filter(isCurrent).filter(({ job }) => job === null || takes(job)));
-  }
-  return found;
+  });
 }
 
 /** Asks for confirmation with the job count, which the user of a selection does not know. */

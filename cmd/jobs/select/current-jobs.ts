@@ -1,35 +1,18 @@
-import type { Job, JobSelection } from "../../../engine/client/client.ts";
-import { jobPages, type Lister } from "./job-pages.ts";
-import { latestRunId, Replacements, remainingState } from "./replacements.ts";
+import type { Job } from "../../../engine/client/client.ts";
 import type { Selected } from "./selection.ts";
 
-/** Lists the jobs of a filter, newest first, and marks what matching reruns have replaced. */
-export async function* markedPages(
-  client: Lister,
-  given: JobSelection,
-): AsyncGenerator<readonly Selected[]> {
-  // The rerun of a step belongs to its flow.
-  const selection = { ...given, ...(given.flow && { withReruns: true }) };
-  const replacements = new Replacements(client, selection);
-  const { states = [] } = selection;
-  const mark = async (job: Job): Promise<Selected> => {
-    const replaced = await replacements.of(job);
-    if (replaced === undefined) return { id: job.id, job };
-    const isDropped =
-      replaced !== "all" &&
-      states.length > 0 &&
-      !states.includes("completed") &&
-      !states.includes(await remainingState(client, job, replaced));
-    return { id: job.id, job, replaced: isDropped ? "all" : replaced };
-  };
-  for await (const { jobs } of jobPages(client, selection)) {
-    const page: Selected[] = [];
-    for (const job of jobs) page.push(job.newerRun ? await mark(job) : { id: job.id, job });
-    yield page;
-  }
-}
-
 export const isCurrent = ({ replaced }: Selected): boolean => replaced !== "all";
+
+/** Equal for a job and all its reruns. */
+export const latestRunId = ({ id, newerRun }: Job): string => newerRun || id;
+
+export const isArray = ({ spec, array }: Job): boolean => spec?.array !== undefined && array === "";
+
+/** In the order in which the elements are created. */
+export function elementIndexes({ spec }: Job): readonly number[] {
+  const { only = [], count = 0 } = spec?.array ?? {};
+  return only.length > 0 ? only : Array.from({ length: count }, (_, index) => index);
+}
 
 /** Each job with its reruns, by default without the replaced ones. A rerun has the position of its job. */
 export function inSubmissionOrder(

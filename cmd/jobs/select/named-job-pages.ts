@@ -4,7 +4,7 @@ import { EXIT_PARTLY_FAILED, reportError } from "../../cli/report-error.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { outputFormat } from "../../print/print.ts";
 import type { JobPage } from "./job-pages.ts";
-import { type Selected, selectedJobs } from "./selection.ts";
+import { jobsOf, type Selection } from "./select-jobs.ts";
 
 const AT_ONCE = 128;
 
@@ -30,20 +30,15 @@ export class Missing {
   }
 }
 
-/**
- * Yields the full records of the specified jobs in pages, like a listing, and calls `onMissing`
- * for those not found. `jobs` are those of a schedule's run, if the command line names one.
- */
+/** Yields the full records of the selected jobs in pages, and calls `onMissing` for those not found. */
 export async function* namedJobPages(
-  client: Pick<Client, "getJob" | "listJobs" | "listNodes" | "getFlow">,
-  context: CommandContext & { readonly jobs: readonly Selected[] | null },
+  client: Pick<Client, "getJob">,
+  { selections, stale }: { readonly selections: readonly Selection[]; readonly stale: boolean },
   onMissing: (error: NlError) => void,
 ): AsyncGenerator<JobPage> {
-  const stale = context.invocation.isSet("stale");
-  const pages = context.jobs
-    ? [context.jobs]
-    : selectedJobs(client, context, { states: [], selects: { withElements: false } });
-  for await (const given of pages) {
+  const [only, other] = selections;
+  const pages = only && !other ? only.pages() : [{ jobs: await jobsOf(selections) }];
+  for await (const { jobs: given } of pages) {
     for (let at = 0; at < given.length; at += AT_ONCE) {
       const some = given.slice(at, at + AT_ONCE);
       const answers = await Promise.all(some.map(({ id }) => client.getJob(id, { stale })));

@@ -1,17 +1,12 @@
 import type { ArgsDef } from "citty";
-import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
+import type { Job, JobSelection } from "../../../engine/client/client.ts";
 import { JOB_STATES } from "../../../engine/model/jobs/run-facts.ts";
 import { switchFlag, valueFlag } from "../../cli/command.ts";
-import { idArguments } from "../../cli/input/id-arguments.ts";
 import { periodFlags, timeArg } from "../../cli/input/time-flags.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-import type { CommandContext, World } from "../../cli/world.ts";
-import { resolveJobId, resolveLatestRun } from "../submit/resolve-job-id.ts";
-import { markedPages } from "./current-jobs.ts";
-import { jobPages } from "./job-pages.ts";
-import type { Replaced } from "./replacements.ts";
-import { resolveSelection } from "./resolve-selection.ts";
+import type { World } from "../../cli/world.ts";
+import { DATE_ARGS } from "../../schedules/named-run.ts";
 
 /** The flags that select jobs, shared by every command that takes a set of jobs. */
 export const SELECT_ARGS = {
@@ -26,6 +21,15 @@ export const SELECT_ARGS = {
   command: valueFlag("TEXT", "Filter by text in the command line"),
   flow: valueFlag("FLOW", "Select the jobs of this flow"),
   array: valueFlag("ID", "Select the elements of this array"),
+} as const satisfies ArgsDef;
+
+/** For commands that read one job. */
+export const STEP_ARGS = {
+  flow: valueFlag(
+    "FLOW",
+    "Use the latest run of the named step in this flow, or else of all its steps",
+  ),
+  ...DATE_ARGS,
 } as const satisfies ArgsDef;
 
 export const SELECT_REPEAT: readonly string[] = ["state", "label"];
@@ -48,56 +52,39 @@ export type Selected = {
   readonly job: Job | null;
   /** It was specified by its name, and stands for the latest run of each of its elements. */
   readonly isByName?: boolean;
-  /** What reruns that match the same filter have replaced of it. Set only with `marksReplaced`. */
-  readonly replaced?: Replaced;
+  /** The job that came with its word. */
+  readonly known?: Job | undefined;
+  /** For a word: it, and the reruns of its elements that a name includes, as far as they run. */
+  readonly unfinishedIds?: readonly string[];
+  /** For a word: the run of the job that has every element. */
+  readonly wholeJobId?: string;
+  /** With `marksReplaced`, what matching reruns have replaced: all, or these elements. */
+  readonly replaced?: "all" | ReadonlySet<number>;
+  /** The state of an array without its replaced elements. */
+  readonly remainingState?: string;
+  /** With `expandsArrays`: the latest elements, unless they are too many. */
+  readonly elements?: readonly Job[];
 };
-
-type Wanted = {
-  /** The states that the command applies to, and the default filter when --state is not given. */
-  readonly states: readonly string[];
-  readonly selects?: JobSelection;
-  readonly marksReplaced?: boolean;
-};
-
-type Finder = Pick<Client, "listJobs" | "listNodes" | "getFlow" | "getJob">;
-
-/** The jobs that a command line specifies, a page at a time. */
-export async function* selectedJobs(
-  client: Finder,
-  context: CommandContext,
-  { states, selects = {}, marksReplaced = false }: Wanted,
-): AsyncGenerator<readonly Selected[]> {
-  const { invocation, world } = context;
-  if (isSelection(invocation)) {
-    const given = { ...selectionOf(invocation, world, states), ...selects };
-    const selection = await resolveSelection(client, given, world);
-    if (marksReplaced) return yield* markedPages(client, selection);
-    for await (const { jobs } of jobPages(client, selection)) {
-      yield jobs.map((job) => ({ id: job.id, job }));
-    }
-    return;
-  }
-  const ids = await idArguments(invocation, world);
-  const isTyped = new Set(invocation.positionals);
-  const resolve = async (word: string): Promise<Selected> => {
-    if (!isTyped.has(word)) return { id: word, job: null };
-    if (selects.latestRuns) return { ...(await resolveLatestRun(client, word)), job: null };
-    return { id: await resolveJobId(client, word), job: null };
-  };
-  const found = await Promise.all(ids.map(resolve));
-  // Two words may mean the same job.
-  yield [...new Map(found.map((one) => [one.id, one])).values()];
-}
 
 /** Whether exactly one job is specified, so that the result is not a list. */
 export const isOneWord = ({ positionals }: Invocation): boolean =>
   positionals.length === 1 && positionals[0] !== "-";
 
-/** True if flags select the jobs, false if ids are given. Throws if both are used. */
-export function isSelection(invocation: Invocation): boolean {
-  if (invocation.positionals.length === 0) return true;
+/** Whether flags select the jobs, and no word does. */
+export const isSelection = ({ positionals }: Invocation): boolean => positionals.length === 0;
+
+/** Whether a word or a date names what the command acts on. */
+export const isNamed = (invocation: Invocation): boolean =>
+  !isSelection(invocation) || invocation.isGiven("date");
+
+/** Whether flags select among the jobs of a run. */
+export const hasFilter = (invocation: Invocation): boolean =>
+  Object.keys(SELECT_ARGS).some((flag) => flag !== "flow" && invocation.isGiven(flag));
+
+/** For words that are not one run, among whose jobs a filter could select. */
+export function rejectFilter(invocation: Invocation): void {
   const flag = Object.keys(SELECT_ARGS).find((name) => invocation.isGiven(name));
-  if (flag === undefined) return false;
+  if (flag === undefined) return;
   throw new UsageError(`ids cannot be combined with --${flag}`, "use either ids or filter flags");
 }
 

@@ -119,7 +119,7 @@ const alsoNamed = (view: ClusterView, { id }: Submitted): string =>
   `the newer ${flowById(view, id) ? "flow" : "job"} ${id} has that name too`;
 
 /** A job and its reruns count as one, and an unfinished one hides those that have finished. */
-function byJobName({ view, named }: Selecting, name: string): Found | undefined {
+export function byJobName({ view, named }: Selecting, name: string): Found | undefined {
   const jobs = named.get(name) ?? [];
   const isLatest = latestRunFilter(view, { flow: "", array: "", states: [] });
   const latest = (some: readonly Job[]) => some.values().filter(isLatest).take(2).toArray();

@@ -1,5 +1,9 @@
 import { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
-import type { SelectJobsRequest, SelectJobsResponse } from "../../../proto/gen/nl/v1/selection.ts";
+import type {
+  OneJob,
+  SelectJobsRequest,
+  SelectJobsResponse,
+} from "../../../proto/gen/nl/v1/selection.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { cleanLine, clip } from "../../lib/text/clean-text.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
@@ -11,7 +15,7 @@ import { runInSlices, type Sliced, scanJobs } from "../history/slices.ts";
 import { jobName } from "../history/spec-texts.ts";
 import type { Handler } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
-import { type Found, findTarget, isKnownId, type Selecting } from "./find-target.ts";
+import { byJobName, type Found, findTarget, isKnownId, type Selecting } from "./find-target.ts";
 import { selectedPage } from "./selected-page.ts";
 import { targetMessage } from "./target-message.ts";
 
@@ -45,12 +49,18 @@ function rejectRequest({ words, date, filter, oneJob }: Request): NlError | null
     return invalid("--date applies to one schedule", "select a step with --name");
   if (words.length > 0 && filter.flow !== "")
     return invalid("ids cannot be combined with --flow", "select a step with --name");
-  return oneJob && count !== 1 ? invalid("one job needs one word", "give an id or a name") : null;
+  return oneJob && count !== 1 && (count > 1 || filter.name === "")
+    ? invalid("one job needs one word", "give an id or a name")
+    : null;
 }
 
-function possibleNames(view: ClusterView, { words, date, filter }: Request): ReadonlySet<string> {
+function possibleNames(
+  view: ClusterView,
+  { words, date, filter, oneJob }: Request,
+): ReadonlySet<string> {
   const all = date === undefined ? [...words, filter.flow, filter.array] : [filter.array];
-  return new Set(all.filter((word) => word !== "" && !isKnownId(view, word)));
+  const names = all.filter((word) => word !== "" && !isKnownId(view, word));
+  return new Set(oneJob && filter.name !== "" ? [...names, filter.name] : names);
 }
 
 function* jobsNamed(view: ClusterView, names: ReadonlySet<string>): Sliced<Selecting["named"]> {
@@ -69,6 +79,7 @@ function* jobsNamed(view: ClusterView, names: ReadonlySet<string>): Sliced<Selec
 function select(selecting: Selecting, request: Request): Selected {
   const { date, filter, oneJob } = request;
   const words = filter.flow === "" ? request.words : [filter.flow];
+  if (oneJob && words.length === 0) return ofJobName(selecting, filter, oneJob);
   const isOnly = words.length === 1;
   const find = (word: string): Found => {
     const found = findTarget(selecting, word, date);
@@ -85,6 +96,18 @@ function select(selecting: Selecting, request: Request): Selected {
   const array = withArrayId(selecting, filter);
   const page = array.ok ? selectedPage(selecting, { ...request, filter: array.value }, run) : array;
   return page.ok ? ok({ ...page.value, targets }) : page;
+}
+
+/** A filter's name is that of a job, even if a schedule or a flow has it too. */
+function ofJobName(selecting: Selecting, filter: ListJobsRequest, oneJob: OneJob): Selected {
+  const { name: word } = filter;
+  const found = byJobName(selecting, word);
+  if (found === undefined) {
+    const message = `no job matches the name ${clip(cleanLine(word), 200)}`;
+    return failWith("not_found", message, "to list all jobs: nl ps --all");
+  }
+  const target = targetMessage(selecting, found, { word, isOnly: true, oneJob });
+  return ok({ targets: [target], jobs: [], filter, total: 0 });
 }
 
 function onlyRun(found: Found, word: string): Found {

@@ -40,16 +40,20 @@ async function byIds(
 ): CallResult<SelectJobsResponse> {
   const { date, oneJob, filter = ListJobsRequest.fromPartial({}) } = request;
   const words = filter.flow === "" ? request.words : [filter.flow];
+  const name = oneJob && words.length === 0 ? filter.name : filter.array;
   if (date !== undefined) return err(needsUpgrade("find the run for a date"));
-  if (filter.array !== "" && !isJobId(filter.array)) return err(noName(filter.array));
+  if (name !== "" && !isJobId(name)) return err(noName(name));
   const targets = await Promise.all(words.map((word) => targetOfId(calls, word, filter.stale)));
-  const flow = targets.length === 1 && targets[0]?.kind === "flow" ? targets[0].id : "";
+  const flow = onlyFlow(targets);
   if (oneJob && flow !== "") return err(needsUpgrade("find the step of a flow"));
   if (words.length > 0 && flow === "")
     return ok(SelectJobsResponse.fromPartial({ targets, filter }));
   const page = await listedPage(calls, request, { ...filter, flow });
   return page.ok ? ok({ ...page.value, targets }) : page;
 }
+
+const onlyFlow = ([target, other]: readonly Target[]): string =>
+  target?.kind === "flow" && other === undefined ? target.id : "";
 
 async function listedPage(
   calls: UnaryCalls,

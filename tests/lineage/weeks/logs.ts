@@ -35,7 +35,6 @@ function clientOf(world: World): Parameters<typeof jobsOfSchedule>[0] {
   const unused = () => Promise.reject(new Error("the list has all that is needed"));
   return {
     listJobs: (request) => listJobs(world.nl.context, ALICE, ListJobsRequest.fromPartial(request)),
-    getFlow: unused,
     getJob: unused,
   };
 }

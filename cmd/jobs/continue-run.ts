@@ -1,0 +1,45 @@
+import type { Client } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { Interrupted } from "../cli/interrupted.ts";
+import type { CommandContext, World } from "../cli/world.ts";
+import type { Selected } from "./select/selection.ts";
+
+/** Each of these is about one job, or shows that nobody is to be asked. */
+const JOB_ONLY_FLAGS = ["set", "env", "upload", "max-parallel", "yes", "dry-run"];
+const NAMES_MAX = 5;
+
+/**
+ * The rerun of a failed step does not run the steps that its failure has skipped, so a terminal
+ * offers to continue the run. Returns the flow to continue, or null to rerun only the job.
+ */
+export async function flowToContinue(
+  client: Pick<Client, "getFlow">,
+  [one, other]: readonly Selected[],
+  { invocation, world }: CommandContext,
+): Promise<string | null> {
+  const isTerminal = world.inIsTerminal && world.outIsTerminal && world.errIsTerminal;
+  if (!isTerminal || other || JOB_ONLY_FLAGS.some((flag) => invocation.isGiven(flag))) return null;
+  const { state, standing } = one?.job ?? one?.known ?? {};
+  if (state !== "failed" || !standing?.flowId || !standing.isCurrent) return null;
+  const found = await client.getFlow(standing.flowId);
+  if (!found.ok || found.value.flow?.state !== "failed") return null;
+  const left = found.value.steps.flatMap(({ name, job }) =>
+    name === standing.step || job?.state === "completed" ? [] : name,
+  );
+  if (left.length === 0) return null;
+  const names = [...left.slice(0, NAMES_MAX), ...(left.length > NAMES_MAX ? ["…"] : [])].join(", ");
+  const { name } = found.value.flow;
+  world.err(`${cleanLine(`${standing.step} is a step of ${name}, which also lacks: ${names}`)}\n`);
+  return (await isAccepted(world)) ? standing.flowId : null;
+}
+
+/** An empty answer accepts. The end of the input starts nothing. */
+async function isAccepted(world: World): Promise<boolean> {
+  const prompt = (): void => world.err("continue the run? (n reruns only this job) [Y/n] ");
+  prompt();
+  for await (const line of world.inputLines()) {
+    if (/^(y(es)?|no?)?$/i.test(line.trim())) return !/n/i.test(line);
+    prompt();
+  }
+  throw new Interrupted("nothing was rerun");
+}
