@@ -81,7 +81,11 @@ export async function selectBatch(
 }
 
 /** The elements of one array. */
-export async function arrayBatch(client: Client, { world }: CommandContext, one: Selected): Promise<Batch> {
+export async function arrayBatch(
+  client: Client,
+  { world }: CommandContext,
+  one: Selected,
+): Promise<Batch> {
   const found = await expandArrays(client, one, { latestRuns: one.isByName });
   const gaps = one.job ? absentElements({ ...one, job: one.job }, found, false) : [];
   printRepairNotes(gaps, world);

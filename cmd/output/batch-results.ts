@@ -1,4 +1,3 @@
-import type { Selected } from "../jobs/select/selection.ts";
 import type { Client, Job } from "../../engine/client/client.ts";
 import { ok } from "../../engine/lib/result.ts";
 import { resultName } from "../../engine/model/files/artifact-paths.ts";
@@ -6,13 +5,20 @@ import { NO_RESULT, resultText } from "../../engine/records/result-text.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
+import type { Selected } from "../jobs/select/selection.ts";
 import { outputFormat } from "../print/print.ts";
 import { arrayBatch, collect, selectBatch } from "./batch-jobs.ts";
 
 /** Prints one JSON object for each job that a filter selects, or element of the array, and returns the exit code. */
-export async function printBatchResults(client: Client, context: CommandContext, array?: Selected): Promise<number> {
+export async function printBatchResults(
+  client: Client,
+  context: CommandContext,
+  array?: Selected,
+): Promise<number> {
   const { invocation, world } = context;
-  const batch = await (array ? arrayBatch(client, context, array) : selectBatch(client, context, (spec) => resultName(spec) !== ""));
+  const batch = await (array
+    ? arrayBatch(client, context, array)
+    : selectBatch(client, context, (spec) => resultName(spec) !== ""));
   if (batch.jobs.length === 0 && !batch.hasGaps) throw new NlFailure(NO_RESULT);
   const format = outputFormat(invocation);
   const read = async (job: Job) => {

@@ -50,7 +50,11 @@ async function printResult(client: Client, { invocation, world }: CommandContext
   const path = job.spec === undefined ? "" : resultName(job.spec);
   if (path === "") throw new NlFailure(NO_RESULT);
   if (isArray(job))
-    return printBatchResults(client, { invocation, world }, { id: job.id, job, isByName: latestRuns });
+    return printBatchResults(
+      client,
+      { invocation, world },
+      { id: job.id, job, isByName: latestRuns },
+    );
   if (job.finishedAt > 0) await printNotes(job, { client, world });
   const request = { jobId: job.id, attempt: 0, path, list: false };
   const json = orFail(await resultText(client.readArtifacts(request, world.interrupted), request));

@@ -30,7 +30,11 @@ beforeAll(async () => {
   rest = (route, body) => {
     const [method = "", path] = route.split(" ");
     const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
-    return fetch(`${webAddress}/v1${path}`, { method, headers, body: body ? JSON.stringify(body) : null });
+    return fetch(`${webAddress}/v1${path}`, {
+      method,
+      headers,
+      body: body ? JSON.stringify(body) : null,
+    });
   };
 });
 afterAll(() => repository.stop());
@@ -55,15 +59,30 @@ async function jobsCalled(method: string, action: () => Promise<unknown>): Promi
   return idsIn(calls.flatMap((call) => (call.method === method ? `${call.job}` : [])).join(" "));
 }
 
-const CLI_VERBS = ["status", "wait", "logs", "cp --ls", "result", "inspect", "explain", "cancel", "rerun"];
+const CLI_VERBS = [
+  "status",
+  "wait",
+  "logs",
+  "cp --ls",
+  "result",
+  "inspect",
+  "explain",
+  "cancel",
+  "rerun",
+];
 const REST_VERBS = [
-  ...["", "/wait", "/output", "/artifacts", "/result", "/explain"].map((end) => `GET /jobs/W${end}`),
+  ...["", "/wait", "/output", "/artifacts", "/result", "/explain"].map(
+    (end) => `GET /jobs/W${end}`,
+  ),
   ...["GET /flows/W", "GET /selection?word=W"],
-  ...["jobs/W/cancel", "jobs/W/rerun", "flows/W/cancel", "flows/W/rerun"].map((end) => `POST /${end}`),
+  ...["jobs/W/cancel", "jobs/W/rerun", "flows/W/cancel", "flows/W/rerun"].map(
+    (end) => `POST /${end}`,
+  ),
 ];
 
 async function expectAmbiguous(name: string): Promise<void> {
-  for (const verb of CLI_VERBS) expect([verb, (await nl(`${verb} ${name}`)).code]).toEqual([verb, 2]);
+  for (const verb of CLI_VERBS)
+    expect([verb, (await nl(`${verb} ${name}`)).code]).toEqual([verb, 2]);
   for (const verb of REST_VERBS)
     expect([verb, (await restJson(verb.replace("W", name))).code]).toEqual([verb, "ambiguous_id"]);
   expect((await select(name)).targets[0]?.failure?.code).toBe("ambiguous_id");
@@ -92,8 +111,11 @@ async function expectSameJobs(name: string, work: Work): Promise<void> {
   expect(ids).toContain((await restJson(`GET /jobs/${name}/explain`)).id);
 
   const tasks = [...work.tasks.values()].map(({ id }) => id).sort();
-  const queries = work.shape === "steps" ? [...work.tasks.keys()].map((step) => `?step=${step}`) : [""];
-  const outputs = queries.map(async (query) => (await rest(`GET /jobs/${name}/output${query}`)).text());
+  const queries =
+    work.shape === "steps" ? [...work.tasks.keys()].map((step) => `?step=${step}`) : [""];
+  const outputs = queries.map(async (query) =>
+    (await rest(`GET /jobs/${name}/output${query}`)).text(),
+  );
   expect(idsIn((await nl(`logs ${name}`)).out)).toEqual(tasks);
   expect(idsIn((await Promise.all(outputs)).join(" "))).toEqual(tasks);
 }
@@ -124,7 +146,8 @@ const RERUNS: readonly ((name: string, onlyFailed: boolean) => Promise<unknown>)
   (name, onlyFailed) => rest(`POST /flows/${name}/rerun`, { onlyFailed }),
   async (name, onlyFailed) => {
     const { id = "", run, wholeJobId = "" } = (await select(name)).targets[0] ?? {};
-    if (run?.hasFlow) return value(await client.rerunFlow({ flow: id, newFlowId: newJobId(), onlyFailed }));
+    if (run?.hasFlow)
+      return value(await client.rerunFlow({ flow: id, newFlowId: newJobId(), onlyFailed }));
     const jobId = onlyFailed ? id : (run?.wholeJobId ?? wholeJobId);
     return value(await client.rerunJob({ jobId, newJobId: newJobId(), spec: null, onlyFailed }));
   },
@@ -155,6 +178,11 @@ async function rerun(history: NameHistory, work: Work, rng: SeededRng): Promise<
   expect(parts.sort()).toEqual(expected.filter((part) => part !== "y" || outcome === "completes"));
 }
 
+async function expectSameMeaning({ name, meaning: work }: NameHistory): Promise<void> {
+  if (work === null) return expectAmbiguous(name);
+  for (const check of [expectSameState, expectSameJobs, expectSameFiles]) await check(name, work);
+}
+
 test.each(SEEDS)("every interface acts on the jobs that a name means (seed %i)", async (seed) => {
   const rng = new SeededRng(seed);
   const history = new NameHistory(repository, `work-${seed}`);
@@ -162,9 +190,7 @@ test.each(SEEDS)("every interface acts on the jobs that a name means (seed %i)",
   for (let event = 0; event < EVENTS; event++) {
     const before = history.meaning;
     await (before && rng.chance(50) ? rerun(history, before, rng) : history.startAny(rng));
-    const work = history.meaning;
-    if (work === null) await expectAmbiguous(name);
-    else for (const check of [expectSameState, expectSameJobs, expectSameFiles]) await check(name, work);
+    await expectSameMeaning(history);
   }
   const work = history.meaning;
   if (work === null) return;
@@ -175,7 +201,9 @@ test.each(SEEDS)("every interface acts on the jobs that a name means (seed %i)",
   await CANCELS[seed % CANCELS.length]?.(name);
 
   const hanging = work.tasks.get(partsOf(work)[0] ?? "")?.id ?? "";
-  expect(value(await client.waitJob(hanging, new AbortController().signal)).state).toBe("cancelled");
+  expect(value(await client.waitJob(hanging, new AbortController().signal)).state).toBe(
+    "cancelled",
+  );
   expect((await nl(`wait ${name}`)).code).not.toBe(0);
 });
 
@@ -226,7 +254,10 @@ test("a run is no success until the steps after a repaired one have run", async 
   const only = await nl("rerun halved --only dump --wait");
 
   expect([step.code, only.code, await codes()]).toEqual([1, 1, [1, 8]]);
-  expect([(await nl("status halved")).out, (await nl(`status ${flow}`)).out]).toEqual(["failed\n", "failed\n"]);
+  expect([(await nl("status halved")).out, (await nl(`status ${flow}`)).out]).toEqual([
+    "failed\n",
+    "failed\n",
+  ]);
   expect((await nl("rerun halved --from-step check --dry-run")).out).toMatch(/dump +kept/);
   expect((await nl("rerun halved --failed --wait")).code).toBe(0);
   expect([await codes(), (await nl("status halved")).out]).toEqual([[0, 0], "success\n"]);
@@ -291,21 +322,27 @@ test("a selection shows a viewer no command, and no filter finds one", async () 
 test.each([
   ["", "success\n"],
   ["n", "failed\n"],
-])("on a terminal, the answer %j to the rerun of a failed step leaves its run: %s", async (answer, status) => {
-  const name = `asked${answer}`;
-  runTasks("dump");
-  await runSchedule(name);
-  runTasks();
-  const terminal = { inIsTerminal: true, outIsTerminal: true, errIsTerminal: true, columns: 80 };
-  async function* inputLines() {
-    yield answer;
-  }
+])(
+  "on a terminal, the answer %j to the rerun of a failed step leaves its run: %s",
+  async (answer, status) => {
+    const name = `asked${answer}`;
+    runTasks("dump");
+    await runSchedule(name);
+    runTasks();
+    const terminal = { inIsTerminal: true, outIsTerminal: true, errIsTerminal: true, columns: 80 };
+    async function* inputLines() {
+      yield answer;
+    }
 
-  const { err } = await nl(`rerun ${await stepId(name, "dump")} --wait`, { ...terminal, inputLines });
+    const { err } = await nl(`rerun ${await stepId(name, "dump")} --wait`, {
+      ...terminal,
+      inputLines,
+    });
 
-  expect(err).toContain("continue the run?");
-  expect((await nl(`status ${name}`)).out).toBe(status);
-});
+    expect(err).toContain("continue the run?");
+    expect((await nl(`status ${name}`)).out).toBe(status);
+  },
+);
 
 test.each([
   ["wait --flow counted --name prat", "has no step prat"],

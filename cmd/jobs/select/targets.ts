@@ -130,7 +130,9 @@ function oneJobSelector(
   const [flow, date] = [invocation.text("flow"), dateOf(invocation)];
   if (flow !== null) return { filter: { flow }, date, oneJob: { step: word ?? step ?? "", reads } };
   const oneJob = { step: step ?? "", reads };
-  return word === null ? { filter: { name: oneJob.step }, date, oneJob } : { words: [word], date, oneJob };
+  return word === null
+    ? { filter: { name: oneJob.step }, date, oneJob }
+    : { words: [word], date, oneJob };
 }
 
 /** The server's hint for a run with several steps is that of REST. */

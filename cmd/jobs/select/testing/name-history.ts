@@ -52,7 +52,11 @@ export class NameHistory {
 
   async startAny(rng: SeededRng): Promise<void> {
     const kind = rng.pick(["job", "flow", "schedule"] as const);
-    const shapes = { job: ["job", "array"], flow: ["steps"], schedule: ["job", "array", "steps"] } as const;
+    const shapes = {
+      job: ["job", "array"],
+      flow: ["steps"],
+      schedule: ["job", "array", "steps"],
+    } as const;
     const shape = rng.pick<Shape>(shapes[kind]);
     const work: Work = { kind, shape, order: 0, tasks: new Map() };
     this.#all.push(work);
