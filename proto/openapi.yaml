@@ -10115,6 +10115,11 @@ components:
               - message
             additionalProperties: {}
           description: "the runs that are dropped, owed, released, held or left running"
+        notes:
+          type: array
+          items:
+            type: string
+          description: "what else the range does not show, one sentence each"
         times:
           type: array
           items:
@@ -10142,6 +10147,7 @@ components:
       required:
         - index
         - backfill
+        - notes
         - times
       additionalProperties: {}
     CancelBackfillResponse:

@@ -1,4 +1,5 @@
 import type { Backfill, Client } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { BACKFILL_PARALLEL_MAX } from "../../engine/model/schedule.ts";
 import { backfillRecord, backfillTimeRecord } from "../../engine/records/schedule-record.ts";
 import type { BackfillTimeRecord } from "../../engine/records/schedule-schema.ts";
@@ -17,7 +18,6 @@ import { newId } from "../jobs/new-id.ts";
 import { displayLine } from "../print/display-line.ts";
 import { type Printing, printRecord, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
-import { noteBackfill } from "./note-backfill.ts";
 import { printRemarksOfRange } from "./print-remarks.ts";
 import { failuresByTime, hasFailed, readHistory } from "./read-history.ts";
 import { failureLine, printRepairHint } from "./run-failures.ts";
@@ -59,8 +59,8 @@ export const scheduleBackfill = command({
       if (invocation.toggle("cancel")) orFail(await client.cancelBackfill(name));
       if (options === null) return report(client, io, await fetchBackfill(client, name));
       const backfillId = newId();
-      await noteBackfill(client, { name, backfillId, ...options }, world);
       const answer = orFail(await client.backfillSchedule({ name, backfillId, ...options }));
+      for (const note of answer.notes) world.err(`note: ${cleanLine(note)}\n`);
       world.err(effectLines(answer.effects));
       if (options.dryRun) {
         printRows(answer.times.map(backfillTimeRecord), printing(answer.timezone), io);

@@ -329,7 +329,8 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.getByRole("button", { name: "Backfill" }).click();
     await page.getByLabel("From", { exact: true }).fill("2024-02-29");
     await page.getByLabel("To", { exact: true }).fill("2024-02-29");
-    await page.getByRole("button", { name: "Run", exact: true }).click();
+    await page.getByRole("button", { name: "Preview" }).click();
+    await page.getByRole("button", { name: "Start backfill" }).click();
     await page.getByRole("row", { name: "2024-02-29 00:00 completed" }).getByRole("link").click();
     await page.getByRole("button", { name: "Rerun from report" }).click();
     const first = page.url();

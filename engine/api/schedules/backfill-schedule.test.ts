@@ -161,3 +161,16 @@ test("a backfill stops if the run that it waits for does not succeed", async () 
   expect(schedule?.backfill?.detail).toContain("endless, which has not succeeded for 2001-01-01");
   expect(schedule?.history).toEqual([]);
 });
+
+test("a dry run and the backfill itself have the same notes, for every client", async () => {
+  const client = await cluster.client();
+  value(await client.putSchedule(scheduleOf("stamp", specOf("date")), false));
+  const range = { name: "stamp", from: "2001-01-01", to: "2001-01-01", maxParallel: 1 };
+  const request = { ...range, backfillId: newJobId(), rerun: false };
+
+  const preview = value(await client.backfillSchedule({ ...request, dryRun: true }));
+  const started = value(await client.backfillSchedule({ ...request, dryRun: false }));
+
+  expect(preview.notes).toEqual([expect.stringMatching(/^the command calls date/)]);
+  expect(started.notes).toEqual(preview.notes);
+});

@@ -12,7 +12,6 @@ import { newId } from "./bulk-actions.ts";
 import { openQuestion, type Question } from "./parts/confirm.tsx";
 import { type Problem, problemMessage, request } from "./request.ts";
 import { go } from "./route.ts";
-import { timeIn } from "./times.ts";
 import { toasts } from "./toasts.ts";
 
 /** Cluster actions of the dashboard, with their confirmation dialogs and toasts. */
@@ -45,38 +44,6 @@ export const makeLeader = (id: string): Question => ({
   verb: "Transfer",
   onYes: () => void post("/v1/transfer-leader", `${id} is now the leader`, { to: id }),
 });
-
-const CHANGED = { run: "triggered", pause: "paused", resume: "resumed" } as const;
-
-/** Calls `onDone` once the cluster has answered, which may be after a question. */
-export async function changeSchedule(
-  name: string,
-  change: keyof typeof CHANGED,
-  onDone: () => void,
-): Promise<void> {
-  const path = `/v1/schedules/${encodeURIComponent(name)}`;
-  const send = (query = ""): void =>
-    void post(`${path}/${change}${query}`, `${name} ${CHANGED[change]}`).then(onDone);
-  if (change !== "resume") return send();
-  const found = await request<{ startsOnResume?: string; timezone: string }>("GET", path);
-  if (!found.ok) return showProblem(found.error);
-  const { startsOnResume, timezone } = found.value;
-  if (startsOnResume === undefined) return send();
-  openQuestion.set({
-    title: `Resume ${name}?`,
-    facts: [
-      `It was paused at its time ${timeIn(timezone, startsOnResume)}. That run can start now, or stay missed.`,
-    ],
-    command: `nl schedule resume ${name} --catch-up`,
-    verb: "Resume and start it",
-    onYes: () => send(),
-    alternative: {
-      command: `nl schedule resume ${name} --no-catch-up`,
-      verb: "Resume without it",
-      onYes: () => send("?noCatchUp=true"),
-    },
-  });
-}
 
 export const hold = (id: string): void => void post(`/v1/jobs/${id}/hold`, `Held ${id}`);
 

@@ -24,7 +24,7 @@ type Sent = {
 
 /** Calls the REST API with the browser's session. Never throws. */
 export async function request<T>(
-  verb: "GET" | "POST",
+  verb: "GET" | "POST" | "DELETE",
   path: string,
   { body, key }: Sent = {},
 ): Promise<Result<T, Problem>> {

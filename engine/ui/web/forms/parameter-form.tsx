@@ -15,6 +15,8 @@ export type Values = Readonly<Record<string, string>>;
 
 type FormProps = {
   readonly title: string;
+  /** The label of the button that submits the form. */
+  readonly verb?: string;
   readonly parameters: readonly Parameter[];
   /** The equivalent CLI command, without its `-p` flags, or all of it for the changed values. */
   readonly command: string | ((values: Values) => string);
@@ -24,7 +26,8 @@ type FormProps = {
 };
 
 /** A dialog that starts a run with parameter values. The server validates them. */
-export function ParameterForm({ title, parameters, command, onRun, onClose }: FormProps) {
+export function ParameterForm(props: FormProps) {
+  const { title, verb = "Run", parameters, command, onRun, onClose } = props;
   const dialog = useRef<HTMLDialogElement>(null);
   const heading = useId();
   const [typed, setTyped] = useState<ReadonlyMap<string, string>>(new Map());
@@ -67,7 +70,7 @@ export function ParameterForm({ title, parameters, command, onRun, onClose }: Fo
             Cancel
           </button>
           <button type="submit" className="strong">
-            Run
+            {verb}
           </button>
         </div>
       </form>

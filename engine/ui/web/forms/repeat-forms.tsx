@@ -1,11 +1,9 @@
 import { shellWord } from "../../../model/jobs/script-file.ts";
 import { hasOtherDefinition } from "../../../model/notes/run-changes.ts";
-import { backfillNotes } from "../../../records/backfill-notes.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
-import type { BackfillTimeRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
+import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
 import { runChangeFacts, startFlow } from "../actions.ts";
-import { problemMessage, request } from "../request.ts";
-import { toasts } from "../toasts.ts";
+import { previewBackfill } from "../schedule-actions.ts";
 import { useRequest } from "../use-request.ts";
 import { formField, ParameterForm, type Values } from "./parameter-form.tsx";
 
@@ -70,13 +68,16 @@ export function RerunFromStep({ flow: { id, schedule }, step, onClose }: RerunPr
   return <ParameterForm title={`Rerun from ${step}`} onRun={run} {...form} />;
 }
 
-type Started = { readonly effects?: readonly { readonly message: string }[] };
+type BackfillProps = {
+  readonly schedule: ScheduleRecord;
+  readonly onStarted: () => void;
+  readonly onClose: () => void;
+};
 
-type BackfillProps = { readonly schedule: ScheduleRecord; readonly onClose: () => void };
-
-/** Starts a backfill of whole runs, or of some steps of the existing runs. */
+/** Previews and starts a backfill of whole runs, or of some steps of the existing runs. */
 export function Backfill({
   schedule: { name, timezone, jobs, needs = [] },
+  onStarted,
   onClose,
 }: BackfillProps) {
   const date = { type: "YYYY-MM-DD", required: true };
@@ -110,22 +111,8 @@ export function Backfill({
     const range = { from: values["From"], to: values["To"] };
     const ignoreNeeds = "Needs" in values || undefined;
     const body = { ...range, maxParallel, rerun, ignoreNeeds, fromStep, onlyStep };
-    const path = `/v1/schedules/${encodeURIComponent(name)}/backfill`;
-    const planned = await request<{ readonly times: readonly BackfillTimeRecord[] }>("POST", path, {
-      body: { ...body, dryRun: true },
-    });
-    const answer = await request<Started>("POST", path, { body, key });
-    if (!answer.ok) return problemMessage(answer.error);
-    const notes = [
-      ...backfillNotes(planned.ok ? planned.value.times : [], timezone),
-      ...(answer.value.effects ?? []).map(({ message }) => message),
-    ];
-    toasts.show(
-      [`Backfill of ${name} started`, ...notes].join("; "),
-      notes.length > 0 ? "warn" : "ok",
-    );
-    return "";
+    return previewBackfill({ name, timezone, body, key, command: command(values) }, onStarted);
   };
   const form = { parameters, command, onClose };
-  return <ParameterForm title={`Backfill ${name}`} onRun={run} {...form} />;
+  return <ParameterForm title={`Backfill ${name}`} verb="Preview" onRun={run} {...form} />;
 }

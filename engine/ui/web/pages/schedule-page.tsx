@@ -4,14 +4,15 @@ import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
 import type { Model } from "../../view/model.ts";
 import { lastRun, sharedText } from "../../view/schedule-text.ts";
-import { changeSchedule } from "../actions.ts";
 import { Allowed, CurrentUser } from "../allowed.tsx";
 import { Backfill } from "../forms/repeat-forms.tsx";
 import { RunSchedule } from "../forms/run-schedule.tsx";
 import { Chart, type Curve } from "../parts/chart.tsx";
+import { openQuestion } from "../parts/confirm.tsx";
 import { Copied } from "../parts/copied.tsx";
 import { RunFailure } from "../parts/failure.tsx";
 import { RunGrid, RunList } from "../parts/run-grid.tsx";
+import { cancelBackfill, changeSchedule } from "../schedule-actions.ts";
 import { clockTime } from "../times.ts";
 import { every, placeholderOf, useRequest } from "../use-request.ts";
 import { EmptyPage } from "./empty-page.tsx";
@@ -49,11 +50,11 @@ export function SchedulePage({ name, model, now }: SchedulePageProps) {
                 : void changeSchedule(name, action, refresh)
             }
           />
-          <Allowed to="Schedules.BackfillSchedule" owner={schedule.by} schedule={name}>
-            <button type="button" onClick={() => setForm("backfill")}>
-              Backfill
-            </button>
-          </Allowed>
+          <BackfillButton
+            schedule={schedule}
+            onStart={() => setForm("backfill")}
+            onCancel={() => openQuestion.set(cancelBackfill(name, refresh))}
+          />
         </span>
       </header>
       {schedule.state === "failed" && runs.value !== null && (
@@ -87,8 +88,29 @@ export function SchedulePage({ name, model, now }: SchedulePageProps) {
       )}
       <Definition schedule={schedule} />
       {form === "run" && <RunSchedule name={name} onClose={() => setForm(null)} />}
-      {form === "backfill" && <Backfill schedule={schedule} onClose={() => setForm(null)} />}
+      {form === "backfill" && (
+        <Backfill schedule={schedule} onStarted={refresh} onClose={() => setForm(null)} />
+      )}
     </>
+  );
+}
+
+type BackfillButtonProps = {
+  readonly schedule: ScheduleRecord;
+  readonly onStart: () => void;
+  readonly onCancel: () => void;
+};
+
+/** A schedule has one backfill at a time. */
+function BackfillButton({ schedule, onStart, onCancel }: BackfillButtonProps) {
+  const isRunning = schedule.backfill?.state === "running";
+  const operation = isRunning ? "Schedules.CancelBackfill" : "Schedules.BackfillSchedule";
+  return (
+    <Allowed to={operation} owner={schedule.by} schedule={schedule.name}>
+      <button type="button" onClick={isRunning ? onCancel : onStart}>
+        {isRunning ? "Cancel backfill" : "Backfill"}
+      </button>
+    </Allowed>
   );
 }
 

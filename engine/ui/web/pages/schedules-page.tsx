@@ -18,13 +18,13 @@ import {
   statusMark,
   withTriggers,
 } from "../../view/schedule-text.ts";
-import { changeSchedule } from "../actions.ts";
 import { Allowed, CurrentUser } from "../allowed.tsx";
 import { RunSchedule } from "../forms/run-schedule.tsx";
 import { Link } from "../parts/link.tsx";
 import { StatusCounts, StatusLink } from "../parts/status-link.tsx";
 import { TableHead } from "../parts/table-head.tsx";
 import { go, queryString } from "../route.ts";
+import { changeSchedule } from "../schedule-actions.ts";
 import { relativeTime, timeIn } from "../times.ts";
 import { every, placeholderOf, REPORT_MILLIS, useRequest } from "../use-request.ts";
 import { NoSchedules } from "./overview-page.tsx";

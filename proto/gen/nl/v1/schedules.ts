@@ -637,6 +637,8 @@ export interface BackfillScheduleResponse {
    * or "carried", and waiting runs that are "held", or "released" by another date.
    */
   effects: RunEffect[];
+  /** What else the range does not show, one sentence each. A dry run has the same. */
+  notes: string[];
 }
 
 export interface BackfillTime {
@@ -4812,7 +4814,7 @@ export const BackfillScheduleRequest: MessageFns<BackfillScheduleRequest> = {
 };
 
 function createBaseBackfillScheduleResponse(): BackfillScheduleResponse {
-  return { index: 0, timezone: "", times: [], backfill: undefined, effects: [] };
+  return { index: 0, timezone: "", times: [], backfill: undefined, effects: [], notes: [] };
 }
 
 export const BackfillScheduleResponse: MessageFns<BackfillScheduleResponse> = {
@@ -4831,6 +4833,9 @@ export const BackfillScheduleResponse: MessageFns<BackfillScheduleResponse> = {
     }
     for (const v of message.effects) {
       RunEffect.encode(v!, writer.uint32(42).fork()).join();
+    }
+    for (const v of message.notes) {
+      writer.uint32(50).string(v!);
     }
     return writer;
   },
@@ -4888,6 +4893,14 @@ export const BackfillScheduleResponse: MessageFns<BackfillScheduleResponse> = {
             message.effects.push(RunEffect.decode(reader, reader.uint32()));
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.notes.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4912,6 +4925,7 @@ export const BackfillScheduleResponse: MessageFns<BackfillScheduleResponse> = {
       ? Backfill.fromPartial(object.backfill)
       : undefined;
     message.effects = object.effects?.map((e) => RunEffect.fromPartial(e)) || [];
+    message.notes = object.notes?.map((e) => e) || [];
     return message;
   },
 };
