@@ -9,6 +9,9 @@ const errorOf = (line: string): Promise<string> =>
 
 test.each([
   ["user add ann", "nl certs issue"],
+  ["schedule rerun etl", "nl rerun NAME"],
+  ["schedule logs etl", "nl logs NAME"],
+  ["flow logs etl", "nl logs NAME"],
   ["schedule rename a b", "history stays"],
   ["schedule mv a b", "--previous-result"],
   ["schedule rename a b", "nl schedule pause OLD"],

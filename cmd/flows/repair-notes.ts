@@ -17,7 +17,7 @@ type Remainder = NonNullable<RerunPlan["remainder"]>;
 const NAMED_STEPS_MAX = 8;
 
 export const resumeCommand = (flowId: string, changes: RunChanges | undefined): string =>
-  withVersions(`nl flow rerun --failed ${flowId}`, changes);
+  withVersions(`nl rerun --failed ${flowId}`, changes);
 
 /** For a rerun of a scheduled run: whether it counts, and whose it is. */
 export function runChangeNotes(changes: RunChanges | undefined, isEarlier: boolean): string[] {

@@ -1,5 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
-import { withVersions } from "../../engine/model/notes/run-changes.ts";
+import { hasOtherDefinition, otherRunHint } from "../../engine/model/notes/run-changes.ts";
 import { switchFlag, valueFlag } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
@@ -81,13 +81,14 @@ export async function submitRerun(
 /** The job to rerun for a run that has no flow. */
 export function jobToRerun(run: NamedRun, onlyFailed: boolean): string {
   const job = onlyJob(run);
-  const { schedule, state } = run.flow;
-  if (state === "running" || (onlyFailed && state === "completed")) {
-    const hint =
-      state === "running"
-        ? `nl wait ${schedule} --date ${run.date}`
-        : withVersions("omit --failed", run.flow.runChanges);
-    throw nlFailure("wrong_state", `${runName(run.flow)} is ${state}`, hint);
+  const { schedule, state, runChanges } = run.flow;
+  const rejection = (hint: string) =>
+    nlFailure("wrong_state", `${runName(run.flow)} is ${state}`, hint);
+  if (state === "running") throw rejection(`nl wait ${schedule} --date ${run.date}`);
+  if (onlyFailed && state === "completed") {
+    const toChange =
+      "; to repeat this one with the changed schedule, replace --failed with --current";
+    throw rejection(otherRunHint(schedule) + (hasOtherDefinition(runChanges) ? toChange : ""));
   }
   return onlyFailed ? job.id : run.wholeJobId;
 }

@@ -19,13 +19,15 @@ export function deletedElementsNote(
     : null;
 }
 
-/** `name` is a pattern for the steps, or empty for all. */
+/** `name` is a pattern for the steps. It and `states` are empty for all. */
 export function deletedStepNotes(
   run: NamedRun | null,
   name: string | undefined,
+  states: readonly string[] = [],
 ): readonly string[] {
   const isSelected = patternTest(name || "*");
   return (run?.steps ?? [])
     .filter((step) => step.job?.spec === undefined && isSelected(step.name))
+    .filter(({ job }) => !job?.state || states.length === 0 || states.includes(job.state))
     .map((step) => `the latest job of step ${step.name} has been deleted`);
 }

@@ -2,6 +2,7 @@ import type { Client, Job } from "../../engine/client/client.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import type { Invocation } from "../cli/invocation.ts";
+import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -37,6 +38,9 @@ const { since: _since, until: _until, ...WHICH_ARGS } = SELECT_ARGS;
 /** With one of these flags, a filter also selects the jobs that a rerun has replaced. */
 const KEEPS_REPLACED = ["state", "all", "attempt"];
 
+/** These select one piece of work. The other filters select from the cluster's whole past. */
+const BATCH_FLAGS = ["label", "name", "flow", "array"];
+
 export const logs = command({
   name: "logs",
   summary: "Print the stdout and stderr of jobs",
@@ -70,18 +74,26 @@ export const logs = command({
     const options = readLogOptions(invocation, world);
     const given = { invocation: invocation.without("since"), world };
     const schedule = await wholeSchedule(client, { invocation, world });
+    const gaps = new Set<string | null>();
     const jobs = await (schedule === null
-      ? jobsToRead(client, given)
+      ? jobsToRead(client, given, gaps)
       : selectAllRuns(client, given, { schedule, since: options.since }));
     const parts = hasAllAttempts(invocation) ? await eachAttempt(client, jobs) : jobs;
     if (parts.length === 0 && jobs.length > 0) world.err("no attempts match\n");
     const format = outputFormat(invocation);
     const reading = { options: { ...options, skipsDenied: schedule !== null }, format, world };
-    return readLogs(client, withLabels(parts), reading);
+    const code = await readLogs(client, withLabels(parts), reading);
+    const isPartial = options.failsAtGap && gaps.values().some(Boolean);
+    return code === 0 && isPartial ? EXIT_PARTLY_FAILED : code;
   }),
 });
 
-async function jobsToRead(client: Client, context: CommandContext): Promise<readonly NamedJob[]> {
+/** Adds a note to `gaps` for the selected steps and elements that have been deleted. */
+async function jobsToRead(
+  client: Client,
+  context: CommandContext,
+  gaps: Set<string | null>,
+): Promise<readonly NamedJob[]> {
   const { invocation, world } = context;
   const isOfName = ["flow", "name"].some((flag) => invocation.text(flag));
   const selections = await selectJobs(client, context, {
@@ -93,13 +105,18 @@ async function jobsToRead(client: Client, context: CommandContext): Promise<read
     marksReplaced: omitsReplaced(invocation),
     expandsArrays: true,
   });
-  const reading = { ...context, notes: new Set<string | null>(), fetched: new Map<string, Job>() };
+  const reading = {
+    ...context,
+    gaps,
+    notes: new Set<string | null>(),
+    fetched: new Map<string, Job>(),
+  };
   const parts = await Promise.all(selections.map((one) => expandSelection(client, one, reading)));
   // Two words may mean the same job.
   const jobs = [...new Map(parts.flat().map((one) => [one.id, one])).values()];
   const { notes, fetched } = reading;
   noteReplacedJobs(jobs, world);
-  printRepairNotes(notes, world);
+  printRepairNotes([...gaps, ...notes], world);
   if (jobs.length === 0) {
     await checkStepName(client, selections[0]?.run, invocation);
     world.err("no jobs match\n");
@@ -113,6 +130,7 @@ async function jobsToRead(client: Client, context: CommandContext): Promise<read
 
 type Reading = CommandContext & {
   readonly notes: Set<string | null>;
+  readonly gaps: Set<string | null>;
   /** The jobs that were selected by a word. */
   readonly fetched: Map<string, Job>;
 };
@@ -121,14 +139,14 @@ type Reading = CommandContext & {
 async function expandSelection(
   client: Client,
   selection: Selection,
-  { invocation, world, notes, fetched }: Reading,
+  { invocation, world, notes, gaps, fetched }: Reading,
 ): Promise<readonly Selected[]> {
   const { run, isListed, filter } = selection;
   const { flow = "" } = filter;
   noteOutcome(run?.flow, world);
-  for (const note of deletedStepNotes(run, filter.name)) notes.add(note);
   const defaults = defaultStates(invocation, run !== null && isNamed(invocation));
   const { states = [] } = selectionOf(invocation, world, defaults);
+  for (const note of deletedStepNotes(run, filter.name, states)) gaps.add(note);
   const listed = await jobsOf([selection]);
   const isGrouped = omitsReplaced(invocation) && isListed;
   const printed = new Set(isGrouped ? listed.map(({ id }) => id) : []);
@@ -140,7 +158,7 @@ async function expandSelection(
       const isWithRerun = one.replaced !== undefined || printed.has(job.newerRun ?? "");
       if (!latestRuns && !isWithRerun) noteNewerRun(job, world);
       notes.add(outOfDateNote(job));
-      if (hasAllFinished(states)) notes.add(deletedElementsNote(job, found, latestRuns));
+      if (hasAllFinished(states)) gaps.add(deletedElementsNote(job, found, latestRuns));
     });
   };
   return withLatestOutput(await expandGroups(inOutputOrder(listed, { isGrouped, flow }), expand));
@@ -183,12 +201,13 @@ const hasAllAttempts = (invocation: Invocation): boolean => invocation.text("att
 const hasAllFinished = (states: readonly string[]): boolean =>
   states.length === 0 || FINISHED_STATES.every((state) => states.includes(state));
 
-/** Following a run includes the steps that have finished, as following a job includes its past. */
+/** Following a run or a batch includes its finished jobs, as following a job includes its past. */
 function defaultStates(invocation: Invocation, isRun: boolean): readonly string[] {
   // A job that waits for a retry has earlier attempts.
   if (hasAllAttempts(invocation)) return [...LIVE_STATES, ...FINISHED_STATES];
   if (!invocation.isSet("follow")) return ["running", ...FINISHED_STATES];
-  return isRun ? [...LIVE_STATES, ...FINISHED_STATES] : LIVE_STATES;
+  const isWhole = isRun || BATCH_FLAGS.some((flag) => invocation.isGiven(flag));
+  return isWhole ? [...LIVE_STATES, ...FINISHED_STATES] : LIVE_STATES;
 }
 
 function readLogOptions(invocation: Invocation, world: World): LogOptions {

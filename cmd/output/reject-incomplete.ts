@@ -1,5 +1,5 @@
 import type { Job } from "../../engine/client/client.ts";
-import { incompleteWork } from "../../engine/model/jobs/incomplete-work.ts";
+import { incompleteWork, outOfDateWork } from "../../engine/model/jobs/incomplete-work.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { type NamedRun, runName } from "../schedules/named-run.ts";
@@ -19,4 +19,7 @@ export function rejectIncompleteBatch(
     throw new NlFailure(incompleteWork(runName(run.flow), run.flow.state, COMPLETED_ONLY));
   const failed = jobs.find(({ state }) => state === "failed" || state === "cancelled");
   if (failed) throw new NlFailure(incompleteWork(`job ${failed.id}`, failed.state, COMPLETED_ONLY));
+  const stale = jobs.find(({ standing }) => standing?.outOfDate)?.standing;
+  if (stale)
+    throw new NlFailure(outOfDateWork(stale, "to read them anyway, add --state completed"));
 }

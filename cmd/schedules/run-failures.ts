@@ -121,7 +121,7 @@ export function printRepairHint(
   const isOneJob = steps.length === 1 && steps[0]?.job?.spec?.array === undefined;
   const repair = isOneJob
     ? `to repeat it: nl rerun ${words}`
-    : `to resume it: nl flow rerun ${words} --failed`;
+    : `to resume it: nl rerun ${words} --failed`;
   const hint = `to read it: nl logs ${words} --state failed; ${repair}`;
   const changes = flow?.runChanges;
   const whole = changes

@@ -173,6 +173,6 @@ function remarkLines(job: ReportedJob): readonly string[] {
 function repairLines({ id, runChanges }: ReportedJob): readonly string[] {
   if (runChanges === undefined) return [];
   const { isReplaced, flowId } = runChanges;
-  const command = flowId === "" ? `nl rerun --failed ${id}` : `nl flow rerun --failed ${flowId}`;
+  const command = `nl rerun --failed ${flowId || id}`;
   return [isReplaced ? REPLACED_TEXT : withVersions(`to resume it: ${command}`, runChanges)];
 }

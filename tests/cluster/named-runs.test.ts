@@ -145,7 +145,7 @@ describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
 
     test("by a backfill", () => {
       expect(backfill.stderr).toContain(FAILURE);
-      expect(backfill.stderr).toContain("flow rerun sales --date 2020-01-02 --failed");
+      expect(backfill.stderr).toContain("nl rerun sales --date 2020-01-02 --failed");
     });
 
     test.each(["flow show sales", "flow wait sales", "logs sales --state failed"])(

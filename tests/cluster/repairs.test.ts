@@ -51,12 +51,16 @@ test("every reader notes an out-of-date step, with a command that updates it", a
   await runFlow("stale", []);
 
   const rerun = await nl("rerun --flow stale --name merge --wait");
+  const publish = await idOf("stale", "publish");
   const readers = await Promise.all([
-    nl("result --flow stale publish"),
-    nl("cp --flow stale publish:out copied"),
+    nl(`result ${publish}`),
+    nl(`cp ${publish}:out copied`),
     nl("logs --flow stale --name publish"),
-    nl(`logs ${await idOf("stale", "publish")}`),
+    nl(`logs ${publish}`),
   ]);
+  const byName = await Promise.all(
+    ["result --flow stale publish", "cp --flow stale publish:out named"].map(nl),
+  );
   const [shown, json, waited] = await Promise.all(
     ["flow show stale", "flow show stale -o json", "flow wait stale"].map(nl),
   );
@@ -66,6 +70,8 @@ test("every reader notes an out-of-date step, with a command that updates it", a
     expect(stderr).toContain("nl: step publish is out of date: merge has changed since it ran;");
     expect(code).toBe(0);
   }
+  for (const { code, stdout, stderr } of byName)
+    expect([code, stdout, stderr]).toEqual([4, "", expect.stringContaining("is out of date")]);
   expect(shown?.stdout).toMatch(/! +publish .* out of date: merge has changed/);
   expect(JSON.parse(json?.stdout ?? "")).toMatchObject({ state: "completed", outOfDateSteps: 1 });
   expect(waited?.code).toBe(0);
@@ -193,7 +199,7 @@ test("hints offer a fix that was applied, and a rerun in a replaced run says so"
   const replaced = await nl(`rerun ${step.stdout.trim()} --original`);
 
   expect(unchanged.stderr).toEndWith(
-    `nl flow rerun etl --date ${DAY} --failed (after applying a fix, add --current)\n`,
+    `nl rerun etl --date ${DAY} --failed (after applying a fix, add --current)\n`,
   );
   expect(hinted.stderr).toContain(
     "--failed (the schedule has changed: add --current or --original)",

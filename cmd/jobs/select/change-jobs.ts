@@ -79,7 +79,10 @@ export const changeCommand = <T>(options: ChangeOptions<T>): NlCommand =>
   selectingCommand(options, (client, context) => changeJobs(client, context, options));
 
 /** Like `changeCommand`, for a command that has work to do before or after `changeJobs`. */
-export function selectingCommand<T>(options: Omit<ChangeOptions<T>, "call">, run: Run): NlCommand {
+export function selectingCommand<T>(
+  options: Omit<ChangeOptions<T>, "call" | "word">,
+  run: Run,
+): NlCommand {
   const { name, summary, examples, args = {}, repeat = [], selecting = [] } = options;
   const { positionals } = SOME_JOBS;
   return command({

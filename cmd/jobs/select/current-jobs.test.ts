@@ -24,6 +24,7 @@ async function nl(line: string, stdin = "") {
   const write = async (bytes: Uint8Array) => void printed.push(bytes);
   const ran = await repository.nl(line.split(" "), {
     target: () => ({ write, truncate: () => false }),
+    stdin,
     async *inputLines() {
       yield* stdin.split("\n");
     },
@@ -192,3 +193,61 @@ test.each([true, false])(
     });
   },
 );
+
+test("following a filter includes the jobs that have finished", async () => {
+  await submit("b=follow", line("a", {}));
+
+  expect((await nl("logs -f -l b=follow")).rows).toEqual(["a"]);
+  expect((await nl("logs -f -l b=follow --state running")).rows).toEqual([]);
+});
+
+const step = (more = {}) => ({ run: "work", env: { ROW: "row" }, result: "r.json", ...more });
+
+async function runFlow(name: string): Promise<readonly string[]> {
+  await nl(
+    "flow run - --wait",
+    JSON.stringify({ name, jobs: { x: step(), y: step({ after: "x" }) } }),
+  );
+  return (await nl(`flow show ${name} -q`)).lines;
+}
+
+test("only an id or a state chooses the result of a step that is out of date", async () => {
+  const [, y] = await runFlow("stale");
+  await nl("rerun stale --only x --wait");
+  const isRejected = async (words: string) =>
+    /^error: step y is out of date/m.test((await nl(`result ${words}`)).err);
+
+  for (const words of ["stale --name y", "--flow stale y", "--flow stale", "--name y"])
+    expect([words, await isRejected(words)]).toEqual([words, true]);
+  for (const words of [`${y}`, "stale --name x", "--flow stale --state completed"])
+    expect([words, await isRejected(words)]).toEqual([words, false]);
+});
+
+test("redirected logs fail if a step has been deleted", async () => {
+  const [, y] = await runFlow("partial");
+  await nl(`rm --yes ${y}`);
+
+  expect(await nl("logs partial")).toMatchObject({ code: 8, rows: ["row"] });
+  expect((await nl("logs partial --name x")).code).toBe(0);
+  expect((await nl("logs partial --state failed")).code).toBe(0);
+});
+
+test("redirected logs fail if an element has been deleted", async () => {
+  const [id] = (await submit("b=gap", line("gap", {}, { array: { count: 2 } }))).lines;
+  const [rerun] = (await nl(`rerun ${id}/0 --wait -q`)).lines;
+  await nl(`rm --yes ${id}`);
+
+  expect(await nl("logs gap")).toMatchObject({ code: 8, rows: ["gap0"] });
+  expect((await nl(`logs ${rerun}`)).code).toBe(0);
+});
+
+test("the dry run of a job's rerun starts nothing, and is rejected if the rerun would be", async () => {
+  const [id] = (await submit("b=dry", line("dry", {}))).lines;
+  const dryRun = (flags: string) => nl(`rerun dry --dry-run ${flags}`);
+
+  expect(await dryRun("--wait")).toMatchObject({ code: 0, lines: [`${id} would run again`] });
+  expect(await dryRun("--failed")).toMatchObject({ code: 4, lines: [] });
+  expect(await dryRun("--set retrys=1")).toMatchObject({ code: 2, lines: [] });
+  expect((await dryRun("--current")).code).not.toBe(0);
+  expect((await nl("ps -q --all -l b=dry")).lines).toEqual([`${id}`]);
+});

@@ -288,6 +288,19 @@ test("an older success does not stand in for a failed run whose jobs were delete
   expect(await nl("status erased")).toMatchObject({ code: 3, out: "" });
 });
 
+test.each([STEPS, "{dump: {run: dump}}"])(
+  "a repair of a schedule's good run points to the other runs: %s",
+  async (jobs) => {
+    runTasks();
+    await runSchedule("good", jobs);
+
+    const { code, err } = await nl("rerun good --failed");
+
+    expect(code).toBe(4);
+    expect(err).toContain("hint: to repair another run: nl rerun good --failed --date DATE");
+  },
+);
+
 test("neither another user's job nor another schedule's step makes a name ambiguous", async () => {
   runTasks();
   await runSchedule("check", "{one: {run: one}, two: {run: two}}");

@@ -102,6 +102,6 @@ function notApproved(view: ClusterView, job: Job): NlError {
     return nlError("wrong_state", message, `approve it first: nl approve ${job.id}`);
   }
   const flow = originalFlow(view, job);
-  const rerun = flow === "" ? `nl rerun ${job.id}` : `nl flow rerun ${flow} --from-step ${name}`;
+  const rerun = flow === "" ? `nl rerun ${job.id}` : `nl rerun ${flow} --from-step ${name}`;
   return nlError("wrong_state", message, `request a new approval: ${rerun}`);
 }

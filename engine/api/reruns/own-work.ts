@@ -110,7 +110,7 @@ const changesWork = ({ schedule }: ScheduledRun): NlError =>
 const stepHasOtherWork = (view: ClusterView, run: ScheduledRun, step: string): NlError =>
   hasOtherWork(run, {
     subject: `step ${step}`,
-    command: `nl flow rerun ${run.flowId} --current --from-step ${step}`,
+    command: `nl rerun ${run.flowId} --current --from-step ${step}`,
     deleted: deletedRerun(view, run, step),
   });
 

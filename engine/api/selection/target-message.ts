@@ -1,5 +1,6 @@
 import { type OneJob, Target } from "../../../proto/gen/nl/v1/selection.ts";
-import { incompleteWork } from "../../model/jobs/incomplete-work.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { incompleteWork, outOfDateWork } from "../../model/jobs/incomplete-work.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { stepOutcomes } from "../../state/flows/failed-dependencies.ts";
 import { flowById } from "../../state/flows/flow.ts";
@@ -9,6 +10,7 @@ import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { flowOutcome, flowState } from "../../state/lineage/flow-outcome.ts";
 import { currentFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
 import { describeJob } from "../jobs/get-job.ts";
+import { jobStanding } from "../reruns/job-standing.ts";
 import { chooseStep, runSubject } from "./choose-step.ts";
 import type { Found, FoundJob, FoundRun, Selecting } from "./find-target.ts";
 
@@ -36,7 +38,7 @@ function jobFields(selecting: Selecting, found: FoundJob, detail: Detail): Parti
   const runs = isElement(job) ? null : ownRuns(view, job);
   const state = (isByName && runs?.state) || job.state;
   const jobs = (isByName && runs?.jobs) || [job];
-  const isIncomplete = isByName && detail.oneJob?.reads && state !== "completed";
+  const isRead = isByName && Boolean(detail.oneJob?.reads);
   return {
     id: job.id,
     state,
@@ -45,7 +47,7 @@ function jobFields(selecting: Selecting, found: FoundJob, detail: Detail): Parti
     wholeJobId: runs?.full.id ?? job.id,
     wholeState: runs?.state ?? job.state,
     hasFailedRun: hasFailedRun(view, job),
-    ...(isIncomplete && { incomplete: incompleteWork(`job ${job.id}`, state, readAnyway(job)) }),
+    incomplete: isRead ? rejectRead(view, job, state) : undefined,
   };
 }
 
@@ -64,6 +66,14 @@ function runFields(selecting: Selecting, found: FoundRun, detail: Detail): Parti
   const isIncomplete = isByName && detail.oneJob.reads && own !== "completed";
   const incomplete = isIncomplete && incompleteWork(runSubject(run), own, readAnyway(job));
   return { ...ofStep, ...fields, ...(incomplete && { incomplete }) };
+}
+
+function rejectRead(view: ClusterView, job: Job, state: string): NlError | undefined {
+  if (state !== "completed") return incompleteWork(`job ${job.id}`, state, readAnyway(job));
+  const standing = jobStanding(view, job);
+  return (
+    standing?.outOfDate && outOfDateWork(standing, `to read them anyway, use the id ${job.id}`)
+  );
 }
 
 function readAnyway({ id, scheduled }: Job): string {

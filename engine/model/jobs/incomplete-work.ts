@@ -12,3 +12,14 @@ export const incompleteWork = (subject: string, state: string, hint: string): Nl
     `${subject} ${ENDINGS[state] ?? "has not finished"}, so its files and result may be incomplete`,
     hint,
   );
+
+/** Its files and result were made from earlier inputs, and look like any others. */
+export const outOfDateWork = (
+  { step, flowId }: { readonly step: string; readonly flowId: string },
+  readAnyway: string,
+): NlError =>
+  nlError(
+    "wrong_state",
+    `step ${step} is out of date, so its files and result do not match the steps before it`,
+    `to update it: nl rerun --failed ${flowId}; ${readAnyway}`,
+  );

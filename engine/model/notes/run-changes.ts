@@ -35,7 +35,7 @@ export const REPLACED_TEXT = "a backfill has replaced this run";
 
 export const replacedText = ({ schedule, date }: RunChanges): string =>
   `${REPLACED_TEXT}, so a rerun has the old run's inputs and does not count for its date; ` +
-  `for the run that counts: nl flow rerun ${schedule} --date ${date}`;
+  `for the run that counts: nl rerun ${schedule} --date ${date}`;
 
 export const takeOverText = ({ newOwner, command }: TakeOver): string =>
   `the schedule now belongs to ${newOwner}, but a rerun keeps the earlier definition and owner; ` +
@@ -54,6 +54,8 @@ export const currentCommand = (
   jobId: string,
   { flowId, step }: Pick<RunChanges, "flowId" | "step">,
 ): string =>
-  flowId === ""
-    ? `nl rerun ${jobId} --current`
-    : `nl flow rerun ${flowId} --only ${step} --current`;
+  flowId === "" ? `nl rerun ${jobId} --current` : `nl rerun ${flowId} --only ${step} --current`;
+
+/** For the repair of a good run. The user probably means another day, and should not repeat this one. */
+export const otherRunHint = (schedule: string): string =>
+  `to repair another run: nl rerun ${schedule} --failed --date DATE; for the dates: nl schedule history ${schedule}`;

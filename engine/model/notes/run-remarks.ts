@@ -90,7 +90,7 @@ const TEXTS = {
   }),
   "still-skipped": ({ step, schedule }: Facts) => ({
     message: `${step} is still skipped after the rerun of a step before it`,
-    remedy: `to run it: nl flow rerun ${schedule} --date DATE --from-step ${step}`,
+    remedy: `to run it: nl rerun ${schedule} --date DATE --from-step ${step}`,
   }),
   "partial-rerun": ({ step, cause }: Facts) => ({
     message: `rerun ${cause} found only a part of its input, which ${step} did not receive`,

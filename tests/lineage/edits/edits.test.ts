@@ -233,7 +233,7 @@ describe("a waiting run", () => {
     const remedy = nl.remedy("report");
     nl.rerunFailed();
 
-    expect(remedy).toContain("nl flow rerun load --date 2027-03-01T18:00:00Z --failed");
+    expect(remedy).toContain("nl rerun load --date 2027-03-01T18:00:00Z --failed");
     expect(effects).toEqual(["held report 01T20", "held index 01T18"]);
     expect(nl.runs("report")).toEqual(["01T20 completed"]);
   });

@@ -75,7 +75,7 @@ test("a late repair is rejected after a carry step that passes no files", async 
   load.passHours(1, { extract: "1", load: FAILED });
   load.passHours(1, { extract: "2" });
   const failed = context.replica.view.jobs.values().find(({ state }) => state === "failed");
-  const command = `nl flow rerun ${load.run(1).flowId}`;
+  const command = `nl rerun ${load.run(1).flowId}`;
   const hint = `to read them again: ${command} --failed --from-step extract; to continue without that step: ${command} --from-step load`;
 
   const request = RerunJobRequest.fromPartial({ jobId: failed?.id ?? "", newJobId: newId() });
@@ -122,7 +122,7 @@ test.each([
   const results = (cursor: string) => ({ ["bound" in changes ? "fetch" : "bound"]: cursor });
   load.passHours(1, { ...results("1"), load: FAILED });
   load.passHours(1, results("2"));
-  const command = `nl flow rerun ${load.run(1).flowId}`;
+  const command = `nl rerun ${load.run(1).flowId}`;
 
   expect(await submit(load, 1, { onlyFailed: true })).toMatchObject({
     error: {
@@ -152,7 +152,7 @@ test("the hint of a rejected repair reads the bound again, and keeps --current",
   });
   load.passHours(1, { bound: "1", load: FAILED });
   load.passHours(1, { bound: "2" });
-  const command = `nl flow rerun ${load.run(1).flowId} --current`;
+  const command = `nl rerun ${load.run(1).flowId} --current`;
 
   expect(await submit(load, 1, { onlyFailed: true, options: { current: true } })).toMatchObject({
     error: {

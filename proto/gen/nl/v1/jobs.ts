@@ -594,7 +594,11 @@ export interface RerunJobRequest {
     | number
     | undefined;
   /** Repeat the job as it ran, although its schedule now defines it differently. */
-  original?: boolean | undefined;
+  original?:
+    | boolean
+    | undefined;
+  /** Only validate the request. The response has the id of the earlier job. Since feature level 15. */
+  dryRun?: boolean | undefined;
 }
 
 export interface DebugJobRequest {
@@ -5255,6 +5259,7 @@ function createBaseRerunJobRequest(): RerunJobRequest {
     current: undefined,
     clientLevel: undefined,
     original: undefined,
+    dryRun: undefined,
   };
 }
 
@@ -5280,6 +5285,9 @@ export const RerunJobRequest: MessageFns<RerunJobRequest> = {
     }
     if (message.original !== undefined) {
       writer.uint32(1680).bool(message.original);
+    }
+    if (message.dryRun !== undefined) {
+      writer.uint32(1688).bool(message.dryRun);
     }
     return writer;
   },
@@ -5353,6 +5361,14 @@ export const RerunJobRequest: MessageFns<RerunJobRequest> = {
             message.original = reader.bool();
             continue;
           }
+          case 211: {
+            if (tag !== 1688) {
+              break;
+            }
+
+            message.dryRun = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5377,6 +5393,7 @@ export const RerunJobRequest: MessageFns<RerunJobRequest> = {
     message.current = object.current ?? undefined;
     message.clientLevel = object.clientLevel ?? undefined;
     message.original = object.original ?? undefined;
+    message.dryRun = object.dryRun ?? undefined;
     return message;
   },
 };
