@@ -25,7 +25,8 @@ export function timesPerYear(when: When): number {
 function countTimes(expression: string): number {
   const { minute, hour, pattern } = new CronPattern(expression, undefined, { mode: "5-part" });
   const perDay = minute.filter(Boolean).length * hour.filter(Boolean).length;
-  return perDay * (/(?:\s+\*){3}$/.test(pattern) ? 365 : countDays(expression));
+  const isDaily = pattern.split(/\s+/).slice(-3).join("") === "***";
+  return perDay * (isDaily ? 365 : countDays(expression));
 }
 
 function countDays(expression: string): number {
