@@ -100,12 +100,13 @@ test.each([
   await expect(wait([], { flow: "etl", name }, FAN_OUT)).rejects.toThrow(message);
 });
 
-test.each<Flags>([{ flow: "etl", name: "x*" }, { name: "prat" }, { name: "a", state: ["running"] }])(
-  "the filter %j, which matches no job in any state, is rejected",
-  async (flags: Flags) => {
-    await expect(wait([], flags, FAN_OUT)).rejects.toThrow("no jobs match");
-  },
-);
+test.each<Flags>([
+  { flow: "etl", name: "x*" },
+  { name: "prat" },
+  { name: "a", state: ["running"] },
+])("the filter %j, which matches no job in any state, is rejected", async (flags: Flags) => {
+  await expect(wait([], flags, FAN_OUT)).rejects.toThrow("no jobs match");
+});
 
 test.each<Flags>([{ name: "a", state: ["running"] }, { state: ["running"] }, { all: true }])(
   "%j succeeds if nothing is left to wait for",

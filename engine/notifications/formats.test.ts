@@ -214,5 +214,7 @@ test("a failure whose schedule has changed since is reported with both ways to r
 
   await send(sampleMessage(`${receiver.url}slack`, { format: "slack", jobs }));
 
-  expect(receiver.displayed.at(-1)).toMatch(/--failed f0+ .uses the earlier .* add --current/);
+  expect(receiver.displayed.at(-1)).toMatch(
+    /--failed f0+ .the schedule has changed: add --current or --original/,
+  );
 });

@@ -18,6 +18,7 @@ const HANDLES_LINKS: Readonly<Record<string, number>> = {
   "cmd/output/array-artifacts.ts": 1,
   "cmd/output/cp.ts": 1,
   "cmd/output/expand-arrays.ts": 1,
+  "cmd/output/reject-incomplete.ts": 1,
   "engine/api/access/node-account.ts": 1,
   "engine/api/flows/flows.ts": 1,
   "engine/api/jobs/job-message.ts": 1,

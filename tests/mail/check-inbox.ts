@@ -17,14 +17,23 @@ const ALERT = /\b(alert|resolved) \((\w+)\)/g;
 const DAY = /\d{4}-\d\d-\d\d/g;
 const WORST_FIRST = ["failed", "cancelled", "alert", "resolved", "completed"];
 
+/** Whether an email may report a schedule to a receiver that replaces a dead one. */
+type IsSubstitute = (mail: Delivered, name: string) => boolean;
+
 /** One sentence for each broken property. */
-export function checkInbox(inbox: readonly Delivered[], expected: readonly Expected[]): string[] {
+export function checkInbox(
+  inbox: readonly Delivered[],
+  expected: readonly Expected[],
+  isSubstitute: IsSubstitute,
+): string[] {
   const missing = expected.filter((one) => !inbox.some((mail) => reports(mail, one)));
   const receivers = new Set(expected.map(({ to, name }) => `${to} ${name}`));
   return [
     ...missing.map((one) => `never reported: ${JSON.stringify(one)}`),
     ...inbox.flatMap((mail) => {
-      const unwanted = found(mail.text, NAME).filter((one) => !receivers.has(`${mail.to} ${one}`));
+      const unwanted = found(mail.text, NAME).filter(
+        (name) => !receivers.has(`${mail.to} ${name}`) && !isSubstitute(mail, name),
+      );
       const problems = [
         ...unwanted.map((name) => `it reports ${name} to ${mail.to}`),
         ...(isSummary(mail) ? checkSummary(mail) : checkSubject(mail)),

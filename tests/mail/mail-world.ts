@@ -22,6 +22,8 @@ const SESSION_MILLIS = 100;
 export class MailWorld {
   readonly cluster = new TestCluster({ nodes: 1, featureLevel: FEATURE_LEVEL });
   readonly inbox: Delivered[] = [];
+  /** The emails that the mail server did not accept. */
+  readonly rejected: Delivered[] = [];
   /** The mail server's decision. */
   reject: (mail: Delivered) => DeliveryError | null = () => null;
   readonly #time = new FakeWorld();
@@ -60,7 +62,7 @@ export class MailWorld {
     const send = (message: Message, done: (error: DeliveryError | null) => void): void => {
       const mail = { ...written(message), to: message.to, at: this.now, isRepeated: false };
       const error = this.reject(mail);
-      if (error === null) this.inbox.push(mail);
+      (error === null ? this.inbox : this.rejected).push(mail);
       timers.after(SESSION_MILLIS, () => {
         mail.isRepeated = leadership.hasEnded;
         done(error);

@@ -13,7 +13,7 @@ import { putNightly, scheduledJob } from "../../engine/state/testing/test-schedu
 import { SimRandom } from "../sim/world/sim-random.ts";
 import { runsTier } from "../support/tier.ts";
 import { checkInbox, type Expected, isSummary } from "./check-inbox.ts";
-import { MailWorld } from "./mail-world.ts";
+import { type Delivered, MailWorld } from "./mail-world.ts";
 
 const MINUTE = 60_000;
 const [TEAM, ANN, OPS] = [
@@ -157,7 +157,16 @@ class History {
     this.world.reject = () => null;
     this.world.advance(60 * MINUTE);
     const left = this.world.pending > 0 ? ["notifications are still pending"] : [];
-    return [...left, ...checkInbox(this.world.inbox, this.expected)].slice(0, 3);
+    const isSubstitute = (mail: Delivered, name: string): boolean =>
+      mail.to === TEAM && this.#hadDeadReceiver(name, mail.at);
+    return [...left, ...checkInbox(this.world.inbox, this.expected, isSubstitute)].slice(0, 3);
+  }
+
+  #hadDeadReceiver(name: string, before: number): boolean {
+    const rejected = this.world.rejected.filter(({ at }) => at < before);
+    return (this.#definitions.get(name)?.notify ?? []).some(
+      (receiver) => rejected.filter(({ to }) => to === receiver).length >= 2,
+    );
   }
 }
 
@@ -287,5 +296,6 @@ test("a rejected recipient or message delays no other email, and is retried for 
   world.advance(23 * 60 * MINUTE);
 
   expect(world.pending).toBe(2);
+  expect(world.inbox.at(-1)).toMatchObject({ to: TEAM, subject: expect.stringContaining("etl1") });
   expect(history.problems()).toEqual([]);
 });

@@ -196,8 +196,8 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
   }),
   node("A30", "a server sends an early start for an attempt that is withdrawn", {
     file: "engine/executor/executor.ts",
-    find: "wanted && mayStart(wanted, drain) ?",
-    replace: "wanted ?",
+    find: "wanted && mayStart(wanted, drain) &&",
+    replace: "wanted &&",
   }),
   tested(WAITING_TESTS, "A31", "a waiting start outlives a suspend", {
     file: WAITING,

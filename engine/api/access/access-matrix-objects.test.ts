@@ -54,6 +54,8 @@ const PLAIN_PATHS = [
   /^Cluster\.ListMembers former_node_id$/,
   // Dates, and an id that is compared only with the last backfill of the same schedule.
   /^Schedules\.BackfillSchedule (from|backfill_id)$/,
+  // The name of a file, which the server only stores.
+  /^Schedules\.PutSchedule origin$/,
   // The owner gives that team something, and reaches nothing of it: `access-matrix-sharing.test.ts`.
   /^Schedules\.PutSchedule schedule\.team$/,
   // Dates, and names that only skip a check.

@@ -70,8 +70,12 @@ async function finishedRun(
     job,
     define,
     backfill,
-    rerunJob: (caller = bea) =>
-      cluster.call(caller, JobsService.rerunJob, { jobId: job.id, newJobId: world.newId() }),
+    rerunJob: (caller = bea, original = false) =>
+      cluster.call(caller, JobsService.rerunJob, {
+        jobId: job.id,
+        newJobId: world.newId(),
+        original,
+      }),
     rerunFlow: (options: Partial<RerunOptions> = {}) =>
       cluster.call(bea, FlowsService.rerunFlow, {
         flow: job.links?.flow ?? "",
@@ -216,7 +220,8 @@ describe("a member's rerun", () => {
     const { world, define, rerunJob } = await finishedRun({ steps: ["load"] });
     await define({ version: 1 });
 
-    expect(outcome(await rerunJob(world.as("bea", "operator")))).toBe("allowed");
+    expect(outcome(await rerunJob(world.as("bea", "submitter"), true))).not.toBe("allowed");
+    expect(outcome(await rerunJob(world.as("bea", "operator"), true))).toBe("allowed");
   });
 });
 
@@ -277,7 +282,7 @@ test("a restricted run loses its restriction only for the steps that an administ
   const { world, job, define, rerunFlow } = await finishedRun({}, true, "submitter");
   await define({ version: 1 });
   const spec = specToMessage({ ...specOf(job.spec), labels: {}, timeoutMillis: 60_000 });
-  const changed = { jobId: job.id, newJobId: world.newId(), spec };
+  const changed = { jobId: job.id, newJobId: world.newId(), spec, original: true };
 
   value(await world.cluster.call(world.as("ann"), JobsService.rerunJob, changed));
   world.work(() => {}, 0);

@@ -13,7 +13,7 @@ test.each<[object, string]>([
   [{ ...DAILY, jobs: { a: { run: "true" } }, finally: { b: STEP } }, "cannot be used in finally"],
   [{ ...DAILY, jobs: { a: STEP, b: STEP } }, "is already set on a"],
   [{ ...DAILY, ...STEP, overlap: "allow" }, "cannot be allow with carry"],
-  [{ ...DAILY, ...STEP, ...WEBHOOK }, "deliveries overlap"],
+  [{ ...DAILY, ...STEP, ...WEBHOOK }, "cannot be used with carry"],
   [{ ...DAILY, run: "true", alert: { done_by: "25:00" } }, "must be a time of day"],
   [{ ...WEBHOOK, run: "true", alert: { done_by: "07:00" } }, "requires cron or every"],
 ])("rejects %j", (fields, message) => {

@@ -29,7 +29,7 @@ export async function manageSchedules(r: Runner): Promise<void> {
   await r.nl("schedule next leap 1 --after 2030-01-01", "2032-02-29");
   await r.nl("schedule export leap", 'cron: "0 4 29 2 *"');
   await r.nl("schedule edit leap", /changed +schedule +leap +timezone/, {
-    env: { EDITOR: "sed -i '$a\\    timezone: Europe/London'" },
+    env: { EDITOR: "sed -i 's|timezone: .*|timezone: Europe/London|'" },
   });
   await r.nl("schedule run leap --follow", "leapt");
   await r.nl("schedule backfill leap --from 2024-02-29 --to 2024-02-29 --wait", "completed");
