@@ -87,12 +87,13 @@ function compile(): boolean {
     return true;
   }
   console.log(`compiling ${packages.join(" ")} in ${ENVIRONMENTS.compiled}`);
+  // cronie declares functions with empty parentheses, which mean "no parameters" in GCC's default, C23.
   const script = `${UNSTABLE_APT}
     update deb-src; apt source --download-only "$@"; mkdir -p "$0/bin"
     for name; do (
       tar xf "$name"_*.orig.tar.*; cd "$name"-*/
       ./configure --quiet --prefix=/usr --sysconfdir=/etc --localstatedir=/var --with-pam \\
-        --with-inotify --with-editor=vi
+        --with-inotify --with-editor=vi CFLAGS='-O2 -std=gnu17'
       make --quiet install DESTDIR="$work/root"
     ); done
     cp root/usr/*bin/* "$0/bin"`;
@@ -112,10 +113,12 @@ function unpackDocker(): boolean {
 
 function installPython(): boolean {
   const pip = join(ENVIRONMENTS.python, "bin", "pip");
+  // Compiling an indirect dependency that has no wheel for this Python yet can take many minutes.
+  const options = ["--quiet", "--disable-pip-version-check", "--prefer-binary"];
   console.log(`installing ${packagesFrom("python").join(" ")} in ${ENVIRONMENTS.python}`);
   return (
     (existsSync(pip) || run("python3", "-m", "venv", ENVIRONMENTS.python)) &&
-    run(pip, "install", "--quiet", "--disable-pip-version-check", ...packagesFrom("python"))
+    run(pip, "install", ...options, ...packagesFrom("python"))
   );
 }
 
