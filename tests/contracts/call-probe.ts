@@ -7,11 +7,11 @@ export const CALL_PROBE_TITLE =
 /** The output of `call-probe.c` in every sandbox. */
 export const ALLOWED_BY_PROBE = "list interfaces\nread its child\ntrace its child\n";
 
-/** Returns the path of the program. It is static, so that it runs in any image. */
-export function buildCallProbe(directory: string): string {
+/** Returns the path of the program. A static one runs in any image. */
+export function buildCallProbe(directory: string, linking: "-static" | "-pie" = "-static"): string {
   const program = join(directory, "call-probe");
   const source = join(import.meta.dir, "call-probe.c");
-  const { success, stderr } = Bun.spawnSync(["gcc", "-static", "-o", program, source]);
+  const { success, stderr } = Bun.spawnSync(["gcc", linking, "-o", program, source]);
   if (!success) throw new Error(`${stderr}`);
   chmodSync(program, 0o755);
   return program;

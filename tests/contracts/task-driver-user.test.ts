@@ -15,7 +15,7 @@ import type { DriverStatus } from "../../engine/platform/task-host.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import { isMissing } from "../support/requirements.ts";
-import { ALLOWED_BY_PROBE, CALL_PROBE_TITLE } from "./call-probe.ts";
+import { ALLOWED_BY_PROBE, buildCallProbe, CALL_PROBE_TITLE } from "./call-probe.ts";
 import { DriverLab, type Ran } from "./driver-lab.ts";
 import { ESCAPE_SCRIPT, FORBIDDEN_CALLS_PROGRAM } from "./escapes.ts";
 import { expectKnownLoad, KNOWN_LOAD } from "./known-load.ts";
@@ -209,9 +209,11 @@ function isolates(name: string): void {
   });
 
   test.skipIf(isMissing("gcc"))(CALL_PROBE_TITLE, async () => {
-    const source = readFileSync(join(import.meta.dir, "call-probe.c"), "utf8");
+    // The compiler may be outside the sandbox's view, and a static program exceeds an argument.
+    const program = readFileSync(buildCallProbe(directory, "-pie"), "base64");
+    const script = `echo ${program} | base64 -d >probe; chmod +x probe; ./probe`;
 
-    const { results } = await asUser(name, [`gcc -xc - <<'END' && ./a.out\n${source}END`]);
+    const { results } = await asUser(name, [script]);
 
     expect(results[0]?.stdout).toBe(ALLOWED_BY_PROBE);
   });
