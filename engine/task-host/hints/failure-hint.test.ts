@@ -17,20 +17,22 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 type Run = Partial<JobSpec> & {
   readonly end?: "exited" | "timeout";
   readonly exitCode?: number;
+  readonly isConfined?: boolean;
   readonly exit?: Parameters<typeof failureHint>[0]["exit"];
 };
 
 async function hintFor(
   printed: string,
-  { end = "exited", exitCode = 2, exit = {}, ...fields }: Run,
+  { end = "exited", exitCode = 2, exit = {}, isConfined, ...fields }: Run,
 ): Promise<string> {
   const output = new TaskOutput(mkdtempSync(join(directory, "output")), { keepBytes: 1024 });
   await output.write("stderr", Buffer.from(`${printed}\n`));
   const spec = { ...plainSpec(["x"]), workdir: "/work", ...fields };
   const mounts = [{ source: directory, target: "/work", readOnly: false }];
+  const sandbox = isConfined ? "landlock" : "bubblewrap";
   const hint = await failureHint({
     spec,
-    driver: spec.image !== "" ? "docker" : spec.here === "" ? "bubblewrap" : "plain",
+    driver: spec.image !== "" ? "docker" : spec.here === "" ? sandbox : "plain",
     outcome: { end, exitCode, signal: "", detail: "still running", ...NOT_MEASURED },
     exit,
     output,
@@ -50,6 +52,13 @@ const volumes = [{ source: "data", target: "/data", readOnly: false }];
 
 test.each<[string, Run, string]>([
   ["sh: 0: Cannot fork", {}, PIDS],
+  ["1 test failed", { isConfined: true }, ""],
+  ["rm: /home/a/x: Permission denied", { isConfined: true }, expect.stringContaining("--here")],
+  ["OSError: Function not implemented", { isConfined: true }, expect.stringContaining("doctor")],
+  ["curl: (6) Could not resolve host", { isConfined: true }, expect.stringContaining("--network")],
+  ["curl: (7) Failed to connect to db", { isConfined: true }, expect.stringContaining("--network")],
+  ["Connection refused", { isConfined: true, network: "host" }, ""],
+  ["cat: a: No such file or directory", { isConfined: true }, expect.stringContaining("--upload")],
   ["wc: -: Bad file descriptor", { lacksInput: true, here: "/" }, INPUT],
   ["", { lacksInput: true, command: ["sh", "-ec", "read x"] }, INPUT],
   ["wc: -: Bad file descriptor", {}, ""],

@@ -27,6 +27,9 @@ const NO_NETWORK =
   /Temporary failure in name resolution|Network is unreachable|Could not resolve host|bad address|Temporary failure resolving|EAI_AGAIN|ENETUNREACH|could not translate host name|Failed to establish a new connection: \[Errno -|\(from versions: none\)|dns error/i;
 const CONNECTION_FAILED =
   /Connection refused|ECONNREFUSED|Failed to connect to (?:localhost|127\.)/i;
+const NO_SOCKET = /(?:Failed to|Could ?n[o']t|Unable to) connect/i;
+const DENIED =
+  /Permission denied|Operation not permitted|Function not implemented|\bE(?:ACCES|PERM|NOSYS)\b|PermissionError|AccessDenied/i;
 const NO_FILE = /No such file or directory/;
 const READ_ONLY = /Read-only file system|EROFS/i;
 const UNREADABLE = /Bad file (?:descriptor|number)|EBADF/i;
@@ -50,7 +53,7 @@ export async function failureHint(ended: Ended): Promise<string> {
   const general =
     fullDiskHint(ended.output.directory, matching) || inputHint(spec, matching(UNREADABLE));
   if (general !== "" || ended.driver === "plain") return general;
-  if (ended.driver === "landlock") return confinedHint(spec);
+  if (ended.driver === "landlock") return confinedHint(ended, matching);
   return (
     spaceHint(ended, matching(NO_SPACE)) ||
     readOnlyHint(ended, matching(READ_ONLY)) ||
@@ -59,10 +62,16 @@ export async function failureHint(ended: Ended): Promise<string> {
   );
 }
 
-/** Needs no sign in the output, because programs report a denied access in many ways, or not at all. */
-function confinedHint({ network }: JobSpec): string {
-  const offline = network === "none" ? " and had no network (--network host)" : "";
-  return `the job was confined to its own directories${offline}: write to $TMPDIR instead of /tmp, use --here for your files, or run nl doctor on the node to get a full sandbox`;
+/** A denied socket is reported like a denied file, so that hint names the network too. */
+function confinedHint(ended: Ended, matching: (sign: RegExp) => string[]): string {
+  const isOffline = ended.spec.network === "none";
+  if (matching(DENIED).length > 0) {
+    const offline = isOffline ? " and had no network (--network host)" : "";
+    return `the job was confined to its own directories${offline}: write to $TMPDIR instead of /tmp, use --here for your files, or run nl doctor on the node to get a full sandbox`;
+  }
+  const hasConnected = [NO_NETWORK, NO_SOCKET].some((sign) => matching(sign).length > 0);
+  if (isOffline && hasConnected) return "the job had no network: use --network host";
+  return absenceHint(ended, matching(NO_FILE));
 }
 
 /** The `read` of most shells fails without a message. */
