@@ -70,7 +70,12 @@ export function reportError(
   }
   world.err(`error: ${cleanLine(message)}\n`);
   if (hint !== "") world.err(`hint: ${cleanLine(hint)}\n`);
-  world.err(`code: ${code}\n`);
+  reportCode(code, world);
+}
+
+/** The stable code is for programs, so a terminal does not get it. */
+export function reportCode(code: string, world: World): void {
+  if (!world.errIsTerminal) world.err(`code: ${code}\n`);
 }
 
 function printBug(error: unknown, world: World): void {

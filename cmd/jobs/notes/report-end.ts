@@ -1,4 +1,5 @@
 import type { Job } from "../../../engine/client/client.ts";
+import { reportCode } from "../../cli/report-error.ts";
 import type { World } from "../../cli/world.ts";
 import { failureCode, jobExitCode } from "../job-exit-code.ts";
 import { type ElementReader, NotePrinter } from "./note-printer.ts";
@@ -14,7 +15,7 @@ type Reporting = {
 export async function reportEnd(job: Job, reporting: Reporting): Promise<number> {
   await printNotes(job, reporting);
   const code = failureCode(job);
-  if (code !== null) reporting.world.err(`code: ${code}\n`);
+  if (code !== null) reportCode(code, reporting.world);
   return jobExitCode(job);
 }
 
