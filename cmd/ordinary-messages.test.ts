@@ -24,11 +24,8 @@ test("ps and queue show the owner only if another user has a job there", async (
   expect((await nl("ps -o wide")).out).not.toContain("OWNER");
 });
 
-test("a new name gets no note, and an administrator is not warned of administrators", async () => {
-  const secret = await nl(
-    `secret set key ${repository.write("secret", { key: "x" })}/key`,
-    "admin",
-  );
+test("a new name gets no note", async () => {
+  const secret = await nl(`secret set key ${repository.write("secret", { key: "x" })}/key`);
   const invited = await nl("user invite beatrice --team data", "admin");
 
   expect(secret.err).toBe("secret key is set: nl run --secret key\n");

@@ -1,5 +1,4 @@
 import { createReadStream, existsSync } from "node:fs";
-import type { Client } from "../../engine/client/client.ts";
 import { SECRET_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { command, valueFlag } from "../cli/command.ts";
 import { readUpTo } from "../cli/input/read-up-to.ts";
@@ -8,9 +7,6 @@ import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-
-const ADMINISTRATORS_NOTE =
-  "note: the jobs of administrators can also use it; to prevent that, use a cluster of your own\n";
 
 export const secretSet = command({
   name: "set",
@@ -40,7 +36,6 @@ export const secretSet = command({
       const formerUsers = before?.find((one) => one.name === name)?.users ?? [];
       const notes =
         newNameNote("secret", name, others) +
-        (existed ? "" : await administratorsNote(client)) +
         leftOutWarning(name, formerUsers, users) +
         (await unknownUserWarnings(client, users));
       const use = `${programName(world.env)} run --secret ${name}`;
@@ -51,11 +46,6 @@ export const secretSet = command({
     });
   },
 });
-
-async function administratorsNote(client: Client): Promise<string> {
-  const caller = await client.whoAmI();
-  return caller.ok && caller.value.role === "admin" ? "" : ADMINISTRATORS_NOTE;
-}
 
 /** A user who loses the secret of her receiver cannot be notified of that, or of any failure. */
 function leftOutWarning(name: string, before: readonly string[], after: readonly string[]): string {
