@@ -69,7 +69,7 @@ broken: ; @echo partial >$@; exit 7
 never: broken ; @touch $@
 slow%: ; @echo partial >$@; sleep 600
 `;
-  const directory = project("make", { Makefile, "make.env": recipe("GREETING") });
+  const directory = project("make", { Makefile });
   const make = (goals: string) => start(`exec ${recipe("make -j")} ${goals}`, directory);
 
   test("runs each recipe as a job, with its variables, quoting and output", async () => {
