@@ -63,19 +63,31 @@ test.each([
 
 test.each([
   ["grep¦a{2}¦a{2}¦{}", "grep 'a{2}' 'a{2}' x", "{2} stays text"],
-  ["-n2¦echo¦s={1/.}¦{}", "echo 's={1/.}' x", "{1/.} stays text"],
   ["--colsep¦,¦echo¦s={2}¦{1}", "echo 's={2}' x", "the last column is {1}"],
-  ["echo¦slot={%}", "echo 'slot={%}' x", "{%} stays text"],
   ["echo¦{sample}", "echo '{sample}' x", "names need --header"],
-  ["--header¦echo¦{sampel}¦:::¦sample¦x", "echo '{sampel}' x", "the columns are sample"],
-  ["--header¦echo¦{sample.}¦:::¦Sample¦x", "echo '{sample.}' x", "did you mean {Sample.}?"],
-  ["-e¦A={/}¦echo", "echo x", "{/} in the variable A stays text"],
+  ["-e¦JSON={}¦echo", "echo x", "{} in the variable JSON stays text"],
   ["--shell¦echo a{1} {}", "echo a{1} x", "{1} stays text"],
 ])("%s warns once about what stays text", async (line, command, warning) => {
   const { out, err } = await dryRun(line, "x\n");
 
   expect(out).toBe(`${command}\n`);
   expect(err.trimEnd().split("\n")).toEqual([expect.stringContaining(warning)]);
+  expect(await dryRun(`--accept¦unexpanded-text¦${line}`, "x\n")).toEqual({ out, err: "" });
+});
+
+test.each([
+  ["-n2¦echo¦s={1/.}¦{}", "echo 's={1/.}' x", "{1/.} stays text"],
+  ["echo¦slot={%}", "echo 'slot={%}' x", "{%} stays text"],
+  ["--header¦echo¦{sampel}¦:::¦sample¦x", "echo '{sampel}' x", "the columns are sample"],
+  ["--header¦echo¦{sample.}¦:::¦Sample¦x", "echo '{sample.}' x", "did you mean {Sample.}?"],
+  ["-e¦A={/}¦echo", "echo x", "{/} in the variable A stays text"],
+])("%s is rejected, until its text is accepted", async (line, command, error) => {
+  const rejected = await dryRun(line, "x\n");
+  const accepted = await dryRun(`--accept¦unexpanded-text¦${line}`, "x\n");
+
+  expect(rejected).toEqual({ out: "", err: expect.stringContaining(error) });
+  expect(rejected.err).toContain("--accept unexpanded-text");
+  expect(accepted).toEqual({ out: `${command}\n`, err: "" });
 });
 
 const THOUSAND = Array.from({ length: 1_000 }, (_, at) => at).join("¦");

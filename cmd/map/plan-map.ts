@@ -1,9 +1,16 @@
+import {
+  checkError,
+  errorsAmong,
+  type FailedCheck,
+  warningTexts,
+} from "../../engine/documents/checks.ts";
 import { plainSpec } from "../../engine/documents/jobs/plain-spec.ts";
 import { specError } from "../../engine/documents/jobs/spec-error.ts";
 import { itemSizeError, itemValuesError } from "../../engine/model/job-fields/item-rules.ts";
 import { hasLayout, splitValues } from "../../engine/model/job-fields/item-values.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { specFlags } from "../jobs/submit/spec-flags.ts";
@@ -51,8 +58,16 @@ export async function planMap(
   const { command, spec, placeholders } = build(table, uploads.storeItems(createItemList(items)));
   checkItems(spec, items);
   for (const [field, text] of otherFields(spec)) placeholders.checkField(field, text);
-  for (const warning of placeholders.warnings) world.err(`warning: ${warning}\n`);
+  reportChecks(placeholders.checks, invocation.text("accept"), world);
   return { spec, items, command };
+}
+
+/** `nl validate --lint` cannot read a command line, so the guesses are printed here. */
+function reportChecks(checks: readonly FailedCheck[], accept: string | null, world: World): void {
+  const [error] = errorsAmong(checks, accept);
+  if (error !== undefined) throw new NlFailure(checkError(error));
+  for (const text of warningTexts(checks, { accept, isLint: true }))
+    world.err(`warning: ${text}\n`);
 }
 
 const scripts = ({ items, layout }: ItemTable): readonly string[] =>

@@ -1,3 +1,4 @@
+import type { FailedCheck } from "../../engine/documents/checks.ts";
 import { cleanLine, clip } from "../../engine/lib/text/clean-text.ts";
 import type { Placeholder } from "../../engine/model/job-fields/item-placeholders.ts";
 import { itemWidth } from "../../engine/model/job-fields/item-values.ts";
@@ -18,21 +19,25 @@ const KEY_AND_FORM = /^(.*?)(\.|\/|\/\/|\/\.|)$/s;
 const SYMBOLIC = /^(?:-?\d*[./+]{0,4}|##?|%|-?\d*=.*=)$/s;
 const NAMED = /^[\p{L}_][\p{L}\p{N}_-]*(?: [\p{L}\p{N}_-]+)*(?:\.|\/|\/\/|\/\.|)$/u;
 const SHELL_WORD_EDGE = /^[\s;&|()<>`"']?$/;
-const WARNINGS_MAX = 10;
+/** An empty object of JSON, or the count of a regular expression. */
+const ORDINARY = /^\d*$/;
+const CHECKS_MAX = 10;
 
 /** Replaces the placeholders in texts, and collects what only looks like one. */
 export class WrittenPlaceholders {
   /** How many have been replaced. */
   count = 0;
   readonly #columns: Columns;
-  readonly #warnings = new Map<string, string>();
+  readonly #checks = new Map<string, FailedCheck>();
 
   constructor(columns: Columns) {
     this.#columns = columns;
   }
 
-  get warnings(): readonly string[] {
-    return [...this.#warnings.values()].slice(0, WARNINGS_MAX);
+  /** Errors come first. Text that other programs use too is only a guess. */
+  get checks(): readonly FailedCheck[] {
+    const isGuess = ({ isLint }: FailedCheck): number => Number(isLint === true);
+    return [...this.#checks.values()].sort((a, b) => isGuess(a) - isGuess(b)).slice(0, CHECKS_MAX);
   }
 
   replace(
@@ -58,17 +63,13 @@ export class WrittenPlaceholders {
     });
   }
 
-  /** Adds a warning about the command as a whole. */
-  warn(sentence: string): void {
-    this.#warnings.set(sentence, cleanLine(sentence));
-  }
-
   /** Only the command has placeholders. */
   checkField(name: string, text: string): void {
     for (const { 1: prefix, 2: body } of text.matchAll(BRACES)) {
       if (body === undefined || prefix === "$") continue;
       if (!SYMBOLIC.test(body) && this.#parse(body, true) === null) continue;
-      this.#warn(body, `in ${name} stays text: only the command has placeholders`);
+      const problem = `in ${name} stays text: only the command has placeholders`;
+      this.#add(body, problem, ORDINARY.test(body));
     }
   }
 
@@ -102,11 +103,14 @@ export class WrittenPlaceholders {
     const isKnown = this.#parse(body, true) !== null;
     if (before === "$" || before === "\\") {
       const isShells = context !== "argument" && /^(?:\d+|#)$/.test(body);
-      if (isKnown && !isShells) this.#warn(body, `stays text, because it follows ${before}`);
-    } else if (SYMBOLIC.test(body)) this.#warn(body, `stays text: ${this.#symbolicCause(body)}`);
+      if (isKnown && !isShells) this.#add(body, `stays text, because it follows ${before}`, true);
+    } else if (SYMBOLIC.test(body)) {
+      const isGuess = context === "code" || ORDINARY.test(body);
+      this.#add(body, `stays text: ${this.#symbolicCause(body)}`, isGuess);
+    }
     // Not `awk '{print}'`, `curl -w %{url}` or `git show HEAD^{tree}`.
     else if (NAMED.test(body) && context !== "code" && !/['%@^]/.test(before)) {
-      this.#warn(body, `stays text: ${clip(namedCause(body, names), 200)}`);
+      this.#add(body, `stays text: ${clip(namedCause(body, names), 200)}`, names.length === 0);
     }
   }
 
@@ -118,9 +122,10 @@ export class WrittenPlaceholders {
       : `the last column is {${layout.columns}}`;
   }
 
-  #warn(body: string, problem: string): void {
-    if (this.#warnings.has(body)) return;
-    this.#warnings.set(body, cleanLine(`{${clip(body, 60)}} ${problem}`));
+  #add(body: string, problem: string, isGuess: boolean): void {
+    if (this.#checks.has(body) && isGuess) return;
+    const sentence = cleanLine(`{${clip(body, 60)}} ${problem}`);
+    this.#checks.set(body, { name: "unexpanded-text", sentence, ...(isGuess && { isLint: true }) });
   }
 }
 

@@ -35,7 +35,7 @@ export const CHECKS = {
   "quiet-need": { kind: "error", summary: "One need with empty runs skips the schedule" },
   "skipped-range": { kind: "error", summary: "`NL_PREVIOUS_AT` can pass a skipped step" },
   "stale-artifact": { kind: "error", summary: "The upload already contains an artifact" },
-  "unexpanded-text": { kind: "error", summary: "`$NAME` or `~` stays text" },
+  "unexpanded-text": { kind: "error", summary: "`$NAME`, `~` or a placeholder stays text" },
   "detached-command": { kind: "lint", summary: "`setsid` hides an exit code" },
   "docker-timeout": { kind: "lint", summary: "`timeout` stops only Docker's client" },
   "empty-retry": { kind: "lint", summary: "A poll's retry can find its input consumed" },
