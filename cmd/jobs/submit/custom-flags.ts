@@ -1,10 +1,10 @@
 import { readFileSync, statSync } from "node:fs";
 import { basename, resolve } from "node:path";
+import { checkError, errorsAmong, type FailedCheck } from "../../../engine/documents/checks.ts";
 import { parseEnvFile } from "../../../engine/documents/jobs/env-file.ts";
 import { parseNotify } from "../../../engine/documents/jobs/relation-syntax.ts";
 import { parseSecret, parseVolume } from "../../../engine/documents/jobs/sandbox-syntax.ts";
 import { specError } from "../../../engine/documents/jobs/spec-error.ts";
-import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { decodeLossless } from "../../../engine/lib/text/decode-text.ts";
 import {
   ARRAY_COUNT_MAX,
@@ -20,7 +20,7 @@ import { TO_NONE, withoutNone } from "../../../engine/model/notifications/receiv
 import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";
-import { nlFailure } from "../../cli/nl-failure.ts";
+import { NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { parseArrayIndexes } from "./array-indexes.ts";
@@ -46,7 +46,8 @@ export const customFlags = (
 ];
 
 function envFlags(invocation: Invocation, world: Caller): SpecChange {
-  const files = invocation.list("env-file").map((file) => readEnvFile(file, world));
+  const accept = invocation.text("accept");
+  const files = invocation.list("env-file").map((file) => readEnvFile(file, world, accept));
   const given = invocation.list("env").map((one) => withOwnValue(one, world.env));
   const variables = { ...Object.assign({}, ...files), ...pairs("--env", given) };
   return (spec) => ({ ...spec, env: { ...spec.env, ...variables } });
@@ -182,14 +183,19 @@ function readCopied(pair: string): SpecFile {
   return { path, content, executable: (statSync(source).mode & 0o100) !== 0 };
 }
 
-function readEnvFile(file: string, world: Caller): Readonly<Record<string, string>> {
+function readEnvFile(file: string, world: Caller, accept: string | null): JobSpec["env"] {
+  const checks: FailedCheck[] = [];
   const parsedFile = parseEnvFile(
     decodeLossless(readSmall(file)),
     (name) => inheritedValue(name, world.env),
-    (warning) => world.err(`${cleanLine(`${file}: ${warning}`)}\n`),
+    (sentence) => checks.push({ name: "unexpanded-text", sentence }),
   );
-  if (parsedFile.ok) return parsedFile.value;
-  throw nlFailure("invalid_argument", `${file}: ${parsedFile.error}`, "NAME=VALUE");
+  if (!parsedFile.ok) {
+    throw nlFailure("invalid_argument", `${file}: ${parsedFile.error}`, "NAME=VALUE");
+  }
+  const [unclear] = errorsAmong(checks, accept);
+  if (unclear !== undefined) throw new NlFailure(checkError(unclear, file));
+  return parsedFile.value;
 }
 
 function readSmall(file: string): Buffer {

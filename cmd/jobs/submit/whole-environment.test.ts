@@ -89,3 +89,18 @@ test("neither a flow nor a printed spec can bring an environment", async () => {
     expect(flow).toMatchObject({ error: { message: expect.stringContaining("callerEnv") } });
   });
 });
+
+test.each([
+  ["DRY_RUN=1 # until Monday", "DRY_RUN='1' # until Monday"],
+  ["DEST=$HOME/backups", "DEST='$HOME/backups'"],
+])("the line %j of an env file is rejected, but %j is not", async (unclear, quoted) => {
+  const directory = repository.write("env", { unclear, quoted });
+  const submit = (file: string, ...flags: string[]) =>
+    repository.nl(["submit", "--env-file", join(directory, file), ...flags, "--", "true"]);
+
+  const rejected = await submit("unclear");
+  const others = [await submit("quoted"), await submit("unclear", "--accept", "unexpanded-text")];
+
+  expect(rejected).toMatchObject({ code: 2, err: expect.stringContaining("unclear: line 1: D") });
+  for (const ran of others) expect(ran).toMatchObject({ code: 0, err: "" });
+});

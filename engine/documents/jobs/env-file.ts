@@ -8,23 +8,24 @@ type Value = {
   /** How many further lines the value spans. */
   readonly extraLines: number;
   /** What a shell or Compose would read differently; empty if nothing. */
-  readonly warning: string;
+  readonly doubt: string;
 };
 
 const QUOTED = /^(?:"((?:[^"\\]|\\[\s\S])*)"|"([^"\n]*)"|'([^']*)')(?:[ \t]+#.*|[ \t]*)(?=\n|$)/;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
 const REFERENCE = /(?<!\\)\$(?:[{(]|[A-Z_]{2})/;
-const NOT_EXPANDED = "keeps its $ as written: nl does not expand variables";
+const NOT_EXPANDED =
+  "keeps its $ as written: nl does not expand variables; write it out, or use single quotes";
 
 /**
  * The variables of an env file: `NAME=VALUE` literally, as `docker run --env-file` reads it, unless
- * the whole value is quoted; `NAME` alone for the caller's value; `#` for a comment. Errors and
- * warnings name the line, but never the value, which may be a password.
+ * the whole value is quoted; `NAME` alone for the caller's value; `#` for a comment. `onUnclear` gets
+ * each value that a shell would read differently. No message has the value, which may be a password.
  */
 export function parseEnvFile(
   text: string,
   own: Inherit,
-  warn: (message: string) => void = () => {},
+  onUnclear: (message: string) => void = () => {},
 ): Result<Readonly<Record<string, string>>, string> {
   const variables: [string, string | undefined][] = [];
   const lines = text.replace(/^\uFEFF/, "").split(/\r\n?|\n/);
@@ -35,7 +36,7 @@ export function parseEnvFile(
     if (!read.ok) return err(`line ${at + 1}: ${read.error}`);
     const [name, value] = read.value;
     variables.push([name, value === null ? own(name) : value.text]);
-    if (value?.warning) warn(`line ${at + 1}: ${name} ${value.warning}`);
+    if (value?.doubt) onUnclear(`line ${at + 1}: ${name} ${value.doubt}`);
     at += value?.extraLines ?? 0;
   }
   return ok(Object.fromEntries(variables.filter(isSet)));
@@ -59,11 +60,11 @@ function readVariable(
 
 function readValue(written: string, following: readonly string[]): Value {
   const match = /^["']/.test(written) ? QUOTED.exec([written, ...following].join("\n")) : null;
-  if (match === null) return { text: written, extraLines: 0, warning: warningForValue(written) };
+  if (match === null) return { text: written, extraLines: 0, doubt: doubtAbout(written) };
   const [whole, escaped, path, single] = match;
   const extraLines = whole.split("\n").length - 1;
   const text = single ?? path ?? withoutEscapes(escaped ?? "");
-  return { text, extraLines, warning: REFERENCE.test(escaped ?? "") ? NOT_EXPANDED : "" };
+  return { text, extraLines, doubt: REFERENCE.test(escaped ?? "") ? NOT_EXPANDED : "" };
 }
 
 /** A Windows path, or text with other escapes such as a regular expression, stays as written. */
@@ -73,7 +74,7 @@ function withoutEscapes(text: string): string {
   return text.replace(/\\(.)/g, (_, character: string) => ESCAPES[character] ?? character);
 }
 
-function warningForValue(unquoted: string): string {
+function doubtAbout(unquoted: string): string {
   if (/^\s*["'\u2018\u201c]/.test(unquoted)) {
     return "keeps its quotes: only straight quotes around the whole value are removed";
   }
