@@ -27,6 +27,7 @@ test.each<[Partial<JobSpec>, string[]]>([
   [{ require: ["role=web"] }, ["n3"]],
   [{ driver: "plain", skipUnsuited: true }, ["n2"]],
   [{ here: "/srv", machine: "desk" }, ["n2"]],
+  [{ here: "/srv", machine: "desk", skipUnsuited: true }, ["n2"]],
   [{ here: "/srv", machine: "desk,box,attic" }, ["n2", "n3", "attic"]],
   [{ here: "/nfs/logs", machine: "laptop" }, ["n3"]],
 ])("all_nodes with %j has elements for %j", (change, value) => {
