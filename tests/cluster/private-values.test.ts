@@ -179,6 +179,19 @@ describe("the environment of --here", () => {
     expect(Object.keys(spec.env).sort()).toEqual(["HOME", "LANG", "PATH"]);
     expect(spec).not.toHaveProperty("callerEnv");
   });
+
+  test("is not dropped in silence if the script of a team's job reads it", async () => {
+    const own = { DRY_RUN: "1", PYTHONPATH: "/lib", HOME: lab.path("root2"), NL_DATA_DIR: "" };
+    const script = lab.path("purge.sh");
+    await Bun.write(script, '[ -n "$DRY_RUN" ] || echo deleted\n');
+    const submit = (...flags: string[]) =>
+      cluster.nl(["submit", "--here", ...flags, "--", "sh", script], { env: { ...env, ...own } });
+
+    const [rejected, passed] = [await submit(), await submit("-e", "DRY_RUN")];
+
+    expect(rejected).toMatchObject({ code: 1, stderr: expect.stringContaining("-e DRY_RUN") });
+    expect(passed).toMatchObject({ code: 0, stderr: expect.stringContaining("-e PYTHONPATH") });
+  });
 });
 
 describe("the secrets of a shared schedule", () => {

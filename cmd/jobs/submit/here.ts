@@ -61,7 +61,8 @@ function inheritedVariables(own: World["env"]): Readonly<Record<string, string>>
   return Object.fromEntries(names.map((name) => [name, inheritedValue(name, own) ?? ""]));
 }
 
-function callerVariables(
+/** The variables that may be stored unencrypted. Warns of others that can change a result. */
+export function callerVariables(
   context: CallerContext,
   written: readonly string[],
 ): Readonly<Record<string, string>> {

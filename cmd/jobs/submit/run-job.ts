@@ -30,6 +30,7 @@ import { withFullIds } from "./resolve-job-id.ts";
 import { RunOutput } from "./run-output.ts";
 import { sendInput } from "./send-input.ts";
 import { isIdGiven, orReject } from "./spec-values.ts";
+import { fitTeamEnvironment } from "./team-environment.ts";
 import { warnOfMemory } from "./warn-of-memory.ts";
 import { fitEnvironment } from "./whole-environment.ts";
 
@@ -131,7 +132,8 @@ export async function completeSpec(
   { invocation, world, uploads }: Omit<RunJob, "detach"> & { readonly uploads: Uploads },
 ): Promise<JobSpec> {
   const path = invocation.text("upload");
-  const whole = await withFullIds(await fitEnvironment(spec, client), client);
+  const forOwner = await fitTeamEnvironment(spec, client, { invocation, world });
+  const whole = await withFullIds(await fitEnvironment(forOwner, client), client);
   await noteDeletedDependencies(whole, client, world);
   if (path === null) return whole;
   const packed = orReject(validateSpec({ ...whole, upload: await uploads.pack(path) }));
