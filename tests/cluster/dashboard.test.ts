@@ -193,7 +193,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     // Twelve hours from now, so that the schedule does not fire during the test.
     const hour = (new Date().getUTCHours() + 9 + 12) % 24;
     const cron = `15 ${hour} * * *`;
-    const schedules = { nightly: { cron, timezone: "Asia/Tokyo", run: "true" } };
+    const schedules = { nightly: { cron, timezone: "Asia/Tokyo", run: "true", driver: "auto" } };
     const file = JSON.stringify({ schedules });
     await cluster.nl(["apply", "-f", "-"], { stdin: file });
     await page.getByRole("link", { name: "Schedules", exact: true }).click();

@@ -71,8 +71,9 @@ export class OldTeamWork {
     const { schedule = "", ...others } = await this.#read(now, env);
     const { schedule: stored = "", ...storedOthers } = this.#stored;
     expect(others).toEqual(storedOthers);
-    // A later release may add fields to a job's spec.
-    expect(Bun.YAML.parse(schedule)).toMatchObject(z.looseObject({}).parse(Bun.YAML.parse(stored)));
+    // A later release may add fields to a job's spec, and level 15 writes out the former kill_mode.
+    const definition = Bun.YAML.parse(schedule.replace("killMode: stop", 'killMode: ""'));
+    expect(definition).toMatchObject(z.looseObject({}).parse(Bun.YAML.parse(stored)));
     const id = (await output(now, ["schedule", "run", "broken"], { ...AS_TEAM, ...env })).trim();
     expect(await this.#cluster.wait(id)).toMatchObject({
       state: "failed",
