@@ -21,7 +21,7 @@ async function edit(name: string, scripts: readonly string[], inIsTerminal = fal
   });
   const env = { EDITOR: `sh ${directory}/run`, PATH: process.env["PATH"], HOME: "/home/new" };
   const ran = await repository.nl(["schedule", "edit", name], { env, inIsTerminal });
-  const [, path] = /<(\S+)/.exec(ran.err) ?? [];
+  const [, path] = /(?:<|is saved in )(\S+)/.exec(ran.err) ?? [];
   const kept = path === undefined ? null : readFileSync(path, "utf8");
   if (path !== undefined) rmSync(dirname(path), { recursive: true });
   const seen = (session: number) => readFileSync(join(directory, `seen${session}`), "utf8");
@@ -108,4 +108,68 @@ test("does not overwrite a change that was made meanwhile", async () => {
     expect.stringContaining("mine"),
     expect.stringContaining("theirs"),
   ]);
+});
+
+const SHARED = 'team: data, run: dump, here: /srv, machine: m, cron: "30 2 1 1 *", timezone: UTC';
+
+/** The owner is an administrator with a `here` job, as under `nl up`. The user ci is a member. */
+async function share(name: string, others = ""): Promise<void> {
+  const user = "admin";
+  await repository.nl(["team", "set", "data", "--members", "ci,viewer"], { user });
+  const stdin = `schedules: {${name}: {${SHARED}, env: {KEY: private}}, ${others}}`;
+  expect(await repository.nl(["apply", "-f", "-"], { user, stdin })).toMatchObject({ code: 0 });
+}
+
+test("a team's member is offered only the times, and changes them for the owner", async () => {
+  await share("sales");
+  const before = await exported("sales");
+
+  const { code, out, err, seen } = await edit("sales", [
+    `${replace("30 2", "15 3")}; ${replace("UTC", "Asia/Tokyo")}; echo 'except: [2099-01-01]' >>"$1"`,
+  ]);
+
+  expect([code, err]).toEqual([0, expect.stringContaining("only cron, every, at, timezone and")]);
+  expect(seen(0)).toMatch(/^(# nl:.*\n){3}cron: "?30 2 1 1 \*"?\ntimezone: "UTC"\n$/);
+  expect(out).toMatch(/^-.*30 2 1 1.*\n\+.*15 3 1 1/m);
+  expect(Bun.YAML.parse(await exported("sales"))).toMatchObject({
+    schedules: { sales: { cron: "15 3 1 1 *", timezone: "Asia/Tokyo", except: ["2099-01-01"] } },
+  });
+  const changes = await repository.nl(["schedule", "changes", "sales"], { user: "admin" });
+  expect(changes.out).toMatch(/\bci\b/);
+  await repository.nl(["schedule", "undo", "sales"], { user: "admin" });
+  expect(await exported("sales")).toBe(before);
+});
+
+test("a member changes nothing else, by an edit, an apply or an undo", async () => {
+  await share("fixed");
+  await edit("fixed", [replace("30 2", "15 3")]);
+  const before = await exported("fixed");
+
+  const edited = await edit("fixed", [`${replace("15 3", "0 4")}; echo 'run: mine' >>"$1"`]);
+  const applied = await apply(before.replace("15 3", "0 4"));
+  const undone = await repository.nl(["schedule", "undo", "fixed"]);
+  const listed = await repository.nl(["schedule", "changes", "fixed"]);
+
+  expect(edited.err).toContain("fixed.yaml, line 6: run: only admin can change this");
+  expect(applied.err).toContain("nl schedule edit fixed");
+  for (const { code } of [edited, applied, undone, listed]) expect(code).not.toBe(0);
+  expect(await exported("fixed")).toBe(before);
+});
+
+test.each([
+  ["is no member", "ann", "", "belongs to another user"],
+  ["is a viewer", "viewer", "", "role"],
+  [
+    "would also move a schedule that is not shared",
+    "ci",
+    "heir: {needs: [closed], driver: auto, run: a}",
+    "schedule heir takes its times from closed",
+  ],
+] as const)("no editor opens for a user who %s", async (_, user, others, error) => {
+  await share("closed", others);
+  const env = { EDITOR: "exit 3 #" };
+
+  const { code, err } = await repository.nl(["schedule", "edit", "closed"], { user, env });
+
+  expect([code === 0, err]).toEqual([false, expect.stringContaining(error)]);
 });

@@ -1,4 +1,5 @@
-import type { Client } from "../../../engine/client/client.ts";
+import type { Client, Schedule } from "../../../engine/client/client.ts";
+import { assert } from "../../../engine/lib/assert.ts";
 import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { toYaml } from "../../../engine/lib/text/to-yaml.ts";
 import type { ErrorCode } from "../../../engine/model/error-code.ts";
@@ -21,6 +22,7 @@ import { withScheduleClient } from "../../connection/with-schedule-client.ts";
 import { isForPeople, outputFormat } from "../../print/print.ts";
 import { readableDefinition } from "../readable-definition.ts";
 import { shortForm } from "../short-form.ts";
+import { requireTimesRight, saveTimes, timeFields, timesOnlyNote } from "./edit-times.ts";
 import { EditedFile } from "./edited-file.ts";
 import { originNote } from "./origin-note.ts";
 
@@ -42,24 +44,29 @@ export const scheduleEdit = command({
   positionals: { name: "NAME", min: 1, max: 1 },
   async run(invocation, world) {
     const name = invocation.first();
-    const { schedule } = await withClient({ invocation, world }, async (client) =>
-      orFail(await client.getSchedule(name)),
-    );
+    const context = { invocation, world };
+    const { schedule, isTimesOnly } = await withClient(context, (client) => open(client, name));
     const opened = orFail(readableDefinition(name, schedule, "edit"));
     const edit = findEditor(world);
-    const origin = schedule && originNote(schedule);
+    const origin = originNote(schedule);
     if (origin) world.err(`warning: ${asTyped(cleanLine(origin), world.env)}\n`);
+    if (isTimesOnly) world.err(`nl: ${timesOnlyNote(name, schedule)}\n`);
     const header = [
       origin || "If you keep this schedule in a file, the next nl apply reverts this edit.",
       "Save and quit to apply your changes. To cancel, leave the file unchanged or empty.",
-      `Relative paths start in ${process.cwd()}.`,
+      isTimesOnly ? timesOnlyNote(name, schedule) : `Relative paths start in ${process.cwd()}.`,
     ] as const;
-    const body = toYaml({ schedules: { [name]: shortForm(name, opened) } });
-    const file = new EditedFile(name, header, body);
+    const fields = isTimesOnly
+      ? timeFields(schedule)
+      : { schedules: { [name]: shortForm(name, opened) } };
+    const file = new EditedFile(name, header, toYaml(fields));
+    const editing = { ...context, name, file, opened };
+    const apply = () => (isTimesOnly ? applyTimes(editing, schedule) : applyEdit(editing));
     try {
-      await editUntilValid(edit, { invocation, world, name, file, opened });
+      await editUntilValid({ edit, apply }, editing);
     } catch (failure) {
-      if (file.isChanged) world.err(asTyped(keptNote(file.path, schedule?.origin), world.env));
+      const mayApply = !isTimesOnly && schedule.origin === undefined;
+      if (file.isChanged) world.err(asTyped(keptNote(file.path, mayApply), world.env));
       else file.remove();
       throw failure;
     }
@@ -67,22 +74,40 @@ export const scheduleEdit = command({
   },
 });
 
-const keptNote = (path: string, origin: string | undefined): string =>
-  origin === undefined
+/** Throws if the caller could save no edit, so that she does not write one in vain. */
+async function open(
+  client: Client,
+  name: string,
+): Promise<{ readonly schedule: Schedule; readonly isTimesOnly: boolean }> {
+  const [found, caller] = await Promise.all([client.getSchedule(name), client.whoAmI()]);
+  const { schedule } = orFail(found);
+  assert(schedule !== undefined, "a schedule that was found is in the response");
+  const { user, role, shared } = orFail(caller);
+  // No role may edit the schedule of another user's Unix account, but membership moves its times.
+  const needsTeam =
+    Object.hasOwn(shared?.owners ?? {}, name) &&
+    schedule.definition?.jobs.some(({ spec }) => spec?.here);
+  const isOwner = schedule.principal === `user/${user}` && role !== "viewer";
+  if (isOwner || (role === "admin" && !needsTeam)) return { schedule, isTimesOnly: false };
+  await requireTimesRight(client, name, schedule);
+  return { schedule, isTimesOnly: true };
+}
+
+const keptNote = (path: string, mayApply: boolean): string =>
+  mayApply
     ? `nl: your edit is saved; to apply it later: nl apply -f - <${shellWord(path)}\n`
     : `nl: your edit is saved in ${path}\n`;
 
 /** As in kubectl, an invalid file opens again with its error, until it is saved unchanged. */
 async function editUntilValid(
-  edit: (path: string) => Promise<void>,
-  editing: Editing,
+  { edit, apply }: { edit(path: string): Promise<void>; apply(): Promise<void> },
+  { file, world }: Editing,
 ): Promise<void> {
-  const { file, world } = editing;
   for (let rejected: string | null = null; ; rejected = file.body) {
     await edit(file.path);
     if (!file.isChanged || file.body.trim() === "") return world.err("nothing was changed\n");
     try {
-      return await applyEdit(editing);
+      return await apply();
     } catch (failure) {
       const isOfText = failure instanceof NlFailure && OF_THE_TEXT.includes(failure.error.code);
       if (!isOfText || !world.inIsTerminal || file.body === rejected) throw failure;
@@ -113,6 +138,15 @@ async function applyEdit(editing: Editing): Promise<void> {
     if (!isForPeople(outputFormat(invocation))) return;
     const outcome = isSame ? "nothing to change" : `applied; to undo: nl schedule undo ${name}`;
     world.err(`${asTyped(outcome, world.env)}\n`);
+  });
+}
+
+async function applyTimes(editing: Editing, schedule: Schedule): Promise<void> {
+  const { name, file, world } = editing;
+  const text = await readStream(file.path, world);
+  await withScheduleClient(editing, async (client) => {
+    await requireUnchanged(client, editing);
+    await saveTimes(client, { name, schedule, text }, editing);
   });
 }
 

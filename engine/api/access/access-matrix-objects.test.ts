@@ -60,7 +60,7 @@ const PLAIN_PATHS = [
   /^Schedules\.PutSchedule schedule\.team$/,
   // Dates, and names that only skip a check.
   /^Schedules\.PutSchedule (schedule\.triggers\.except|(planned|revised)\.names)$/,
-  /^Schedules\.GetRun date$/,
+  /^Schedules\.(GetRun date|SetScheduleTimes except)$/,
   // Only the start of their intervals is read, which every user can list.
   /^Schedules\.PutSchedule together\.names$/,
   // A filter of a list that every user can read.

@@ -42,6 +42,7 @@ const FIELDS: Readonly<Record<string, { readonly choice: string; readonly owner?
   // `rejectValues` denies every other field, whatever its name.
   "Schedules.RunSchedule": { choice: "name job_id", owner: "*" },
   "Schedules.PauseSchedule": { choice: "name paused until no_catch_up" },
+  "Schedules.SetScheduleTimes": { choice: "name cron every_millis at timezone except dry_run" },
   "Schedules.BackfillSchedule": {
     choice: "name backfill_id from to max_parallel rerun dry_run from_step only_step ignore_needs",
   },
@@ -159,7 +160,8 @@ test.each(ROLES)(
     const isGranted = ({ rpc, field, others }: Row): boolean => {
       const operation = field === "method" ? "Jobs.CancelJob" : operationOf(rpc);
       const mayCall = role !== "viewer" || /^Jobs\.Read/.test(operation);
-      return operation in FIELDS && others === "operator" && mayCall;
+      const isOwnersOnly = others !== "operator" && rpc !== SchedulesService.setScheduleTimes;
+      return operation in FIELDS && !isOwnersOnly && mayCall;
     };
     const denied = (answers: typeof member): readonly string[] =>
       answers.flatMap(({ row, isDenied }) => (isDenied ? `${row.rpc.path} ${row.field}` : []));

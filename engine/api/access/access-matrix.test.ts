@@ -18,6 +18,7 @@ import {
   RemoveScheduleRequest,
   RunScheduleRequest,
   SchedulesService,
+  SetScheduleTimesRequest,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import {
   RemoveSecretRequest,
@@ -287,6 +288,10 @@ function requestFor(method: string, target: Target): Uint8Array {
       const schedule = scheduleToMessage(scheduleOf(target));
       return PutScheduleRequest.encode({ schedule, dryRun: false, takeOver: false }).finish();
     }
+    case SchedulesService.setScheduleTimes.path:
+      return SetScheduleTimesRequest.encode(
+        SetScheduleTimesRequest.fromPartial({ name: target, cron: "@yearly" }),
+      ).finish();
     case SchedulesService.removeSchedule.path:
       return RemoveScheduleRequest.encode({ name: removed(target) }).finish();
     case SchedulesService.backfillSchedule.path:

@@ -15,8 +15,13 @@ import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.
 import { SCHEDULE, type ScheduledJob } from "../../state/schedules/schedule.ts";
 import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 
-/** `fields` are those that the request changes. */
-type Put = { readonly request: PutScheduleRequest; readonly fields: readonly string[] };
+type Put = {
+  readonly request: Pick<PutScheduleRequest, "restores" | "dryRun" | "planned" | "revised">;
+  /** Those that the request changes. */
+  readonly fields: readonly string[];
+  /** The present definition, if the caller could not correct its errors. They are then ignored. */
+  readonly present?: PutSchedule;
+};
 
 /** By the list of a stored schedule, so that a request does not decode the steps of all its needs. */
 const STEP_FACTS = new WeakMap<readonly ScheduledJob[], ReturnType<typeof stepFacts>>();
@@ -25,23 +30,21 @@ const STEP_FACTS = new WeakMap<readonly ScheduledJob[], ReturnType<typeof stepFa
 export function rejectChecks(
   view: ClusterView,
   body: PutSchedule,
-  { request, fields }: Put,
+  { request, fields, present }: Put,
 ): NlError | null {
   if (request.restores !== undefined || fields.join() === "paused") return null;
   // In a dry run, the stored versions of these will have been replaced.
   const planned = new Set(request.dryRun ? request.planned?.names : []);
   const revised = new Set(request.revised?.names);
-  const { name, order } = body;
-  const wanted = { ...order, ...optionsOf(body), name, jobs: scheduledSpecs(order.jobs) };
+  const { name } = body;
+  const wanted = definitionIn(body);
   // The sync of a crontab has nobody to answer an error.
   if (wanted.jobs.some(({ spec }) => hasCrontabCheck(spec))) return null;
   const before: FindNeed = (id) => (planned.has(id) ? undefined : storedFacts(view, id));
   const facts = { ...wanted, ...stepFacts(wanted.jobs) };
   const after: FindNeed = (id) => (id === name ? facts : before(id));
-  const [own] = [
-    ...errorsAmong(emptySandbox(wanted.jobs), wanted.accept),
-    ...scheduleErrors(wanted, after),
-  ];
+  const ignored = errorNames(present, before);
+  const own = ownErrors(wanted, after).find((error) => !ignored.includes(error.name));
   if (own !== undefined) return checkError(own);
   const known = view.records(SCHEDULE).get(name);
   for (const stored of known === undefined ? [] : ownDependents(view, known)) {
@@ -56,6 +59,21 @@ export function rejectChecks(
   }
   return null;
 }
+
+const definitionIn = (body: PutSchedule) => ({
+  ...body.order,
+  ...optionsOf(body),
+  name: body.name,
+  jobs: scheduledSpecs(body.order.jobs),
+});
+
+const ownErrors = (schedule: ReturnType<typeof definitionIn>, find: FindNeed) => [
+  ...errorsAmong(emptySandbox(schedule.jobs), schedule.accept),
+  ...scheduleErrors(schedule, find),
+];
+
+const errorNames = (body: PutSchedule | undefined, find: FindNeed): readonly string[] =>
+  body === undefined ? [] : ownErrors(definitionIn(body), find).map(({ name }) => name);
 
 function storedFacts(view: ClusterView, name: string): ReturnType<FindNeed> {
   const stored = view.records(SCHEDULE).get(name);

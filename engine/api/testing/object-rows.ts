@@ -262,6 +262,10 @@ const RECORD_ROWS: readonly Row[] = [
   row(SchedulesService.getSchedule, "name", "viewer", schedule),
   row(HistoryService.listScheduleRuns, "name", "viewer", schedule),
   row(SchedulesService.pauseSchedule, "name", "operator", schedule),
+  row(SchedulesService.setScheduleTimes, "name", "admin", async (named) => ({
+    name: await named.schedule(),
+    cron: "0 0 2 1 *",
+  })),
   row(SchedulesService.removeSchedule, "name", "operator", schedule),
   row(SchedulesService.runSchedule, "name", "operator", async (named) => ({
     name: await named.schedule(),

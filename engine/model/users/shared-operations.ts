@@ -15,6 +15,7 @@ export const SHARED_OPERATIONS: ReadonlyMap<string, "read" | "run"> = new Map<
   ["Flows.RerunFlow", "run"],
   ["Schedules.RunSchedule", "run"],
   ["Schedules.PauseSchedule", "run"],
+  ["Schedules.SetScheduleTimes", "run"],
   ["Schedules.BackfillSchedule", "run"],
   ["Schedules.CancelBackfill", "run"],
   ["Schedules.CancelWaitingRun", "run"],

@@ -15,7 +15,7 @@ export const SCHEDULE_REJECTIONS = {
       "forbidden",
       `schedule ${name} belongs to another user`,
       "an operator can pause or remove it, and run it unless it has here; other changes need its owner or an administrator; " +
-        'its owner can let a team run and pause it with "team: NAME"',
+        'its owner can let a team run, pause and reschedule it with "team: NAME"',
     ),
   "backfill-running": ({ name }: Named) =>
     nlError(

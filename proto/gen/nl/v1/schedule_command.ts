@@ -96,7 +96,11 @@ export interface PutSchedule {
     | number
     | undefined;
   /** The file that defines it; absent = unchanged, empty = none. Since feature level 15. */
-  origin?: string | undefined;
+  origin?:
+    | string
+    | undefined;
+  /** If set, the schedule must exist and have this revision. Since feature level 15. */
+  revision?: number | undefined;
 }
 
 /** Changes only the file of a schedule; empty = none. Since feature level 15. */
@@ -435,6 +439,7 @@ function createBasePutSchedule(): PutSchedule {
     timeAheadMillis: undefined,
     nextWall: undefined,
     origin: undefined,
+    revision: undefined,
   };
 }
 
@@ -541,6 +546,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.origin !== undefined) {
       writer.uint32(1762).string(message.origin);
+    }
+    if (message.revision !== undefined) {
+      writer.uint32(1840).uint64(message.revision);
     }
     return writer;
   },
@@ -830,6 +838,14 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.origin = reader.string();
             continue;
           }
+          case 230: {
+            if (tag !== 1840) {
+              break;
+            }
+
+            message.revision = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -883,6 +899,7 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.timeAheadMillis = object.timeAheadMillis ?? undefined;
     message.nextWall = object.nextWall ?? undefined;
     message.origin = object.origin ?? undefined;
+    message.revision = object.revision ?? undefined;
     return message;
   },
 };

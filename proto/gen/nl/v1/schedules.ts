@@ -190,6 +190,28 @@ export interface PutScheduleResponse {
   effects: RunEffect[];
 }
 
+/** Replaces all five fields. They have the meaning that they have in ScheduleDefinition and Triggers. */
+export interface SetScheduleTimesRequest {
+  name: string;
+  cron: string;
+  everyMillis: number;
+  at: number;
+  /** Empty = the stored zone. */
+  timezone: string;
+  except: string[];
+  /** Only report what would change. */
+  dryRun: boolean;
+}
+
+export interface SetScheduleTimesResponse {
+  index: number;
+  /** The changed fields, named as in a file. Empty if the schedule had these times. */
+  fields: string[];
+  /** Unix milliseconds; 0 = never. */
+  nextAt: number;
+  effects: RunEffect[];
+}
+
 export interface RunEffect {
   /**
    * "dropped", "owed", "repeated", "released", "held", "stale", "running", "paused", "unplaceable",
@@ -1643,6 +1665,224 @@ export const PutScheduleResponse: MessageFns<PutScheduleResponse> = {
     message.preview = (object.preview !== undefined && object.preview !== null)
       ? Schedule.fromPartial(object.preview)
       : undefined;
+    message.effects = object.effects?.map((e) => RunEffect.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseSetScheduleTimesRequest(): SetScheduleTimesRequest {
+  return { name: "", cron: "", everyMillis: 0, at: 0, timezone: "", except: [], dryRun: false };
+}
+
+export const SetScheduleTimesRequest: MessageFns<SetScheduleTimesRequest> = {
+  encode(message: SetScheduleTimesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.cron !== "") {
+      writer.uint32(18).string(message.cron);
+    }
+    if (message.everyMillis !== 0) {
+      writer.uint32(24).uint64(message.everyMillis);
+    }
+    if (message.at !== 0) {
+      writer.uint32(32).uint64(message.at);
+    }
+    if (message.timezone !== "") {
+      writer.uint32(42).string(message.timezone);
+    }
+    for (const v of message.except) {
+      writer.uint32(50).string(v!);
+    }
+    if (message.dryRun !== false) {
+      writer.uint32(56).bool(message.dryRun);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetScheduleTimesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetScheduleTimesRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.cron = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.everyMillis = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.except.push(reader.string());
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.dryRun = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetScheduleTimesRequest>): SetScheduleTimesRequest {
+    return SetScheduleTimesRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetScheduleTimesRequest>): SetScheduleTimesRequest {
+    const message = createBaseSetScheduleTimesRequest();
+    message.name = object.name ?? "";
+    message.cron = object.cron ?? "";
+    message.everyMillis = object.everyMillis ?? 0;
+    message.at = object.at ?? 0;
+    message.timezone = object.timezone ?? "";
+    message.except = object.except?.map((e) => e) || [];
+    message.dryRun = object.dryRun ?? false;
+    return message;
+  },
+};
+
+function createBaseSetScheduleTimesResponse(): SetScheduleTimesResponse {
+  return { index: 0, fields: [], nextAt: 0, effects: [] };
+}
+
+export const SetScheduleTimesResponse: MessageFns<SetScheduleTimesResponse> = {
+  encode(message: SetScheduleTimesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    for (const v of message.fields) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.nextAt !== 0) {
+      writer.uint32(24).uint64(message.nextAt);
+    }
+    for (const v of message.effects) {
+      RunEffect.encode(v!, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetScheduleTimesResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetScheduleTimesResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.fields.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.nextAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.effects.push(RunEffect.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SetScheduleTimesResponse>): SetScheduleTimesResponse {
+    return SetScheduleTimesResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SetScheduleTimesResponse>): SetScheduleTimesResponse {
+    const message = createBaseSetScheduleTimesResponse();
+    message.index = object.index ?? 0;
+    message.fields = object.fields?.map((e) => e) || [];
+    message.nextAt = object.nextAt ?? 0;
     message.effects = object.effects?.map((e) => RunEffect.fromPartial(e)) || [];
     return message;
   },
@@ -5632,6 +5872,18 @@ export const SchedulesService = {
     responseSerialize: (value: PutScheduleResponse): Buffer => Buffer.from(PutScheduleResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): PutScheduleResponse => PutScheduleResponse.decode(value),
   },
+  /** Changes only the times of a schedule, which the members of its team may do. Requires feature level 15. */
+  setScheduleTimes: {
+    path: "/nl.v1.Schedules/SetScheduleTimes" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: SetScheduleTimesRequest): Buffer =>
+      Buffer.from(SetScheduleTimesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SetScheduleTimesRequest => SetScheduleTimesRequest.decode(value),
+    responseSerialize: (value: SetScheduleTimesResponse): Buffer =>
+      Buffer.from(SetScheduleTimesResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SetScheduleTimesResponse => SetScheduleTimesResponse.decode(value),
+  },
   /** Lists all schedules, without their job specs. */
   listSchedules: {
     path: "/nl.v1.Schedules/ListSchedules" as const,
@@ -5746,6 +5998,8 @@ export const SchedulesService = {
 export interface SchedulesServer extends UntypedServiceImplementation {
   /** Creates or updates a schedule. An unchanged schedule is left as it is. */
   putSchedule: handleUnaryCall<PutScheduleRequest, PutScheduleResponse>;
+  /** Changes only the times of a schedule, which the members of its team may do. Requires feature level 15. */
+  setScheduleTimes: handleUnaryCall<SetScheduleTimesRequest, SetScheduleTimesResponse>;
   /** Lists all schedules, without their job specs. */
   listSchedules: handleUnaryCall<ListSchedulesRequest, ListSchedulesResponse>;
   getSchedule: handleUnaryCall<GetScheduleRequest, GetScheduleResponse>;
@@ -5781,6 +6035,22 @@ export interface SchedulesClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: PutScheduleResponse) => void,
+  ): ClientUnaryCall;
+  /** Changes only the times of a schedule, which the members of its team may do. Requires feature level 15. */
+  setScheduleTimes(
+    request: SetScheduleTimesRequest,
+    callback: (error: ServiceError | null, response: SetScheduleTimesResponse) => void,
+  ): ClientUnaryCall;
+  setScheduleTimes(
+    request: SetScheduleTimesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: SetScheduleTimesResponse) => void,
+  ): ClientUnaryCall;
+  setScheduleTimes(
+    request: SetScheduleTimesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: SetScheduleTimesResponse) => void,
   ): ClientUnaryCall;
   /** Lists all schedules, without their job specs. */
   listSchedules(
