@@ -12,10 +12,6 @@ export const TO_RUN_LATER =
   "to run once at a later time: nl schedule add NAME --at 23:00 --timezone ZONE --here -- COMMAND, " +
   "with a ZONE such as Europe/Paris";
 
-export const TO_CHOOSE_MACHINE =
-  "to run on another machine, write here: DIRECTORY and machine: HOST in a file, " +
-  "and run nl submit -f FILE, or nl apply -f FILE for a schedule (nl help second-machine)";
-
 export const TO_HAND_OVER =
   "the new owner, with the role operator or admin, runs: nl schedule export NAME >FILE, " +
   "and then nl apply --take-over -f FILE (nl help teams)";

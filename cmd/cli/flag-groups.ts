@@ -7,7 +7,7 @@ const JOB_FLAGS: Groups = {
   [COMMON_TITLE]: "here upload image name env cpu memory timeout retries max-parallel",
   "Files and secrets": "outputs artifact volume copy stdin secret env-file output-keep",
   Resources: "memory-max gpus reserve device pids tmp shm",
-  Placement: "require prefer placement priority concurrency after pending-timeout",
+  Placement: "machine require prefer placement priority concurrency after pending-timeout",
   Arrays: "array max-failures all-nodes unsafe-placeholders",
   Failures: "once on-lost lost-after grace accept",
   "Container and sandbox": "driver entrypoint workdir user network pull rm",

@@ -1,4 +1,4 @@
-import { TO_CHOOSE_MACHINE, TO_RUN_LATER } from "../cli/alternatives.ts";
+import { TO_RUN_LATER } from "../cli/alternatives.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
@@ -9,7 +9,6 @@ const NO_TERMINAL =
   "use -i alone to forward standard input, or nl exec to open a shell in a running job";
 const FOREIGN = {
   "--at": TO_RUN_LATER,
-  "--machine": TO_CHOOSE_MACHINE,
   "-t": NO_TERMINAL,
   "--tty": NO_TERMINAL,
   "-it": NO_TERMINAL,

@@ -10,7 +10,8 @@ import {
   quorumWarning,
 } from "../../engine/model/node/drain-request.ts";
 import { machineId } from "../../engine/model/node/machine-id.ts";
-import { namedNode } from "../../engine/model/node/named-node.ts";
+import { namedNode, namedNodes } from "../../engine/model/node/named-node.ts";
+import { silenceOf } from "../../engine/model/node/node-status.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { answered, TIMEOUT_ARG, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -30,7 +31,7 @@ export const drain = command({
   operation: "Nodes.DrainNode",
   examples: [
     "nl drain n3",
-    "nl drain n3 --deadline 5m --message 'new kernel'",
+    "nl drain box --deadline 5m --message 'new kernel'",
     "nl drain n4 n5 --deadline none --detach",
   ],
   args: {
@@ -42,22 +43,24 @@ export const drain = command({
     detach: switchFlag("Start the drain and return without waiting", "d"),
     timeout: TIMEOUT_ARG,
   },
-  positionals: { name: "NODE", min: 1, max: Number.POSITIVE_INFINITY },
+  positionals: { name: "NODE|HOST", min: 1, max: Number.POSITIVE_INFINITY },
   async run(invocation, world) {
     const deadline = deadlineFlag(invocation.text("deadline"));
     const change = { deadline, message: invocation.text("message") };
     const limit = waitLimit(invocation, world);
     return withClient({ invocation, world }, async (client) => {
       const { nodes } = await answered(client.listNodes(), { limit, world });
-      const named = new Set(invocation.positionals.map((name) => findNode(nodes, name)));
-      for (const node of named) await startDrain(client, node, { change, world, limit });
+      const { positionals: names } = invocation;
+      const named = findNodes(nodes, names);
+      await startDrains(client, named, { change, world, limit, names });
       const ids = [...named].map(({ id }) => id);
       warnOfPersonalWorkers(nodes, named, world);
       const warning = await checkQuorum(client, ids, limit);
       if (warning) world.err(`warning: ${warning}\n`);
       if (invocation.isSet("detach")) return 0;
       let exitCode = 0;
-      for (const nodeId of ids) exitCode ||= await watchDrain(client, { nodeId, world, limit });
+      for (const nodeId of ids)
+        exitCode ||= await watchDrain(client, { nodeId, world, limit, names });
       // A server may have failed during the wait.
       const latest = await checkQuorum(client, ids, limit);
       if (latest && latest !== warning) world.err(`warning: ${latest}\n`);
@@ -75,17 +78,29 @@ export function deadlineFlag(text: string | null): DrainChange["deadline"] {
   );
 }
 
-async function startDrain(
+type Starting = Omit<Watching, "nodeId"> & { readonly change: DrainChange };
+
+/** All at once, or a stopped job could start again on a node whose turn has not come. */
+async function startDrains(
   client: Client,
-  node: Node,
-  { change, world, limit }: Omit<Watching, "nodeId"> & { readonly change: DrainChange },
+  nodes: ReadonlySet<Node>,
+  starting: Starting,
 ): Promise<void> {
+  const results = await Promise.allSettled([...nodes].map((one) => start(client, one, starting)));
+  for (const result of results) if (result.status === "rejected") throw result.reason;
+}
+
+async function start(client: Client, node: Node, starting: Starting): Promise<void> {
+  const { change, world, limit } = starting;
   const request = drainRequest(node, change, world.now());
   const isUnchanged = node.drain !== undefined && request.keepDeadline && request.keepMessage;
   if (!isUnchanged) await answered(client.drainNode(request), { limit, world });
   const deadlineMillis = allowedMillis(node, request);
   const details = [deadlineText(deadlineMillis), cleanLine(request.message)].filter(Boolean);
-  world.err(`${node.id} is draining (${details.join(": ")}); ${undoing(node.id, world)}\n`);
+  const undo = undoing({ ...starting, nodeId: node.id });
+  world.err(`${node.id} is draining (${details.join(": ")}); ${undo}\n`);
+  const silence = silenceOf(node);
+  if (silence !== null) world.err(`warning: ${silence}\n`);
   if (deadlineMillis === null) return;
   const started = {
     nodeId: node.id,
@@ -128,7 +143,13 @@ async function checkQuorum(
   return voters.length === 1 ? "" : quorumWarning(voters, ids);
 }
 
-type Watching = { readonly nodeId: string; readonly world: World; readonly limit: WaitLimit };
+type Watching = {
+  readonly nodeId: string;
+  readonly world: World;
+  readonly limit: WaitLimit;
+  /** The nodes and hosts that the user has named, if they are more than this node. */
+  readonly names?: readonly string[];
+};
 
 /** Reports `drained` only when the node is empty, and reports a timeout as a timeout. */
 export async function watchDrain(
@@ -144,7 +165,7 @@ export async function watchDrain(
   const onUncopied = (warning: string): void => world.err(`warning: ${warning}\n`);
   if (!(await becomesDrained(client, { ...watching, onLeft, onUncopied })))
     return leaveDraining(reported, watching);
-  world.err(`${nodeId} is drained; ${undoing(nodeId, world)}\n`);
+  world.err(`${nodeId} is drained; ${undoing(watching)}\n`);
   return 0;
 }
 
@@ -197,17 +218,22 @@ function isDrained(node: Node, onUncopied: Emptying["onUncopied"]): boolean {
   throw nlFailure("refused", `the drain of ${id} was undone`, "run nl drain to start it again");
 }
 
-function leaveDraining(left: string, { nodeId, world }: Watching): number {
+function leaveDraining(left: string, watching: Watching): number {
+  const { nodeId, world } = watching;
   if (world.interrupted.aborted) {
-    world.err(`${nodeId} is still draining; ${undoing(nodeId, world)}\n`);
+    world.err(`${nodeId} is still draining; ${undoing(watching)}\n`);
     return EXIT_INTERRUPTED;
   }
   world.err(`${nodeId} is not drained yet (${left}); the drain continues\n`);
   return EXIT_NOT_MET;
 }
 
-const undoing = (nodeId: string, { env }: World): string =>
-  `undo: ${programName(env)} undrain ${nodeId}`;
+const undoing = ({ nodeId, world, names = [nodeId] }: Watching): string =>
+  `undo: ${programName(world.env)} undrain ${names.join(" ")}`;
+
+/** A host name means all of its nodes. */
+export const findNodes = (nodes: readonly Node[], names: readonly string[]): ReadonlySet<Node> =>
+  new Set(names.flatMap((name) => orFail(namedNodes(nodes, name))));
 
 export const findNode = (nodes: readonly Node[], name: string): Node =>
   orFail(namedNode(nodes, name));

@@ -1,20 +1,22 @@
+import type { Node } from "../../engine/client/client.ts";
+import { isUp, statusOf } from "../../engine/model/node/node-status.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { findNode } from "./drain.ts";
+import { findNodes } from "./drain.ts";
 
 export const undrain = command({
   name: "undrain",
   summary: "Undo a drain, or clear a node's failures, so that it accepts jobs again",
   operation: "Nodes.UndrainNode",
-  examples: ["nl undrain n3", "nl undrain n4 n5"],
-  positionals: { name: "NODE", min: 1, max: Number.POSITIVE_INFINITY },
+  examples: ["nl undrain n3", "nl undrain n4 n5", "nl undrain box"],
+  positionals: { name: "NODE|HOST", min: 1, max: Number.POSITIVE_INFINITY },
   run: usingClient(async (client, { invocation, world }) => {
     const { nodes } = orFail(await client.listNodes());
-    const ids = [...new Set(invocation.positionals.map((name) => findNode(nodes, name).id))];
+    const named = [...findNodes(nodes, invocation.positionals)];
+    const ids = named.map(({ id }) => id);
     const answers = await Promise.all(ids.map((id) => client.undrainNode(id)));
-    for (const [at, { ok }] of answers.entries())
-      if (ok) world.err(`${ids[at]} accepts jobs again\n`);
+    for (const [at, node] of named.entries()) if (answers[at]?.ok) world.err(undrained(node));
     const hasChanged = answers.some(({ ok }) => ok);
     for (const [at, answer] of answers.entries()) {
       if (hasChanged && !answer.ok && answer.error.code === "wrong_state")
@@ -23,3 +25,10 @@ export const undrain = command({
     }
   }),
 });
+
+/** The status is from before the call, and only a drained node is `retired`. */
+function undrained(node: Node): string {
+  const { status } = statusOf(node);
+  if (isUp(status)) return `${node.id} accepts jobs again\n`;
+  return `${node.id} is ${status === "retired" ? "down" : status}; it gets jobs again when it returns\n`;
+}

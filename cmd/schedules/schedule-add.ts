@@ -12,7 +12,6 @@ import {
 import { rejectReplacedLine } from "../apply/crontab-check.ts";
 import { effectLines } from "../apply/run-effects.ts";
 import { willBePaused } from "../apply/schedules.ts";
-import { TO_CHOOSE_MACHINE } from "../cli/alternatives.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { typedPath } from "../cli/input/typed-path.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -60,7 +59,6 @@ export const scheduleAdd = command({
     ...TYPE_ARGS,
   },
   repeat: [...SPEC_REPEAT, ...TYPE_REPEAT],
-  foreign: { "--machine": TO_CHOOSE_MACHINE },
   positionals: { name: "NAME", min: 1, max: 1 },
   takesCommand: true,
   run: async (invocation, world) => {

@@ -16,6 +16,8 @@ import {
   type SpecFile,
   WHENS,
 } from "../../../engine/model/job-spec.ts";
+import { HOST_LABEL } from "../../../engine/model/jobs/constraints.ts";
+import { hasSeveralMachines } from "../../../engine/model/jobs/machine-list.ts";
 import { TO_NONE, withoutNone } from "../../../engine/model/notifications/receiver.ts";
 import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
@@ -40,6 +42,7 @@ export const customFlags = (
 ): readonly SpecChange[] => [
   envFlags(invocation, world),
   hereFlag(invocation, world, inherited),
+  machineFlag(invocation),
   sandboxFlags(invocation),
   relationFlags(invocation),
   notifyFlag(invocation),
@@ -51,6 +54,22 @@ function envFlags(invocation: Invocation, world: Caller): SpecChange {
   const given = invocation.list("env").map((one) => withOwnValue(one, world.env));
   const variables = { ...Object.assign({}, ...files), ...pairs("--env", given) };
   return (spec) => ({ ...spec, env: { ...spec.env, ...variables } });
+}
+
+/** Only a job with `here` has the field `machine`. Any other requires the label of the host. */
+function machineFlag(invocation: Invocation): SpecChange {
+  const machine = invocation.text("machine");
+  if (machine === null) return (spec) => spec;
+  if (machine === "") throw new UsageError("--machine needs a host name", "see nl node ls");
+  return (spec) => {
+    if (spec.here !== "") return { ...spec, machine };
+    if (hasSeveralMachines(machine)) {
+      const hint = "name one host, or give their nodes a label and use --require KEY=VALUE";
+      throw new UsageError("--machine takes several hosts only with --here", hint);
+    }
+    const others = spec.require.filter((label) => !label.startsWith(`${HOST_LABEL}=`));
+    return { ...spec, require: [...others, `${HOST_LABEL}=${machine}`] };
+  };
 }
 
 function sandboxFlags(invocation: Invocation): SpecChange {

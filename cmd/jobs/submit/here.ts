@@ -47,6 +47,7 @@ export async function checkCallersMachine(
   client: Pick<Client, "listNodes" | "whoAmI">,
   invocation: Invocation,
 ): Promise<void> {
+  if (invocation.isGiven("machine")) return;
   const directories = [...(callersDirectories.get(invocation) ?? [])];
   if (directories.length === (checkedCounts.get(invocation) ?? 0)) return;
   const { rejectNamesake } = await import("./reject-namesake.ts");

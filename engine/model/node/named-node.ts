@@ -10,22 +10,31 @@ type Named = {
   readonly owner?: string | undefined;
 };
 
+/** The node with this id, or all nodes with this host name. Never empty. */
+export function namedNodes<Node extends Named>(
+  nodes: readonly Node[],
+  name: string,
+): Result<readonly Node[], NlError> {
+  const byId = nodes.filter(({ id }) => id === name);
+  const found = byId.length > 0 ? byId : nodes.filter(({ labels }) => labels[HOST_LABEL] === name);
+  if (found.length > 0) return ok(found);
+  const hint = `available nodes: ${idsOf(nodes)}`;
+  return err(nlError("not_found", `no node "${cleanLine(name)}"`, hint));
+}
+
 /** The node with this id, or the only one with this host name. A personal worker hides no other node. */
 export function namedNode<Node extends Named>(
   nodes: readonly Node[],
   name: string,
 ): Result<Node, NlError> {
-  const byId = nodes.find(({ id }) => id === name);
-  if (byId !== undefined) return ok(byId);
-  const byHost = nodes.filter(({ labels }) => labels[HOST_LABEL] === name);
-  const common = withoutPersonal(byHost);
-  const found = common.length > 0 ? common : byHost;
+  const named = namedNodes(nodes, name);
+  if (!named.ok) return named;
+  const common = withoutPersonal(named.value);
+  const found = common.length > 0 ? common : named.value;
   const [node, other] = found;
   if (node !== undefined && other === undefined) return ok(node);
-  const ids = (node ? found : nodes).map(({ id }) => id).join(", ");
-  return err(
-    node === undefined
-      ? nlError("not_found", `no node "${cleanLine(name)}"`, `available nodes: ${ids}`)
-      : nlError("ambiguous_id", `host ${cleanLine(name)} has several nodes`, `name them: ${ids}`),
-  );
+  const message = `host ${cleanLine(name)} has several nodes`;
+  return err(nlError("ambiguous_id", message, `name one of them: ${idsOf(found)}`));
 }
+
+const idsOf = (nodes: readonly Named[]): string => nodes.map(({ id }) => id).join(", ");

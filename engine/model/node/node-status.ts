@@ -94,6 +94,14 @@ export function statusOf(
 export const isUp = (status: string): boolean =>
   !["down", "suspect", "offline", "retired"].includes(status);
 
+/** A sentence about a node whose agent does not respond. Null for any other node. */
+export function silenceOf(
+  node: Parameters<typeof statusOf>[0] & { readonly id: string },
+): string | null {
+  const { status, cause } = statusOf(node);
+  return isUp(status) ? null : [`${node.id} is ${status}`, cause].filter(Boolean).join(": ");
+}
+
 /** A failing node still starts other jobs, so released fields and series count it as ready. */
 export const takesJobs = (status: string | undefined): boolean =>
   status === "ready" || status === "failing";

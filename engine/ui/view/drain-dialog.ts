@@ -8,7 +8,8 @@ import {
   isDefaultDeadline,
   quorumWarning,
 } from "../../model/node/drain-request.ts";
-import { namedNode } from "../../model/node/named-node.ts";
+import { namedNodes } from "../../model/node/named-node.ts";
+import { silenceOf } from "../../model/node/node-status.ts";
 import { hasVote } from "../../model/node/peer-role.ts";
 import { counted } from "./format.ts";
 import type { Model } from "./model.ts";
@@ -39,7 +40,7 @@ export function drainDialog(
     warnings: [problem],
     effect: null,
   });
-  const found = names.map((name) => namedNode([...model.nodes.values()], name));
+  const found = names.map((name) => namedNodes([...model.nodes.values()], name));
   const deadline = deadlineWord === "" ? null : parseDeadline(deadlineWord);
   for (const node of found) if (!node.ok) return invalid(node.error.message);
   if (names.length === 0) return invalid("name at least one node");
@@ -74,6 +75,7 @@ function consequences(
     ],
     warnings: [
       voters.length > 1 && quorumWarning(voters, ids),
+      ...nodes.map(silenceOf),
       ...nodes.map(({ id, uncopiedData }) => uncopiedData && `only ${id} has ${uncopiedData}`),
     ].flatMap((warning) => warning || []),
     effect: { kind: "drain", requests: nodes.map(requestOf) },

@@ -109,6 +109,13 @@ export const PLACEMENT_FIELDS = {
     acceptsList: true,
     description:
       "Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own",
+    customFlags: [
+      {
+        name: "machine",
+        value: "HOST",
+        description: "Run on any node of this host; with --here, in the same directory there",
+      },
+    ],
   },
   umask: {
     type: "text",
