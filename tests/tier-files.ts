@@ -46,6 +46,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "cmd/schedules/changes/schedule-undo.test.ts",
     "cmd/schedules/choose-zone.test.ts",
     "cmd/schedules/edit/schedule-edit.test.ts",
+    "cmd/schedules/schedule-add.test.ts",
     "cmd/schedules/schedule-export.test.ts",
     "cmd/schedules/schedule-parameters.test.ts",
     "cmd/schedules/schedule-pause.test.ts",

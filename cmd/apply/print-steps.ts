@@ -54,10 +54,20 @@ function shellNote({ change, values, isStored }: PrintedStep, world: World): str
 const FIELDS_LISTED = 6;
 
 /** The paths of a whole new flow would fill several lines. */
-function fieldsText(fields: readonly string[]): string {
-  if (fields.length <= FIELDS_LISTED) return fields.join(" ");
+function fieldsText({ fields: names, values }: PrintedStep): string {
+  const fields = names.map((name) => name + fateOf(name, values));
+  if (fields.length <= FIELDS_LISTED) return fields.join(", ");
   const listed = fields.slice(0, FIELDS_LISTED - 1);
-  return `${listed.join(" ")} and ${fields.length - listed.length} more (-o json lists all)`;
+  return `${listed.join(", ")} and ${fields.length - listed.length} more (-o json lists all)`;
+}
+
+/** The cluster names a step without a field if the whole step is new or was taken out. */
+function fateOf(name: string, values: readonly FieldChange[]): string {
+  if (!/^(?:jobs|finally)\.[^.]+$/.test(name)) return "";
+  const own = values.filter(({ field }) => field.startsWith(`${name}.`));
+  if (own.length === 0) return "";
+  if (own.every(({ before }) => before === null)) return " (added)";
+  return own.every(({ after }) => after === null) ? " (removed)" : "";
 }
 
 const printing = (world: World): Printing<PrintedStep> => ({
@@ -68,7 +78,7 @@ const printing = (world: World): Printing<PrintedStep> => ({
     {
       title: "WHAT",
       value: (step) =>
-        [fieldsText(step.fields), shellNote(step, world), step.note].filter(Boolean).join("; "),
+        [fieldsText(step), shellNote(step, world), step.note].filter(Boolean).join("; "),
     },
   ],
   data: ({ kind, name, change, fields, previousOwner, values, loses, effects, isStored }) => ({

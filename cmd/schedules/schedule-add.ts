@@ -1,6 +1,8 @@
 import type { ArgsDef } from "citty";
 import type { Client } from "../../engine/client/client.ts";
+import { errorsAmong } from "../../engine/documents/checks.ts";
 import { parseTime } from "../../engine/documents/parse-time.ts";
+import { unexpandedArgument } from "../../engine/documents/unexpanded-text.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
@@ -29,6 +31,7 @@ import { zonedTime } from "../print/zoned-time.ts";
 import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "../templates/type-flags.ts";
 import { typedSpec } from "../templates/typed-spec.ts";
 import { Uploads } from "../uploads/uploads.ts";
+import { throwChecks } from "../validate/throw-checks.ts";
 import { chooseZone } from "./choose-zone.ts";
 import { printReceivers } from "./print-receivers.ts";
 import { whereItRuns } from "./where-it-runs.ts";
@@ -55,6 +58,7 @@ export const scheduleAdd = command({
   args: {
     ...TIMING_ARGS,
     replace: switchFlag("Replace the schedule if it already exists"),
+    shell: switchFlag("Run the command as a script of sh, like run in a file"),
     ...FIELD_ARGS,
     ...TYPE_ARGS,
   },
@@ -65,7 +69,8 @@ export const scheduleAdd = command({
     const name = invocation.first();
     const timing = await readTiming({ invocation, world }, SCHEDULE_DEFAULTS.timezone);
     const uploads = new Uploads({ invocation, world }, "fixed-times");
-    const own = () => commandSpec(invocation);
+    const script = await scriptSpec(invocation);
+    const own = () => script ?? commandSpec(invocation);
     const wanted = await wantedSpec({ invocation, world, uploads, own });
     return withScheduleClient({ invocation, world }, async (client) => {
       const schedule = await inZone(client, timing, { invocation, world });
@@ -82,7 +87,7 @@ export const scheduleAdd = command({
       const { change, nextAt, effects } = orFail(await client.putSchedule(whole, false));
       const isPaused = await willBePaused(client, schedule);
       printChange({ ...schedule, change, nextAt, isPaused }, { invocation, world });
-      world.err(effectLines(effects));
+      world.err(effectLines(effects) + everyMinuteWarning(schedule));
       if (change !== "same") printLocation(spec, { invocation, world });
       await printReceivers(client, [{ name, change, fields: planned.fields }], {
         invocation,
@@ -148,9 +153,28 @@ function printLocation(spec: JobSpec, { invocation, world }: CommandContext): vo
   if (isForPeople(outputFormat(invocation))) world.err(`nl: ${cleanLine(whereItRuns(spec))}\n`);
 }
 
-function commandSpec({ command: words }: Invocation): JobSpec {
-  if (words.length > 0) return typedSpec(words);
-  throw new UsageError("no command specified", "nl schedule add NAME --cron @daily -- COMMAND");
+/** `* 2 * * *` is valid, but it is usually written for 02:00. */
+function everyMinuteWarning({ when }: ScheduleDefinition): string {
+  const [, hour, rest] = (when.kind === "cron" && /^\* (\d+)((?: \S+){3})$/.exec(when.cron)) || [];
+  if (hour === undefined) return "";
+  return `warning: it runs every minute from ${hour}:00 to ${hour}:59; to run once, use --replace --cron '0 ${hour}${rest}'\n`;
+}
+
+function commandSpec(invocation: Invocation): JobSpec {
+  const { command: words } = invocation;
+  if (words.length === 0)
+    throw new UsageError("no command specified", "nl schedule add NAME --cron @daily -- COMMAND");
+  const checks = unexpandedArgument({ command: words, entrypoint: invocation.text("entrypoint") });
+  throwChecks(errorsAmong(checks, invocation.text("accept")), () => "command");
+  return typedSpec(words);
+}
+
+async function scriptSpec(invocation: Invocation): Promise<JobSpec | null> {
+  if (!invocation.isSet("shell")) return null;
+  if (invocation.isGiven("type")) throw new UsageError("--shell cannot be used with --type");
+  if (invocation.command.length === 0) return null;
+  const { parseJobSpec } = await import("../../engine/documents/jobs/parse-job-spec.ts");
+  return orReject(parseJobSpec({ run: invocation.command.join(" ") }, () => null));
 }
 
 /** The flags are read as the fields of a schedule file, so both have the same rules. */

@@ -38,7 +38,7 @@ export const scheduleBackfill = command({
   args: {
     from: valueFlag("DATE", "First date or time, in the schedule's time zone"),
     to: valueFlag("DATE", "Last date or time, inclusive"),
-    "max-parallel": valueFlag("N", "Maximum number of runs at a time (default 1)"),
+    "max-parallel": valueFlag("N", "Maximum number of runs at a time (default 1)", "j"),
     rerun: switchFlag("Also run the times that have already succeeded"),
     "ignore-needs": switchFlag("Also run the times whose needed run has failed or does not exist"),
     "from-step": valueFlag(

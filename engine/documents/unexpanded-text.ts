@@ -6,6 +6,7 @@ import { mapping } from "./flows/each-job.ts";
 const HOME = /^(?:[/.~$][^\s]*:|-[\w-]+=)?~(?=[/:]|$)/;
 const VARIABLE = /(?<![\\$])\$(?:\{(\w+)\}|([A-Za-z_]\w*))/g;
 const WELL_KNOWN = /^(?:HOME|PATH|PWD|USER|LOGNAME|TMPDIR|HOSTNAME|NL_\w+|XDG_\w+)$/;
+const OWN_VARIABLE = /(?<![\\$])\$(?:NL_[A-Z_]+|\{NL_[A-Z_]+\})/;
 /** The dynamic linker and awk expand these. */
 const OF_OTHER_PROGRAMS = /^(?:ORIGIN|NF|NR)$/;
 /** Variables whose value is read by a shell, or is a single character. A template sets `NL_…`. */
@@ -40,7 +41,16 @@ export function unexpandedText(job: Fields, parameters: ReadonlySet<string>): Fi
     const hasHome = textsOf(paths).some((path) => path.startsWith("~/"));
     fail(hasHome || paths === "~" ? "~" : undefined, "write the whole path", field);
   }
-  return found;
+  return [...found, ...unexpandedArgument(job)];
+}
+
+/** Only nl's own variables count, because an argument is often code with variables of its own. */
+export function unexpandedArgument(job: Fields): FieldCheck[] {
+  const script = ownWords(job).join(" ");
+  const [text] = (EXPANDS_VALUES.test(script) ? null : OWN_VARIABLE.exec(script)) ?? [];
+  if (text === undefined) return [];
+  const sentence = `${text} stays text, because no shell reads the command; use run: in a file, or --shell`;
+  return [{ name: "unexpanded-text", path: ["command"], sentence }];
 }
 
 const textsOf = (value: unknown): readonly string[] =>
