@@ -124,6 +124,6 @@ function lossesOf({ definition, waiting, history, backfill, alerts }: Schedule):
     backfill?.state === "running" && "the rest of its backfill",
     alerts.length > 0 && counted(alerts.length, "active alert"),
     definition?.paused && "its pause",
-    "its history (until it is applied again under this name)",
+    "its history (which returns if you apply this name again)",
   ].filter((loss) => typeof loss === "string");
 }

@@ -17,6 +17,11 @@ test.each([
   ["schedule rename a b", "nl schedule pause OLD"],
   ["submit --at 23:00 -- true", "nl schedule add NAME --at 23:00 --timezone"],
   ["run --at 23:00 -- true", "nl schedule add NAME --at 23:00 --timezone"],
+  ["schedule set etl --cron @daily", "nl schedule edit NAME"],
+  ["delete -f etl.yaml", "nl schedule rm NAME"],
+  ["diff -f etl.yaml", "nl apply --dry-run"],
+  ["node restart n1", "nl cluster restart"],
+  ["undrain --all", "host name"],
   ["schedule transfer a bea", "--take-over"],
   ["worker up --data /nonexistent", "nl login 'LINK'"],
   ["priority abcd 100", "nl cancel ID"],
@@ -67,6 +72,13 @@ test.each([
   [{ run: "docker pull app && npm run build", timeout: "1m" }, false],
 ])("the timeout of %j leaves a command in its container: %p", async (fields, isLeft) => {
   expect(/in its container.*overlap/.test(await validated(fields))).toBe(isLeft);
+});
+
+test.each([
+  ["docker exec app clean", "docker exec CONTAINER timeout"],
+  ["docker run app clean", "docker run IMAGE timeout"],
+])("the remedy for the timeout of %p fits that command", async (run, remedy) => {
+  expect(await validated({ run, timeout: "1m" })).toContain(remedy);
 });
 
 test.each([

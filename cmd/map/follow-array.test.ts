@@ -4,6 +4,7 @@ import { nlError } from "../../engine/model/error-code.ts";
 import { FinishedElement, WaitElementsResponse } from "../../proto/gen/nl/v1/calls.ts";
 import { type Job, OutputChunk } from "../../proto/gen/nl/v1/jobs.ts";
 import type { World } from "../cli/world.ts";
+import { ElementProblems } from "./array-report.ts";
 import { followArray } from "./follow-array.ts";
 
 type Options = {
@@ -89,6 +90,17 @@ const INCOMPLETE = { code: 125, err: expect.stringContaining("code: output_incom
 
 const chunks = (...texts: string[]) => texts.map((text) => ({ data: Buffer.from(text) }));
 
+test.each([
+  ["3", "array/2 (item 3): exit code 1"],
+  ["fr.csv", "array/2 fr.csv: exit code 1"],
+])("the item %p cannot be taken for the index of its element", (arrayItem, line) => {
+  const problems = new ElementProblems();
+
+  problems.add({ array: "array", arrayIndex: 2, arrayItem } as Job, "exit code 1");
+
+  expect(problems.text(false)).toContain(line);
+});
+
 test("reads only elements that wrote, a few at a time, and keeps each one's output together", async () => {
   const outputs = Array.from({ length: 200 }, (_, i) => (i % 2 === 0 ? [] : chunks("(", ")")));
 
@@ -136,7 +148,7 @@ test("gives up on a node that does not return", async () => {
 test.each([
   [
     { nodeId: "", settings: [{ name: "label", value: "a=b" }], preface: "" },
-    "start or restart a node with: nl agent --label a=b; under nl up, its owner adds this to the saved values: NL_LABEL=a=b nl up",
+    "start or restart a node with: nl agent --label a=b; if the cluster was started with nl up, its owner runs this, with any earlier values added: NL_LABEL=a=b nl up",
   ],
   // An earlier server sends only the sentence.
   [undefined, "nl agent --label a=b"],

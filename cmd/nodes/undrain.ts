@@ -10,6 +10,7 @@ export const undrain = command({
   summary: "Undo a drain, or clear a node's failures, so that it accepts jobs again",
   operation: "Nodes.UndrainNode",
   examples: ["nl undrain n3", "nl undrain n4 n5", "nl undrain box"],
+  foreign: { "--all": "a host name means all nodes of that machine: nl undrain HOST" },
   positionals: { name: "NODE|HOST", min: 1, max: Number.POSITIVE_INFINITY },
   run: usingClient(async (client, { invocation, world }) => {
     const { nodes } = orFail(await client.listNodes());

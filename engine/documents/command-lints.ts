@@ -12,11 +12,13 @@ export function commandLints(job: Fields, outer: Fields): FieldCheck[] {
   const lints: FieldCheck[] = [];
   const warn = (name: CheckName, sentence: string) => lints.push({ name, path: [field], sentence });
   // A timeout stops only Docker's client.
-  if ((job["timeout"] || outer["timeout"]) && commands.some(isUnlimitedInContainer)) {
+  const verb = commands.map(unlimitedVerb).find(Boolean);
+  if ((job["timeout"] || outer["timeout"]) && verb !== undefined) {
+    const target = verb === "run" ? "IMAGE" : "CONTAINER";
     warn(
       "docker-timeout",
       "after the timeout, the command can continue in its container, and a retry or the next run " +
-        "can overlap it; limit it there too: docker exec CONTAINER timeout SECONDS COMMAND",
+        `can overlap it; limit it there too: docker ${verb} ${target} timeout SECONDS COMMAND`,
     );
   }
   if (isSetsidWithoutWait(commands.at(-1) ?? ""))
@@ -33,9 +35,11 @@ function isSetsidWithoutWait(command: string): boolean {
   return options !== undefined && !options.includes("w");
 }
 
-function isUnlimitedInContainer(command: string): boolean {
+/** The verb with which the command starts work in a container, unless it limits that work. */
+function unlimitedVerb(command: string): string | undefined {
   const words = command.split(/[\s"'(]+/);
   const client = words.findIndex((word) => /(?:^|\/)(?:docker|podman)(?:-compose)?$/.test(word));
   const rest = client < 0 ? [] : words.slice(client);
-  return (rest.includes("exec") || rest.includes("run")) && !rest.includes("timeout");
+  if (rest.includes("timeout")) return undefined;
+  return rest.find((word) => word === "exec" || word === "run");
 }

@@ -81,8 +81,11 @@ export class NotePrinter {
 /** The id of a job; for an element, `ARRAY/INDEX` and its item. */
 export function jobLabel({ id, array, arrayIndex, arrayItem }: Job): string {
   if (!array) return id;
-  const item = arrayItem === undefined ? "" : ` ${clip(arrayItem, ITEM_LENGTH_MAX) || '""'}`;
-  return `${array}/${arrayIndex}${item}`;
+  const element = `${array}/${arrayIndex}`;
+  if (arrayItem === undefined) return element;
+  const item = clip(arrayItem, ITEM_LENGTH_MAX) || '""';
+  // A bare number would read as a part of the index.
+  return /^\d/.test(item) ? `${element} (item ${item})` : `${element} ${item}`;
 }
 
 /** An element that was deleted long ago has no state. One that never started is counted by its array. */

@@ -41,7 +41,7 @@ function restartCommand(change: NodeChange, local: Local | null): string {
   // A colleague cannot see how the owner has started the cluster.
   const ofOwner =
     local === null
-      ? `; under nl up, its owner adds this to the saved values: ${upCommand(settings, {})}`
+      ? `; if the cluster was started with nl up, its owner runs this, with any earlier values added: ${upCommand(settings, {})}`
       : "";
   if (nodeId === "") return `${preface}start or restart a node with: nl agent ${flags}${ofOwner}`;
   return `${remedyText(change)} (or nl cluster add HOST ${flags}), and keep its other values of these flags${ofOwner}`;

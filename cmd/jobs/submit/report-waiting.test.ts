@@ -66,6 +66,6 @@ test("a terminal gets the command for a missing permission at once and uncut", a
   const stop = reportWaiting({ getJob }, options);
 
   expect(await printed.promise.finally(stop)).toBe(
-    `nl: ${ID} waits for a node that offers the root user\nhint: start or restart a node with: ${remedy}; under nl up, its owner adds this to the saved values: nl up --allow root-user\n`,
+    `nl: ${ID} waits for a node that offers the root user\nhint: start or restart a node with: ${remedy}; if the cluster was started with nl up, its owner runs this, with any earlier values added: nl up --allow root-user\n`,
   );
 });
