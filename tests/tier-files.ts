@@ -60,6 +60,7 @@ export const TIER_FILES: Readonly<Record<Tier, readonly string[]>> = {
     "engine/api/quotas/user-limits.test.ts",
     "engine/api/reruns/operator-repair.test.ts",
     "engine/api/schedules/returned-schedule.test.ts",
+    "tests/lineage/interfaces.test.ts",
     // It mounts file systems as root.
     "tests/uploads/exact-work.test.ts",
     // Their programs read what an everyday change edits: pages, metrics, messages and the client.

@@ -21,7 +21,8 @@ function cancelling(states: Record<string, string>, errors: Record<string, Error
     const code = errors[id];
     return code === undefined ? ok({}) : err(nlError(code, `${id} is ${code}`, ""));
   };
-  const host = { client: { cancelJob } as unknown as Client, store, newId: () => "" as JobId };
+  const selectJobs = async () => ok({ targets: [] });
+  const host = { client: { cancelJob, selectJobs } as unknown as Client, store, newId: () => "" as JobId };
   return { store, cancelled, change: changeJobs(host, { kind: "cancel", jobIds }) };
 }
 
@@ -31,29 +32,6 @@ test("cancels pending jobs first, the newest first, and shows the progress", asy
   expect(store.ui.message?.text).toBe("cancelling: 0 of 3 jobs");
   expect(await change).toEqual({ text: "cancelling 3 jobs", tone: "ok" });
   expect(cancelled).toEqual(["b", "a", "c"]);
-});
-
-test("reruns only the unsuccessful elements of an array, unless all have completed", async () => {
-  const store = new TopStore(() => {});
-  const rows = [
-    { id: "partly", state: "failed", elements: { completed: 3 } },
-    { id: "wholly", state: "completed", elements: { completed: 4 } },
-    { id: "single", state: "failed" },
-  ] as Job[];
-  for (const row of rows) store.model.jobs.set(row.id, row);
-  const sent: Record<string, boolean> = {};
-  const client = {
-    getJob: async (id: string) => ok({ job: store.model.jobs.get(id) }),
-    async rerunJob({ jobId, onlyFailed }: { jobId: string; onlyFailed: boolean }) {
-      sent[jobId] = onlyFailed;
-      return ok({});
-    },
-  } as unknown as Client;
-
-  const jobIds = rows.map(({ id }) => id);
-  await changeJobs({ client, store, newId: () => "" as JobId }, { kind: "rerun", jobIds });
-
-  expect(sent).toEqual({ partly: true, wholly: false, single: false });
 });
 
 test("a job that has finished meanwhile is an error only if it is the only one", async () => {

@@ -1,14 +1,16 @@
 import { bulkChange, type ChangeTarget } from "../engine/client/bulk/bulk-change.ts";
+import { cancelTargets } from "../engine/client/bulk/read-actions.ts";
 import type { CallResult, Client } from "../engine/client/client.ts";
 import { inWaves } from "../engine/client/in-waves.ts";
+import { ok } from "../engine/lib/result.ts";
 import type { JobId } from "../engine/model/ids.ts";
 import { bulkOutcome, bulkProgressText } from "../engine/ui/view/bulk-text.ts";
-import { keepsElements } from "../engine/ui/view/dialogs.ts";
 import { findJob } from "../engine/ui/view/selection.ts";
 import type { Effect, Message } from "../engine/ui/view/ui-state.ts";
+import { selectActions } from "./select-actions.ts";
 import type { TopStore } from "./store.ts";
 
-type JobsEffect = Extract<Effect, { readonly jobIds: readonly string[] }>;
+type JobsEffect = Exclude<Extract<Effect, { jobIds: readonly string[] }>, { kind: "plan-rerun" }>;
 
 type Host = { readonly client: Client; readonly store: TopStore; readonly newId: () => JobId };
 
@@ -36,10 +38,12 @@ export async function changeJobs(host: Host, effect: JobsEffect): Promise<Messag
     host.store.showMessage({ text: bulkProgressText(during, progress), tone: "plain" });
   };
   const flowIds = (effect.kind === "rerun" && effect.flowIds) || [];
-  const ids = [...flowIds, ...effect.jobIds];
-  onProgress({ done: 0, total: ids.length });
+  onProgress({ done: 0, total: flowIds.length + effect.jobIds.length });
+  const ofJobs = await wavesOf(host, effect);
+  if (!ofJobs.ok) return { text: ofJobs.error.message, tone: "error" };
   const first = flowIds.length === 0 ? [] : [flowIds.map((id) => ({ id }))];
-  const waves = [...first, ...(await wavesOf(host, effect))];
+  const waves = [...first, ...ofJobs.value];
+  const ids = waves.flat().map(({ id }) => id);
   const results = await bulkChange({ waves, call: (id) => call(host, effect, id), onProgress });
   return bulkOutcome(after, ids, results, flowIds.length === 0 ? "job" : "run");
 }
@@ -47,12 +51,11 @@ export async function changeJobs(host: Host, effect: JobsEffect): Promise<Messag
 async function wavesOf(
   { client, store }: Host,
   { kind, jobIds }: JobsEffect,
-): Promise<readonly (readonly ChangeTarget[])[]> {
-  if (kind === "rerun")
-    return inWaves(
-      client,
-      jobIds.map((id) => ({ id, job: null })),
-    );
+): CallResult<readonly (readonly ChangeTarget[])[]> {
+  if (kind === "rerun") {
+    const unread = jobIds.map((id) => ({ id, job: null }));
+    return ok(await inWaves(client, unread));
+  }
   const targets = jobIds.map((id) => {
     const job = findJob(store.ui, store.model, id);
     return {
@@ -63,11 +66,14 @@ async function wavesOf(
     };
   });
   // Newest first, as in the CLI: a job is cancelled before its dependency can fail it.
-  return [targets.sort((a, b) => b.index - a.index || b.order - a.order)];
+  targets.sort((a, b) => b.index - a.index || b.order - a.order);
+  if (kind !== "cancel") return ok([targets]);
+  const actions = await selectActions(client, jobIds);
+  return actions.ok ? ok([cancelTargets(targets, actions.value)]) : actions;
 }
 
 function call(host: Host, effect: JobsEffect, jobId: string): CallResult<unknown> {
-  const { client, store, newId } = host;
+  const { client, newId } = host;
   switch (effect.kind) {
     case "cancel":
       return client.cancelJob(jobId);
@@ -87,8 +93,7 @@ function call(host: Host, effect: JobsEffect, jobId: string): CallResult<unknown
         const options = { onlyFailed: true, current, original };
         return client.rerunFlow({ flow: jobId, newFlowId: newId(), ...options });
       }
-      const job = findJob(store.ui, store.model, jobId);
-      const onlyFailed = job !== undefined && keepsElements(job);
+      const onlyFailed = effect.partialIds?.includes(jobId) ?? false;
       return client.rerunJob({
         jobId,
         newJobId: newId(),

@@ -1,5 +1,6 @@
 import type { Client, Job } from "../engine/client/client.ts";
 import { logLineText } from "../engine/ui/view/log-line-text.ts";
+import { findJob } from "../engine/ui/view/selection.ts";
 import type { UiState } from "../engine/ui/view/ui-state.ts";
 import type { Poll } from "./poller.ts";
 import type { TopStore } from "./store.ts";
@@ -60,6 +61,23 @@ export const nodeLoadPoll = (client: Client, store: TopStore): Poll => ({
     store.setFetched({
       nodeLoad: answer.ok ? { nodeId, running: answer.value.nodes[0]?.running ?? [] } : null,
     });
+  },
+});
+
+/** The run of a step can fail or be repaired without a change of the step's own row. */
+export const failedRunPoll = (client: Client, store: TopStore): Poll => ({
+  isWanted() {
+    const { ui, model } = store;
+    const job = ui.view === "job" ? findJob(ui, model, ui.jobId) : undefined;
+    return job !== undefined && job.finishedAt > 0 && Boolean(job.flow || job.rerunOf);
+  },
+  key: () => store.ui.jobId,
+  async read() {
+    const { jobId } = store.ui;
+    const answer = await client.getJob(jobId, { stale: true });
+    if (!answer.ok) return;
+    const { failedRun } = answer.value.job ?? {};
+    store.setPolled({ failedRun: failedRun && { jobId, reason: failedRun.reason } });
   },
 });
 

@@ -8,6 +8,7 @@ import { changeSchedule } from "./change-schedule.ts";
 import { checkRun } from "./check-run.ts";
 import type { Display } from "./display.tsx";
 import type { OpenChanges } from "./open-changes.ts";
+import { planRerun } from "./plan-rerun.ts";
 import type { TopStore } from "./store.ts";
 
 export type Host = {
@@ -23,7 +24,7 @@ export type Host = {
   readonly changes: OpenChanges;
 };
 
-type Change = Exclude<Effect, { kind: "quit" | "reconnect" | "copy" | "pager" | "check-run" }>;
+type Change = Exclude<Effect, { kind: "quit" | "reconnect" | "copy" | "pager" | "plan-rerun" | "check-run" }>;
 
 /** Turns the effect of a key into calls of the cluster or the terminal. */
 export function perform(host: Host, effect: Effect): void {
@@ -49,8 +50,11 @@ export function perform(host: Host, effect: Effect): void {
         if (text !== "") store.showMessage({ text, tone: "error" });
       });
       return;
+    case "plan-rerun":
+      void store.completeDialog(planRerun(client, effect));
+      return;
     case "check-run":
-      void checkRun(client, effect.dialog).then((dialog) => store.updateDialog(dialog));
+      void store.completeDialog(checkRun(client, effect.dialog));
       return;
     default:
       store.showMessage({ text: "…", tone: "plain" });

@@ -7,6 +7,7 @@ import { paste, press } from "../engine/ui/view/press.ts";
 import type { Attention } from "../engine/ui/view/problems.ts";
 import { withValidList } from "../engine/ui/view/selection.ts";
 import {
+  type Dialog,
   type Effect,
   INITIAL_UI,
   type LogState,
@@ -81,15 +82,18 @@ export class TopStore {
     this.#change({ ...this.ui, message });
   }
 
-  showDialog(dialog: NonNullable<UiState["dialog"]>): void {
+  showDialog(dialog: Dialog): void {
     this.#change({ ...this.ui, dialog });
   }
 
-  /** Does nothing if the user has closed the dialog with this command meanwhile. */
-  updateDialog(dialog: NonNullable<UiState["dialog"]>): void {
-    const open = this.ui.dialog;
-    if (open?.cli === dialog.cli)
-      this.#change({ ...this.ui, dialog: { ...dialog, focus: open.focus } });
+  /** Replaces the open dialog with its final form, unless the user has closed it meanwhile. */
+  async completeDialog(reading: Promise<Dialog | Message>): Promise<void> {
+    const facts = this.ui.dialog?.facts;
+    const read = await reading;
+    // A key that moves the focus copies the dialog, but not its facts.
+    if (this.ui.dialog?.facts !== facts) return;
+    const change = "tone" in read ? { dialog: null, message: read } : { dialog: read };
+    this.#change({ ...this.ui, ...change });
   }
 
   setLog(log: LogState): void {

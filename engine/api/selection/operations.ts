@@ -1,12 +1,13 @@
 import { z } from "zod";
 import { SelectionService, SelectJobsRequest } from "../../../proto/gen/nl/v1/selection.ts";
+import { WORDS_MAX } from "../../model/jobs/id-words.ts";
 import { JOB_STATES } from "../../model/jobs/run-facts.ts";
 import { flowRecord, stepRecord } from "../../records/flow-record.ts";
 import { flowWithSteps } from "../../records/flow-schema.ts";
 import { jobRecord } from "../../records/job-record.ts";
 import { job } from "../../records/job-schema.ts";
 import { problemResponse } from "../http/problem.ts";
-import { json, type RouteDeclaration, withQuery } from "../http/route.ts";
+import { callApi, json, type RouteDeclaration, withQuery } from "../http/route.ts";
 import { type Operation, read } from "../operations/declare.ts";
 import { USERS } from "../operations/grants.ts";
 import { selectJobs } from "./select-jobs.ts";
@@ -61,6 +62,32 @@ const route: RouteDeclaration = {
   }),
 };
 
+const ACTIONS_QUERY = z.strictObject({
+  ids: z.string().min(1).describe(`up to ${WORDS_MAX} job ids, separated by commas`),
+});
+
+const actions = z.looseObject({
+  id: z.string(),
+  cancelIds: z.array(z.string()).describe("the unfinished jobs; empty if it has finished"),
+  rerunId: z.string().describe("the job to rerun"),
+  keepsElements: z.boolean().describe("that rerun needs onlyFailed"),
+  flowId: z.string().describe("for a step: the newest flow of its run"),
+  continuesRun: z.boolean().describe("prefer to rerun that flow, with onlyFailed"),
+});
+
+const actionsRoute: RouteDeclaration = {
+  route: "GET /v1/selection/actions",
+  summary: "Find what a cancellation or a rerun of each job applies to; unknown ids are omitted",
+  query: ACTIONS_QUERY,
+  response: { "application/json": z.looseObject({ jobs: z.array(actions) }) },
+  handle: withQuery(ACTIONS_QUERY, async (call, { ids }) => {
+    const request = SelectJobsRequest.fromPartial({ words: ids.split(","), filter: { limit: 1 } });
+    const found = await callApi(call, SelectionService.selectJobs, request);
+    if (!found.ok) return problemResponse(found.error);
+    return json({ jobs: found.value.targets.flatMap((target) => target.actions ?? []) });
+  }),
+};
+
 export const SELECTION_OPERATIONS: readonly Operation[] = [
-  read(SelectionService.selectJobs, selectJobs, { roles: USERS, routes: [route] }),
+  read(SelectionService.selectJobs, selectJobs, { roles: USERS, routes: [route, actionsRoute] }),
 ];

@@ -13,6 +13,7 @@ import { describeJob } from "../jobs/get-job.ts";
 import { jobStanding } from "../reruns/job-standing.ts";
 import { chooseStep, runSubject } from "./choose-step.ts";
 import type { Found, FoundJob, FoundRun, Selecting } from "./find-target.ts";
+import { jobActions } from "./job-actions.ts";
 
 /** Without `isOnly`, the message has ids and states, because a request can have many words. */
 type Detail = { readonly word: string; readonly isOnly: boolean; readonly oneJob?: OneJob };
@@ -48,6 +49,7 @@ function jobFields(selecting: Selecting, found: FoundJob, detail: Detail): Parti
     wholeState: runs?.state ?? job.state,
     hasFailedRun: hasFailedRun(view, job),
     incomplete: isRead ? rejectRead(view, job, state) : undefined,
+    actions: jobActions(view, job),
   };
 }
 

@@ -13,6 +13,7 @@ import { cleanLine } from "../../lib/text/clean-text.ts";
 import { nlError } from "../../model/error-code.ts";
 import { isJobId } from "../../model/ids.ts";
 import { mayBeId } from "../../model/jobs/id-words.ts";
+import { byItself } from "../bulk/read-actions.ts";
 import type { CallResult, Selector } from "../client.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
@@ -82,7 +83,15 @@ async function targetOfId(calls: UnaryCalls, word: string, stale: boolean): Prom
     const { job } = found.value;
     const { id = word, state = "", finishedAt = 0 } = job ?? {};
     const whole = { wholeJobId: id, wholeState: state, unfinishedIds: finishedAt ? [] : [id] };
-    return { ...empty, kind: "job", id, state, job, ...whole };
+    const flowId = job?.standing?.flowId ?? "";
+    const actions = {
+      ...byItself(id),
+      cancelIds: whole.unfinishedIds,
+      keepsElements: state !== "completed" && Boolean(job?.elements?.completed || job?.spec?.array?.only.length),
+      flowId,
+      continuesRun: flowId !== "" && state === "failed",
+    };
+    return { ...empty, kind: "job", id, state, job, ...whole, actions };
   }
   if (found.error.code !== "not_found") return { ...empty, id: word, failure: found.error };
   const described = await calls.call(FlowsService.getFlow, { flow: word, stale });

@@ -8,6 +8,7 @@ import { type Pressed, press } from "./press.ts";
 import { busyModel } from "./testing/busy-model.ts";
 import { expectGolden } from "./testing/expect-golden.ts";
 import { orderModel } from "./testing/order-model.ts";
+import { pressAnswered } from "./testing/press-answered.ts";
 import { attached, NOW, sampleModel, sampleNode, sampleStatus } from "./testing/sample-model.ts";
 import { sampleSchedules } from "./testing/sample-schedules.ts";
 import { INITIAL_UI, type LogState, type UiState, withLog } from "./ui-state.ts";
@@ -27,7 +28,7 @@ function draw(model: Model, ui: UiState, size = { columns: 80, rows: 24 }): read
 const BY_AGE: UiState = { ...INITIAL_UI, sort: NEWEST_FIRST };
 
 const pressed = (model: Model, ...keys: readonly string[]): UiState =>
-  keys.reduce((ui, key) => press(ui, key, model).ui, BY_AGE);
+  keys.reduce((ui, key) => pressAnswered(ui, key, model).ui, BY_AGE);
 
 const SCREENS: readonly (readonly [string, readonly string[]])[] = [
   ["cluster", []],

@@ -8,6 +8,7 @@ import { paste, press } from "./press.ts";
 import { listedJobs, selectedJob } from "./selection.ts";
 import { busyModel } from "./testing/busy-model.ts";
 import { orderModel } from "./testing/order-model.ts";
+import { pressAnswered } from "./testing/press-answered.ts";
 import { NOW, sampleJob, sampleModel, sampleStatus } from "./testing/sample-model.ts";
 import { type Effect, INITIAL_UI, type UiState } from "./ui-state.ts";
 
@@ -21,7 +22,7 @@ function run(
   let ui: UiState = { ...INITIAL_UI, sort: NEWEST_FIRST };
   const effects: Effect[] = [];
   for (const key of keys) {
-    const pressed = press(ui, key, model);
+    const pressed = pressAnswered(ui, key, model);
     ui = pressed.ui;
     effects.push(...pressed.effects);
   }
@@ -72,7 +73,7 @@ test.each([
   [["down", "t", "y"], { kind: "transfer", nodeId: "n2" }],
   [["t", "y"], { kind: "transfer", nodeId: "" }],
   [["2", "x", "y"], { kind: "cancel", jobIds: ["01j9xk5aaaaa"] }],
-  [["2", "down", "down", "r", "y"], { kind: "rerun", jobIds: ["01j9xk4tcccc"] }],
+  [["2", "down", "down", "r", "y"], { kind: "rerun", flowIds: [], jobIds: ["01j9xk4tcccc"], partialIds: [] }],
   [["2", "down", "s"], { kind: "shell", jobId: "01j9xk58bbbb" }],
   [["R"], { kind: "reconnect" }],
   [["q"], { kind: "quit" }],
@@ -200,7 +201,7 @@ test("r offers to resume the flow of a step that did not complete, and reruns on
     return { ...model, jobs: new Map([[job.id, { ...job, state, flow: resume.flowId }]]) };
   };
 
-  expect(run(withStep("failed"), "2", "r", "y").effects).toEqual([resume]);
+  expect(run(withStep("failed"), "2", "r", "return").effects).toEqual([resume]);
   expect(run(withStep("failed"), "2", "r", "o", "y").effects).toMatchObject([{ kind: "rerun" }]);
   expect(run(withStep("failed"), "2", "r", "o", "o", "y").effects).toEqual([resume]);
   expect(run(withStep("completed"), "2", "r", "y").effects).toMatchObject([{ kind: "rerun" }]);

@@ -3,20 +3,20 @@ import {
   cancelDialog,
   dropDialog,
   pauseDialog,
-  repairDialog,
-  resumeFlowDialog,
   runDialog,
   transferDialog,
 } from "./dialogs.ts";
 import { drainDialog, editDrainDialog, pasteInDialog } from "./drain-dialog.ts";
 import { jobToRepair } from "./failed-job.ts";
 import { type JobSort, SORT_KEYS } from "./job-order.ts";
+import { jobTitle } from "./job-rows.ts";
 import { type Action, actionForKey, OPERATIONS } from "./keymap.ts";
 import { toList } from "./lists/list-filters.ts";
 import { scrollLog, showAttempt } from "./logs/log-scroll.ts";
 import { show } from "./logs/log-search.ts";
 import { type Model, whyActionsWait } from "./model.ts";
 import { type Clicked, clickedBy } from "./mouse.ts";
+import { awaitedDialog, resumeFlowDialog } from "./runs/rerun-dialog.ts";
 import { whileChecking } from "./runs/rerun-versions.ts";
 import { chosenSchedule, pauseEffects } from "./schedule-selection.ts";
 import { causeId } from "./screens/cause-lines.ts";
@@ -241,16 +241,27 @@ function actOnNode(ui: UiState, action: Action, model: Model): Pressed {
 }
 
 function repair(ui: UiState, model: Model): Pressed {
-  const isOfFlow = ui.view === "flows";
+  if (ui.view === "flows") return resumeFlow(ui);
   const failed = ui.view === "runs" ? findJob(ui, model, jobToRepair(ui, model) ?? "") : undefined;
   if (ui.view === "runs" && failed === undefined) {
     return only(warned(ui, "no failed run to rerun; open a run to repeat it"));
   }
-  const jobs = isOfFlow ? [] : failed ? [failed] : actedOn(ui, model);
-  const flow = isOfFlow ? selectedFlow(ui) : undefined;
-  const dialog = isOfFlow ? resumeFlowDialog(flow) : repairDialog(jobs, ui.flow);
-  const isScheduled = [flow, ...jobs].some((one) => one?.scheduledAt !== undefined);
-  if (!isScheduled || !dialog || typeof dialog === "string") return only(withDialog(ui, dialog));
+  const jobs = failed ? [failed] : actedOn(ui, model);
+  const [first] = jobs;
+  if (first === undefined) return only(ui);
+  const jobIds = jobs.map(({ id }) => id);
+  const isScheduled = jobs.some(({ scheduledAt }) => scheduledAt !== undefined);
+  return {
+    ui: withDialog(ui, awaitedDialog(jobIds)),
+    effects: [{ kind: "plan-rerun", jobIds, title: jobTitle(first), isScheduled }],
+  };
+}
+
+function resumeFlow(ui: UiState): Pressed {
+  const flow = selectedFlow(ui);
+  const dialog = resumeFlowDialog(flow);
+  if (flow?.scheduledAt === undefined || !dialog || typeof dialog === "string")
+    return only(withDialog(ui, dialog));
   return { ui: withDialog(ui, whileChecking(dialog)), effects: [{ kind: "check-run", dialog }] };
 }
 

@@ -100,6 +100,8 @@ export type Effect =
       /** The runs that are continued before the jobs are rerun. */
       readonly flowIds?: readonly string[];
       readonly jobIds: readonly string[];
+      /** The arrays among them whose completed elements are kept. */
+      readonly partialIds?: readonly string[];
       readonly current?: true;
       readonly original?: true;
     }
@@ -109,6 +111,14 @@ export type Effect =
       readonly onlyStep?: string;
       readonly current?: true;
       readonly original?: true;
+    }
+  /** Reads what the rerun of these jobs applies to, and then shows its dialog. */
+  | {
+      readonly kind: "plan-rerun";
+      readonly jobIds: readonly string[];
+      /** Of the first job. */
+      readonly title: string;
+      readonly isScheduled: boolean;
     }
   /** Reads what has changed since a scheduled run, and then shows the dialog of its rerun. */
   | { readonly kind: "check-run"; readonly dialog: Dialog }

@@ -1,4 +1,4 @@
-import type { Job } from "../../client/client.ts";
+import type { Job, JobActions } from "../../client/client.ts";
 import {
   affectsRerun,
   changedText,
@@ -7,8 +7,8 @@ import {
   replacedText,
   takeOverText,
 } from "../../model/notes/run-changes.ts";
-import { keepsElements } from "../view/dialogs.ts";
-import { newId } from "./bulk-actions.ts";
+import { jobTitle } from "../view/job-rows.ts";
+import { cancelAll, newId, selectActions } from "./bulk-actions.ts";
 import { openQuestion, type Question } from "./parts/confirm.tsx";
 import { type Problem, problemMessage, request } from "./request.ts";
 import { go } from "./route.ts";
@@ -71,16 +71,40 @@ type Subject = { readonly view: "job" | "flow"; readonly id: string };
 type Rerun = Subject & { readonly command: string; readonly options: object };
 type Step = Pick<RunChanges, "flowId" | "step">;
 type Choices = { readonly earlier: Rerun; readonly present: (step: Step) => Rerun };
-type Found = Pick<Job, "state" | "failedRun"> & {
+type Found = {
   readonly runChanges?: RunChanges;
   readonly flow?: string;
   readonly name: string;
 };
 
-export function rerun(job: Pick<Job, "id" | "state" | "elements">): Promise<void> {
-  const [{ id }, onlyFailed] = [job, keepsElements(job)];
+/** For a step that its run lacks, the default answer continues the run. */
+export const rerun = (job: Job): Promise<void> =>
+  once(job.id, async () => {
+    const [actions] = (await selectActions([job.id])) ?? [];
+    if (actions === undefined) return;
+    const choices = jobChoices(actions);
+    if (!actions.continuesRun) return chooseRerun(choices);
+    openQuestion.set({
+      title: `Continue the run of ${jobTitle(job)}?`,
+      facts: [
+        "The steps that have not completed or are out of date run again, and then the steps after them.",
+        "A rerun of only this job starts no other step.",
+      ],
+      command: `nl rerun ${actions.flowId} --failed`,
+      verb: "Continue the run",
+      isDefault: true,
+      onYes: () => void rerunFlow(actions.flowId, true),
+      alternative: {
+        command: choices.earlier.command,
+        verb: "Rerun only this job",
+        onYes: () => void once(job.id, () => chooseRerun(choices)),
+      },
+    });
+  });
+
+function jobChoices({ rerunId: id, keepsElements: onlyFailed }: JobActions): Choices {
   const flag = onlyFailed ? " --failed" : "";
-  return chooseOnce({
+  return {
     earlier: { view: "job", id, command: `nl rerun ${id}${flag}`, options: { onlyFailed } },
     present: ({ flowId, step }) => {
       const command = currentCommand(id, { flowId, step });
@@ -88,17 +112,19 @@ export function rerun(job: Pick<Job, "id" | "state" | "elements">): Promise<void
       if (flowId === "") return { view: "job", id, command: `${command}${flag}`, options };
       return { view: "flow", id: flowId, command, options: { onlyStep: step, current: true } };
     },
-  });
+  };
 }
 
 export function rerunFlow(id: string, onlyFailed: boolean): Promise<void> {
   const flow = { view: "flow", id } as const;
-  const command = `nl flow rerun ${id}${onlyFailed ? " --failed" : ""}`;
+  const command = `nl rerun ${id}${onlyFailed ? " --failed" : ""}`;
   const options = { onlyFailed, current: true };
-  return chooseOnce({
-    earlier: { ...flow, command, options: { onlyFailed } },
-    present: () => ({ ...flow, command: `${command} --current`, options }),
-  });
+  return once(id, () =>
+    chooseRerun({
+      earlier: { ...flow, command, options: { onlyFailed } },
+      present: () => ({ ...flow, command: `${command} --current`, options }),
+    }),
+  );
 }
 
 type OnProblem = (problem: Problem) => void;
@@ -126,33 +152,17 @@ const submitting = ({ view, id: earlier, command, options }: Rerun, onProblem = 
 const requested = new Set<string>();
 
 /** Most reruns start without a confirmation, so a double click would submit two. */
-async function chooseOnce(choices: Choices): Promise<void> {
-  const { id } = choices.earlier;
+async function once(id: string, action: () => Promise<void>): Promise<void> {
   if (requested.has(id)) return;
   requested.add(id);
-  await chooseRerun(choices).finally(() => requested.delete(id));
+  await action().finally(() => requested.delete(id));
 }
 
 /** Reads the run again, because a fix is usually applied while its page is open. */
 async function chooseRerun(choices: Choices): Promise<void> {
-  const { view, id, command } = choices.earlier;
+  const { view, id } = choices.earlier;
   const found = await request<Record<typeof view, Found>>("GET", `/v1/${view}s/${id}`);
-  if (!found.ok) return showProblem(found.error);
-  const { state, failedRun, name } = found.value[view];
-  const alone = () => chooseDefinition(choices, found.value[view]);
-  if (failedRun === undefined || state === "completed") return alone();
-  openQuestion.set({
-    title: `Continue the run of ${name}?`,
-    facts: [
-      "The steps that have not completed run again, and then the steps after them.",
-      "A rerun of only this job starts no other step.",
-    ],
-    command: `nl flow rerun ${failedRun.flowId} --failed`,
-    verb: "Continue the run",
-    isDefault: true,
-    onYes: () => void rerunFlow(failedRun.flowId, true),
-    alternative: { command, verb: "Rerun only this job", onYes: () => void alone() },
-  });
+  return found.ok ? chooseDefinition(choices, found.value[view]) : showProblem(found.error);
 }
 
 async function chooseDefinition({ earlier, present }: Choices, found: Found): Promise<void> {
@@ -193,7 +203,7 @@ export const cancelJob = (id: string, name: string): Question => ({
   facts: ["The job receives SIGTERM, then SIGKILL after its grace period. It is not retried."],
   command: `nl cancel ${id}`,
   verb: "Cancel job",
-  onYes: () => void post(`/v1/jobs/${id}/cancel`, `Cancelling ${id}`),
+  onYes: () => void cancelAll([{ id }]),
 });
 
 type OpenFlow = { readonly id: string; readonly name: string; readonly unfinished: number };
@@ -202,7 +212,7 @@ type OpenFlow = { readonly id: string; readonly name: string; readonly unfinishe
 export const cancelFlow = ({ id, name, unfinished }: OpenFlow): Question => ({
   title: `Cancel ${name}?`,
   facts: [unfinished === 1 ? "1 job has not finished." : `${unfinished} jobs have not finished.`],
-  command: `nl flow cancel ${id}`,
+  command: `nl cancel ${id}`,
   verb: "Cancel flow",
   onYes: () => void post(`/v1/flows/${id}/cancel`, `Cancelling ${name}`),
 });

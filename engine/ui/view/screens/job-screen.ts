@@ -48,7 +48,7 @@ function aroundLog(job: Job, scene: Scene): AroundLog {
   const notes = [
     ...(why === "" ? [] : [plainLine(` ${why}`, "warn")]),
     ...newerRunLines(job),
-    ...failedRunLines(job),
+    ...failedRunLines(job, model),
   ];
   const [details, table] = [facts(job, scene), attempts(job, scene)];
   if (job.state !== "failed") {
@@ -82,7 +82,6 @@ export function detailedJob(ui: UiState, model: Model, id: string): Job | undefi
     waitingFor,
     origin,
     newerRun,
-    failedRun: detail.failedRun,
     spec: spec ?? row.spec,
   };
 }
@@ -110,8 +109,8 @@ export const newerRunLines = ({ newerRun }: Pick<Job, "newerRun">): readonly Lin
   newerRun === undefined ? [] : [plainLine(` it has a newer run: ${newerRun}`, "warn")];
 
 /** A failed step shows that by itself. */
-const failedRunLines = ({ failedRun, state }: Job): readonly Line[] =>
-  failedRun === undefined || state === "failed"
+const failedRunLines = ({ id, state }: Job, { polled: { failedRun } }: Model): readonly Line[] =>
+  failedRun?.jobId !== id || state === "failed"
     ? []
     : [plainLine(` its run has failed: ${cleanLine(failedRun.reason)}`, "error")];
 

@@ -277,8 +277,8 @@ test("the pages for flows, the queue and dead letters act on their rows", () => 
   });
   expect(after(morning(), ["4", "return", "q"]).ui.view).toBe("flows");
   expect(after(morning(), ["5", "h"]).effects).toEqual([{ kind: "hold", jobIds: [GPU.id] }]);
-  expect(after(morning(), ["6", "r", "y"]).effects).toEqual([
-    { kind: "rerun", jobIds: [BACKUP.id] },
+  expect(after(morning(), ["6", "r"]).effects).toMatchObject([
+    { kind: "plan-rerun", jobIds: [BACKUP.id] },
   ]);
   expect(after(morning(), ["6", "d", "y"]).effects).toEqual([
     { kind: "drop", jobIds: [BACKUP.id] },

@@ -79,7 +79,7 @@ export function SelectionBar({ jobs, selection: { ids, set } }: BarProps) {
         </button>
       )}
       {finished.length > 0 && (
-        <button type="button" onClick={() => confirm(rerunJobs(finished))}>
+        <button type="button" onClick={() => void rerunJobs(finished).then(confirm)}>
           Rerun {formatCount(finished.length)}
         </button>
       )}

@@ -107,7 +107,31 @@ export interface Target {
   /** For a job of a flow or schedule: a step of the run's latest attempt has not succeeded and will not. */
   hasFailedRun: boolean;
   /** With `reads`: why the files may be incomplete. Only an id or an attempt chooses such work. */
-  incomplete?: Failure | undefined;
+  incomplete?:
+    | Failure
+    | undefined;
+  /** For a job. */
+  actions?: JobActions | undefined;
+}
+
+/**
+ * What a cancellation or a rerun of a listed job applies to. A list shows an array together with
+ * the reruns of its elements.
+ */
+export interface JobActions {
+  id: string;
+  /** The unfinished jobs, newest first. Empty if it has finished. */
+  cancelIds: string[];
+  /** The job to rerun, and whether that rerun needs `only_failed`. */
+  rerunId: string;
+  keepsElements: boolean;
+  /** For a step: the newest flow of its run. */
+  flowId: string;
+  /**
+   * The step is missing from its finished run, or is out of date. A rerun of the flow with
+   * `only_failed` is then the default, because it also starts the later steps.
+   */
+  continuesRun: boolean;
 }
 
 export interface SelectedJob {
@@ -467,6 +491,7 @@ function createBaseTarget(): Target {
     wholeState: "",
     hasFailedRun: false,
     incomplete: undefined,
+    actions: undefined,
   };
 }
 
@@ -510,6 +535,9 @@ export const Target: MessageFns<Target> = {
     }
     if (message.incomplete !== undefined) {
       Failure.encode(message.incomplete, writer.uint32(106).fork()).join();
+    }
+    if (message.actions !== undefined) {
+      JobActions.encode(message.actions, writer.uint32(114).fork()).join();
     }
     return writer;
   },
@@ -631,6 +659,14 @@ export const Target: MessageFns<Target> = {
             message.incomplete = Failure.decode(reader, reader.uint32());
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.actions = JobActions.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -667,6 +703,124 @@ export const Target: MessageFns<Target> = {
     message.incomplete = (object.incomplete !== undefined && object.incomplete !== null)
       ? Failure.fromPartial(object.incomplete)
       : undefined;
+    message.actions = (object.actions !== undefined && object.actions !== null)
+      ? JobActions.fromPartial(object.actions)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseJobActions(): JobActions {
+  return { id: "", cancelIds: [], rerunId: "", keepsElements: false, flowId: "", continuesRun: false };
+}
+
+export const JobActions: MessageFns<JobActions> = {
+  encode(message: JobActions, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(10).string(message.id);
+    }
+    for (const v of message.cancelIds) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.rerunId !== "") {
+      writer.uint32(26).string(message.rerunId);
+    }
+    if (message.keepsElements !== false) {
+      writer.uint32(32).bool(message.keepsElements);
+    }
+    if (message.flowId !== "") {
+      writer.uint32(42).string(message.flowId);
+    }
+    if (message.continuesRun !== false) {
+      writer.uint32(48).bool(message.continuesRun);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JobActions {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJobActions();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.cancelIds.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.rerunId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.keepsElements = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.flowId = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.continuesRun = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<JobActions>): JobActions {
+    return JobActions.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<JobActions>): JobActions {
+    const message = createBaseJobActions();
+    message.id = object.id ?? "";
+    message.cancelIds = object.cancelIds?.map((e) => e) || [];
+    message.rerunId = object.rerunId ?? "";
+    message.keepsElements = object.keepsElements ?? false;
+    message.flowId = object.flowId ?? "";
+    message.continuesRun = object.continuesRun ?? false;
     return message;
   },
 };

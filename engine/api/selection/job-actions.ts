@@ -1,0 +1,42 @@
+import type { JobActions } from "../../../proto/gen/nl/v1/selection.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { isElement } from "../../state/flows/job-relations.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { stepOf } from "../../state/lineage/flow-outcome.ts";
+import { ownRuns } from "../../state/lineage/latest-runs.ts";
+import { outOfDateOf } from "../reruns/job-standing.ts";
+
+/** What the actions of `nl top` and the dashboard apply to. They show an array with its reruns. */
+export function jobActions(view: ClusterView, job: Job): JobActions {
+  const { id } = job;
+  const runs = isElement(job) ? null : ownRuns(view, job);
+  const array = runs?.shape ? runs : null;
+  const state = array?.state ?? job.state;
+  const keepsElements = state !== "completed" && (array?.progress.completed ?? 0) > 0;
+  const unfinished = (array?.jobs ?? [job]).filter((one) => !isJobFinished(one));
+  return {
+    id,
+    cancelIds: unfinished.map((one) => one.id).toReversed(),
+    rerunId: keepsElements ? id : (array?.full.job?.id ?? id),
+    keepsElements,
+    ...runOfStep(view, job, state),
+  };
+}
+
+function runOfStep(
+  view: ClusterView,
+  job: Job,
+  state: Job["state"],
+): Pick<JobActions, "flowId" | "continuesRun"> {
+  const owner = (job.links?.array && view.jobs.get(job.links.array)) || job;
+  const found = stepOf(view, owner);
+  if (found === undefined) return { flowId: "", continuesRun: false };
+  const isMissing =
+    state !== "completed" && found.state !== "completed" && !specOf(job.spec).allowFailure;
+  const isOutOfDate = outOfDateOf(found.step, found.steps) !== undefined;
+  return {
+    flowId: found.flow.id,
+    continuesRun: found.state !== "running" && (isMissing || isOutOfDate),
+  };
+}
