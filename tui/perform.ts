@@ -107,13 +107,19 @@ async function pauseOrResume(
   { client, store }: Host,
   { name, paused, noCatchUp }: Extract<Effect, { kind: "pause" }>,
 ): Promise<Message> {
-  const dialog = paused || noCatchUp !== undefined ? null : await catchUpDialog(client, name);
-  if (dialog !== null) {
-    store.showDialog(dialog);
+  const dialog = paused || noCatchUp !== undefined ? ok(null) : await catchUpDialog(client, name);
+  if (!dialog.ok) return { text: dialog.error.message, tone: "error" };
+  if (dialog.value !== null) {
+    store.showDialog(dialog.value);
     return { text: `${name} is still paused`, tone: "plain" };
   }
   const call = client.pauseSchedule(name, paused, noCatchUp ? { noCatchUp } : {});
-  return report(`${name} ${paused ? "paused" : "resumed"}`, changeSchedule(client, store, call));
+  const answer = await changeSchedule(client, store, call);
+  if (!answer.ok) return { text: answer.error.message, tone: "error" };
+  // With a number for `catch_up`, late runs start without a question.
+  const notes = answer.value.effects.map(({ message }) => message);
+  const text = [`${name} ${paused ? "paused" : "resumed"}`, ...notes].join("; ");
+  return { text, tone: notes.length > 0 ? "warn" : "ok" };
 }
 
 async function runShell({ display, openShell }: Host, jobId: string): CallResult<number> {

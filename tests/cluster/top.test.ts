@@ -107,6 +107,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
 
     expect(dialog).toMatch(/\$ nl drain n\d/);
     expect(dialog).toMatch(/active jobs?, deadline in 1h/);
+    expect(dialog).not.toContain("…");
     expect(after).not.toContain("draining");
   });
 
@@ -132,6 +133,68 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     await terminal.type("Py");
 
     expect(await terminal.untilShows(/EVENT.*\n.*resumed/)).toContain("leader");
+    await terminal.type("1");
+  });
+
+  test("shows the whole error of a step, and its run as failed until that is continued", async () => {
+    const flag = lab.path("repaired");
+    const error = `${"connection to the server failed: ".repeat(3)}FATAL: no such role`;
+    const dump = { run: `test -e ${flag} || { echo ${error}; exit 1; }` };
+    await apply({ etl: { cron: "@daily", jobs: { dump, load: { run: "true", after: "dump" } } } });
+    await cluster.nl("schedule run etl --wait".split(" "));
+    await Bun.write(flag, "");
+
+    await terminal.type("3");
+    await terminal.untilShows(/> etl .* in \d[\d.hms]+ .*failed/);
+    await terminal.press("Enter");
+    await terminal.untilShows(/a rerun[\s\S]*FATAL: no such role/);
+    await terminal.type("a");
+    await terminal.untilShows(/Continue the run/);
+    await terminal.type("oy");
+    await terminal.untilShows(/failed: step load has not run/);
+    await terminal.type("2/dump");
+    await terminal.press("Enter");
+    await terminal.untilShows(/> +\w{12} .*dump .*completed/);
+    await terminal.press("Enter");
+    await terminal.untilShows(/its run has failed: step load has not run/);
+    await terminal.type("3");
+    await terminal.untilShows(/> etl /);
+    await terminal.press("Enter");
+    await terminal.untilShows(/ load .*a rerun/);
+    await terminal.type("a");
+    await terminal.untilShows(/Continue the run/);
+    await terminal.press("Enter");
+
+    await terminal.untilShows(/continuing the run/);
+    await terminal.type("3");
+    await terminal.untilShows(/> etl .*completed: repaired/);
+  });
+
+  test("asks before a resumption starts a paused time, and reports that it does", async () => {
+    await cluster.nl("schedule rm etl".split(" "));
+    const at = new Date(Date.now() + 4_000).toISOString();
+    await apply({ late: { at, paused: true, run: "true" } });
+    await until("its time has passed", async () => Date.now() > Date.parse(at) + 1_000);
+    await terminal.untilShows(/> late .*paused/);
+
+    await terminal.type("p");
+    await terminal.untilShows(/Resume late\?[\s\S]*paused at its time/);
+    await terminal.type("y");
+
+    await terminal.untilShows(/late resumed; .*will start late/);
+  });
+
+  test("keeps the cursor on a job that it has cancelled", async () => {
+    const id = await started("doomed");
+    await terminal.type("2/");
+    await terminal.press("C-u");
+    await terminal.press("Enter");
+    await terminal.type("g");
+    await terminal.untilShows(new RegExp(`> ${id} .*running`));
+
+    await terminal.type("xy");
+
+    await terminal.untilShows(new RegExp(`> ${id} .*cancelled`));
     await terminal.type("1");
   });
 
@@ -197,6 +260,12 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     await terminal.untilShows(/^it was 5$/m);
   });
 });
+
+async function apply(schedules: object): Promise<void> {
+  const path = lab.path("schedules.json");
+  await Bun.write(path, JSON.stringify({ schedules }));
+  expect(await cluster.nl(["apply", "-f", path, "--yes"])).toMatchObject({ code: 0 });
+}
 
 /** Starts a job and waits until it runs on a live node. */
 async function started(name: string): Promise<string> {

@@ -35,7 +35,7 @@ const nl = (line: string, file?: object) =>
 const out = async (line: string): Promise<string> => (await nl(line)).out.trim();
 const json = async (path: string) => JSON.parse(await rest(path));
 const rowOf = (name: string, text: string): string =>
-  text.split("\n").find((line) => line.includes(name)) ?? "";
+  text.split("\n").find((line) => line.includes(name) && !line.startsWith("─")) ?? "";
 
 function runTasks(given: typeof outcomes = {}): void {
   [outcomes, started] = [given, []];

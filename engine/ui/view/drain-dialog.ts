@@ -68,9 +68,8 @@ function consequences(
   return {
     facts: [
       ...(nodes.length > NODE_LINES_MAX ? [counted(active, "active job")] : lines),
-      nodes.every((node) => isDefaultDeadline(node, change.deadline))
-        ? "restartable jobs move then; none start until nl undrain"
-        : "jobs stop at the deadline; none start until nl undrain",
+      "no new job starts until nl undrain",
+      ...deadlineFacts(nodes, change, updatedAt),
       ...(ids.includes(status?.leaderId ?? "") ? ["leadership moves to another node"] : []),
     ],
     warnings: [
@@ -80,6 +79,18 @@ function consequences(
     ].flatMap((warning) => warning || []),
     effect: { kind: "drain", requests: nodes.map(requestOf) },
   };
+}
+
+/** A node that is being drained keeps its own deadline unless the field has one. */
+function deadlineFacts(nodes: readonly Node[], change: DrainChange, now: number): readonly string[] {
+  const facts = nodes.flatMap((node) => {
+    const millis = allowedMillis(node, drainRequest(node, change, now));
+    if (millis === null) return "running jobs are never stopped";
+    if (isDefaultDeadline(node, change.deadline))
+      return ["at the deadline, jobs that may restart move elsewhere", "the other jobs can finish"];
+    return "at the deadline, every job is stopped";
+  });
+  return [...new Set(facts)];
 }
 
 /** Moves between the fields and edits them. Null if the key is for the buttons. */

@@ -66,6 +66,19 @@ test.each([
   await expectGolden(name, draw(steps, pressed(steps, ...keys)));
 });
 
+test("a long line of output is wrapped while the screen has rows for it", () => {
+  const model = sampleModel();
+  const ui = pressed(model, "2", "G", "return");
+  const error = `${"connection failed: ".repeat(5)}FATAL: no such role`;
+  const screen = (lines: readonly string[]): string => {
+    const log = { jobId: ui.jobId, lines, partial: "", dropped: 0, note: "" };
+    return draw(model, withLog(ui, { ...log, state: "ended" })).join("\n");
+  };
+
+  expect(screen([error])).toContain("FATAL: no such role");
+  expect(screen(Array.from({ length: 20 }, () => error))).not.toContain("FATAL");
+});
+
 test("no screen sends control characters to the terminal", () => {
   const model = sampleModel();
   model.clusterName = "\u001b[2J\u202e";

@@ -55,6 +55,16 @@ test("the drain dialog takes more nodes, a deadline and a reason, and warns of t
   ]);
 });
 
+test.each([
+  ["", "at the deadline, jobs that may restart move elsewhere"],
+  ["5m", "at the deadline, every job is stopped"],
+  ["none", "running jobs are never stopped"],
+])("the drain dialog explains the deadline %j", (deadline, fact) => {
+  const { ui } = run(sampleModel(), "down", "d", "down", "down", ...deadline);
+
+  expect(ui.dialog?.facts).toContain(fact);
+});
+
 test("a drain dialog with an invalid deadline stays open", () => {
   const { ui, effects } = run(sampleModel(), "d", "down", "down", ..."soon", "return", "y");
 
@@ -115,6 +125,18 @@ test("pending jobs are held and released without confirmation; running jobs are 
   expect(on("alarm", "H").effects).toEqual([{ kind: "release", jobIds: ["01k0alarmaaa"] }]);
   expect(on("shards", "h").effects).toEqual([]);
   expect(on("shards", "h").ui.message?.text).toContain("only pending jobs");
+});
+
+test("the cursor stays on a cancelled job when its row moves", () => {
+  const model = sampleModel();
+  const list: UiState = { ...INITIAL_UI, view: "jobs" };
+  const id = selectedJob(list, model) ?? "";
+  const ui = ["x", "y"].reduce((before, key) => press(before, key, model).ui, list);
+  const job = sampleJob(id, { state: "cancelled", finishedAt: NOW });
+  const after = { ...model, jobs: new Map(model.jobs).set(id, job) };
+
+  expect(listedJobs(ui, after)[0]?.id).not.toBe(id);
+  expect(selectedJob(ui, after)).toBe(id);
 });
 
 test("cancelling a finished job shows its final state instead", () => {

@@ -109,8 +109,16 @@ function perform(ui: UiState, action: Action, model: Model): Pressed {
       return { ui, effects: [{ kind: "pager", jobId, attempt, showsTimes }] };
     }
     default:
-      return action in OPERATIONS ? act(ui, action, model) : only(navigate(ui, action, model));
+      return action in OPERATIONS
+        ? act(onSelectedJob(ui, model), action, model)
+        : only(navigate(ui, action, model));
   }
+}
+
+/** A cursor that has not been moved is on the first row, and an action moves its job from there. */
+function onSelectedJob(ui: UiState, model: Model): UiState {
+  if (currentChoice(ui, model).field !== "jobId") return ui;
+  return { ...ui, jobId: selectedJob(ui, model) ?? ui.jobId };
 }
 
 function copyIds(ui: UiState, model: Model): Pressed {

@@ -50,7 +50,7 @@ const screenRows = (line: string, { width, rows, wraps }: LogPage): readonly Lin
 /** A status line, then the end of a job's output or the part that the user scrolled to. */
 export function logLines({ model, ui, size }: Scene, job: Job, rows: number): readonly Line[] {
   const { log, search } = ui;
-  const page = logPage(ui, { columns: size.columns, rows });
+  const page = wrappedIfShort(logPage(ui, { columns: size.columns, rows }));
   const { lines } = page;
   const end = lines.length - Math.min(ui.logScroll, scrollMax(page));
   const title =
@@ -72,6 +72,12 @@ export function logLines({ model, ui, size }: Scene, job: Job, rows: number): re
     );
   }
   return [plainLine(rule, "muted"), ...visible.slice(-page.rows)];
+}
+
+/** The cause of an error is often at the end of a long line, which is not cut while rows are free. */
+function wrappedIfShort(page: LogPage): LogPage {
+  const wrapping = { ...page, wraps: true };
+  return page.lines.length < page.rows && scrollMax(wrapping) === 0 ? wrapping : page;
 }
 
 /** The end of the output of a job that is not the open one. */

@@ -36,7 +36,9 @@ export function causeLines(scene: Scene, rows: number): readonly Line[] {
   const why = job === undefined ? "" : waitReason(job, model);
   const top = job ? [title(job, scene), ...(why === "" ? [] : [plainLine(` ${why}`, "warn")])] : [];
   const hasOutput = job !== undefined && job.startedAt > 0 && job.elements === undefined;
-  const lines = [...top, ...(hasOutput ? lastLines(scene, job, height - top.length) : [])];
+  // The last line usually has the error, and this part of the page cannot be scrolled.
+  const wrapping = { ...scene, ui: { ...ui, logWraps: true } };
+  const lines = [...top, ...(hasOutput ? lastLines(wrapping, job, height - top.length) : [])];
   return Array.from({ length: height }, (_, at) => lines[at] ?? EMPTY_LINE);
 }
 

@@ -113,7 +113,8 @@ test("Enter on a failed schedule shows the exit code, the output and the key tha
   const model = withAttention({ schedules: SCHEDULES, schedulesTotal: 2 });
   const steps = [{ name: "dump", jobId: FAILED.id, state: "failed" }];
   const rows = [ScheduleRun.fromPartial({ scheduledAt: NOW, state: "failed", steps })];
-  const lines = [...Array.from({ length: 40 }, () => "dumping"), "no space left"];
+  const error = `${"pg_dump: error: ".repeat(6)}FATAL: no space left`;
+  const lines = [...Array.from({ length: 40 }, () => "dumping"), error];
   const loaded: UiState = {
     ...INITIAL_UI,
     view: "problems",

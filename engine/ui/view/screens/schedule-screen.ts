@@ -1,6 +1,7 @@
 import type { Schedule, ScheduleFiring } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/text/clean-text.ts";
-import { fit, formatClock, type Tone } from "../format.ts";
+import { formatDuration } from "../../../lib/time/format-duration.ts";
+import { fit, type Tone } from "../format.ts";
 import type { Scene } from "../frame.ts";
 import { selectableLines } from "../job-list.ts";
 import { type Line, plainLine, span } from "../line.ts";
@@ -70,7 +71,7 @@ const historyMarks = (history: readonly ScheduleFiring[]): Line => [
 
 function nextWords({ definition, nextAt }: Schedule, now: number): readonly [string, Tone] {
   if (definition?.paused === true) return ["paused", "muted"];
-  return nextAt === 0 ? ["-", "muted"] : [`in ${formatClock(nextAt - now)}`, "plain"];
+  return nextAt === 0 ? ["-", "muted"] : [`in ${formatDuration(nextAt - now)}`, "plain"];
 }
 
 export function timingText({ definition }: Schedule): string {
