@@ -1,4 +1,5 @@
 import type { Client, Job } from "../engine/client/client.ts";
+import { failedJobId } from "../engine/ui/view/failed-job.ts";
 import { logLineText } from "../engine/ui/view/log-line-text.ts";
 import { findJob } from "../engine/ui/view/selection.ts";
 import type { UiState } from "../engine/ui/view/ui-state.ts";
@@ -65,21 +66,25 @@ export const nodeLoadPoll = (client: Client, store: TopStore): Poll => ({
 });
 
 /** The run of a step can fail or be repaired without a change of the step's own row. */
-export const failedRunPoll = (client: Client, store: TopStore): Poll => ({
-  isWanted() {
+export function failedRunPoll(client: Client, store: TopStore): Poll {
+  const stepId = (): string => {
     const { ui, model } = store;
-    const job = ui.view === "job" ? findJob(ui, model, ui.jobId) : undefined;
-    return job !== undefined && job.finishedAt > 0 && Boolean(job.flow || job.rerunOf);
-  },
-  key: () => store.ui.jobId,
-  async read() {
-    const { jobId } = store.ui;
-    const answer = await client.getJob(jobId, { stale: true });
-    if (!answer.ok) return;
-    const { failedRun } = answer.value.job ?? {};
-    store.setPolled({ failedRun: failedRun && { jobId, reason: failedRun.reason } });
-  },
-});
+    const id = ui.view === "job" ? ui.jobId : ui.view === "runs" && failedJobId(ui, model);
+    const job = id ? findJob(ui, model, id) : undefined;
+    return job?.finishedAt && (job.flow || job.rerunOf) ? job.id : "";
+  };
+  return {
+    isWanted: () => stepId() !== "",
+    key: stepId,
+    async read() {
+      const jobId = stepId();
+      const answer = await client.getJob(jobId, { stale: true });
+      if (!answer.ok) return;
+      const { failedRun } = answer.value.job ?? {};
+      store.setPolled({ failedRun: failedRun && { jobId, reason: failedRun.reason } });
+    },
+  };
+}
 
 /** The spec is read once; the reasons for waiting change. */
 export const specPoll = (client: Client, store: TopStore, specText: SpecText): Poll => ({

@@ -244,6 +244,31 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
     expect(await nl("schedule backfill zz-half")).toContain("completed: 2 of 2 done (2 completed)");
   });
 
+  test("Cancel on the page of a flow stops its steps, and Rerun on that of an array has all elements", async () => {
+    const confirm = (verb: string) => page.getByRole("dialog").getByRole("button", { name: verb });
+    const jobs = { slow: { run: "sleep 60" }, next: { run: "true", after: "slow" } };
+    await apply({ "zz-long": { cron: inHours(9), jobs } });
+    await nl("schedule run zz-long");
+    const array = await nl("submit --name zz-parts --array 3 --wait -- true");
+    const element = (await nl(`ps -q --all --array ${array}`)).split("\n")[0];
+    const [partial] = (await nl(`rerun ${element} --wait`)).split(" ");
+
+    await visit(`/jobs/${await nl("inspect -q zz-long --name slow")}`);
+    await page.locator("main a[href*='/flows/']").first().click();
+    await page.waitForURL("**/flows/*");
+    await page.getByRole("button", { name: "Cancel", exact: true }).first().click();
+    await confirm("Cancel flow").click();
+    await cluster.nl(["wait", "zz-long"]);
+    await visit(`/jobs/${partial}`);
+    await page.getByRole("button", { name: "Rerun", exact: true }).click();
+    const toast = await page.getByText(/^Submitted \w+$/).innerText();
+    const rerun = toast.replace("Submitted ", "");
+    await nl(`wait ${rerun}`);
+
+    expect(await nl("ps --flow zz-long --state cancelled -q")).toMatch(/^\w+\n\w+$/);
+    expect(JSON.parse(await nl(`inspect ${rerun} -o json`))).toMatchObject({ elements: { total: 3 } });
+  });
+
   test("a schedule's page names the timeout of its flow as the cause", async () => {
     const jobs = { slow: { run: "sleep 60" }, next: { run: "true", after: "slow" } };
     await apply({ "zz-slow": { cron: inHours(9), timeout: "1s", jobs } });

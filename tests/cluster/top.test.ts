@@ -140,7 +140,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     const flag = lab.path("repaired");
     const error = `${"connection to the server failed: ".repeat(3)}FATAL: no such role`;
     const dump = { run: `test -e ${flag} || { echo ${error}; exit 1; }` };
-    await apply({ etl: { cron: "@daily", jobs: { dump, load: { run: "true", after: "dump" } } } });
+    await apply({ etl: { cron: "@daily", defaults: { driver: "auto" }, jobs: { dump, load: { run: "true", after: "dump" } } } });
     await cluster.nl("schedule run etl --wait".split(" "));
     await Bun.write(flag, "");
 
@@ -173,7 +173,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
   test("asks before a resumption starts a paused time, and reports that it does", async () => {
     await cluster.nl("schedule rm etl".split(" "));
     const at = new Date(Date.now() + 4_000).toISOString();
-    await apply({ late: { at, paused: true, run: "true" } });
+    await apply({ late: { at, paused: true, driver: "auto", run: "true" } });
     await until("its time has passed", async () => Date.now() > Date.parse(at) + 1_000);
     await terminal.untilShows(/> late .*paused/);
 
@@ -181,20 +181,22 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     await terminal.untilShows(/Resume late\?[\s\S]*paused at its time/);
     await terminal.type("y");
 
-    await terminal.untilShows(/late resumed; .*will start late/);
+    await terminal.untilShows(/late resumed; [\s\S]*will\s+start\s+late/);
   });
 
   test("keeps the cursor on a job that it has cancelled", async () => {
-    const id = await started("doomed");
+    const [first, second] = [await started("doomed-1"), await started("doomed-2")];
     await terminal.type("2/");
     await terminal.press("C-u");
+    await terminal.type("doomed");
     await terminal.press("Enter");
-    await terminal.type("g");
-    await terminal.untilShows(new RegExp(`> ${id} .*running`));
+    await terminal.untilShows(new RegExp(`> ${first} .*running.*\\n.*${second} .*running`));
 
     await terminal.type("xy");
 
-    await terminal.untilShows(new RegExp(`> ${id} .*cancelled`));
+    await terminal.untilShows(new RegExp(`${second} .*running.*\\n > ${first} .*cancelled`));
+    await terminal.press("Escape");
+    await terminal.untilShows(new RegExp(done));
     await terminal.type("1");
   });
 

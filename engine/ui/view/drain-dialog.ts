@@ -70,7 +70,7 @@ function consequences(
       ...(nodes.length > NODE_LINES_MAX ? [counted(active, "active job")] : lines),
       "no new job starts until nl undrain",
       ...deadlineFacts(nodes, change, updatedAt),
-      ...(ids.includes(status?.leaderId ?? "") ? ["leadership moves to another node"] : []),
+      ...(voters.length > 1 && ids.includes(status?.leaderId ?? "") ? ["leadership moves to another node"] : []),
     ],
     warnings: [
       voters.length > 1 && quorumWarning(voters, ids),

@@ -79,6 +79,17 @@ test("a long line of output is wrapped while the screen has rows for it", () => 
   expect(screen(Array.from({ length: 20 }, () => error))).not.toContain("FATAL");
 });
 
+test.each([
+  [3, true],
+  [30, false],
+])("a message of %i phrases is whole: %p", (count, isWhole) => {
+  const text = `${"these runs will stay missed; ".repeat(count)}ONE STARTS`;
+
+  const lines = draw(sampleModel(), { ...INITIAL_UI, message: { text, tone: "warn" } });
+
+  expect([lines.length, lines.join("").includes("STARTS")]).toEqual([24, isWhole]);
+});
+
 test("no screen sends control characters to the terminal", () => {
   const model = sampleModel();
   model.clusterName = "\u001b[2J\u202e";

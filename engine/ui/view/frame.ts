@@ -21,6 +21,7 @@ import {
   spread,
 } from "./line.ts";
 import { filterOf } from "./lists/list-filters.ts";
+import { foldLines } from "./logs/fold-lines.ts";
 import { type Model, whyActionsWait } from "./model.ts";
 import { isOffered } from "./offered-keys.ts";
 import { hasPeers, isSingleServer } from "./peer-rows.ts";
@@ -64,6 +65,7 @@ export type Scene = {
 
 const COLUMNS_MIN = 60;
 const ROWS_MIN = 16;
+const MESSAGE_ROWS_MAX = 4;
 
 /** The whole screen: exactly `size.rows` lines of at most `size.columns` cells. */
 export function frame(scene: Scene): readonly Line[] {
@@ -71,14 +73,14 @@ export function frame(scene: Scene): readonly Line[] {
   if (columns < COLUMNS_MIN || rows < ROWS_MIN) return tooSmall(scene.size);
   const body = screenBody(scene, rows - CHROME_ROWS).slice(0, rows - CHROME_ROWS);
   const blank = Array.from({ length: rows - CHROME_ROWS - body.length }, () => EMPTY_LINE);
+  const message = messageLines(scene);
   const isStale = scene.model.connection.kind === "reconnecting";
   const lines = [
     header(scene),
     tabs(scene),
     isStale ? plainLine("~".repeat(columns), "muted") : summaryRule(scene),
-    ...body,
-    ...blank,
-    messageLine(scene).map((part) => ({ ...part, text: cleanLine(part.text) })),
+    ...[...body, ...blank].slice(0, rows - CHROME_ROWS + 1 - message.length),
+    ...message,
     footer(scene),
   ];
   return lines.map((line) => cutLine(line.map(printable), columns));
@@ -274,6 +276,18 @@ function loadWords(status: ClusterStatus, model: Model): string {
     running > 0 ? 0 : Math.min(jobs.running, [...model.jobs.values()].filter(isActiveArray).length);
   const queue = formatCount(jobs.pending + jobs.assigned + idle);
   return `running ${formatCount(jobs.running - idle)}${elements}  queued ${queue}`;
+}
+
+/** The outcome of an action can end with what matters most, so it may cover the last rows of a list. */
+function messageLines(scene: Scene): readonly Line[] {
+  const { message, draft, dialog } = scene.ui;
+  if (message === null || message.isOfWaiting || draft !== null || dialog !== null)
+    return [messageLine(scene)];
+  const rows = foldLines([` ${message.text}`], scene.size.columns);
+  const last = rows.slice(MESSAGE_ROWS_MAX - 1).join("");
+  return [...rows.slice(0, MESSAGE_ROWS_MAX - 1), ...(last === "" ? [] : [last])].map((row) =>
+    plainLine(row, message.tone),
+  );
 }
 
 function messageLine({ model, ui }: Scene): Line {

@@ -39,7 +39,7 @@ export type Polled = {
   /** The scheduler's wait reasons, by job ID. */
   readonly queueReasons: ReadonlyMap<string, string>;
   readonly attention?: Attention | null;
-  /** The open step, if its run has failed. */
+  /** The step on the screen, if its run has failed. */
   readonly failedRun?: { readonly jobId: string; readonly reason: string } | undefined;
   readonly losses?: Losses | null;
   readonly viewer?: Viewer;

@@ -10,6 +10,7 @@ import { runDate } from "../runs/run-text.ts";
 import { findJob, selectedJob } from "../selection.ts";
 import type { UiState } from "../ui-state.ts";
 import { waitReason } from "../wait-reasons.ts";
+import { failedRunLines } from "./job-screen.ts";
 import { showsPane } from "./pane-layout.ts";
 
 /** The part of the page that the cause may take. */
@@ -33,13 +34,18 @@ export function causeLines(scene: Scene, rows: number): readonly Line[] {
   if (id === null) return [];
   const height = Math.floor(rows * SHARE);
   const job = findJob(ui, model, id);
-  const why = job === undefined ? "" : waitReason(job, model);
-  const top = job ? [title(job, scene), ...(why === "" ? [] : [plainLine(` ${why}`, "warn")])] : [];
+  const top = job ? [title(job, scene), ...reasonLines(job, model)] : [];
   const hasOutput = job !== undefined && job.startedAt > 0 && job.elements === undefined;
   // The last line usually has the error, and this part of the page cannot be scrolled.
   const wrapping = { ...scene, ui: { ...ui, logWraps: true } };
   const lines = [...top, ...(hasOutput ? lastLines(wrapping, job, height - top.length) : [])];
   return Array.from({ length: height }, (_, at) => lines[at] ?? EMPTY_LINE);
+}
+
+/** A skipped step names the failure that has skipped it, even after that has been repaired. */
+function reasonLines(job: Job, model: Model): readonly Line[] {
+  const [ofRun, why] = [failedRunLines(job, model), waitReason(job, model)];
+  return ofRun.length > 0 || why === "" ? ofRun : [plainLine(` ${why}`, "warn")];
 }
 
 function title(job: Job, { ui, model, size }: Scene): Line {
