@@ -3343,6 +3343,33 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/selection/actions:
+    get:
+      operationId: getJobActions
+      tags:
+        - selection
+      summary: Find what a cancellation or a rerun of each job applies to; unknown ids are omitted
+      parameters:
+        - name: ids
+          in: query
+          required: true
+          description: "up to 100 job ids, separated by commas"
+          schema:
+            type: string
+            minLength: 1
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GetJobActionsResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -13533,4 +13560,42 @@ components:
         - run
         - jobs
         - nextCursor
+      additionalProperties: {}
+    GetJobActionsResponse:
+      type: object
+      properties:
+        jobs:
+          type: array
+          items:
+            type: object
+            properties:
+              id:
+                type: string
+              cancelIds:
+                type: array
+                items:
+                  type: string
+                description: the unfinished jobs; empty if it has finished
+              rerunId:
+                type: string
+                description: the job to rerun
+              keepsElements:
+                type: boolean
+                description: that rerun needs onlyFailed
+              flowId:
+                type: string
+                description: "for a step: the newest flow of its run"
+              continuesRun:
+                type: boolean
+                description: "prefer to rerun that flow, with onlyFailed"
+            required:
+              - id
+              - cancelIds
+              - rerunId
+              - keepsElements
+              - flowId
+              - continuesRun
+            additionalProperties: {}
+      required:
+        - jobs
       additionalProperties: {}

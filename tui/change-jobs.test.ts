@@ -22,7 +22,11 @@ function cancelling(states: Record<string, string>, errors: Record<string, Error
     return code === undefined ? ok({}) : err(nlError(code, `${id} is ${code}`, ""));
   };
   const selectJobs = async () => ok({ targets: [] });
-  const host = { client: { cancelJob, selectJobs } as unknown as Client, store, newId: () => "" as JobId };
+  const host = {
+    client: { cancelJob, selectJobs } as unknown as Client,
+    store,
+    newId: () => "" as JobId,
+  };
   return { store, cancelled, change: changeJobs(host, { kind: "cancel", jobIds }) };
 }
 

@@ -24,7 +24,10 @@ export type Host = {
   readonly changes: OpenChanges;
 };
 
-type Change = Exclude<Effect, { kind: "quit" | "reconnect" | "copy" | "pager" | "plan-rerun" | "check-run" }>;
+type Change = Exclude<
+  Effect,
+  { kind: "quit" | "reconnect" | "copy" | "pager" | "plan-rerun" | "check-run" }
+>;
 
 /** Turns the effect of a key into calls of the cluster or the terminal. */
 export function perform(host: Host, effect: Effect): void {

@@ -3,7 +3,14 @@ import { zoneRules } from "../engine/lib/time/zone-rules.ts";
 import { adoptZoneTable } from "../engine/lib/time/zone-table.ts";
 import { LOSSES_MILLIS, lossesKey } from "../engine/ui/view/losses-key.ts";
 import { FIRST_PAGE, TEXT_VIEWS, type View } from "../engine/ui/view/ui-state.ts";
-import { eventsPoll, failedRunPoll, nodeLoadPoll, nodeLogPoll, type SpecText, specPoll } from "./detail-polls.ts";
+import {
+  eventsPoll,
+  failedRunPoll,
+  nodeLoadPoll,
+  nodeLogPoll,
+  type SpecText,
+  specPoll,
+} from "./detail-polls.ts";
 import { listPolls, setReasons } from "./list-polls.ts";
 import type { Poll } from "./poller.ts";
 import { ROWS_MAX } from "./read-matches.ts";

@@ -261,12 +261,14 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
     await cluster.nl(["wait", "zz-long"]);
     await visit(`/jobs/${partial}`);
     await page.getByRole("button", { name: "Rerun", exact: true }).click();
-    const toast = await page.getByText(/^Submitted \w+$/).innerText();
-    const rerun = toast.replace("Submitted ", "");
+    const toast = await page.getByText(/^Submitted \w+$/).textContent();
+    const rerun = toast?.replace("Submitted ", "");
     await nl(`wait ${rerun}`);
 
     expect(await nl("ps --flow zz-long --state cancelled -q")).toMatch(/^\w+\n\w+$/);
-    expect(JSON.parse(await nl(`inspect ${rerun} -o json`))).toMatchObject({ elements: { total: 3 } });
+    expect(JSON.parse(await nl(`inspect ${rerun} -o json`))).toMatchObject({
+      elements: { total: 3 },
+    });
   });
 
   test("a schedule's page names the timeout of its flow as the cause", async () => {

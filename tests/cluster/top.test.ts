@@ -140,7 +140,13 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     const flag = lab.path("repaired");
     const error = `${"connection to the server failed: ".repeat(3)}FATAL: no such role`;
     const dump = { run: `test -e ${flag} || { echo ${error}; exit 1; }` };
-    await apply({ etl: { cron: "@daily", defaults: { driver: "auto" }, jobs: { dump, load: { run: "true", after: "dump" } } } });
+    await apply({
+      etl: {
+        cron: "@daily",
+        defaults: { driver: "auto" },
+        jobs: { dump, load: { run: "true", after: "dump" } },
+      },
+    });
     await cluster.nl("schedule run etl --wait".split(" "));
     await Bun.write(flag, "");
 

@@ -116,43 +116,46 @@ async function expectGreen(run: Run, expected: boolean): Promise<void> {
 
 const toJob = (id: string) => ["2", "/", ...`id:${id}`, "return"];
 
-test.each(Object.keys(KINDS) as Kind[])("a failed %s is green only after its last step", async (kind) => {
-  const name = `a-${kind}`;
-  runTasks({ dump: "fails" });
-  const run = { kind, name, words: await KINDS[kind](name) };
-  await expectGreen(run, false);
+test.each(Object.keys(KINDS) as Kind[])(
+  "a failed %s is green only after its last step",
+  async (kind) => {
+    const name = `a-${kind}`;
+    runTasks({ dump: "fails" });
+    const run = { kind, name, words: await KINDS[kind](name) };
+    await expectGreen(run, false);
 
-  runTasks();
-  using alone = await headlessTop(client);
-  const question = await alone.press(...toJob(await stepId(run, "dump")), "r");
-  await alone.press("o", "y");
-  await nl(`wait ${run.words}`);
+    runTasks();
+    using alone = await headlessTop(client);
+    const question = await alone.press(...toJob(await stepId(run, "dump")), "r");
+    await alone.press("o", "y");
+    await nl(`wait ${run.words}`);
 
-  expect(question).toContain("Continue the run");
-  expect(started).toEqual(["dump"]);
-  await expectGreen(run, false);
-  using top = await headlessTop(client);
-  expect(await top.press(...toJob(await stepId(run, "dump")), "return")).toContain(
-    "its run has failed: step load has not run",
-  );
+    expect(question).toContain("Continue the run");
+    expect(started).toEqual(["dump"]);
+    await expectGreen(run, false);
+    using top = await headlessTop(client);
+    expect(await top.press(...toJob(await stepId(run, "dump")), "return")).toContain(
+      "its run has failed: step load has not run",
+    );
 
-  runTasks();
-  await top.press("1", "g", "up", "r", "return");
-  await nl(`wait ${run.words}`);
+    runTasks();
+    await top.press("1", "g", "up", "r", "return");
+    await nl(`wait ${run.words}`);
 
-  expect(started).toEqual(["load"]);
-  await expectGreen(run, true);
+    expect(started).toEqual(["load"]);
+    await expectGreen(run, true);
 
-  runTasks({ load: "fails" });
-  await nl(`rerun ${run.words} --from-step load --wait`);
+    runTasks({ load: "fails" });
+    await nl(`rerun ${run.words} --from-step load --wait`);
 
-  await expectGreen(run, false);
+    await expectGreen(run, false);
 
-  runTasks();
-  await nl(`rerun ${run.words} --failed --wait`);
+    runTasks();
+    await nl(`rerun ${run.words} --failed --wait`);
 
-  await expectGreen(run, true);
-});
+    await expectGreen(run, true);
+  },
+);
 
 test("nl top offers no continuation for the old failure of a run that has completed", async () => {
   runTasks({ dump: "fails" });

@@ -77,6 +77,7 @@ const actions = z.looseObject({
 
 const actionsRoute: RouteDeclaration = {
   route: "GET /v1/selection/actions",
+  operationId: "getJobActions",
   summary: "Find what a cancellation or a rerun of each job applies to; unknown ids are omitted",
   query: ACTIONS_QUERY,
   response: { "application/json": z.looseObject({ jobs: z.array(actions) }) },

@@ -13,7 +13,6 @@ import { cleanLine } from "../../lib/text/clean-text.ts";
 import { nlError } from "../../model/error-code.ts";
 import { isJobId } from "../../model/ids.ts";
 import { mayBeId } from "../../model/jobs/id-words.ts";
-import { byItself } from "../bulk/read-actions.ts";
 import type { CallResult, Selector } from "../client.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
@@ -79,20 +78,7 @@ async function targetOfId(calls: UnaryCalls, word: string, stale: boolean): Prom
   const empty = Target.fromPartial({ word });
   if (!mayBeId(word)) return { ...empty, failure: noName(word) };
   const found = await calls.call(JobsService.getJob, { jobId: word, stale });
-  if (found.ok) {
-    const { job } = found.value;
-    const { id = word, state = "", finishedAt = 0 } = job ?? {};
-    const whole = { wholeJobId: id, wholeState: state, unfinishedIds: finishedAt ? [] : [id] };
-    const flowId = job?.standing?.flowId ?? "";
-    const actions = {
-      ...byItself(id),
-      cancelIds: whole.unfinishedIds,
-      keepsElements: state !== "completed" && Boolean(job?.elements?.completed || job?.spec?.array?.only.length),
-      flowId,
-      continuesRun: flowId !== "" && state === "failed",
-    };
-    return { ...empty, kind: "job", id, state, job, ...whole, actions };
-  }
+  if (found.ok) return { ...empty, ...jobFields(word, found.value.job) };
   if (found.error.code !== "not_found") return { ...empty, id: word, failure: found.error };
   const described = await calls.call(FlowsService.getFlow, { flow: word, stale });
   if (described.ok && described.value.flow?.id.startsWith(word)) {
@@ -104,4 +90,20 @@ async function targetOfId(calls: UnaryCalls, word: string, stale: boolean): Prom
     return { ...empty, failure: described.error };
   const isId = word.length >= 12;
   return isId ? { ...empty, id: word, failure: found.error } : { ...empty, failure: noName(word) };
+}
+
+function jobFields(word: string, job: Target["job"]): Partial<Target> {
+  const { id = word, state = "", finishedAt = 0, elements, spec, standing } = job ?? {};
+  const unfinishedIds = finishedAt ? [] : [id];
+  const flowId = standing?.flowId ?? "";
+  const hasOtherElements = Boolean(elements?.completed || spec?.array?.only.length);
+  const actions = {
+    id,
+    cancelIds: unfinishedIds,
+    rerunId: id,
+    keepsElements: state !== "completed" && hasOtherElements,
+    flowId,
+    continuesRun: flowId !== "" && state === "failed",
+  };
+  return { kind: "job", id, state, job, wholeJobId: id, wholeState: state, unfinishedIds, actions };
 }

@@ -41,10 +41,14 @@ export function approvalDialog(kind: "approve" | "reject", jobs: readonly Job[])
   if (job === undefined || others.length > 0 || !awaitsApproval(job)) {
     return "select one job that needs approval";
   }
-  return jobsDialog(kind, [job.id], [
-    `${jobTitle(job)}: ${approvalText(job)}`,
-    `the job ${kind === "approve" ? "starts" : "is cancelled"}; the audit log names you`,
-  ]);
+  return jobsDialog(
+    kind,
+    [job.id],
+    [
+      `${jobTitle(job)}: ${approvalText(job)}`,
+      `the job ${kind === "approve" ? "starts" : "is cancelled"}; the audit log names you`,
+    ],
+  );
 }
 
 const VERBS = {

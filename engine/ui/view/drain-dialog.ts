@@ -70,7 +70,9 @@ function consequences(
       ...(nodes.length > NODE_LINES_MAX ? [counted(active, "active job")] : lines),
       "no new job starts until nl undrain",
       ...deadlineFacts(nodes, change, updatedAt),
-      ...(voters.length > 1 && ids.includes(status?.leaderId ?? "") ? ["leadership moves to another node"] : []),
+      ...(voters.length > 1 && ids.includes(status?.leaderId ?? "")
+        ? ["leadership moves to another node"]
+        : []),
     ],
     warnings: [
       voters.length > 1 && quorumWarning(voters, ids),
@@ -82,7 +84,11 @@ function consequences(
 }
 
 /** A node that is being drained keeps its own deadline unless the field has one. */
-function deadlineFacts(nodes: readonly Node[], change: DrainChange, now: number): readonly string[] {
+function deadlineFacts(
+  nodes: readonly Node[],
+  change: DrainChange,
+  now: number,
+): readonly string[] {
   const facts = nodes.flatMap((node) => {
     const millis = allowedMillis(node, drainRequest(node, change, now));
     if (millis === null) return "running jobs are never stopped";

@@ -83,7 +83,10 @@ test.each([
   [["down", "t", "y"], { kind: "transfer", nodeId: "n2" }],
   [["t", "y"], { kind: "transfer", nodeId: "" }],
   [["2", "x", "y"], { kind: "cancel", jobIds: ["01j9xk5aaaaa"] }],
-  [["2", "down", "down", "r", "y"], { kind: "rerun", flowIds: [], jobIds: ["01j9xk4tcccc"], partialIds: [] }],
+  [
+    ["2", "down", "down", "r", "y"],
+    { kind: "rerun", flowIds: [], jobIds: ["01j9xk4tcccc"], partialIds: [] },
+  ],
   [["2", "down", "s"], { kind: "shell", jobId: "01j9xk58bbbb" }],
   [["R"], { kind: "reconnect" }],
   [["q"], { kind: "quit" }],

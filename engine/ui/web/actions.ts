@@ -142,7 +142,8 @@ const submitting = ({ view, id: earlier, command, options }: Rerun, onProblem = 
     unanswered.set(command, id);
     const body = { id, ...options };
     const answer = await request("POST", `/v1/${view}s/${earlier}/rerun`, { body });
-    if (answer.ok || !["unreachable", "indefinite"].includes(answer.error.code)) unanswered.delete(command);
+    if (answer.ok || !["unreachable", "indefinite"].includes(answer.error.code))
+      unanswered.delete(command);
     if (!answer.ok) return onProblem(answer.error);
     toasts.show(`Submitted ${id}`, "ok");
     go({ view, id });

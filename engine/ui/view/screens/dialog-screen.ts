@@ -37,7 +37,11 @@ export function dialogScreen(dialog: Dialog, columns: number, rows: number): rea
   ];
 }
 
-const PLACEHOLDERS = { nodes: "", deadline: "optional: a duration such as 30m, or none", reason: "optional" };
+const PLACEHOLDERS = {
+  nodes: "",
+  deadline: "optional: a duration such as 30m, or none",
+  reason: "optional",
+};
 
 function fieldLines({ fields, focus }: Dialog, inner: number): readonly Line[] {
   if (fields === undefined) return [];

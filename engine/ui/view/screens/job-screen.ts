@@ -109,7 +109,10 @@ export const newerRunLines = ({ newerRun }: Pick<Job, "newerRun">): readonly Lin
   newerRun === undefined ? [] : [plainLine(` it has a newer run: ${newerRun}`, "warn")];
 
 /** A failed step shows that by itself. */
-export const failedRunLines = ({ id, state }: Job, { polled: { failedRun } }: Model): readonly Line[] =>
+export const failedRunLines = (
+  { id, state }: Job,
+  { polled: { failedRun } }: Model,
+): readonly Line[] =>
   failedRun?.jobId !== id || state === "failed"
     ? []
     : [plainLine(` its run has failed: ${cleanLine(failedRun.reason)}`, "error")];

@@ -129,7 +129,9 @@ test("Enter on a failed schedule shows the exit code, the output and the key tha
   expect(linesOf(model, ui).map(lineText).join("\n")).toMatch(
     /failed exit \d+.*a rerun.*no space left.*SCHEDULED/s,
   );
-  expect(press(ui, "a", model).effects).toMatchObject([{ kind: "plan-rerun", jobIds: [FAILED.id] }]);
+  expect(press(ui, "a", model).effects).toMatchObject([
+    { kind: "plan-rerun", jobIds: [FAILED.id] },
+  ]);
 });
 
 test("a finished job is offered a rerun, but no cancellation and no shell", () => {

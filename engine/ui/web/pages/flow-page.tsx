@@ -1,7 +1,7 @@
-import { stepsToCancel } from "../../../model/jobs/steps-to-cancel.ts";
 import { useState } from "react";
 import type { FlowStep, Job } from "../../../client/client.ts";
 import { awaitsApproval } from "../../../model/jobs/approval.ts";
+import { stepsToCancel } from "../../../model/jobs/steps-to-cancel.ts";
 import { qualifier } from "../../../model/schedules/schedule-state.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { TimelineRecord } from "../../../records/history-schema.ts";
@@ -189,7 +189,10 @@ function FlowActions({ flow, steps, step }: ActionsProps) {
   if (state === "running") {
     // Only finally steps may be left, and a cancellation of the flow does not stop them.
     return open.length === 0 ? null : (
-      <button type="button" onClick={() => openQuestion.set(cancelFlow({ id, name, unfinished: open.length }))}>
+      <button
+        type="button"
+        onClick={() => openQuestion.set(cancelFlow({ id, name, unfinished: open.length }))}
+      >
         Cancel
       </button>
     );
