@@ -3,7 +3,8 @@ import type { Node } from "../../engine/client/client.ts";
 import { ok } from "../../engine/lib/result.ts";
 import { leaveMillis, quorumWarning } from "../../engine/model/node/drain-request.ts";
 import { createWaitLimit, type WaitLimit } from "../cli/input/wait-timeout.ts";
-import { becomesDrained, findNode } from "./drain.ts";
+import type { World } from "../cli/world.ts";
+import { becomesDrained, findNode, watchDrain } from "./drain.ts";
 
 test.each([
   ["alive", "no other server could take a copy, so only n2 has 1 upload"],
@@ -55,6 +56,24 @@ test("no call is sent after the wait has ended", async () => {
   await becomesDrained({ listNodes }, { nodeId: "n1", limit, onLeft, onUncopied: () => {} });
 
   expect(calls).toBe(1);
+});
+
+test("a node whose death is noticed during its drain is reported once", async () => {
+  const states = [
+    { status: "draining", eligibility: "draining" },
+    { status: "down", eligibility: "draining" },
+    { status: "down", eligibility: "drained" },
+  ].map((state) => ({ id: "n2", running: 0, assigned: 0, ...state }) as Node);
+  const listNodes = async () => ok({ nodes: states.splice(0, 1), index: 1 });
+  const lines: string[] = [];
+  const world = { env: {}, err: (text: string) => void lines.push(text) } as World;
+  // The pause between two polls is not awaited.
+  const within: WaitLimit["within"] = (work) => Promise.race([work, Bun.sleep(0).then(() => null)]);
+  const limit = { signal: new AbortController().signal, within };
+
+  await watchDrain({ listNodes }, { nodeId: "n2", world, limit });
+
+  expect(lines.filter((line) => line.includes("down"))).toEqual(["warning: n2 is down\n"]);
 });
 
 test("a drain that waits for a lost node names the way out", async () => {

@@ -54,13 +54,14 @@ export const drain = command({
       const named = findNodes(nodes, names);
       await startDrains(client, named, { change, world, limit, names });
       const ids = [...named].map(({ id }) => id);
+      const silent = new Set([...named].filter(silenceOf).map(({ id }) => id));
       warnOfPersonalWorkers(nodes, named, world);
       const warning = await checkQuorum(client, ids, limit);
       if (warning) world.err(`warning: ${warning}\n`);
       if (invocation.isSet("detach")) return 0;
       let exitCode = 0;
       for (const nodeId of ids)
-        exitCode ||= await watchDrain(client, { nodeId, world, limit, names });
+        exitCode ||= await watchDrain(client, { nodeId, world, limit, names, silent });
       // A server may have failed during the wait.
       const latest = await checkQuorum(client, ids, limit);
       if (latest && latest !== warning) world.err(`warning: ${latest}\n`);
@@ -149,6 +150,8 @@ type Watching = {
   readonly limit: WaitLimit;
   /** The nodes and hosts that the user has named, if they are more than this node. */
   readonly names?: readonly string[];
+  /** The nodes whose silence has been reported. */
+  readonly silent?: ReadonlySet<string>;
 };
 
 /** Reports `drained` only when the node is empty, and reports a timeout as a timeout. */
@@ -163,7 +166,14 @@ export async function watchDrain(
     reported = left;
   };
   const onUncopied = (warning: string): void => world.err(`warning: ${warning}\n`);
-  if (!(await becomesDrained(client, { ...watching, onLeft, onUncopied })))
+  // The leader needs some seconds to notice that a node has died.
+  let isReported = watching.silent?.has(nodeId) ?? false;
+  const onNode = (node: Node): void => {
+    const silence = isReported ? null : silenceOf(node);
+    if (silence !== null) world.err(`warning: ${silence}\n`);
+    isReported ||= silence !== null;
+  };
+  if (!(await becomesDrained(client, { ...watching, onLeft, onUncopied, onNode })))
     return leaveDraining(reported, watching);
   world.err(`${nodeId} is drained; ${undoing(watching)}\n`);
   return 0;
@@ -174,18 +184,21 @@ type Emptying = Pick<Watching, "nodeId" | "limit"> & {
   readonly onLeft: (left: string) => void;
   /** Called if the drain leaves data on the node that no other node could take. */
   readonly onUncopied: (warning: string) => void;
+  /** Called with the result of each poll. */
+  readonly onNode?: (node: Node) => void;
 };
 
 /** Returns true once the node is empty, or false if the wait ends first. */
 export async function becomesDrained(
   client: Pick<Client, "listNodes">,
-  { nodeId, limit, onLeft, onUncopied }: Emptying,
+  { nodeId, limit, onLeft, onUncopied, onNode }: Emptying,
 ): Promise<boolean> {
   let reported = "";
   while (!limit.signal.aborted) {
     const listed = await limit.within(client.listNodes());
     if (listed !== null) {
       const node = findNode(orFail(listed).nodes, nodeId);
+      onNode?.(node);
       if (isDrained(node, onUncopied)) return true;
       const left = remainingWork(node);
       if (left !== reported) onLeft(left);
