@@ -34,7 +34,9 @@ export const flowLs = command({
   summary: "List flows, newest first",
   operation: "Flows.ListFlows",
   examples: ["nl flow ls", "nl flow ls --name 'nightly*' -o json"],
-  foreign: { "--state": "nl flow ls | grep failed; for their jobs: nl ps --state failed" },
+  foreign: {
+    "--state": "nl flow ls | grep failed; for their jobs: nl ps --state failed,cancelled",
+  },
   args: {
     name: valueFlag("NAME", "Filter by name; * matches any text"),
   },

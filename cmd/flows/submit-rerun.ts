@@ -2,7 +2,7 @@ import type { Client } from "../../engine/client/client.ts";
 import { hasOtherDefinition, otherRunHint } from "../../engine/model/notes/run-changes.ts";
 import { switchFlag, valueFlag } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
-import type { CommandContext } from "../cli/world.ts";
+import type { CommandContext, World } from "../cli/world.ts";
 import { newId } from "../jobs/new-id.ts";
 import { printId } from "../jobs/submit/run-job.ts";
 import { outputFormat, printRows } from "../print/print.ts";
@@ -66,6 +66,7 @@ export async function submitRerun(
   printRepairNotes(parameterNotes(plan?.remainder?.parameters), world);
   printRepairNotes(ownerNotes(plan?.remainder), world);
   if (dryRun) return null;
+  if (isEarlier && !request.original) await noteEarlierUpload(client, flowId, world);
   printRepairNotes(remainderNotes(flowId, plan?.remainder), world);
   if (plan !== undefined && !isEarlier) {
     noteChangedSteps(plan, world);
@@ -76,6 +77,16 @@ export async function submitRerun(
     noteOlderItems(plan, world);
   }
   return { flowId, onlyStep };
+}
+
+/** A script that was corrected since is not in it. The rerun has started, so an error is ignored. */
+async function noteEarlierUpload(client: Client, flowId: string, world: World): Promise<void> {
+  const found = await client.getFlow(flowId);
+  if (!found.ok) return;
+  const { flow, steps } = found.value;
+  if (!steps.some(({ job }) => job?.flow === flowId && job.spec?.upload)) return;
+  const way = flow?.schedule ? "apply its schedule and add --current" : "use nl flow rerun -f FILE";
+  world.err(`nl: a rerun uses the earlier upload; to send your files as they are now, ${way}\n`);
 }
 
 /** The job to rerun for a run that has no flow. */

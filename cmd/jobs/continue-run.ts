@@ -1,8 +1,10 @@
 import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { Interrupted } from "../cli/interrupted.ts";
+import { orFail } from "../cli/nl-failure.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import type { Selected } from "./select/selection.ts";
+import { findTarget } from "./select/targets.ts";
 
 /** Each of these is about one job, or shows that nobody is to be asked. */
 const JOB_ONLY_FLAGS = ["set", "env", "upload", "max-parallel", "yes", "dry-run"];
@@ -13,24 +15,24 @@ const NAMES_MAX = 5;
  * offers to continue the run. Returns the flow to continue, or null to rerun only the job.
  */
 export async function flowToContinue(
-  client: Pick<Client, "getFlow">,
+  client: Pick<Client, "getFlow" | "selectJobs">,
   [one, other]: readonly Selected[],
   { invocation, world }: CommandContext,
 ): Promise<string | null> {
   const isTerminal = world.inIsTerminal && world.outIsTerminal && world.errIsTerminal;
-  if (!isTerminal || other || JOB_ONLY_FLAGS.some((flag) => invocation.isGiven(flag))) return null;
-  const { state, standing } = one?.job ?? one?.known ?? {};
-  if (state !== "failed" || !standing?.flowId || !standing.isCurrent) return null;
-  const found = await client.getFlow(standing.flowId);
-  if (!found.ok || found.value.flow?.state !== "failed") return null;
-  const left = found.value.steps.flatMap(({ name, job }) =>
-    name === standing.step || job?.state === "completed" ? [] : name,
+  if (!isTerminal || !one || other || JOB_ONLY_FLAGS.some((flag) => invocation.isGiven(flag)))
+    return null;
+  const { actions, job: selected } = await findTarget(client, { words: [one.id] });
+  if (!actions?.continuesRun) return null;
+  const step = selected?.standing?.step || selected?.spec?.name;
+  const { flow, steps } = orFail(await client.getFlow(actions.flowId));
+  const left = steps.flatMap(({ name, job, outOfDate }) =>
+    name === step || (job?.state === "completed" && !outOfDate) ? [] : name,
   );
   if (left.length === 0) return null;
   const names = [...left.slice(0, NAMES_MAX), ...(left.length > NAMES_MAX ? ["…"] : [])].join(", ");
-  const { name } = found.value.flow;
-  world.err(`${cleanLine(`${standing.step} is a step of ${name}, which also lacks: ${names}`)}\n`);
-  return (await isAccepted(world)) ? standing.flowId : null;
+  world.err(`${cleanLine(`${step} is a step of ${flow?.name}, which also lacks: ${names}`)}\n`);
+  return (await isAccepted(world)) ? actions.flowId : null;
 }
 
 /** An empty answer accepts. The end of the input starts nothing. */

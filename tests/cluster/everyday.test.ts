@@ -112,10 +112,10 @@ test("nl ps and nl cancel lead to a one-time schedule", async () => {
   expect((await nl("cancel tonight")).stderr).toContain("nl schedule rm tonight");
 });
 
-test("the rerun of an unfinished job warns that both run", async () => {
+test("the rerun of an unfinished job is rejected", async () => {
   const id = (await nl("submit -q --require disk=none -- true")).stdout.trim();
 
   const { code, stderr } = await nl(`rerun ${id} --set priority=100`);
 
-  expect([code, stderr]).toEqual([0, expect.stringContaining(`nl cancel ${id}`)]);
+  expect([code, stderr]).toEqual([4, expect.stringContaining(`nl cancel ${id}`)]);
 });

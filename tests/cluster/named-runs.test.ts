@@ -338,6 +338,24 @@ describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
     expect(reruns.map(({ stderr }) => stderr.includes("earlier upload"))).toEqual([true, false]);
   });
 
+  test("so does the rerun of a flow", async () => {
+    const file = lab.path("uploading.json");
+    const jobs = { a: { run: "true", upload: lab.path("source") }, b: { run: "true", after: "a" } };
+    mkdirSync(jobs.a.upload, { recursive: true });
+    writeFileSync(file, JSON.stringify({ name: "uploading", jobs }));
+    await nl("flow run --wait", file);
+
+    const reruns = [
+      await nl("rerun uploading --wait"),
+      await nl("rerun uploading --only b --wait"),
+      await nl("flow rerun uploading --wait -f", file),
+    ];
+
+    expect(reruns.map(({ code }) => code)).toEqual([0, 0, 0]);
+    const notes = reruns.map(({ stderr }) => stderr.includes("earlier upload"));
+    expect(notes).toEqual([true, false, false]);
+  });
+
   test("a map is repaired and printed by its name, and an id prints one array", async () => {
     const script = `test $1 != b || test -e ${FIXED}.map && echo "$1,1"`;
     const first = (

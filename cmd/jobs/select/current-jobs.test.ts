@@ -201,6 +201,17 @@ test("following a filter includes the jobs that have finished", async () => {
   expect((await nl("logs -f -l b=follow --state running")).rows).toEqual([]);
 });
 
+test("a rerun of an unfinished job is rejected until it is cancelled", async () => {
+  const [id] = (await nl("submit -q --require disk=none -- true")).lines;
+
+  const early = await nl(`rerun ${id}`);
+  await nl(`cancel ${id}`);
+  const late = await nl(`rerun ${id}`);
+
+  expect(early).toMatchObject({ code: 4, lines: [], err: expect.stringContaining("nl cancel") });
+  expect(late.code).toBe(0);
+});
+
 const step = (more = {}) => ({ run: "work", env: { ROW: "row" }, result: "r.json", ...more });
 
 async function runFlow(name: string): Promise<readonly string[]> {

@@ -1,14 +1,18 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { newJobId, value } from "../../../engine/api/testing/live-cluster.ts";
-import type { Client } from "../../../engine/client/client.ts";
+import { cancelTargets } from "../../../engine/client/bulk/read-actions.ts";
+import type { Client, JobActions } from "../../../engine/client/client.ts";
 import { FakeServers } from "../../../engine/client/testing/fake-server.ts";
 import { stepsToCancel } from "../../../engine/model/jobs/steps-to-cancel.ts";
 import { SeededRng } from "../../../engine/raft/testing/chaos.ts";
+import { rerunChoices } from "../../../engine/ui/view/runs/rerun-dialog.ts";
 import { GetJobResponse } from "../../../proto/gen/nl/v1/jobs.ts";
+import { selectActions } from "../../../tui/select-actions.ts";
+import { headlessTop } from "../../../tui/testing/headless-top.ts";
 import { Repository } from "../../apply/testing/repository.ts";
 import { missingParts, NameHistory, partsOf, type Work } from "./testing/name-history.ts";
 
-const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8];
+const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
 const EVENTS = 4;
 const ID = /\b[0-9a-z]{12}\b/g;
 
@@ -140,6 +144,40 @@ async function expectSameFiles(name: string, work: Work): Promise<void> {
   }
 }
 
+/** The rows that a user of a UI selects for this name, in the order of the steps. */
+const rowsOf = async (name: string): Promise<string[]> =>
+  (await nl(`explain -q ${name}`)).out.trim().split("\n");
+
+const dashboardActions = async (ids: readonly string[]): Promise<JobActions[]> =>
+  (await restJson(`GET /selection/actions?ids=${ids.join(",")}`)).jobs;
+
+async function expectSameActions(name: string, work: Work): Promise<void> {
+  const rows = await rowsOf(name);
+  const actions = await dashboardActions(rows);
+  const isBroken = work.shape === "steps" && missingParts(work).length > 0;
+  expect(value(await selectActions(client, rows))).toEqual(actions);
+  expect(actions.map(({ continuesRun }) => continuesRun)).toEqual(rows.map(() => isBroken));
+}
+
+async function pressInTop(id: string, key: string): Promise<void> {
+  using top = await headlessTop(client);
+  await top.press("2", "/", ...`id:${id}`, "return", key, "y");
+}
+
+/** The default answer of each UI on the row of the part that has failed. */
+const UI_REPAIRS: readonly ((name: string) => Promise<unknown>)[] = [
+  async (name) => pressInTop((await rowsOf(name))[0] ?? "", "r"),
+  async (name) => {
+    const choices = rerunChoices(await dashboardActions((await rowsOf(name)).slice(0, 1)), "");
+    const effect =
+      typeof choices === "string" ? null : (choices.continuing ?? choices.alone).effect;
+    if (effect?.kind === "resume-flow")
+      return rest(`POST /flows/${effect.flowId}/rerun`, { onlyFailed: true });
+    const { jobIds = [], partialIds = [] } = effect?.kind === "rerun" ? effect : {};
+    return rest(`POST /jobs/${jobIds[0]}/rerun`, { onlyFailed: partialIds.length > 0 });
+  },
+];
+
 const RERUNS: readonly ((name: string, onlyFailed: boolean) => Promise<unknown>)[] = [
   (name, onlyFailed) => nl(`rerun ${name}${onlyFailed ? " --failed" : ""}`),
   (name, onlyFailed) => rest(`POST /jobs/${name}/rerun`, { onlyFailed }),
@@ -162,6 +200,13 @@ const CANCELS: readonly ((name: string) => Promise<unknown>)[] = [
     const ids = run ? stepsToCancel(run.steps).map(({ job }) => job?.id ?? "") : unfinishedIds;
     for (const id of ids) await client.cancelJob(id);
   },
+  async (name) => pressInTop((await rowsOf(name))[0] ?? "", "x"),
+  async (name) => {
+    const ids = await rowsOf(name);
+    const rows = ids.map((id) => ({ id }));
+    for (const { id } of cancelTargets(rows, await dashboardActions(ids)))
+      await rest(`POST /jobs/${id}/cancel`);
+  },
 ];
 
 async function rerun(history: NameHistory, work: Work, rng: SeededRng): Promise<void> {
@@ -172,7 +217,7 @@ async function rerun(history: NameHistory, work: Work, rng: SeededRng): Promise<
   const outcome = rng.pick(["completes", "completes", "fails"] as const);
   const { parts } = history.expectTasks(work, outcome);
 
-  await rng.pick(RERUNS)(history.name, onlyFailed);
+  await rng.pick(onlyFailed && rng.chance(60) ? UI_REPAIRS : RERUNS)(history.name, onlyFailed);
   await nl(`wait ${history.name}`);
 
   expect(parts.sort()).toEqual(expected.filter((part) => part !== "y" || outcome === "completes"));
@@ -180,13 +225,32 @@ async function rerun(history: NameHistory, work: Work, rng: SeededRng): Promise<
 
 async function expectSameMeaning({ name, meaning: work }: NameHistory): Promise<void> {
   if (work === null) return expectAmbiguous(name);
-  for (const check of [expectSameState, expectSameJobs, expectSameFiles]) await check(name, work);
+  for (const check of [expectSameState, expectSameJobs, expectSameFiles, expectSameActions])
+    await check(name, work);
+}
+
+async function expectCancels(
+  history: NameHistory,
+  work: Work,
+  { rng, at }: { readonly rng: SeededRng; readonly at: number },
+): Promise<void> {
+  const { name } = history;
+  const { firstStarted } = history.expectTasks(work, "hangs");
+  await rng.pick(RERUNS)(name, false);
+  await firstStarted;
+
+  await CANCELS[at % CANCELS.length]?.(name);
+
+  const hanging = work.tasks.get(partsOf(work)[0] ?? "")?.id ?? "";
+  expect(value(await client.waitJob(hanging, new AbortController().signal)).state).toBe(
+    "cancelled",
+  );
+  expect((await nl(`wait ${name}`)).code).not.toBe(0);
 }
 
 test.each(SEEDS)("every interface acts on the jobs that a name means (seed %i)", async (seed) => {
   const rng = new SeededRng(seed);
   const history = new NameHistory(repository, `work-${seed}`);
-  const { name } = history;
   for (let event = 0; event < EVENTS; event++) {
     const before = history.meaning;
     await (before && rng.chance(50) ? rerun(history, before, rng) : history.startAny(rng));
@@ -194,17 +258,7 @@ test.each(SEEDS)("every interface acts on the jobs that a name means (seed %i)",
   }
   const work = history.meaning;
   if (work === null) return;
-  const { firstStarted } = history.expectTasks(work, "hangs");
-  await rng.pick(RERUNS)(name, false);
-  await firstStarted;
-
-  await CANCELS[seed % CANCELS.length]?.(name);
-
-  const hanging = work.tasks.get(partsOf(work)[0] ?? "")?.id ?? "";
-  expect(value(await client.waitJob(hanging, new AbortController().signal)).state).toBe(
-    "cancelled",
-  );
-  expect((await nl(`wait ${name}`)).code).not.toBe(0);
+  for (const at of [seed, seed + 3]) await expectCancels(history, work, { rng, at });
 });
 
 /** Tasks fail while their command is in this set. */
@@ -251,9 +305,11 @@ test("a run is no success until the steps after a repaired one have run", async 
     Promise.all(["wait halved", `wait --flow halved`].map(async (line) => (await nl(line)).code));
 
   const step = await nl(`rerun ${await stepId("halved", "dump")} --wait`);
+  const named = await nl("rerun halved --name dump --wait");
   const only = await nl("rerun halved --only dump --wait");
 
-  expect([step.code, only.code, await codes()]).toEqual([1, 1, [1, 8]]);
+  expect(step).toMatchObject({ code: 0, err: expect.stringContaining("the rest of its run") });
+  expect([named.code, only.code, await codes()]).toEqual([1, 1, [1, 8]]);
   expect([(await nl("status halved")).out, (await nl(`status ${flow}`)).out]).toEqual([
     "failed\n",
     "failed\n",
