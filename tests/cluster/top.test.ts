@@ -178,9 +178,9 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
 
   test("asks before a resumption starts a paused time, and reports that it does", async () => {
     await cluster.nl("schedule rm etl".split(" "));
-    const at = new Date(Date.now() + 4_000).toISOString();
-    await apply({ late: { at, paused: true, driver: "auto", run: "true" } });
-    await until("its time has passed", async () => Date.now() > Date.parse(at) + 1_000);
+    await apply({ late: { every: "5s", paused: true, driver: "auto", run: "true" } });
+    const due = Date.now() + 5_000;
+    await until("one of its times has passed", async () => Date.now() > due);
     await terminal.untilShows(/> late .*paused/);
 
     await terminal.type("p");
@@ -188,6 +188,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     await terminal.type("y");
 
     await terminal.untilShows(/late resumed; [\s\S]*will\s+start\s+late/);
+    await cluster.nl("schedule rm late".split(" "));
   });
 
   test("keeps the cursor on a job that it has cancelled", async () => {
