@@ -32,7 +32,7 @@ const FIELDS: Readonly<Record<string, { readonly choice: string; readonly owner?
   "Jobs.ReadArtifacts": { choice: "*" },
   "Jobs.CancelJob": { choice: "job_id" },
   "Jobs.RerunJob": {
-    choice: "job_id new_job_id only_failed current original client_level",
+    choice: "job_id new_job_id only_failed current original dry_run client_level",
     owner: "spec",
   },
   "Flows.RerunFlow": {
