@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from "bun:test";
 import { runsTier } from "../../tests/support/tier.ts";
+import { jobSummaryMessage } from "../api/jobs/job-message.ts";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { type AttemptId, type JobId, type NodeId, parseAttemptId } from "../model/ids.ts";
 import { SPEC_DEFAULTS } from "../model/job-fields/spec-defaults.ts";
@@ -164,6 +165,21 @@ describe.each(KINDS)("attempts assigned ahead on %s", (kind) => {
     const again = [...view().jobs.values()].filter(({ run }) => run?.attempt === 2);
     expect(again.length).toBeGreaterThan(0);
     for (const { run } of again) expect(run).toMatchObject({ failures: 0, losses: 0 });
+  });
+
+  test("do not show the recall as the reason why their jobs wait", () => {
+    submitArray(MANY);
+    fillQueues();
+    const recalled = () =>
+      [...view().jobs.values()].find(
+        ({ id, state }) => state === "pending" && view().attemptsOf(id)[0]?.isRecalled,
+      );
+
+    cluster.submit(OTHER, { priority: 100 });
+    runUntil(() => recalled() !== undefined);
+
+    const job = recalled();
+    expect(job && jobSummaryMessage(job, view()).detail).toBe("");
   });
 
   test("stay assigned until their node has confirmed the recall", () => {

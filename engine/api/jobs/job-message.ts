@@ -16,6 +16,7 @@ import { arraySize } from "../../state/arrays/arrays.ts";
 import { itemOf } from "../../state/arrays/element-id.ts";
 import type { Attempt, ClusterView, Job, JobRun, SpecRecord } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
+import { RECALLED_DETAIL } from "../../state/jobs/attempts/report-attempts.ts";
 import { SpecCache } from "../../state/jobs/spec-cache.ts";
 import { zoneOfJob } from "../../state/runs/recorded-time.ts";
 import { dataLocations } from "../blobs/data-locations.ts";
@@ -129,6 +130,10 @@ export const jobSummaryMessage = (job: Job, view: ClusterView): JobMessage => ({
   waitingFor: startProgress(view, job) ?? "",
 });
 
+/** A recall is routine, and would hide why the job waits. Its attempt still reports it. */
+const shownDetail = ({ detail = "" }: Partial<JobRun>): string =>
+  detail === RECALLED_DETAIL ? "" : detail;
+
 function row(view: ClusterView, job: Job, spec: SpecMessage): JobMessage {
   const run: Partial<JobRun> = job.run ?? {};
   const { links } = job;
@@ -149,7 +154,7 @@ function row(view: ClusterView, job: Job, spec: SpecMessage): JobMessage {
     updatedIndex: job.updatedIndex,
     attempts: [],
     waitingFor: "",
-    detail: run.detail ?? "",
+    detail: shownDetail(run),
     submittedOrder: 0,
     flow: links?.flow ?? "",
     rerunOf: links?.rerunOf ?? "",
