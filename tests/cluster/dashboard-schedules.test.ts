@@ -1,9 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Page, Request } from "playwright-core";
+import type { OverviewRecord } from "../../engine/records/history-schema.ts";
 import { isMissing } from "../support/requirements.ts";
 import { accessibilityViolations, launchBrowser } from "./harness/browser.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
+import { until } from "./harness/until.ts";
 
 /** The morning after a night of 30 schedules, as a viewer sees it on a laptop. */
 
@@ -64,6 +66,17 @@ const apply = (schedules: object): Promise<string> =>
   nl("apply -f -", JSON.stringify({ schedules }));
 
 const visit = (path: string): Promise<unknown> => page.goto(new URL(path, page.url()).href);
+
+const button = (name: string) => page.getByRole("button", { name, exact: true });
+
+/** Signs a new user in, in a browser of her own. */
+async function invite(words: string): Promise<Page> {
+  const guest = await (await browser.newContext({ viewport: LAPTOP })).newPage();
+  await guest.goto(await nl(`user invite ${words}`));
+  await guest.getByRole("main").getByRole("button").click();
+  await guest.getByText("● live").waitFor();
+  return guest;
+}
 
 const statusRows = (status: string): Promise<readonly string[]> =>
   page
@@ -212,7 +225,6 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
       "schedule backfill zz-half --from 2023-01-01 --to 2024-01-01 --wait".split(" "),
     );
     await Bun.write(flag, "");
-    const button = (name: string) => page.getByRole("button", { name, exact: true });
 
     await visit("/schedules/zz-half");
     await page.getByRole("region", { name: "Cause of the failure" }).getByRole("link").click();
@@ -281,10 +293,195 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
     await page.getByText("The run has failed: the flow timed out.").waitFor();
   });
 
+  test("a resumption asks before it starts a paused time, or else reports it", async () => {
+    const paused = { every: "1s", paused: true, driver: "auto", run: "sleep 60" };
+    await apply({ asks: paused, reports: { ...paused, catch_up: 2 } });
+    await visit("/schedules/asks");
+    await until("a time has passed", async () => {
+      const answer = await page.request.get(new URL("/v1/schedules/asks", page.url()).href);
+      return "startsOnResume" in (await answer.json());
+    });
+
+    await button("Resume asks").click();
+    await button("Resume without it").click();
+    await page.getByText(/^asks resumed; .* will stay missed/).waitFor();
+    await visit("/schedules/reports");
+    await button("Resume reports").click();
+    await page.getByText(/^reports resumed; .* will start late/).waitFor();
+
+    for (const name of ["asks", "reports"]) await nl(`schedule rm ${name} --yes`);
+    await button("Run now: reports").waitFor({ state: "detached" });
+    expect(await page.getByRole("main").textContent()).toContain("was removed");
+  });
+
+  test("a backfill shows its runs and notes before it starts, and can be cancelled", async () => {
+    await apply({ "zz-range": { cron: "@daily", driver: "auto", run: "date; sleep 60" } });
+    await visit("/schedules/zz-range");
+    await button("Backfill").click();
+    await page.getByLabel("From", { exact: true }).fill("2023-01-01");
+    await page.getByLabel("To", { exact: true }).fill("2024-01-03");
+
+    await button("Preview").click();
+
+    const question = page.getByRole("dialog", { name: "Start 368 runs of zz-range?" });
+    await question.getByText("each run will see today's date").waitFor();
+    expect((await cluster.nl(["schedule", "backfill", "zz-range"])).stderr).toContain(
+      "no backfill",
+    );
+    await button("Start backfill").click();
+    await button("Cancel backfill").click();
+    await page.getByRole("dialog").getByRole("button", { name: "Cancel backfill" }).click();
+    await button("Backfill").waitFor();
+    expect(await nl("schedule backfill zz-range")).toContain("cancelled");
+  });
+
+  test("a schedule's page opens the run of a date, and shows the end of a pause", async () => {
+    await nl("schedule pause zz-half --until 2099-01-05");
+    await visit("/schedules/zz-half");
+    await page.getByText("Paused until 2099-01-05 00:00 UTC").waitFor();
+
+    await page.getByLabel("Date of a run").fill("2022-01-01");
+    await button("Open run").click();
+    await page.getByRole("alert").getByText("2022-01-01").waitFor();
+    await page.getByLabel("Date of a run").fill("2023-01-01");
+    await button("Open run").click();
+
+    await page.waitForURL("**/flows/*");
+    await page.locator(".title").getByText("2023-01-01 01:00").waitFor();
+  });
+
+  test("the second click of a double click does nothing, also on the button that replaced the first", async () => {
+    await visit("/schedules/quiet-0");
+    const requests: string[] = [];
+    const note = (request: Request) => request.method() === "POST" && requests.push(request.url());
+    page.on("request", note);
+    const clickAgain = async (name: string): Promise<void> => {
+      await button(name).hover();
+      await page.mouse.down({ clickCount: 2 });
+      await page.mouse.up({ clickCount: 2 });
+    };
+
+    await button("Run now: quiet-0").click();
+    await page.getByText("quiet-0 triggered").waitFor();
+    await clickAgain("Run now: quiet-0");
+    await button("Pause quiet-0").click();
+    await clickAgain("Resume quiet-0");
+    await page.getByRole("table", { name: "Runs" }).getByText("completed").first().waitFor();
+    await page.getByRole("table", { name: "Runs" }).getByRole("link").first().click();
+    await clickAgain("Rerun");
+    await button("Rerun").click();
+    await page.getByText(/^Submitted \w+$/).waitFor();
+    page.off("request", note);
+
+    expect(requests.map((url) => url.split("/").at(-1))).toEqual(["run", "pause", "rerun"]);
+  });
+
+  test("the failed elements of a running array are selected and rerun", async () => {
+    const run = `case $NL_ARRAY_INDEX in 0) ;; 3) sleep 60;; *) test -e ${lab.path("ready")};; esac`;
+    const id = await nl("submit -f -", JSON.stringify({ run, array: { count: 4 } }));
+    await visit(`/jobs/${id}`);
+    const elements = page.getByRole("region", { name: "Elements", exact: true });
+    await elements.getByRole("row", { name: "failed" }).nth(1).waitFor();
+    await Bun.write(lab.path("ready"), "");
+
+    await button("Only failed").click();
+    await page.getByLabel("Select all").check();
+    await button("Rerun 2").click();
+    await button("Rerun jobs").click();
+
+    await page.getByText("Resubmitted 2 jobs").waitFor();
+    expect(await accessibilityViolations(page, "Array")).toEqual([]);
+    await nl(`cancel ${id} --yes`);
+  });
+
+  test("the count of failures above the chart includes all that the chart shows", async () => {
+    await visit("/");
+    const section = page.getByRole("region", { name: /^Jobs since/ });
+    const total = await section.getByRole("link", { name: "failed" }).textContent();
+    const answer = await page.request.get(new URL("/v1/overview", page.url()).href);
+
+    const { buckets } = (await answer.json()) as OverviewRecord;
+    const drawn = buckets.reduce((sum, { failed, repaired = 0 }) => sum + failed - repaired, 0);
+    expect(total).toBe(`${drawn} failed`);
+  });
+
+  test("a mistyped filter lists no job, and a malformed address has a page", async () => {
+    await visit("/jobs?q=status:failed");
+    await page
+      .getByRole("status")
+      .getByText(/^0 of [1-9]/)
+      .waitFor();
+    expect(await page.getByLabel("Select all").count()).toBe(0);
+
+    await visit("/jobs/100%");
+    await page.getByRole("heading", { name: "Job 100%" }).waitFor();
+  });
+
+  test("the arrow keys scroll the manual, whose text is in view on a phone", async () => {
+    await visit("/help/dashboard");
+    await page.getByRole("heading", { name: "Web dashboard", level: 1 }).waitFor();
+    await page.keyboard.press("ArrowDown");
+    await until("the page has scrolled", () => page.evaluate<boolean>("scrollY > 0"));
+
+    await page.setViewportSize(PHONE);
+    await page.getByRole("link", { name: "All topics" }).click();
+    const topic = page.getByRole("navigation", { name: "Topics" }).getByRole("link").nth(1);
+    await topic.click();
+    const name = (await topic.textContent()) ?? "";
+    const heading = page.getByRole("heading", { name, level: 1 });
+    const box = await heading.boundingBox();
+    await page.setViewportSize(LAPTOP);
+
+    expect(box?.y).toBeWithin(0, PHONE.height / 2);
+  });
+
+  test("an operator is not offered the rerun of another user's here job, and signs out", async () => {
+    const [here, sandboxed] = [
+      await nl("submit --wait --here -- true"),
+      await nl("submit --wait -- true"),
+    ];
+    const operator = await invite("otto --role operator");
+    const rerun = operator.getByRole("button", { name: "Rerun", exact: true });
+    const open = async (id: string): Promise<void> => {
+      await operator.goto(new URL(`/jobs/${id}`, operator.url()).href);
+      await operator.getByText("otto (operator)").waitFor();
+      await operator.getByText("✓ completed").waitFor();
+    };
+
+    await open(sandboxed);
+    expect(await rerun.count()).toBe(1);
+    await open(here);
+    expect(await rerun.count()).toBe(0);
+
+    const [session] = await operator.context().cookies();
+    await operator.getByRole("button", { name: "Sign out" }).click();
+    await operator.getByText("You are not signed in").waitFor();
+    const headers = { cookie: `${session?.name}=${session?.value}` };
+    expect((await fetch(new URL("/v1/status", operator.url()), { headers })).status).toBe(401);
+
+    const link = await nl("ui");
+    await fetch(link, { redirect: "manual" });
+    await operator.goto(link);
+    await operator.getByText("This link has expired or has already been used").waitFor();
+  });
+
+  test("a viewer is not offered files, and learns that she was disabled", async () => {
+    const viewer = await invite("vera --role viewer");
+    await viewer.goto(new URL("/schedules/zz-dump", viewer.url()).href);
+    await viewer.getByText("vera (viewer)").waitFor();
+    const runs = viewer.getByRole("table", { name: "Runs" });
+    await runs.waitFor();
+    expect(await runs.textContent()).not.toMatch(/Files|denied/);
+
+    await nl("user disable vera --yes");
+
+    await viewer.getByText("You have no access.").waitFor();
+    await viewer.getByText("user vera is disabled").waitFor();
+    expect(await viewer.locator("body").textContent()).not.toMatch(/not responding|zz-dump/);
+  });
+
   test("a member of its team can run a schedule, and is not offered its parameters", async () => {
-    const member = await (await browser.newContext({ viewport: LAPTOP })).newPage();
-    await member.goto(await nl("user invite bea --team data"));
-    await member.getByRole("main").getByRole("button").click();
+    const member = await invite("bea --team data");
     await member.getByLabel("Act as").filter({ hasText: "bea (submitter)" }).waitFor();
 
     const response = member.waitForResponse("**/v1/schedules/release/run");

@@ -70,7 +70,9 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
 
   test("submits a job and follows it to completion without a reload", async () => {
     await page.getByRole("link", { name: "Submit", exact: true }).click();
-    await page.getByLabel("Shell command").fill(`echo '${HOSTILE}'; echo done >&2`);
+    await page
+      .getByLabel("Shell command")
+      .fill(`echo '${HOSTILE}'; echo done >&2; echo hello >"$NL_OUTPUTS/report.txt"`);
     await page.getByLabel("Name", { exact: true }).fill(HOSTILE);
     expect(await page.getByText("nl run --name").textContent()).toContain("-- sh -ec");
 
@@ -80,6 +82,9 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.getByText("✓ completed").first().waitFor();
     await page.locator(".lines").getByText(HOSTILE).waitFor();
     await page.getByText("2 lines · complete").waitFor();
+    const href = await page.getByRole("link", { name: "report.txt" }).getAttribute("href");
+    const file = await page.request.get(new URL(href ?? "", page.url()).href);
+    expect(await file.text()).toBe("hello\n");
     await page.keyboard.press("/");
     await page.keyboard.type("DONE");
     await page.keyboard.press("Enter");
@@ -375,6 +380,9 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
 
     const banner = page.getByRole("alert").filter({ hasText: "is not responding" });
     const other = cluster.nodeIds.find((id) => id !== serving) ?? "";
+    await banner.waitFor();
+    const opacity = await page.evaluate('getComputedStyle(document.querySelector("main")).opacity');
+    expect(Number(opacity)).toBeLessThan(1);
     await banner.getByRole("link", { name: other }).click();
     await page.locator(".connection", { hasText: `via ${other}` }).waitFor();
     await page

@@ -1,6 +1,7 @@
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { teamUser } from "../../model/users/team-name.ts";
+import { USED_LINK_FRAGMENT } from "../../model/users/used-link.ts";
 import { cookieTokens, identify, sessionCookie, TOKEN_SEPARATOR } from "./identify.ts";
 import { problemResponse } from "./problem.ts";
 import { callApi } from "./route.ts";
@@ -14,7 +15,8 @@ export async function login(deps: WebDeps, request: Request): Promise<Response> 
   const guest = deps.access.redeemCode(url.searchParams.get("code") ?? "");
   if (guest === null) {
     // A browser with a session is already logged in; any other gets a page with instructions.
-    if (wantsHtml(request) || (await identify(deps, request)).ok) return turnTo(deps);
+    if ((await identify(deps, request)).ok) return turnTo(deps);
+    if (wantsHtml(request)) return redirect(firstPage(deps) + USED_LINK_FRAGMENT);
     const sentence = "this login link has expired or has already been used";
     return problemResponse(nlError("unauthenticated", sentence, "create a new link: nl ui"));
   }
@@ -104,8 +106,10 @@ function cookie({ clusterId, proxyUrl }: WebDeps, value: string, more: string): 
   return `${sessionCookie(clusterId)}=${value}; Path=${path}; HttpOnly; SameSite=Strict${more}`;
 }
 
-const turnTo = ({ proxyUrl }: WebDeps, setCookie?: string): Response =>
-  redirect(proxyUrl?.href ?? "/", setCookie);
+const firstPage = ({ proxyUrl }: WebDeps): string => proxyUrl?.href ?? "/";
+
+const turnTo = (deps: WebDeps, setCookie?: string): Response =>
+  redirect(firstPage(deps), setCookie);
 
 export function redirect(location: string, setCookie?: string): Response {
   const cookies = setCookie === undefined ? {} : { "set-cookie": setCookie };

@@ -287,13 +287,15 @@ describe("browsers", () => {
 
     expect(first.headers.get("set-cookie")).toContain("HttpOnly; SameSite=Strict");
     expect([first.status, second.status, status.status]).toEqual([303, 401, 200]);
-    for (const { status: turned, headers } of [reopened, elsewhere]) {
-      expect([turned, headers.get("location"), headers.get("set-cookie")]).toEqual([
-        303,
-        "/",
-        null,
-      ]);
-    }
+    const turns = [reopened, elsewhere].map(({ status: turned, headers }) => [
+      turned,
+      headers.get("location"),
+      headers.get("set-cookie"),
+    ]);
+    expect(turns).toEqual([
+      [303, "/", null],
+      [303, "/#used-link", null],
+    ]);
   });
 
   test("cannot send cross-origin requests, or use another site's host name", async () => {

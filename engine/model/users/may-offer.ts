@@ -24,11 +24,19 @@ export function mayOffer(
   schedule = "",
 ): boolean {
   if (viewer === null) return true;
-  const sharer = viewer.shared?.owners[schedule];
-  const isShared = owner !== undefined && sharer === `user/${owner.replace(/^user\//, "")}`;
+  const isShared = owner !== undefined && isSharedWith(viewer, owner, schedule);
   if (isShared && isSharedOperation(operation, viewer.role)) return true;
   const grants: Readonly<Record<string, string | undefined>> = POLICIES[operation].roles;
   const access = grants[viewer.role];
   if (access !== "own") return access === "all";
   return owner === undefined || owner.replace(/^user\//, "") === viewer.user;
 }
+
+/** No role lets a user start a job with `here` of another user. Only sharing its schedule does. */
+export const mayUseAccount = (viewer: Viewer | null, owner: string, schedule = ""): boolean =>
+  viewer === null ||
+  owner.replace(/^user\//, "") === viewer.user ||
+  isSharedWith(viewer, owner, schedule);
+
+const isSharedWith = (viewer: Viewer, owner: string, schedule: string): boolean =>
+  viewer.shared?.owners[schedule] === `user/${owner.replace(/^user\//, "")}`;

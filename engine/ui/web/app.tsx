@@ -1,6 +1,6 @@
 import { useCallback, useEffect, useState, useSyncExternalStore } from "react";
 import type { Job } from "../../client/client.ts";
-import { EVERYTHING, parseFilter } from "../../model/jobs/job-filter.ts";
+import { parseFilter } from "../../model/jobs/job-filter.ts";
 import type { Viewer } from "../../model/users/may-offer.ts";
 import {
   isGroupedByRun,
@@ -36,6 +36,7 @@ import type { Sorting } from "./parts/job-table.tsx";
 import { TopBar } from "./parts/top-bar.tsx";
 import { go, type Route, useRoute } from "./route.ts";
 import type { Samples } from "./samples.ts";
+import { signOut } from "./sign-out.ts";
 import { pageIcon, pageTitle } from "./title.ts";
 import { toasts } from "./toasts.ts";
 import { Usage, useLiveUsage } from "./usage.ts";
@@ -61,6 +62,8 @@ export function App({ live, samples }: AppProps) {
       if (page !== undefined) return visit(page.route);
       if (action === "help") setHelpOpen(true);
       else if (action === "up" || action === "down") {
+        // Elsewhere, the browser scrolls with these keys.
+        if (route.view !== "jobs") return false;
         setSelected((before) =>
           nextJob(visibleJobs(live, route, sort), before, action === "up" ? -1 : 1),
         );
@@ -84,9 +87,9 @@ export function App({ live, samples }: AppProps) {
       ?.setAttribute("href", withBasePath(`/assets/${icon}.svg`));
   }, [icon]);
   const now = Date.now();
-  const usage = useLiveUsage(WITH_USAGE.includes(route.view) && !live.isLocked, now);
+  const usage = useLiveUsage(WITH_USAGE.includes(route.view) && live.lock === null, now);
   const { value: viewer } = useRequest<Viewer>("/v1/whoami", every(VIEWER_MILLIS, now));
-  if (live.isLocked) return <LockedPage />;
+  if (live.lock !== null) return <LockedPage problem={live.lock} />;
   const common = { model: live.model, now };
   return (
     <Usage value={usage}>
@@ -94,7 +97,13 @@ export function App({ live, samples }: AppProps) {
         <a className="skip" href="#main">
           Skip to content
         </a>
-        <TopBar model={live.model} route={route} now={now} onHelp={() => setHelpOpen(true)} />
+        <TopBar
+          model={live.model}
+          route={route}
+          now={now}
+          onHelp={() => setHelpOpen(true)}
+          onSignOut={() => void signOut(live)}
+        />
         <main id="main">
           <Page
             common={common}
@@ -178,11 +187,8 @@ function sortedBy(by: SortKey, before: JobSort): JobSort {
 
 function visibleJobs(live: Live, route: Route, sort: JobSort): readonly Job[] {
   const parsed = route.view === "jobs" ? parseFilter(route.filter) : null;
-  return jobRows(live.model, {
-    filter: parsed?.ok ? parsed.value : EVERYTHING,
-    sort,
-    byRun: isGroupedByRun(sort),
-  });
+  if (!parsed?.ok) return [];
+  return jobRows(live.model, { filter: parsed.value, sort, byRun: isGroupedByRun(sort) });
 }
 
 function nextJob(rows: readonly Job[], before: string, step: number): string {
@@ -199,7 +205,11 @@ type Scene = {
 
 /** Returns false if the key has no action here and is left to the browser. */
 function actOn(action: Action, { live, route, selected }: Scene): boolean {
-  const job = live.model.jobs.get(route.view === "job" ? route.id : selected);
+  // A key acts only on a job that the page shows.
+  const job =
+    route.view === "job"
+      ? live.model.jobs.get(route.id)
+      : visibleJobs(live, route, NEWEST_FIRST).find(({ id }) => id === selected);
   switch (action) {
     case "back":
       if (DETAILS.includes(route.view)) history.back();

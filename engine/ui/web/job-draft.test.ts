@@ -18,6 +18,7 @@ test("the YAML preview matches what the form submits", () => {
   expect(document).toEqual({
     name: "0755",
     run: "echo 'it''s' \"$A\" # not: a comment",
+    outputs: "optional",
     env: { A: "1=2", B: "3.10" },
     resources: { cpu: "0.5" },
     retries: 2,
@@ -33,7 +34,7 @@ test("the command preview is quoted correctly for a shell", () => {
 
   expect(words.split("\n")).toEqual([
     ...["nl", "run", "--name", "0755", "--env", "A=1=2", "--env", "B=3.10"],
-    ...["--cpu", "0.5", "--retries", "2", "--", "sh", "-ec"],
+    ...["--cpu", "0.5", "--retries", "2", "--outputs", "optional", "--", "sh", "-ec"],
     "echo 'it''s' \"$A\" # not: a comment",
     "",
   ]);

@@ -17,6 +17,9 @@ export type JobDraft = Readonly<typeof EMPTY_DRAFT>;
 
 export type JobDocument = Readonly<Record<string, unknown>>;
 
+/** The form has no upload and no patterns, so `$NL_OUTPUTS` is the only way to keep a file. */
+const OUTPUTS = "optional";
+
 /** The job in job-file form, used for the YAML, the REST request and the command line. */
 export function draftDocument(draft: JobDraft): JobDocument {
   const env = parseVariables(draft.env);
@@ -24,6 +27,7 @@ export function draftDocument(draft: JobDraft): JobDocument {
   return {
     ...nonEmptyFields({ name: draft.name, image: draft.image }),
     run: draft.run.trim(),
+    outputs: OUTPUTS,
     ...(Object.keys(env).length === 0 ? {} : { env }),
     ...(Object.keys(resources).length === 0 ? {} : { resources }),
     ...nonEmptyFields({ timeout: draft.timeout, network: draft.network }),
@@ -72,6 +76,7 @@ export function draftCommandLine(draft: JobDraft): string {
     ["timeout", draft.timeout],
     ["retries", draft.retries],
     ["network", draft.network],
+    ["outputs", OUTPUTS],
   ].flatMap(([name = "", value = ""]) =>
     value.trim() === "" ? [] : [`--${name} ${shellWord(value.trim())}`],
   );

@@ -12,6 +12,8 @@ const FINISHED_AT_FIRST = 100;
 /** The node sends its status every second, so this much silence means a dead connection. */
 const SILENCE_MILLIS = 6_000;
 const RETRY_MILLIS = 1_000;
+/** The HTTP statuses for a user who is not signed in, or is disabled. */
+const DENIED = [401, 403];
 
 /** An event as REST sends it: its jobs are records. */
 type Rows<Kind> = Omit<Extract<WatchEvent, { kind: Kind }>, "kind" | "first" | "jobs"> & {
@@ -36,8 +38,8 @@ type Name = keyof Frame;
  */
 export class Live {
   readonly model: Model = createModel(Date.now(), FINISHED_MAX);
-  /** The user is not signed in, so retrying is pointless. */
-  isLocked = false;
+  /** Why the user has no access. Retrying is then pointless. */
+  lock: Problem | null = null;
   readonly #wanted: Readonly<Record<string, string>>;
   #finished = FINISHED_MAX;
   #clock = 0;
@@ -87,6 +89,12 @@ export class Live {
     clearTimeout(this.#pause);
     this.#stopReading?.();
     this.#stopReading = null;
+  }
+
+  lockOut(problem: Problem): void {
+    this.lock = problem;
+    this.stop();
+    this.#paintSoon();
   }
 
   #open(): void {
@@ -163,9 +171,8 @@ export class Live {
   /** EventSource does not expose why it was rejected, so a plain request finds out. */
   async #retry(): Promise<void> {
     const answer = await request("GET", "/v1/status");
-    this.isLocked = !answer.ok && answer.error.status === 401;
-    if (this.isLocked) this.#paintSoon();
-    else this.#open();
+    if (!answer.ok && DENIED.includes(answer.error.status)) this.lockOut(answer.error);
+    else if (this.lock === null) this.#open();
   }
 
   #apply(event: WatchEvent): void {

@@ -4,6 +4,7 @@ import { adoptZoneTable, type ZoneTable } from "../../lib/time/zone-table.ts";
 import { hasInvitation } from "../../model/users/invitation.ts";
 import { App } from "./app.tsx";
 import { currentPath } from "./base-path.ts";
+import { ignoreDoubleClicks } from "./double-clicks.ts";
 import { Live } from "./live.ts";
 import { InvitationPage } from "./pages/invitation-page.tsx";
 import { request } from "./request.ts";
@@ -23,6 +24,7 @@ live.subscribe(() => {
 });
 // A link that is pasted into an open tab changes only the fragment.
 addEventListener("hashchange", () => hasInvitation(location.hash) && location.reload());
+ignoreDoubleClicks();
 
 const root = document.getElementById("root");
 if (hasInvitation(location.hash)) {

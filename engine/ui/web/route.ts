@@ -27,7 +27,7 @@ const FIRST_TOPIC = "getting-started";
 
 export function parseRoute(path: string, search: string): Route {
   const [first = "", second = ""] = path.split("/").filter(Boolean);
-  const id = decodeURIComponent(second);
+  const id = decoded(second);
   const parameter = (name: string): string => new URLSearchParams(search).get(name) ?? "";
   switch (first) {
     case "jobs":
@@ -48,6 +48,15 @@ export function parseRoute(path: string, search: string): Route {
       return { view: "help", topic: id || FIRST_TOPIC };
     default:
       return first === "submit" ? { view: "submit" } : { view: "overview" };
+  }
+}
+
+/** A malformed escape stays as it was typed, so that the page can report an unknown name. */
+function decoded(part: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
   }
 }
 

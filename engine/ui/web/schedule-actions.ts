@@ -88,7 +88,7 @@ export async function previewBackfill(
     title: `Start ${counted(dates.length, "run")} of ${name}?`,
     facts: [
       dates.length === 1 ? `For ${dates[0]}.` : `From ${dates[0]} to ${dates.at(-1)}.`,
-      ...(skipped === 0 ? [] : [`It skips ${counted(skipped, "time")} with a success.`]),
+      ...(skipped === 0 ? [] : [`Already succeeded, and skipped: ${counted(skipped, "run")}.`]),
       ...warnings.map((text) => `Note: ${text}.`),
     ],
     command,

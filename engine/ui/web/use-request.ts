@@ -15,6 +15,9 @@ export const every = (millis: number, now: number): string =>
 export const placeholderOf = (problem: Problem | null): string =>
   problem === null ? "Loading …" : problemMessage(problem);
 
+/** After any other problem, the resource has been removed, or the user may no longer read it. */
+const isTransient = ({ status }: Problem): boolean => ![403, 404, 410].includes(status);
+
 /**
  * Fetches a REST resource whenever `change` changes, and keeps the old value while loading. Changes
  * during a request cause one more, so requests to a slow server do not pile up. A null path fetches
@@ -37,7 +40,11 @@ export function useRequest<T>(path: string | null, change: string): Requested<T>
         setRequested((before) =>
           answer.ok
             ? { path, value: forDisplay(answer.value), problem: null }
-            : { path, value: before?.path === path ? before.value : null, problem: answer.error },
+            : {
+                path,
+                value: before?.path === path && isTransient(answer.error) ? before.value : null,
+                problem: answer.error,
+              },
         );
       }
       isLoading = false;

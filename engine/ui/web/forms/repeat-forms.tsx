@@ -57,7 +57,7 @@ export function RerunFromStep({ flow: { id, schedule }, step, onClose }: RerunPr
   const command = (values: Values): string => {
     const { from, only } = selection(step, values);
     const flags = { "from-step": from, only, ...chosenDefinition(values) };
-    return commandLine(`nl flow rerun ${id}`, Object.entries(flags));
+    return commandLine(`nl rerun ${id}`, Object.entries(flags));
   };
   const run = (values: Values, key: string): Promise<string> => {
     const { from, only } = selection(step, values);

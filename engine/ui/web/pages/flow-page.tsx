@@ -67,9 +67,7 @@ export function FlowPage({ model, id, step, now }: FlowPageProps) {
         <span>{took}</span>
         <span className="muted">{flowCounts(flow)}</span>
         <span className="actions">
-          <Allowed to="Flows.RerunFlow" owner={flow.by} schedule={flow.schedule}>
-            <FlowActions flow={flow} steps={steps} step={selected?.name} />
-          </Allowed>
+          <AllowedActions flow={flow} steps={steps} step={selected?.name} />
         </span>
       </header>
       {flow.description === "" ? null : <p>{flow.description}</p>}
@@ -181,6 +179,17 @@ type ActionsProps = {
   /** The selected step. */
   readonly step: string | undefined;
 };
+
+function AllowedActions(props: ActionsProps) {
+  const { by, schedule, state } = props.flow;
+  // With other steps too, only the server knows whether those that would run again have `here`.
+  const usesAccount = state !== "running" && props.steps.every(({ job }) => job?.spec?.here);
+  return (
+    <Allowed to="Flows.RerunFlow" owner={by} schedule={schedule} usesAccount={usesAccount}>
+      <FlowActions {...props} />
+    </Allowed>
+  );
+}
 
 function FlowActions({ flow, steps, step }: ActionsProps) {
   const { id, name, state } = flow;

@@ -17,7 +17,7 @@ export function HelpPage({ topic }: { readonly topic: string }) {
   const pageTitle = blocks.find((block) => block.kind === "heading")?.text;
   return (
     <div className="manual">
-      <nav aria-label="Topics">
+      <nav id="topics" aria-label="Topics">
         {parts.map((part) => (
           <Fragment key={part}>
             <h2>{part}</h2>
@@ -32,6 +32,10 @@ export function HelpPage({ topic }: { readonly topic: string }) {
         ))}
       </nav>
       <article>
+        {/* On a phone, the topics follow the text. */}
+        <a className="to-topics" href="#topics">
+          All topics
+        </a>
         {blocks.map((block, at) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: a block is its place
           <BlockView key={at} block={block} />

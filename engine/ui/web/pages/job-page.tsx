@@ -65,6 +65,7 @@ export function JobPage({ model, id, now }: DetailPageProps) {
             to={job.finishedAt > 0 ? "Jobs.RerunJob" : "Jobs.CancelJob"}
             owner={job.principal}
             schedule={job.schedule}
+            usesAccount={job.finishedAt > 0 && Boolean(job.spec?.here)}
           >
             <Actions job={job} />
           </Allowed>

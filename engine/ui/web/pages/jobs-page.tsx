@@ -1,5 +1,5 @@
 import { useId, useState } from "react";
-import { EVERYTHING, parseFilter } from "../../../model/jobs/job-filter.ts";
+import { parseFilter } from "../../../model/jobs/job-filter.ts";
 import { JOB_STATES } from "../../../model/jobs/run-facts.ts";
 import { formatCount } from "../../view/format.ts";
 import { isGroupedByRun, jobRows } from "../../view/job-order.ts";
@@ -24,7 +24,7 @@ export function JobsPage({ model, filter, selected, now, sorting }: JobsPageProp
   const { sort } = sorting;
   const selection = useSelection();
   const byRun = isGroupedByRun(sort);
-  const jobs = jobRows(model, { filter: parsed.ok ? parsed.value : EVERYTHING, sort, byRun });
+  const jobs = parsed.ok ? jobRows(model, { filter: parsed.value, sort, byRun }) : [];
   return (
     <>
       <h1>Jobs</h1>

@@ -123,7 +123,9 @@ function DayCharts({ overview }: { readonly overview: OverviewRecord }) {
   const version = Date.parse(overview.until);
   // A point is at the end of its interval, so that no job is drawn before it happened.
   const at = [...starts, version].map((millis) => millis / 1000);
-  const { failedTotal, repairedTotal = 0 } = overview;
+  // The totals of the overview count an array once, but the chart counts its elements.
+  const repairedTotal = buckets.reduce((sum, { repaired = 0 }) => sum + repaired, 0);
+  const failedTotal = buckets.reduce((sum, { failed }) => sum + failed, 0) - repairedTotal;
   return (
     <section aria-labelledby="day">
       <header>

@@ -1,10 +1,12 @@
 import { useContext, useState } from "react";
 import { toYaml } from "../../../lib/text/to-yaml.ts";
+import { mayOffer } from "../../../model/users/may-offer.ts";
 import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
 import type { Model } from "../../view/model.ts";
 import { lastRun, sharedText } from "../../view/schedule-text.ts";
 import { Allowed, CurrentUser } from "../allowed.tsx";
+import { FindRun } from "../forms/find-run.tsx";
 import { Backfill } from "../forms/repeat-forms.tsx";
 import { RunSchedule } from "../forms/run-schedule.tsx";
 import { Chart, type Curve } from "../parts/chart.tsx";
@@ -73,14 +75,7 @@ export function SchedulePage({ name, model, now }: SchedulePageProps) {
           {runs.value === null ? placeholderOf(runs.problem) : "No runs yet."}
         </p>
       ) : (
-        <>
-          <RunList grid={runs.value} timezone={schedule.timezone} now={now} />
-          <h2>Steps and durations, oldest first</h2>
-          <div className="grid-and-chart">
-            <RunGrid grid={runs.value} timezone={schedule.timezone} />
-            <Durations grid={runs.value} />
-          </div>
-        </>
+        <Runs schedule={schedule} grid={runs.value} now={now} />
       )}
       {schedule.carried && <Copied title="Carried result" text={schedule.carried.value} />}
       {schedule.webhook && (
@@ -91,6 +86,32 @@ export function SchedulePage({ name, model, now }: SchedulePageProps) {
       {form === "backfill" && (
         <Backfill schedule={schedule} onStarted={refresh} onClose={() => setForm(null)} />
       )}
+    </>
+  );
+}
+
+type RunsProps = {
+  readonly schedule: ScheduleRecord;
+  readonly grid: ScheduleRunsRecord;
+  readonly now: number;
+};
+
+function Runs({ schedule: { name, by, timezone }, grid, now }: RunsProps) {
+  const mayReadFiles = mayOffer(useContext(CurrentUser), "Jobs.ReadArtifacts", by, name);
+  return (
+    <>
+      <RunList grid={grid} timezone={timezone} now={now} mayReadFiles={mayReadFiles} />
+      {grid.runs.length >= RUNS && (
+        <p className="muted">
+          This page has the latest {RUNS} runs. Open an older one by its date.
+        </p>
+      )}
+      <FindRun name={name} />
+      <h2>Steps and durations, oldest first</h2>
+      <div className="grid-and-chart">
+        <RunGrid grid={grid} timezone={timezone} />
+        <Durations grid={grid} />
+      </div>
     </>
   );
 }

@@ -8,6 +8,7 @@ import type {
 } from "../../../records/history-schema.ts";
 import type { FiringRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
 import { formatCount } from "../../view/format.ts";
+import { runDate } from "../../view/runs/run-text.ts";
 import {
   backfillText,
   firingMark,
@@ -238,9 +239,16 @@ export function ScheduleActions({
 }
 
 function Next({
-  schedule: { paused, nextAt, timezone },
+  schedule: { paused, pausedUntil, nextAt, timezone },
   now,
 }: Pick<ItemProps, "schedule" | "now">) {
+  if (paused && pausedUntil !== undefined) {
+    return (
+      <p>
+        Paused until {runDate(Date.parse(pausedUntil), timezone)} {timezone}
+      </p>
+    );
+  }
   if (paused) return <p>Paused</p>;
   if (nextAt === null) return <p>No upcoming runs</p>;
   return (

@@ -51,6 +51,9 @@ export function SubmitPage() {
             placeholder="echo hello"
             onChange={set("run")}
           />
+          <p className="muted">
+            To keep files, write them to <code>$NL_OUTPUTS</code>.
+          </p>
           {FIELDS.map(({ key, label, placeholder }) => (
             <label key={key}>
               {label}

@@ -106,6 +106,7 @@ export function RunFailure({ runs, timezone, model }: RunFailureProps) {
           to={flow ? "Flows.RerunFlow" : "Jobs.RerunJob"}
           owner={job.principal}
           schedule={job.schedule}
+          usesAccount={job.state === "failed" && Boolean(job.spec?.here)}
         >
           <button
             type="button"

@@ -66,12 +66,13 @@ export function RunGrid({ grid: { steps, runs }, timezone }: RunGridProps) {
 
 const RUNS_LISTED = 10;
 
-type RunListProps = RunGridProps & { readonly now: number };
+type RunListProps = RunGridProps & { readonly now: number; readonly mayReadFiles: boolean };
 
 /** The same runs as a list, latest first. */
-export function RunList({ grid, timezone, now }: RunListProps) {
+export function RunList({ grid, timezone, now, mayReadFiles }: RunListProps) {
   const { rows, toggle } = useFirstRows(grid.runs.toReversed(), RUNS_LISTED, "runs");
-  const hasFiles = grid.runs.some(({ steps }) => steps.some(({ hasArtifacts }) => hasArtifacts));
+  const hasFiles =
+    mayReadFiles && grid.runs.some(({ steps }) => steps.some(({ hasArtifacts }) => hasArtifacts));
   return (
     <>
       <div className="wide card">

@@ -16,6 +16,7 @@ type TopBarProps = {
   readonly route: Route;
   readonly now: number;
   readonly onHelp: () => void;
+  readonly onSignOut: () => void;
 };
 
 /** Each tab's label, its target, and the page with details that also belongs to it. */
@@ -31,7 +32,7 @@ const TABS: readonly (readonly [string, Route, Route["view"]?])[] = [
 ];
 
 /** The navigation bar and the connection status. */
-export function TopBar({ model, route, now, onHelp }: TopBarProps) {
+export function TopBar({ model, route, now, onHelp, onSignOut }: TopBarProps) {
   const viewer = useContext(CurrentUser);
   const tabs = TABS.filter(
     ([, { view }]) => view !== "submit" || mayOffer(viewer, "Jobs.SubmitJob"),
@@ -51,6 +52,9 @@ export function TopBar({ model, route, now, onHelp }: TopBarProps) {
         </nav>
         <Connection model={model} />
         {viewer && <TeamChoice viewer={viewer} />}
+        <button type="button" onClick={onSignOut}>
+          Sign out
+        </button>
         <button type="button" onClick={onHelp} aria-label="Keyboard shortcuts">
           ?
         </button>
@@ -99,7 +103,7 @@ function Stale({ model, now }: { readonly model: Model; readonly now: number }) 
   });
   const here = currentPath();
   return (
-    <div className="stale" role="alert">
+    <div className="stale lost" role="alert">
       This node is not responding ({connection.reason}). The data is{" "}
       {Math.round((now - connection.since) / 1000)} s old.
       {others.length === 0 ? null : " Switch to another node: "}
