@@ -102,7 +102,8 @@ describe.skipIf(isMissing("sandbox"))("the runs of schedules", () => {
       ["GET /jobs/tidy/output?", "day 2020-01-01"],
       ["GET /jobs/sales/result?step=report&", "day 2020-01-01"],
       ["GET /jobs/sales/artifacts/r.txt?step=report&", "day 2020-01-01"],
-      ["GET /jobs/sales/result?", "set step to one of: load, report"],
+      ["GET /jobs/sales/result?", "day 2020-01-01"],
+      ["GET /jobs/sales?", "set step to one of: load, report"],
       ["POST /flows/sales/cancel?", '"jobs":[]'],
     ])("in %s", async (route, expected) => {
       expect(await (await rest(`${route}date=2020-01-01`)).text()).toContain(expected);
