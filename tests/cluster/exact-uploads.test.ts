@@ -54,7 +54,8 @@ async function nl(words: readonly string[], more: Record<string, string> = {}): 
 
 function runJob({ project, owner, script }: Job): Promise<string> {
   // Collecting artifacts moves files out of /work.
-  const flags = loop.random.chance(30) ? ["--artifact", "data/*", "--outputs", "optional"] : [];
+  const collect = ["--artifact", "data/*", "--outputs", "optional", "--accept", "stale-artifact"];
+  const flags = loop.random.chance(30) ? collect : [];
   const command = ["--upload", project.path, "--", "sh", "-c", script];
   const words = isMap ? ["map", ...command, "{}"] : ["run", ...flags, ...command];
   const asBob = { NL_CERT: "bob/client.pem", NL_KEY: "bob/client-key.pem" };

@@ -17,7 +17,11 @@ const NAME_LENGTH = runsTier("release") ? 30 : 240;
 
 const ROWS = 100_000;
 
-const STEPS = stepsOf(`${MANUAL}/incremental.md`);
+/** Each test applies its recipe from another directory. */
+const STEPS = stepsOf(`${MANUAL}/incremental.md`).map((step) => ({
+  ...step,
+  command: step.command.replace(/^nl apply /, "$&--take-over "),
+}));
 const LOADER = 'cp "$1" out/';
 const PAGE = readFileSync(`${MANUAL}/incremental.md`, "utf8");
 /** As psql does after `\copy`. */

@@ -255,7 +255,7 @@ test.skipIf(drivers.length === 0)("a schedule keeps the upload next to its file"
   const changed = await apply("--dry-run", "-o", "json");
   const id = (await cluster.nl(["schedule", "run", "nightly"])).stdout.trim();
 
-  expect(first.stderr).toStartWith("1 changed\n");
+  expect(first.stderr).toMatch(/^1 changed$/m);
   expect(same.stderr).toBe("nothing to change\n");
   expect(changed.stdout).toContain('"jobs.nightly.upload"');
   expect((await cluster.nl(["logs", "-f", id])).stdout).toBe("first\n");

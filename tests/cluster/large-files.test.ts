@@ -78,7 +78,9 @@ describe.skipIf(isMissing("root", "sandbox"))("data that does not fit on a node"
 
       expect(state).toBe("failed");
       expect(attempts.at(-1)?.detail).toContain("not enough disk space");
-      expect((await run("n1", "grep kept */file", "--after", earlier)).state).toBe("completed");
+      expect((await run("n1", "grep kept */file >file", "--after", earlier)).state).toBe(
+        "completed",
+      );
       expect(cluster.packsOf("n1", earlier)).toHaveLength(1);
     },
   );

@@ -24,7 +24,7 @@ const EXEMPT: Readonly<Record<string, RegExp>> = {
     /^nl (?:up|agent|task-host|service install|(?:cluster|certs) init|cluster add|worker up|node move|snapshot restore)\b/,
   reads: /^nl (?:doctor|config (?:show|validate)|snapshot inspect)\b/,
   "selects a cluster": / --(?:context|issuer)$/,
-  "is a value": / --(?:driver|network|format|signal|store-region|env|param|set)$/,
+  "is a value": / --(?:driver|network|format|signal|store-region|env|param|set|accept)$/,
   "selects from a file": /^nl flow rerun --schedule/,
   "describes new jobs":
     /^nl (?:run|map|submit|job submit|flow run|schedule add|template apply|apply) --(?!team)/,
@@ -33,7 +33,7 @@ const EXEMPT: Readonly<Record<string, RegExp>> = {
 
 /** An existing name for each use. The first row that matches counts. */
 const KNOWN: readonly (readonly [RegExp, string])[] = [
-  [/ --(?:node|to|skip)$|^nl (?:down|node|drain|undrain|cluster|config)\b/, "n1"],
+  [/ --(?:node|to|skip)$|^nl (?:down|node|drain|undrain|transfer-leader|cluster|config)\b/, "n1"],
   [/ --team$|^nl team \w+$/, "analysts"],
   [/ --(?:owner|users?|members)$|^nl (?:user|quota) /, "beatrice"],
   [/ --secret$|^nl secret /, "password"],
