@@ -358,7 +358,7 @@ const restart: Choice = (random, { isPaused }) => {
   };
 };
 
-export const UPGRADE: Action = { text: "upgrade", run: (world) => world.nl.upgrade() };
+export const UPGRADE: Action = { text: "upgrade", run: (world) => world.upgrade() };
 
 /** Each choice, with its weight. */
 export const CHOICES: readonly (readonly [number, Choice])[] = [

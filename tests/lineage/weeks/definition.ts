@@ -28,6 +28,8 @@ export type Definition = {
   readonly needs: string | null;
   /** Not written: the cluster's default timeout when the definition was applied, if it had one. */
   readonly defaultMillis?: number;
+  /** Not written: the upgrade has added `kill_mode`, which the next apply of the file removes. */
+  readonly isUpgraded?: true;
 };
 
 export const DAILY: Definition = {

@@ -124,8 +124,8 @@ async function sendUndo(world: World, wanted: Undo): Promise<string> {
       clientLevel: FEATURE_LEVEL,
     }),
   );
-  // The upgrade has written `kill_mode` into the definitions from before it, which no file has.
-  const fields = file.ok ? file.value.fields.filter((field) => !field.endsWith(".kill_mode")) : [];
+  const isAdded = (field: string): boolean => !!earlier.isUpgraded && field.endsWith(".kill_mode");
+  const fields = file.ok ? file.value.fields.filter((field) => !isAdded(field)) : [];
   world.expect(
     "the earlier file after an undo",
     file.ok ? fields : file.error.code,

@@ -107,11 +107,12 @@ export class World {
 
   /** Returns the error code, or `ok`. */
   async put(written: Definition, { restored, paused, project }: PutOptions = {}): Promise<string> {
-    const { defaultMillis: earlierMillis, ...file } = written;
+    const { defaultMillis: earlierMillis, isUpgraded, ...file } = written;
     const defaultMillis = restored ? earlierMillis : this.defaultMillis;
     const definition = {
       ...file,
       ...(defaultMillis && { defaultMillis }),
+      ...(restored && isUpgraded && { isUpgraded }),
       ...(this.setup.ignoresKeep && { keep: {} }),
     };
     const { owner } = definition;
@@ -146,6 +147,17 @@ export class World {
     ledger.isPaused = paused ?? ledger.isPaused;
     ledger.definition = definition;
     ledger.zones.add(definition.zone);
+  }
+
+  upgrade(): void {
+    const isCurrent = this.nl.state.featureLevel === FEATURE_LEVEL;
+    this.nl.upgrade();
+    for (const ledger of isCurrent ? [] : this.ledgers) {
+      ledger.definition = { ...ledger.definition, isUpgraded: true };
+      ledger.changes.forEach(({ before, ...change }, at) => {
+        ledger.changes[at] = { ...change, before: before && { ...before, isUpgraded: true } };
+      });
+    }
   }
 
   noteChange(ledger: Ledger, before: Definition | null, changesPause = false): void {
