@@ -212,7 +212,7 @@ export type FlowDocument = {
   /** Jobs that run after all others, whatever their outcome */
   readonly finally?: { readonly [key: string]: StepDocument };
   /** Maximum time until the `finally` jobs start, such as 3h */
-  readonly timeout?: string | Placeholder | 0;
+  readonly timeout?: string | 0 | Placeholder;
   /** Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`) */
   readonly notify?: string | {
     readonly to: string;
@@ -437,30 +437,30 @@ export type StepDocument = {
   /** Resources that are reserved for the job and enforced as limits */
   readonly resources?: {
     /** CPU cores; the smallest enforced limit is 10m (default 0.5) */
-    readonly cpu?: string | Placeholder | number;
+    readonly cpu?: string | number | Placeholder;
     /** Memory to reserve, also the limit (default 256Mi) */
-    readonly memory?: string | Placeholder | number;
+    readonly memory?: string | number | Placeholder;
     /** After an out-of-memory kill, run again with twice the memory, up to this size */
-    readonly memory_max?: string | Placeholder | number;
+    readonly memory_max?: string | number | Placeholder;
     /** Maximum number of processes (default 128) */
     readonly pids?: number | Placeholder;
   };
   /** Maximum run time of each attempt (default 1h) */
-  readonly timeout?: string | Placeholder | 0;
+  readonly timeout?: string | 0 | Placeholder;
   /** Maximum time to start an attempt, including the image pull (default 10m) */
-  readonly start_timeout?: string | Placeholder | 0;
+  readonly start_timeout?: string | 0 | Placeholder;
   /** Maximum time to wait for a node before the job fails */
-  readonly pending_timeout?: string | Placeholder | 0;
+  readonly pending_timeout?: string | 0 | Placeholder;
   /** Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s) */
-  readonly kill_grace?: string | Placeholder | 0;
+  readonly kill_grace?: string | 0 | Placeholder;
   /** Retry policy; a number sets `count` */
   readonly retries?: number | Placeholder | {
     /** Number of retries if the program fails (default 0) */
     readonly count?: number | Placeholder;
     /** Delay before the first retry, doubled after each failure (default 5s) */
-    readonly backoff?: string | Placeholder | 0;
+    readonly backoff?: string | 0 | Placeholder;
     /** Maximum delay; if not set, at least `backoff` (default 5m) */
-    readonly max_backoff?: string | Placeholder | 0;
+    readonly max_backoff?: string | 0 | Placeholder;
     /** Retry only after these exit codes */
     readonly on_exit?: ReadonlyArray<number | Placeholder>;
     /** Never retry after these exit codes */
@@ -469,7 +469,7 @@ export type StepDocument = {
   /** What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node */
   readonly on_lost?: "rerun" | "fail" | "wait" | Placeholder;
   /** How long the task keeps running without contact with a leader; 15s if not set */
-  readonly lost_after?: string | Placeholder | 0;
+  readonly lost_after?: string | 0 | Placeholder;
   /** Run at most once; never start a second attempt */
   readonly once?: boolean | Placeholder;
   /** 0 to 100; higher priorities start first (default 50) */
@@ -477,7 +477,7 @@ export type StepDocument = {
   /** Key-value pairs for selecting and grouping jobs */
   readonly labels?: { readonly [key: string]: string };
   /** Bytes to keep from the start and from the end of each output stream (default 32Mi) */
-  readonly output_keep?: string | Placeholder | number;
+  readonly output_keep?: string | number | Placeholder;
   /** Overrides the entrypoint of the image; `[""]` clears it */
   readonly entrypoint?: ReadonlyArray<string>;
   /** Working directory; defaults to the image's, or /tmp */
@@ -487,9 +487,9 @@ export type StepDocument = {
   /** `none`, `bridge` (outbound, without access to the node itself) or `host` */
   readonly network?: "none" | "bridge" | "host" | Placeholder;
   /** Size of /tmp, in addition to `memory`; without it, /tmp is on disk or has 64Mi (nl help sandbox) */
-  readonly tmp?: string | Placeholder | number;
+  readonly tmp?: string | number | Placeholder;
   /** Size of /dev/shm, in addition to `memory`; without it, /dev/shm has 64Mi that count toward `memory` */
-  readonly shm?: string | Placeholder | number;
+  readonly shm?: string | number | Placeholder;
   /** When to pull the image: `missing`, `always` or `never` */
   readonly pull?: "missing" | "always" | "never" | Placeholder;
   /** Text to pass on standard input */

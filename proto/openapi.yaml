@@ -6100,9 +6100,9 @@ components:
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
+            - $ref: "#/components/schemas/Placeholder"
         notify:
           description: "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)"
           anyOf:
@@ -6282,22 +6282,22 @@ components:
               anyOf:
                 - type: string
                   pattern: "^(\\d{1,9})m$|^(?:\\d{1,6}|\\d{0,6}\\.\\d{1,3})$"
-                - $ref: "#/components/schemas/Placeholder"
                 - type: number
+                - $ref: "#/components/schemas/Placeholder"
             memory:
               description: "Memory to reserve, also the limit (default 256Mi)"
               anyOf:
                 - type: string
                   pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
-                - $ref: "#/components/schemas/Placeholder"
                 - type: number
+                - $ref: "#/components/schemas/Placeholder"
             memory_max:
               description: "After an out-of-memory kill, run again with twice the memory, up to this size"
               anyOf:
                 - type: string
                   pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
-                - $ref: "#/components/schemas/Placeholder"
                 - type: number
+                - $ref: "#/components/schemas/Placeholder"
             pids:
               description: Maximum number of processes (default 128)
               anyOf:
@@ -6311,33 +6311,33 @@ components:
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
+            - $ref: "#/components/schemas/Placeholder"
         start_timeout:
           description: "Maximum time to start an attempt, including the image pull (default 10m)"
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
+            - $ref: "#/components/schemas/Placeholder"
         pending_timeout:
           description: Maximum time to wait for a node before the job fails
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
+            - $ref: "#/components/schemas/Placeholder"
         kill_grace:
           description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
+            - $ref: "#/components/schemas/Placeholder"
         retries:
           description: "Retry policy; a number sets `count`"
           anyOf:
@@ -6357,17 +6357,17 @@ components:
                   anyOf:
                     - type: string
                       pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-                    - $ref: "#/components/schemas/Placeholder"
                     - type: number
                       const: 0
+                    - $ref: "#/components/schemas/Placeholder"
                 max_backoff:
                   description: "Maximum delay; if not set, at least `backoff` (default 5m)"
                   anyOf:
                     - type: string
                       pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-                    - $ref: "#/components/schemas/Placeholder"
                     - type: number
                       const: 0
+                    - $ref: "#/components/schemas/Placeholder"
                 on_exit:
                   description: Retry only after these exit codes
                   type: array
@@ -6397,9 +6397,9 @@ components:
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
+            - $ref: "#/components/schemas/Placeholder"
         once:
           description: Run at most once; never start a second attempt
           anyOf:
@@ -6424,8 +6424,8 @@ components:
           anyOf:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
+            - $ref: "#/components/schemas/Placeholder"
         entrypoint:
           description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
           type: array
@@ -6451,15 +6451,15 @@ components:
           anyOf:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
+            - $ref: "#/components/schemas/Placeholder"
         shm:
           description: "Size of /dev/shm, in addition to `memory`; without it, /dev/shm has 64Mi that count toward `memory`"
           anyOf:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
+            - $ref: "#/components/schemas/Placeholder"
         pull:
           description: "When to pull the image: `missing`, `always` or `never`"
           anyOf:
@@ -9096,9 +9096,9 @@ components:
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
+            - $ref: "#/components/schemas/Placeholder"
         start_timeout:
           description: "Maximum time to start an attempt, including the image pull (default 10m)"
           anyOf:
@@ -11477,22 +11477,22 @@ components:
               anyOf:
                 - type: string
                   pattern: "^(\\d{1,9})m$|^(?:\\d{1,6}|\\d{0,6}\\.\\d{1,3})$"
-                - $ref: "#/components/schemas/Placeholder"
                 - type: number
+                - $ref: "#/components/schemas/Placeholder"
             memory:
               description: "Memory to reserve, also the limit (default 256Mi)"
               anyOf:
                 - type: string
                   pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
-                - $ref: "#/components/schemas/Placeholder"
                 - type: number
+                - $ref: "#/components/schemas/Placeholder"
             memory_max:
               description: "After an out-of-memory kill, run again with twice the memory, up to this size"
               anyOf:
                 - type: string
                   pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
-                - $ref: "#/components/schemas/Placeholder"
                 - type: number
+                - $ref: "#/components/schemas/Placeholder"
             pids:
               description: Maximum number of processes (default 128)
               anyOf:
@@ -11506,33 +11506,33 @@ components:
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
+            - $ref: "#/components/schemas/Placeholder"
         start_timeout:
           description: "Maximum time to start an attempt, including the image pull (default 10m)"
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
+            - $ref: "#/components/schemas/Placeholder"
         pending_timeout:
           description: Maximum time to wait for a node before the job fails
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
+            - $ref: "#/components/schemas/Placeholder"
         kill_grace:
           description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
+            - $ref: "#/components/schemas/Placeholder"
         retries:
           description: "Retry policy; a number sets `count`"
           anyOf:
@@ -11552,17 +11552,17 @@ components:
                   anyOf:
                     - type: string
                       pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-                    - $ref: "#/components/schemas/Placeholder"
                     - type: number
                       const: 0
+                    - $ref: "#/components/schemas/Placeholder"
                 max_backoff:
                   description: "Maximum delay; if not set, at least `backoff` (default 5m)"
                   anyOf:
                     - type: string
                       pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-                    - $ref: "#/components/schemas/Placeholder"
                     - type: number
                       const: 0
+                    - $ref: "#/components/schemas/Placeholder"
                 on_exit:
                   description: Retry only after these exit codes
                   type: array
@@ -11592,9 +11592,9 @@ components:
           anyOf:
             - type: string
               pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
               const: 0
+            - $ref: "#/components/schemas/Placeholder"
         once:
           description: Run at most once; never start a second attempt
           anyOf:
@@ -11619,8 +11619,8 @@ components:
           anyOf:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
+            - $ref: "#/components/schemas/Placeholder"
         entrypoint:
           description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
           type: array
@@ -11646,15 +11646,15 @@ components:
           anyOf:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
+            - $ref: "#/components/schemas/Placeholder"
         shm:
           description: "Size of /dev/shm, in addition to `memory`; without it, /dev/shm has 64Mi that count toward `memory`"
           anyOf:
             - type: string
               pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
-            - $ref: "#/components/schemas/Placeholder"
             - type: number
+            - $ref: "#/components/schemas/Placeholder"
         pull:
           description: "When to pull the image: `missing`, `always` or `never`"
           anyOf:

@@ -17,7 +17,7 @@ export async function readMatches<Page extends { readonly nextCursor?: string | 
   wantsMore,
 }: Reading<Page, Row>): CallResult<{ readonly rows: readonly Row[]; readonly last: Page }> {
   const rows: Row[] = [];
-  for (let cursor = ""; ; ) {
+  for (let cursor = ""; ;) {
     const page = await read(cursor);
     if (!page.ok) return page;
     rows.push(...matches(page.value));

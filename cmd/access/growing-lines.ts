@@ -44,7 +44,7 @@ export class GrowingLines {
 
   async #rest(file: FileHandle): Promise<readonly string[]> {
     const chunks: Buffer[] = [];
-    for (let at = this.#at; ; ) {
+    for (let at = this.#at; ;) {
       const { buffer, bytesRead } = await file.read(Buffer.alloc(CHUNK_BYTES), { position: at });
       if (bytesRead === 0) break;
       chunks.push(buffer.subarray(0, bytesRead));

@@ -39,7 +39,7 @@ async function printFlowOutput(client: Reader, following: Following): Promise<vo
   const { flow, steps } = orFail(await client.getFlow(flowId));
   const names = new Map(steps.map(({ name, job }) => [job?.id ?? "", cleanLine(name)]));
   const output = new FlowOutput(client, following, { names, submittedAt: flow?.submittedAt ?? 0 });
-  for (let isFinished = false; !isFinished && !signal.aborted; ) {
+  for (let isFinished = false; !isFinished && !signal.aborted;) {
     isFinished = await output.poll();
     if (!isFinished) await Bun.sleep(POLL_MILLIS);
   }
@@ -133,7 +133,7 @@ class FlowOutput {
   async #newJobs(selection: JobSelection & { readonly array: string }): Promise<readonly Job[]> {
     const found: Job[] = [];
     const newestId = this.#newestIds.get(selection.array);
-    for (let cursor = ""; ; ) {
+    for (let cursor = ""; ;) {
       const request = { ...selection, limit: NEW_JOBS_PAGE, cursor };
       const { jobs, nextCursor } = orFail(await this.#client.listJobs(request));
       const known = jobs.findIndex(({ id }) => id === newestId);

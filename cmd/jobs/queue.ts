@@ -30,7 +30,7 @@ export async function listQueue(
   const limit = listLimit({ invocation, world }, LIMIT_DEFAULT);
   const list = new OwnedList(queuePrinting(world.now()), { format, world, client });
   let printedCount = 0;
-  for (let cursor = ""; ; ) {
+  for (let cursor = ""; ;) {
     const page = orFail(await client.listQueue(Math.min(PAGE, limit - printedCount), cursor));
     await list.add(page.jobs);
     printedCount += page.jobs.length;

@@ -154,7 +154,7 @@ class TaggedLines {
   write(data: Uint8Array): Promise<void> {
     if (this.#tag.length === 0) return this.#target.write(data);
     const parts: Uint8Array[] = [];
-    for (let start = 0; start < data.length; ) {
+    for (let start = 0; start < data.length;) {
       const end = data.indexOf(NEWLINE, start) + 1 || data.length;
       if (!this.#isInLine) parts.push(this.#tag);
       parts.push(data.subarray(start, end));

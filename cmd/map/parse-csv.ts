@@ -21,7 +21,7 @@ export function* parseCsv(text: string, options: Options): Generator<Row> {
   const separator = options.separator ?? declared ?? defaultSeparator(text, options);
   let line = declaration === "" ? 1 : 2;
   let values: string[] = [];
-  for (let start = declaration.length, at = start; start < text.length; ) {
+  for (let start = declaration.length, at = start; start < text.length;) {
     const { value, end } = readField(text, { at, separator, line });
     values.push(value);
     at = end + (text.startsWith("\r\n", end) ? 2 : 1);

@@ -42,7 +42,7 @@ export class LogLines {
     const part = stream === STDERR_STREAM ? this.#stderr : this.#stdout;
     const ready: Uint8Array[] = [];
     const timeAt = timesOf(written);
-    for (let from = 0; from < data.length; ) {
+    for (let from = 0; from < data.length;) {
       const newline = data.indexOf(NEWLINE, from);
       const to = newline < 0 ? data.length : newline + 1;
       const at = timeAt(offset + from);
@@ -88,7 +88,7 @@ export class LogLines {
 function timesOf(written: OutputChunk["written"]): (position: number) => number {
   let [at, next] = [0, 0];
   return (position) => {
-    for (let mark = written[next]; mark !== undefined && mark.offset <= position; ) {
+    for (let mark = written[next]; mark !== undefined && mark.offset <= position;) {
       at = mark.at;
       next += 1;
       mark = written[next];

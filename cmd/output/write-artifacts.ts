@@ -135,7 +135,7 @@ function onStream(
 }
 
 function writeAll(file: number, data: Uint8Array): void {
-  for (let done = 0; done < data.length; ) done += writeSync(file, data, done);
+  for (let done = 0; done < data.length;) done += writeSync(file, data, done);
 }
 
 class WrittenFile {

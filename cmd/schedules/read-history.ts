@@ -32,7 +32,7 @@ export async function readHistory(
   const runs: ScheduleFiring[] = [];
   let timezone = "UTC";
   let incompleteUntil: number | undefined;
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     const limit = Math.min(wanted - runs.length, HISTORY_PAGE_MAX);
     const oldest = runs.at(-1);
     const page = { limit, before: oldest?.emptySince ?? oldest?.instant ?? to + 1, foldEmpty };

@@ -145,7 +145,7 @@ async function printFailedRuns(
 async function follow(client: Client, { invocation, world }: CommandContext, first: Backfill) {
   const name = invocation.first();
   let backfill = first;
-  for (let lastPrinted = ""; backfill.state === "running"; ) {
+  for (let lastPrinted = ""; backfill.state === "running";) {
     if (backfillText(backfill) !== lastPrinted) world.err(`${backfillText(backfill)}\n`);
     lastPrinted = backfillText(backfill);
     await Bun.sleep(POLL_MILLIS);

@@ -60,7 +60,7 @@ const sameRun = (client: Client, { flow }: NamedRun): Promise<NamedRun> =>
 async function whenStarted(client: Client, first: NamedRun, waiting: Waiting): Promise<NamedRun> {
   const { world, limit } = waiting;
   let run = first;
-  for (let printed = ""; run.steps.length === 0 && !limit.signal.aborted; ) {
+  for (let printed = ""; run.steps.length === 0 && !limit.signal.aborted;) {
     const { detail = "", remedy = "" } = run.waiting ?? {};
     const line = cleanLine(`${runName(run.flow)} is waiting for ${detail}; ${remedy}`);
     if (line !== printed) world.err(`nl: ${line}\n`);

@@ -2,7 +2,7 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { directoryFiles } from "./directory-files.ts";
 
 const root = realpathSync(mkdtempSync(join(tmpdir(), "nl-ignore-test-")));
@@ -15,7 +15,7 @@ const CHUNKS = [
   ...["[a-x]", "[!a]", "[^x]", "[]x]", "[[:digit:]-]", "[", "\\[x]", "\\*", "\\ ", "\\#", "\\!"],
 ];
 
-test("random ignore rules select the same files as git does", () => {
+test("random ignore rules select the same files as git does", async () => {
   for (const name of DIRECTORIES.flatMap((one) => NAMES.map((file) => one + file))) {
     mkdirSync(dirname(join(root, name)), { recursive: true });
     writeFileSync(join(root, name), "");
@@ -37,5 +37,5 @@ test("random ignore rules select the same files as git does", () => {
 
     expect(names).toEqual(listed.filter(Boolean).sort());
   });
-  fc.assert(agreesWithGit, { numRuns: 60, seed: 1 });
+  await fc.assert(agreesWithGit, { numRuns: 60, seed: 1 });
 });

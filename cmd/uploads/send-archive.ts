@@ -95,7 +95,7 @@ async function trySend(
       };
     } while (end < totalBytes);
   }
-  for await (const sent of pipelined(taken.complete ? [] : requests(), { mayOverlap })) {
+  for await (const sent of pipelined<Sent>(taken.complete ? [] : requests(), { mayOverlap })) {
     const answer = await repeatIfEarly(sending, sent);
     if (mayMismatch && !answer.ok && answer.error.code === "invalid_argument") return null;
     taken = orFail(answer);

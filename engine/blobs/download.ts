@@ -63,7 +63,7 @@ export class Download {
   async *#chunks({ data: first, sizeBytes }: BlobSlice): AsyncGenerator<Uint8Array> {
     yield first;
     this.#transfer.onReceived?.(this.#id, first.length);
-    for (let offset = first.length; offset < sizeBytes; ) {
+    for (let offset = first.length; offset < sizeBytes;) {
       for await (const data of pipelined(this.#reads(offset, sizeBytes), this.#ports)) {
         if (data instanceof Error) {
           await this.#suspend(data);
@@ -80,7 +80,7 @@ export class Download {
     }
   }
 
-  async *#reads(from: number, sizeBytes: number) {
+  async *#reads(from: number, sizeBytes: number): AsyncIterable<() => Promise<Uint8Array | Error>> {
     let dueAt = 0;
     for (let offset = from; offset < sizeBytes; offset += CHUNK_BYTES) {
       const now = performance.now();

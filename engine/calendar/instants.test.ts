@@ -65,7 +65,7 @@ const WATCH_MINUTES = 36 * 60;
 const within = (one: Timing, readings: readonly Reading[]): readonly string[] => {
   const [from = 0, to = 0] = [readings[0]?.at, readings.at(-1)?.at];
   const times: string[] = [];
-  for (let [at] = nextInstants(one, (from - 1) as UnixMillis, 1); at !== undefined && at <= to; ) {
+  for (let [at] = nextInstants(one, (from - 1) as UnixMillis, 1); at !== undefined && at <= to;) {
     times.push(formatted(at));
     [at] = nextInstants(one, at, 1);
   }

@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { cronError } from "../calendar/cron-error.ts";
 import { nextInstants } from "../calendar/instants.ts";
 import { timezoneError } from "../calendar/time-zones.ts";
@@ -107,10 +107,10 @@ describe("a correction of a cron expression", () => {
       );
     });
 
-  test("has the times that were meant", () => {
+  test("has the times that were meant", async () => {
     let corrected = 0;
 
-    fc.assert(
+    await fc.assert(
       fc.property(list, ({ written, meant }) => {
         const correction = correctionIn(cronError(written)?.suggestion);
         if (correction === undefined) return;
@@ -132,7 +132,7 @@ describe("a correction of a time zone", () => {
     return correctionIn(timezoneError(written)?.suggestion);
   };
 
-  test("is the zone that was meant", () => {
+  test("is the zone that was meant", async () => {
     const cases = fc
       .constantFrom(...rules.names().filter((name) => name.includes("/")))
       .chain((meant) => {
@@ -145,7 +145,7 @@ describe("a correction of a time zone", () => {
       });
     let corrected = 0;
 
-    fc.assert(
+    await fc.assert(
       fc.property(cases, ([meant, written = ""]) => {
         const correction = correctionOf(written);
         if (correction === undefined) return;
@@ -168,11 +168,11 @@ describe("a correction of a time zone", () => {
   });
 });
 
-test("the error for a duration proposes no value of its own", () => {
+test("the error for a duration proposes no value of its own", async () => {
   const number = fc.oneof(fc.bigInt({ min: 1n, max: 10n ** 20n }), fc.constantFrom(0.5, 1.25));
   const unit = fc.constantFrom("", " min", "M", "sec", "hr", "D", " days", "yr", ":30");
 
-  fc.assert(
+  await fc.assert(
     fc.property(
       number,
       unit,

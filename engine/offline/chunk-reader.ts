@@ -29,7 +29,7 @@ export class ChunkReader {
 
   /** Like `read`, without holding more than one chunk in memory. */
   async *stream(bytes: number): AsyncGenerator<Uint8Array> {
-    for (let left = bytes; left > 0 && (await this.peek(1)).length > 0; ) {
+    for (let left = bytes; left > 0 && (await this.peek(1)).length > 0;) {
       const chunk = await this.read(Math.min(left, this.#buffered.length));
       left -= chunk.length;
       yield chunk;
@@ -42,7 +42,7 @@ export class ChunkReader {
  * consumer that fails may never finish the generator. Throws file system errors.
  */
 export async function* fileChunks(path: string): AsyncGenerator<Uint8Array> {
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const chunk = await readChunk(path, offset);
     if (chunk.length === 0) return;
     offset += chunk.length;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { applyConfChange, isJoint } from "./conf.ts";
 import { decodeConfChange, encodeConfChange } from "./conf-codec.ts";
 import { conf, peer } from "./testing/cluster.ts";
@@ -59,7 +59,7 @@ describe("configuration changes", () => {
     expect(after(conf([1]), change("v2 v3"), change("v4"))).toBeNull();
   });
 
-  test("survive encoding and decoding", () => {
+  test("survive encoding and decoding", async () => {
     const op = fc.record({
       op: fc.constantFrom("voter" as const, "learner" as const, "remove" as const),
       id: fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }).map(peer),
@@ -70,7 +70,7 @@ describe("configuration changes", () => {
       context: fc.uint8Array({ maxLength: 20 }),
     });
 
-    fc.assert(
+    await fc.assert(
       fc.property(changes, (each) => {
         expect(decodeConfChange(encodeConfChange(each))).toEqual(each);
       }),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { PeerId } from "../model/ids.ts";
 import { agreedValue, voteResult } from "./quorum.ts";
 import { conf, peer } from "./testing/cluster.ts";
@@ -54,11 +54,11 @@ describe("quorum", () => {
     expect(voteResult(state, new Map([...votes, [peer(4), false], [peer(5), false]]))).toBe("lost");
   });
 
-  test("agrees with the plain definition on any configuration (P47)", () => {
+  test("agrees with the plain definition on any configuration (P47)", async () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 12 }), { minLength: 1, maxLength: 9 });
     const values = fc.array(fc.nat(20), { minLength: 12, maxLength: 12 });
 
-    fc.assert(
+    await fc.assert(
       fc.property(ids, ids, values, (voters, outgoing, reached) => {
         const known = new Map(reached.map((value, position) => [peer(position + 1), value]));
         const state = joint(voters, outgoing);

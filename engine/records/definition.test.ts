@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { JobSpec as SpecMessage } from "../../proto/gen/nl/v1/spec.ts";
 import { parseJobSpec } from "../documents/jobs/parse-job-spec.ts";
 import { specToMessage } from "../model/wire/spec-message.ts";
@@ -41,7 +41,7 @@ describe("definitionOf", () => {
     expect(again(document)).toEqual(document);
   });
 
-  test("round-trips arbitrary numeric values", () => {
+  test("round-trips arbitrary numeric values", async () => {
     const millis = fc.integer({ min: 1_000, max: 86_400_000 }).map((value) => `${value}ms`);
     const document = fc.record({
       command: fc.array(fc.constantFrom("a", "sh", "-ec", "x y", ""), {
@@ -57,7 +57,7 @@ describe("definitionOf", () => {
       })),
       entrypoint: fc.constantFrom([], [""], ["/init"]),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         document.filter(({ command }) => command[0] !== ""),
         (one) => {

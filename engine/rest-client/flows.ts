@@ -24,7 +24,7 @@ export async function getFlow(servers: Servers, name: string, options: CallOptio
 }
 
 export async function waitFlow(servers: Servers, name: string, options: CallOptions) {
-  for (let wanted = name; ; ) {
+  for (let wanted = name; ;) {
     const status = await getFlow(servers, wanted, options);
     const job = status.steps.find((step) => step.job !== null && !isFinished(step.job))?.job;
     if (job) await waitJob(servers, job.id, options);

@@ -22,7 +22,7 @@ export async function getJob(servers: Servers, id: string, options: CallOptions)
 }
 
 export async function waitJob(servers: Servers, id: string, { signal }: CallOptions): Promise<Job> {
-  for (let wanted = id; ; ) {
+  for (let wanted = id; ;) {
     const path = jobPath(wanted, "/wait");
     const request = { method: "GET", path, pausesMillis: LONG_POLL_MILLIS, signal } as const;
     const { job } = await servers.json<{ job: Job }>(request);

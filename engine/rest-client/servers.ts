@@ -34,7 +34,7 @@ export class Servers {
   ): AsyncGenerator<T> {
     const { urls, token, ca, timeoutMillis } = this.#settings;
     let cause: TransientError | null = null;
-    for (let failures = 0, failingSince = 0; ; ) {
+    for (let failures = 0, failingSince = 0; ;) {
       const [at, request] = [this.#current, build()];
       const target = { url: urls[at] as URL, token: await token(), ca, timeoutMillis };
       try {

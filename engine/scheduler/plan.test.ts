@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { NodeId, UnixMillis } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import type { RegisterNode } from "../state/command.ts";
@@ -346,8 +346,8 @@ describe("plan: every cluster", () => {
     image: fc.constantFrom("", "alpine"),
   });
 
-  test("no node is overcommitted, and every assignment is valid when applied", () => {
-    fc.assert(
+  test("no node is overcommitted, and every assignment is valid when applied", async () => {
+    await fc.assert(
       fc.property(
         fc.array(size, { minLength: 1, maxLength: 4 }),
         fc.array(wanted, { minLength: 1, maxLength: 20 }),
@@ -379,8 +379,8 @@ describe("plan: every cluster", () => {
     );
   });
 
-  test("matches a naive scan of every job", () => {
-    fc.assert(
+  test("matches a naive scan of every job", async () => {
+    await fc.assert(
       fc.property(
         fc.array(size, { minLength: 1, maxLength: 4 }),
         fc.array(wanted, { minLength: 1, maxLength: 30 }),

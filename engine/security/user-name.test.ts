@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { formatPrincipal, parsePrincipal } from "./identity.ts";
 import { userNameOf } from "./user-name.ts";
 
@@ -17,11 +17,11 @@ test.each([
   expect(userNameOf(prefix, claim)).toBe(name);
 });
 
-test("a name determines its issuer and claim, and survives being sent as a principal", () => {
+test("a name determines its issuer and claim, and survives being sent as a principal", async () => {
   const tricky = fc.constantFrom(..."aA:/~%2F@.-_, \n=é😀", "ci:");
   const claims = fc.string({ unit: tricky, minLength: 1, maxLength: 10 });
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom("", "ci"), claims, (prefix, claim) => {
       const name = userNameOf(prefix, claim) ?? "";
       const user = { kind: "user", name, role: "viewer" } as const;

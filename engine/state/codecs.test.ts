@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Index, PeerId, UnixMillis } from "../model/ids.ts";
 import { attemptId } from "../model/ids.ts";
 import { NETWORKS, OVERLAPS, PLACEMENTS, PULLS, WHENS } from "../model/job-spec.ts";
@@ -90,8 +90,8 @@ const spec = fc.record({
 });
 
 describe("spec-codec", () => {
-  test("every spec round-trips, and its priority can be read without decoding", () => {
-    fc.assert(
+  test("every spec round-trips, and its priority can be read without decoding", async () => {
+    await fc.assert(
       fc.property(spec.map(specWith), (one) => {
         const bytes = encodeSpec(one);
 
@@ -108,8 +108,8 @@ describe("spec-codec", () => {
     expect(one).toEqual(other);
   });
 
-  test("invalid bytes give an error, never an exception", () => {
-    fc.assert(
+  test("invalid bytes give an error, never an exception", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         expect(typeof decodeSpec(bytes).ok).toBe("boolean");
         expect(specPriority(bytes)).toBeGreaterThanOrEqual(0);
@@ -303,8 +303,8 @@ describe("command-codec", () => {
     expect(described).toEqual({ kind: body.kind, line });
   });
 
-  test("any bytes are a command or an error, never an exception", () => {
-    fc.assert(
+  test("any bytes are a command or an error, never an exception", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(typeof decodeCommand(bytes).ok).toBe("boolean");
       }),

@@ -110,7 +110,7 @@ describe("compaction", () => {
   test("survives a crash between the mark and the chunk, and one that lost the chunk", () => {
     const log = longLog(8_000);
     log.truncateBefore(7_900 as Index);
-    for (let next: number | null = 0; next === 0; ) {
+    for (let next: number | null = 0; next === 0;) {
       const before = scratch.copy();
       next = must(log.maintain());
       // The mark is written first, so combine the old database with the new mark.

@@ -33,7 +33,7 @@ export function packEntries(entries: readonly Entry[], before = 0): Uint8Array<A
 export function unpackEntries(packed: Uint8Array): Entry[] {
   const view = new DataView(packed.buffer, packed.byteOffset, packed.byteLength);
   const entries: Entry[] = [];
-  for (let at = 0; at < packed.length; ) {
+  for (let at = 0; at < packed.length;) {
     const from = at + HEAD_BYTES;
     const to = from + view.getUint32(at + 16);
     const kind = ENTRY_KINDS[view.getUint8(at + 20)];

@@ -41,7 +41,7 @@ export function unpackJobs(packed: Uint8Array): PersistJob[] {
   const entries = unpackEntries(packed.subarray(headBytes));
   const jobs: PersistJob[] = [];
   let from = 0;
-  for (let at = PREFIX_BYTES; at < headBytes; ) {
+  for (let at = PREFIX_BYTES; at < headBytes;) {
     const to = from + view.getUint32(at + 32);
     const end = at + HEAD_BYTES + view.getUint32(at + 36);
     const own = from === 0 && to === entries.length ? entries : entries.slice(from, to);

@@ -19,7 +19,7 @@ export class FrameSplitter {
 
   /** Returns false when a frame is too long; the rest of the stream cannot be parsed. */
   push(bytes: Buffer): boolean {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const taken = bytes.copy(this.#part, this.#filled, at);
       at += taken;
       this.#filled += taken;

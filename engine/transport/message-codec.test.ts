@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RaftFrame } from "../../proto/gen/nl/v1/raft.ts";
 import type { Index, PeerId, Term, UnixMillis } from "../model/ids.ts";
 import type { ConfState, Message, SnapshotMeta } from "../raft/types.ts";
@@ -12,8 +12,8 @@ const batch = (message: Message): Uint8Array => encodeBatch([message], clockAt);
 const natural = () => fc.maxSafeNat();
 
 describe("message codec", () => {
-  test("round-trips every append within the estimated size", () => {
-    fc.assert(
+  test("round-trips every append within the estimated size", async () => {
+    await fc.assert(
       fc.property(appends(), (message) => {
         const frame = batch(message);
 
@@ -189,15 +189,15 @@ describe("frame codec", () => {
     });
   });
 
-  test("gives a frame or an error for whatever bytes arrive", () => {
+  test("gives a frame or an error for whatever bytes arrive", async () => {
     const frame = batch(append([{ term: 5, data: Uint8Array.of(1, 2, 3) }]));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(typeof decodeFrame(bytes).ok).toBe("boolean");
       }),
       { numRuns: 500 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(frame.length - 1), fc.nat(255), (at, byte) => {
         const changed = Buffer.from(frame);
         changed[at] = byte;

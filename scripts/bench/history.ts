@@ -53,7 +53,7 @@ type Timing = { wall: number; cpu: number; turnWall: number; turnCpu: number };
 
 async function timed(work: Sliced<unknown>): Promise<Timing> {
   const timing = { wall: 0, cpu: 0, turnWall: 0, turnCpu: 0 };
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     const [wallBefore, cpuBefore] = [performance.now(), threadCpuMillis()];
     isDone = work.next().done === true;
     await new Promise((resume) => setImmediate(resume));

@@ -131,7 +131,7 @@ async function longestTurn(client: Client, pid: number, ended: AbortSignal): Pro
   const usedMillis = (): number =>
     Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, "utf8"), 10) / 1e6;
   let longest = 0;
-  for (let before = usedMillis(); !ended.aborted; ) {
+  for (let before = usedMillis(); !ended.aborted;) {
     await Bun.sleep(PROBE_MILLIS);
     await client.whoAmI();
     const after = usedMillis();

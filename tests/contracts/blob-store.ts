@@ -42,7 +42,7 @@ function describeContents(current: () => BlobStoreCase): void {
     const blobs = await Promise.all(Array.from({ length: 10 }, (_, at) => put(OWN, `blob ${at}`)));
 
     const listed: StoredBlob[] = [];
-    for (let cursor: string | null = ""; cursor !== null; ) {
+    for (let cursor: string | null = ""; cursor !== null;) {
       const from: string = cursor;
       const page = await complete<BlobPage, string>((done) => store.list(from, done));
       if (!page.ok) throw new Error(page.error);

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { chmodSync, chownSync, existsSync, mkdirSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { $ } from "bun";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
 import { isRoot } from "../../engine/task-host/drivers/process/sandbox.ts";
@@ -137,7 +137,7 @@ describe.skipIf(isMissing("docker"))("a reused container", () => {
     const variant = { ...wanted, image: await makeImage(wanted.image) };
     const names = runsTier("release") ? NAMES : wanted.names;
     const order = fc.shuffledSubarray([...names], { minLength: names.length });
-    const sequence = [...fc.sample(order, { seed: SEED, numRuns: 1 }).flat(), "nothing"];
+    const sequence = [...(await fc.sample(order, { seed: SEED, numRuns: 1 })).flat(), "nothing"];
     const expected = new Map<string, unknown>();
     for (const name of names)
       expected.set(name, (await observe(name, { ...variant, array: "" })).seen);

@@ -11,7 +11,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { validateSpec } from "../../engine/documents/jobs/spec-rules.ts";
 import { paddingAfter, TAR_END_BYTES, tarHeader } from "../../engine/lib/files/tar-header.ts";
 import { NO_PERMISSIONS } from "../../engine/model/node/permissions.ts";
@@ -206,7 +206,7 @@ async function holds(
   const isRootless =
     lab.driver.name === "docker" && Bun.spawnSync(["docker", "info"]).stdout.includes("rootless");
   let ranCount = 0;
-  const property = fc.asyncProperty(job, async (wanted) => {
+  const property = fc.property(job, async (wanted) => {
     resetOutside();
     const before = stateOfOutside();
 
@@ -220,10 +220,12 @@ async function holds(
     if (starts && !isOwnAccount) expect(ran.stdout).toMatch(/^[1-9]\d*\n[1-9]\d*( [1-9]\d*)*\n/);
   });
   const examples = EXAMPLES.map((example): [Job] => [example]);
-  await fc.assert(property, { seed: SEED, numRuns, examples }).finally(async () => {
+  try {
+    await fc.assert(property, { seed: SEED, numRuns, examples });
+  } finally {
     await lab.driver.close?.();
     lab.remove();
-  });
+  }
   // A boundary that rejects everything would also pass the checks above.
   expect(ranCount).toBeGreaterThan(2);
 }

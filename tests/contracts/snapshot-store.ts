@@ -287,7 +287,7 @@ export async function readSnapshotBytes(
   snapshot: SnapshotMeta,
 ): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const chunk = await answered<Uint8Array>((done) =>
       store.readChunk(snapshot, offset, 1_024, done),
     );

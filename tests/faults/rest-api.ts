@@ -12,8 +12,7 @@ export type Request = {
 };
 
 export type Response =
-  | { readonly outcome: "ok"; readonly body: Buffer }
-  | Exclude<Reply, { readonly outcome: "ok" }>;
+  { readonly outcome: "ok"; readonly body: Buffer } | Exclude<Reply, { readonly outcome: "ok" }>;
 
 const TIMEOUT_MILLIS = 5_000;
 

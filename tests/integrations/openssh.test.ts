@@ -146,7 +146,7 @@ Host *-dropping\nProxyCommand ${SHORT_PROXY}\n`,
         "--key",
         "bob/client-key.pem",
       ];
-      const curl = (url: string): number =>
+      const curl = (url: string): number | null =>
         Bun.spawnSync(
           outside.namespace.command("curl", "-f", "--cacert", lab.path("bob/ca.pem"), url),
           { env: lab.env },

@@ -156,7 +156,7 @@ export class Site implements Trace {
   #work(): void {
     const { nl } = this;
     const takesJobs = !["drain", "lost", "full"].includes(this.#disturbance?.kind ?? "");
-    for (let index = 0; index !== nl.state.appliedIndex; ) {
+    for (let index = 0; index !== nl.state.appliedIndex;) {
       index = nl.state.appliedIndex;
       for (const task of this.#tasks) this.#continue(task);
       Array.from(this.#leader.turns());

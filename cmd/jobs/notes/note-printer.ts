@@ -59,7 +59,7 @@ export class NotePrinter {
 
   async *#elementPages(client: ElementReader, jobId: string): AsyncGenerator<readonly Job[]> {
     const { signal } = new AbortController();
-    for (let next = 0, done = false; !done; ) {
+    for (let next = 0, done = false; !done;) {
       const page = await client.waitElements({ jobId, inOrder: true, next, open: [] }, signal);
       if (!page.ok)
         return this.#print([`cannot read the notes of ${jobId}: ${page.error.message}`]);

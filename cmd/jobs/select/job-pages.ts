@@ -29,7 +29,7 @@ export async function* jobPages(
 ): AsyncGenerator<JobPage> {
   const flow = await flowId(client, selection.flow ?? "");
   let left = limit;
-  for (let cursor = ""; ; ) {
+  for (let cursor = ""; ;) {
     const request = { ...selection, flow, cursor, limit: Math.min(PAGE, left) };
     const page = orFail(await client.listJobs(request));
     yield page;

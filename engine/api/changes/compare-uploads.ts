@@ -98,7 +98,7 @@ async function* archiveChunks(
   hash: string,
   begun: { bytes: number },
 ): AsyncGenerator<Uint8Array> {
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const part = await readBlob(context, { hash, offset });
     if (part.ok && offset === 0) begun.bytes += part.value.totalBytes;
     if (!part.ok || begun.bytes > BYTES_MAX || context.stopping.aborted) {

@@ -142,7 +142,7 @@ async function uploadEntries(
     hash: string,
     size: number,
   ): AsyncGenerator<Result<Uint8Array, NlError>> {
-    for (let offset = 0; offset < size; ) {
+    for (let offset = 0; offset < size;) {
       const chunk = await context.uploads.read(hash, offset);
       if (chunk === null || chunk.data.length === 0) {
         return yield failWith("refused", `upload ${hash} was removed meanwhile`, "save again");

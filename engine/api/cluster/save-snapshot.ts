@@ -51,7 +51,7 @@ export async function holdSnapshot(
 export async function* snapshotBytes(
   held: HeldSnapshot,
 ): AsyncGenerator<Result<Uint8Array, NlError>> {
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const chunk = await readAt(held, offset);
     if (!chunk.ok) return yield err(unreadable(chunk.error.detail));
     if (chunk.value.length === 0) return;

@@ -20,7 +20,7 @@ export const SLICE_RECORDS = 2_000;
  * Debug jobs have no history, and are skipped.
  */
 export function* scanJobs(view: ClusterView, visit: (job: Job) => boolean): Sliced<void> {
-  for (let last = scanSlice(view.newestFirst(), visit); last !== null; ) {
+  for (let last = scanSlice(view.newestFirst(), visit); last !== null;) {
     yield;
     last = scanSlice(view.newestFirst(last), visit);
   }

@@ -37,7 +37,7 @@ function isAt(bytes: Uint8Array, start: number, part: Uint8Array): boolean {
 /** The jobs in `after`. The id is the first field of a dependency, and is ASCII. */
 export function dependencyIds({ spec: { bytes } }: Job): JobId[] {
   const ids: JobId[] = [];
-  for (let position = 0; position < bytes.length; ) {
+  for (let position = 0; position < bytes.length;) {
     const tag = varintAt(bytes, position);
     if (tag.value > AFTER_TAG) break;
     const field = varintAt(bytes, tag.end);

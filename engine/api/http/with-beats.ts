@@ -13,7 +13,7 @@ export async function* withBeats(
   timers: Timers,
 ): AsyncGenerator<string> {
   try {
-    for (let next = events.next(); ; ) {
+    for (let next = events.next(); ;) {
       const event = await within(timers, BEAT_MILLIS, next);
       if (event?.done === true) return;
       yield event === null ? BEAT : event.value;

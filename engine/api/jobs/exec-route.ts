@@ -65,7 +65,7 @@ async function readToEnd(
 ): Promise<Result<object, NlError>> {
   const output: Readonly<Record<number, Buffer[]>> = { 1: [], 2: [] };
   const text = (stream: number) => Buffer.concat(output[stream] ?? []).toString();
-  for (let outputOffset = 0, cut = false; ; ) {
+  for (let outputOffset = 0, cut = false; ;) {
     const stop = cut || disconnected.aborted;
     const update = await exec({ attempt, outputOffset, waitMillis: WAIT_MILLIS, stop });
     if (!update.ok) return update;

@@ -37,7 +37,7 @@ async function send(call: Call): Promise<Response> {
   if (repeated !== null) return repeated;
   let sent = NO_INPUT;
   for await (const chunk of call.request.body ?? []) {
-    for (let rest: Uint8Array = chunk; rest.length > 0; ) {
+    for (let rest: Uint8Array = chunk; rest.length > 0;) {
       const data = Buffer.from(rest.subarray(0, CHUNK_BYTES_MAX));
       const answer = await write(call, sent, data);
       if (!answer.ok) return problemResponse(answer.error);

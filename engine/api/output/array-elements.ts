@@ -47,7 +47,7 @@ export async function* arrayElements(
   const rejection = (await rejectReader(call, array)) ?? (follow ? null : rejectUnfinished(array));
   if (rejection !== null) return yield err(rejection);
   let position = from;
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     if (call.caller.signal.aborted) return;
     const request = { jobId: array.id, next: position, open: [], inOrder: true };
     const batch = await callApi(call, CallsService.waitElements, request);

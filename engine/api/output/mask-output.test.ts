@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { OutputChunk } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok } from "../../lib/result.ts";
 import { SecretFinder } from "../../model/secrets/secret-finder.ts";
@@ -39,7 +39,7 @@ test("no split into chunks, other stream or offset changes what a reader gets", 
   const cuts = fc.array(fc.tuple(fc.constantFrom(0, 1), fc.integer({ min: 1, max: 20 })), {
     maxLength: 40,
   });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.tuple(text, text),
     cuts,
     fc.nat(150),

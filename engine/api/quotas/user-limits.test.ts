@@ -81,7 +81,7 @@ test("a user's open streams are limited, and a closed one frees its slot", async
 
   expect(new Set(open.map(({ status }) => status))).toEqual(new Set([200]));
   expect([more.status, hers.status]).toEqual([429, 200]);
-  for (let status = 0; status !== 200; ) {
+  for (let status = 0; status !== 200;) {
     const again = await dave();
     again.socket.destroy();
     status = again.status;

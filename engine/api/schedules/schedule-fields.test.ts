@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Client } from "../../client/client.ts";
 import { parseSpecDocument } from "../../documents/jobs/spec-document.ts";
 import { readSchedule } from "../../documents/schedules/read-schedule.ts";
@@ -110,7 +110,7 @@ test("the export of any combination of fields changes nothing when it is applied
     for (const field of Object.keys(definition ?? {})) exported.add(field);
     expect((await put(name, parsed.value)).change).toBe("same");
   };
-  await fc.assert(fc.asyncProperty(files, check), { numRuns: 40, seed: 1 });
+  await fc.assert(fc.property(files, check), { numRuns: 40, seed: 1 });
 
   expect(exported).toEqual(new Set(Object.keys(EXAMPLES)));
 });

@@ -43,7 +43,7 @@ export function scheduleHistory(
 ): ScheduleFiring[] {
   const { limit, before, valuesSince = Number.POSITIVE_INFINITY, namesFiles, foldsEmpty } = page;
   const entries: ScheduleFiring[] = [];
-  for (let until = before; entries.length < limit; ) {
+  for (let until = before; entries.length < limit;) {
     const [run] = runsBefore(view, schedule, until);
     if (run === undefined) break;
     const folded = foldsEmpty && run.isEmpty ? emptyRunsUpTo(view, run) : {};

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { OutputChunk } from "../../platform/output-reader.ts";
 import { packFiles, unpackFiles } from "./files-pack.ts";
 import { excerptOf, packOutput, unpackOutput } from "./output-pack.ts";
@@ -38,7 +38,7 @@ test("content of any length is read back, also where it ends on a block", async 
   const nearBlock = fc.integer({ min: 65_520, max: 65_540 });
   const lengths = fc.oneof(nearBlock, fc.integer({ min: 0, max: content.length }));
   await fc.assert(
-    fc.asyncProperty(lengths, async (length) => {
+    fc.property(lengths, async (length) => {
       const pack = readerOf(await bytesOf(writePack([content.subarray(0, length)], () => 7)));
 
       expect(await pack.index()).toEqual({ index: 7, contentBytes: length });

@@ -124,7 +124,7 @@ export class PackReader {
   }
 
   *#reads(offset: number, end: number): Generator<() => Promise<Window>> {
-    for (let position = offset; position < end; ) {
+    for (let position = offset; position < end;) {
       const [block, count] = [Math.floor(position / BLOCK_BYTES), this.#blocksPerRead];
       this.#blocksPerRead = Math.min(2 * count, BLOCKS_PER_READ);
       position = (block + count) * BLOCK_BYTES;

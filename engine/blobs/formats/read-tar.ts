@@ -82,7 +82,7 @@ async function readMetadata(input: Input, header: Buffer, overrides: Overrides):
 
 /** Each is `<length of the record> <keyword>=<value>\n`. */
 function readPaxRecords(text: string, overrides: Overrides): void {
-  for (let start = 0; start < text.length; ) {
+  for (let start = 0; start < text.length;) {
     const length = Number.parseInt(text.slice(start, start + 20), 10);
     const record = /^\d+ ([^=]+)=(.*)\n$/s.exec(text.slice(start, start + length));
     if (record === null) throw new TarError("an extended header is damaged");

@@ -63,7 +63,7 @@ export class LegacyCopies {
 async function* chunksIn<T>(path: string, kind: "output" | "artifact"): AsyncGenerator<T> {
   const file = await open(path, "r");
   try {
-    for (let frame = await read(file, FRAME_BYTES); frame.length > 0; ) {
+    for (let frame = await read(file, FRAME_BYTES); frame.length > 0;) {
       const head = await read(file, frame.readUInt32LE(0));
       const data = await read(file, frame.readUInt32LE(4));
       const checksum = crc32c(crc32c(0, head), data);

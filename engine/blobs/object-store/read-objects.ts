@@ -47,7 +47,7 @@ export function withObjectStore(
 
 /** A whole object, with a deadline for each chunk. */
 export async function* objectChunks(storage: ObjectStorage, url: string) {
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const slice = await storage.read(url, { offset, length: READ_BYTES_MAX });
     if (!slice?.data.length) throw new BadCopyError(`${url} does not exist`);
     yield slice.data;

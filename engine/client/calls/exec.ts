@@ -40,7 +40,7 @@ export async function runExec(calls: UnaryCalls, program: ExecProgram): CallResu
     stop();
   });
   try {
-    for (let outputOffset = 0; ; ) {
+    for (let outputOffset = 0; ;) {
       const update = await exchange({ attempt, outputOffset, waitMillis: WAIT_MILLIS });
       unreadable.signal.throwIfAborted();
       if (!update.ok) return update;

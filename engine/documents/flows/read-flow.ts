@@ -63,7 +63,7 @@ export async function readSampleFlow(
   const declared = parseParameters(fields["parameters"] ?? [], written);
   const open = (declared.ok ? declared.value : []).filter((one) => one.default === null);
   const given = Object.fromEntries(open.map((one) => [one.name, sampleOf(one)]));
-  for (let size = 0; size < EXPANDED_SIZE_MAX; ) {
+  for (let size = 0; size < EXPANDED_SIZE_MAX;) {
     const spent = { size: 0 };
     const flow = await readFlow(fields, { ...reading, written, given, spent });
     const path = flow.ok ? null : fieldWithSample(fields, flow.error, Object.keys(given));

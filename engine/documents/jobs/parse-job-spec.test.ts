@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { parseJobSpec } from "./parse-job-spec.ts";
@@ -245,8 +245,8 @@ describe("parseJobSpec", () => {
     expect(rejected(JSON.parse('{"__proto__":{"run":"x"}}')).field).toBe("__proto__");
   });
 
-  test("never throws, whatever the input", () => {
-    fc.assert(
+  test("never throws, whatever the input", async () => {
+    await fc.assert(
       fc.property(fc.anything({ withNullPrototype: true, withBigInt: true }), (anything) => {
         expect(typeof parseJobSpec(anything).ok).toBe("boolean");
         expect(typeof parseJobSpec({ run: "x", retries: anything, env: anything }).ok).toBe(

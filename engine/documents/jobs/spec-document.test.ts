@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describeDocumentError } from "../document-error.ts";
 import { parseSpecDocument } from "./spec-document.ts";
 
@@ -149,7 +149,7 @@ describe("parseSpecDocument", () => {
 
   test("parses any JSON as JSON.parse does", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 6 })), async (value) => {
+      fc.property(fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 6 })), async (value) => {
         const text = JSON.stringify(value, null, 2);
 
         expect(await read(text)).toEqual(JSON.parse(text));
@@ -170,7 +170,7 @@ describe("parseSpecDocument", () => {
       selector: ([name]) => name,
     });
     await fc.assert(
-      fc.asyncProperty(mapping, fc.nat(), async (pairs, which) => {
+      fc.property(mapping, fc.nat(), async (pairs, which) => {
         const lines = pairs.map(([name, text]) => `${name}: ${text}`);
         const repeated = pairs[which % pairs.length]?.[0] ?? "";
 
@@ -188,7 +188,7 @@ describe("parseSpecDocument", () => {
 
   test("never throws, whatever the text", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.string({ unit: "binary", maxLength: 200 }), async (text) => {
+      fc.property(fc.string({ unit: "binary", maxLength: 200 }), async (text) => {
         expect(typeof (await parseSpecDocument(text)).ok).toBe("boolean");
       }),
     );

@@ -270,7 +270,7 @@ export class ShellScanner {
     const before = this.output;
     this.output = "";
     this.#descend();
-    for (let open = 1; open > 0 && this.#next !== ""; ) {
+    for (let open = 1; open > 0 && this.#next !== "";) {
       const isOpening = this.#match(/\$\{/y) !== null;
       if (this.#take(/\}/y) !== null) open -= 1;
       else this.#wordPart(word, isQuoted);

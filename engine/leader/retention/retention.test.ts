@@ -87,7 +87,7 @@ class Runs extends StoredData {
       },
     };
     new CollectJobs(leadership as unknown as Leadership).start();
-    for (const end = this.now + 5 * MINUTE; this.now < end; ) {
+    for (const end = this.now + 5 * MINUTE; this.now < end;) {
       const { at, callback } = timers.sort((a, b) => a.at - b.at).shift() ?? expect.unreachable();
       this.wait(Math.max(0, at - this.now));
       callback();

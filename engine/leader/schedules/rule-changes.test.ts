@@ -113,7 +113,7 @@ class Leader extends TestCluster {
   /** Polls from one hour of the old rules' first day to another. */
   live(fromHour: number, untilHour: number): void {
     for (let now = MIDNIGHT + fromHour * HOUR; now < MIDNIGHT + untilHour * HOUR; now += 60_000) {
-      for (let at = now; this.fire(this.plan(at + 1_000)) === "ok"; ) at += 1_000;
+      for (let at = now; this.fire(this.plan(at + 1_000)) === "ok";) at += 1_000;
     }
   }
 }

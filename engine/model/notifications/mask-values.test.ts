@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createMask } from "./mask-values.ts";
 
 test.each([
@@ -14,11 +14,11 @@ test.each([
   expect(createMask(values)(text)).toBe(masked);
 });
 
-test("hides the same characters as a search for each value at each position", () => {
+test("hides the same characters as a search for each value at each position", async () => {
   const unit = fc.constantFrom("a", "b", "c", "…");
   const values = fc.array(fc.string({ unit, minLength: 1, maxLength: 6 }), { maxLength: 4 });
 
-  fc.assert(
+  await fc.assert(
     fc.property(values, fc.string({ unit, maxLength: 30 }), (secrets, text) => {
       const masked = createMask(secrets)(text);
 

@@ -98,7 +98,7 @@ export class Chaos {
       node.raft.tick();
       return;
     }
-    for (let applied = -1; applied < node.applied.length; ) {
+    for (let applied = -1; applied < node.applied.length;) {
       // Effects that are already due are not caused by the tick.
       applied = node.applied.length;
       this.#turn(node);

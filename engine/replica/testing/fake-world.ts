@@ -37,7 +37,7 @@ export class FakeWorld {
   /** Runs everything that is due within the next `millis`. */
   advance(millis: number): void {
     const end = this.#now + millis;
-    for (let next = this.#events[0]; next !== undefined && next.at <= end; ) {
+    for (let next = this.#events[0]; next !== undefined && next.at <= end;) {
       this.#events.shift();
       this.#now = Math.max(this.#now, next.at);
       next.run();

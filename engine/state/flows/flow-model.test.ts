@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { runsTier } from "../../../tests/support/tier.ts";
 import { type Condition, WHENS } from "../../model/job-spec.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
@@ -176,44 +176,47 @@ function compare({ model, flow, removed }: Pair): void {
 test.each<[string, readonly Condition[]]>([
   ["success", ["success", ...WHENS]],
   ["not_failed", ["not_failed", "not_failed", "failure", ...WHENS]],
-])("random flows with many %s conditions follow the reference model and finish", (_, whens) => {
-  const property = fc.property(
-    randomSteps(whens),
-    fc.nat(2),
-    randomEvents,
-    (drawn, finals, events) => {
-      const steps: ModelStep[] = [];
-      for (const [i, { after, allowFailure }] of drawn.entries()) {
-        const edges = steps.flatMap((step, k) => (after[k] ? { step, when: after[k] } : []));
-        const isFinally = i > 0 && i >= drawn.length - finals;
-        steps.push({ name: `s${i}`, after: edges, allowFailure, isFinally, end: null });
-      }
-      const specs = steps.map(({ name, after, allowFailure, isFinally }) => {
-        const named = after.map(({ step, when }) => ({ job: step.name, when }));
-        return [name, { after: named, allowFailure, isFinally, flowTimeoutMillis: 100 }];
-      });
-      const cluster = new TestCluster({ nodes: 1 });
-      const flow = submitSteps(cluster, job(1), Object.fromEntries(specs));
-      const pair = { model: new Model(steps), flow, removed: new Set<string>() };
-      cluster.wait(100);
-
-      for (const event of events) {
-        act(pair, event);
-        if (pair.removed.size === steps.length) {
-          expect(flowById(cluster.state, flow.id)).toBeUndefined();
-          return;
+])(
+  "random flows with many %s conditions follow the reference model and finish",
+  async (_, whens) => {
+    const property = fc.property(
+      randomSteps(whens),
+      fc.nat(2),
+      randomEvents,
+      (drawn, finals, events) => {
+        const steps: ModelStep[] = [];
+        for (const [i, { after, allowFailure }] of drawn.entries()) {
+          const edges = steps.flatMap((step, k) => (after[k] ? { step, when: after[k] } : []));
+          const isFinally = i > 0 && i >= drawn.length - finals;
+          steps.push({ name: `s${i}`, after: edges, allowFailure, isFinally, end: null });
         }
+        const specs = steps.map(({ name, after, allowFailure, isFinally }) => {
+          const named = after.map(({ step, when }) => ({ job: step.name, when }));
+          return [name, { after: named, allowFailure, isFinally, flowTimeoutMillis: 100 }];
+        });
+        const cluster = new TestCluster({ nodes: 1 });
+        const flow = submitSteps(cluster, job(1), Object.fromEntries(specs));
+        const pair = { model: new Model(steps), flow, removed: new Set<string>() };
+        cluster.wait(100);
+
+        for (const event of events) {
+          act(pair, event);
+          if (pair.removed.size === steps.length) {
+            expect(flowById(cluster.state, flow.id)).toBeUndefined();
+            return;
+          }
+          compare(pair);
+        }
+        const loaded = decodeState(encodeState(cluster.state));
+        expect(loaded.ok && loaded.value.stateHash()).toBe(cluster.state.stateHash());
+        expect(loaded.ok && flowById(loaded.value, flow.id)).toEqual(flow.record);
+        for (const _ of steps) act(pair, { action: "complete", pick: 0 });
+
         compare(pair);
-      }
-      const loaded = decodeState(encodeState(cluster.state));
-      expect(loaded.ok && loaded.value.stateHash()).toBe(cluster.state.stateHash());
-      expect(loaded.ok && flowById(loaded.value, flow.id)).toEqual(flow.record);
-      for (const _ of steps) act(pair, { action: "complete", pick: 0 });
+        expect(cluster.state.records(RUNNING_FLOW).size).toBe(0);
+      },
+    );
 
-      compare(pair);
-      expect(cluster.state.records(RUNNING_FLOW).size).toBe(0);
-    },
-  );
-
-  fc.assert(property, { seed: 1, numRuns: runsTier("ci") ? 1_000 : 100 });
-});
+    await fc.assert(property, { seed: 1, numRuns: runsTier("ci") ? 1_000 : 100 });
+  },
+);

@@ -1,5 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { runsTier } from "../../../tests/support/tier.ts";
 import { WHENS } from "../../model/job-spec.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
@@ -71,14 +71,14 @@ function startChain(length: number): { readonly cluster: TestCluster; readonly f
   return { cluster, flow: submitSteps(cluster, job(1), Object.fromEntries(steps)) };
 }
 
-test("visiting the dependents decides every step as a pass over the whole flow does", () => {
+test("visiting the dependents decides every step as a pass over the whole flow does", async () => {
   const property = fc.property(randomSteps, randomRounds, (steps, rounds) => {
     const whole = play(steps, rounds);
 
     expect(play(steps, rounds, true)).toEqual(whole);
   });
 
-  fc.assert(property, { seed: 1, numRuns: runsTier("ci") ? 400 : 20 });
+  await fc.assert(property, { seed: 1, numRuns: runsTier("ci") ? 400 : 20 });
 });
 
 test("a finished step reads as many jobs in a long chain as in a short one", () => {

@@ -19,7 +19,7 @@ const TIMEOUT_NAMES = ["timeout", "timeoutMillis"];
 export function readTenure(bytes: Uint8Array): Tenure | null {
   let millis = 0;
   let isExplicit = false;
-  for (let position = 0; position < bytes.length; ) {
+  for (let position = 0; position < bytes.length;) {
     const tag = varintAt(bytes, position);
     const value = varintAt(bytes, tag.end);
     switch (tag.value >>> 3) {

@@ -18,7 +18,7 @@ export function placementOf(bytes: Uint8Array): Placement {
   let memoryBytes = 0;
   let driver: DriverChoice = "auto";
   let isPlain = true;
-  for (let position = 0; position < bytes.length; ) {
+  for (let position = 0; position < bytes.length;) {
     const tag = varintAt(bytes, position);
     const value = varintAt(bytes, tag.end);
     switch (tag.value >>> 3) {

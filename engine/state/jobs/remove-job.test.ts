@@ -1,6 +1,6 @@
 import { heapSize } from "bun:jsc";
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { runsTier } from "../../../tests/support/tier.ts";
 import { attemptId, type JobId } from "../../model/ids.ts";
 import { overrideLimits } from "../../model/limits.ts";
@@ -74,12 +74,12 @@ function walkDuring(
 }
 
 describe("a job that is removed", () => {
-  test("leaves no trace in the state, and does not affect an active walk", () => {
+  test("leaves no trace in the state, and does not affect an active walk", async () => {
     const numRuns = runsTier("ci") ? 150 : 45;
     let kept = 0;
     const before = fc.array(step, { minLength: 10, maxLength: 40 });
     const during = fc.array(step, { minLength: 10, maxLength: 60, size: "max" });
-    fc.assert(
+    await fc.assert(
       fc.property(before, during, (first, then) => {
         const cluster = new TestCluster({ nodes: 1 });
         const model = new Map<JobId, JobState>();

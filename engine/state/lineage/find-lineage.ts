@@ -97,7 +97,7 @@ const principalOf = (view: ClusterView, id: JobId): string =>
 /** Another user's rerun replaces nothing, and an id that is used again is another job. */
 function rootOf(view: ClusterView, id: JobId): JobId {
   const principal = principalOf(view, id);
-  for (let [root, order] = [id, orderOf(view, id)]; ; ) {
+  for (let [root, order] = [id, orderOf(view, id)]; ;) {
     const earlier = earlierRun(view, root);
     if (earlier === undefined) return root;
     const [owner, before] = [principalOf(view, earlier), orderOf(view, earlier)];

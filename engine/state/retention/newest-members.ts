@@ -113,7 +113,7 @@ function* runsAmong(
   times: { readonly before: TimeBefore },
   runBefore: TimeBefore,
 ): Generator<UnixMillis> {
-  for (let at = times.before(Infinity); at !== undefined; ) {
+  for (let at = times.before(Infinity); at !== undefined;) {
     const run = runBefore(at + 1);
     if (run === at) yield at;
     at = run && times.before(Math.min(at, run + 1));

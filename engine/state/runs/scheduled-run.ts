@@ -61,13 +61,7 @@ export type Excuse = Pick<ScheduledRun, "isEmpty" | "isExcepted">;
  * - `edited`: a change of the times has removed it. `waived`: it was not due otherwise, as in a pause.
  */
 export type Drop =
-  | "outage"
-  | "absence"
-  | "replaced"
-  | "skipped"
-  | "cancelled"
-  | "edited"
-  | "waived";
+  "outage" | "absence" | "replaced" | "skipped" | "cancelled" | "edited" | "waived";
 
 /** The run of a needed schedule. `id` is that of its flow, or of its only job. */
 export type MetNeed = { readonly schedule: string; readonly at: UnixMillis; readonly id: string };

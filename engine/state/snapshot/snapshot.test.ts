@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { runsTier } from "../../../tests/support/tier.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { PeerId, UnixMillis } from "../../model/ids.ts";
@@ -65,14 +65,14 @@ function rejectionOf(bytes: Uint8Array): string {
 }
 
 describe("a snapshot", () => {
-  test("of a changing state equals the state at its start, and behaves the same", () => {
+  test("of a changing state equals the state at its start, and behaves the same", async () => {
     const slices = fc.array(fc.nat({ max: 1 }), { minLength: 1, maxLength: 30 });
     const reading = fc.record({
       chunkBytes: fc.integer({ min: 1, max: 400 }),
       records: fc.integer({ min: 1, max: 5 }),
     });
     let sawKept = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(wantedJobs, steps, fc.nat({ max: 30 }), slices, reading, (...values) => {
         const [wanted, all, begin, records, how] = values;
         const cluster = clusterWith(wanted);
@@ -306,8 +306,8 @@ describe("a loader rejects with a message", () => {
 });
 
 describe("the fields of records", () => {
-  test("round-trip", () => {
-    fc.assert(
+  test("round-trip", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.maxSafeNat()), fc.array(fc.string({ unit: "grapheme" })), (n, t) => {
         const writer = new ByteWriter();
         for (const number of n) writer.number(number);
@@ -336,7 +336,7 @@ describe("the fields of records", () => {
 /** Splits a snapshot into frames. */
 function framesOf(bytes: Uint8Array): readonly Uint8Array[] {
   const frames: Uint8Array[] = [];
-  for (let at = 12; at < bytes.length; ) {
+  for (let at = 12; at < bytes.length;) {
     const length = 9 + new DataView(bytes.buffer, bytes.byteOffset).getUint32(at, true);
     frames.push(bytes.slice(at, at + length));
     at += length;

@@ -193,7 +193,7 @@ function* merged<J extends Waiting>(
 ): IterableIterator<J> {
   let position = 0;
   for (const job of jobs) {
-    for (let early = others[position]; early !== undefined && byQueuePosition(early, job) < 0; ) {
+    for (let early = others[position]; early !== undefined && byQueuePosition(early, job) < 0;) {
       yield early;
       position += 1;
       early = others[position];

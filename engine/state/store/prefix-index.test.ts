@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type JobId, mintJobId } from "../../model/ids.ts";
 import { PrefixIndex } from "./prefix-index.ts";
 
 describe("PrefixIndex", () => {
-  test("finds by a prefix of any length what a scan finds", () => {
+  test("finds by a prefix of any length what a scan finds", async () => {
     let seed = 7;
     const below = (n: number): number => {
       seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0;
@@ -17,7 +17,7 @@ describe("PrefixIndex", () => {
       index.add(id, slot);
     });
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: ids.length - 1 }), fc.nat({ max: 12 }), (which, length) => {
         const prefix = (ids[which] ?? "").slice(0, length);
         const scanned = ids.filter((id) => id.startsWith(prefix));

@@ -115,7 +115,7 @@ export class RecordTable<K extends string, R extends { readonly id: K }>
 
   /** During iteration, only the last returned record may be removed. Also true of `newestFirst`. */
   *values(): MapIterator<R> {
-    for (let slot = this.oldest; slot !== NO_SLOT; ) {
+    for (let slot = this.oldest; slot !== NO_SLOT;) {
       const next = this.newerThan(slot);
       yield this.at(slot);
       slot = next;
@@ -124,7 +124,7 @@ export class RecordTable<K extends string, R extends { readonly id: K }>
 
   /** Starts at this slot. */
   *newestFirst(first: number): IterableIterator<R> {
-    for (let slot = first; slot !== NO_SLOT; ) {
+    for (let slot = first; slot !== NO_SLOT;) {
       const next = this.olderThan(slot);
       yield this.at(slot);
       slot = next;

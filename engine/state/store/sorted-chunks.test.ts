@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Demand } from "./demand.ts";
 import { PendingQueue, queueKey, type Waiting } from "./pending-queue.ts";
@@ -8,9 +8,9 @@ import { SortedChunks } from "./sorted-chunks.ts";
 const ascending = (a: number, b: number): number => a - b;
 
 describe("SortedChunks", () => {
-  test("matches a sorted set under any insertions and removals", () => {
+  test("matches a sorted set under any insertions and removals", async () => {
     const change = fc.record({ insert: fc.boolean(), item: fc.nat({ max: 3_000 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 6_000, size: "max" }), (changes) => {
         const chunks = new SortedChunks(ascending);
         const model = new Set<number>();

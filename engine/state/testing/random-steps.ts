@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Index } from "../../model/ids.ts";
 import type { RetryPolicy } from "../../model/job-spec.ts";
 import type { AttemptEnd } from "../../model/jobs/run-facts.ts";

@@ -94,7 +94,7 @@ async function restartWithManualCompaction(): Promise<() => Promise<void>> {
 
 async function listed(): Promise<BlobId[]> {
   const ids: BlobId[] = [];
-  for (let cursor: string | null = ""; cursor !== null; ) {
+  for (let cursor: string | null = ""; cursor !== null;) {
     const { blobs, next } = await store.page(cursor);
     ids.push(...blobs.map(({ id }) => id));
     cursor = next;

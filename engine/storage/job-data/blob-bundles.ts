@@ -234,7 +234,7 @@ export class BlobBundles {
   }
 
   async #append(blobs: readonly Content[], onStored: (entry: Located) => void): Promise<void> {
-    for (let rest = blobs; rest.length > 0; ) {
+    for (let rest = blobs; rest.length > 0;) {
       const bundle = this.#writable() ?? (await this.#create());
       const entries: Located[] = [];
       let position = bundle.fileBytes;

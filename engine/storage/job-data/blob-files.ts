@@ -319,7 +319,7 @@ async function readIfSmall(
 ): Promise<Buffer | AsyncIterable<Uint8Array>> {
   const iterator = chunks[Symbol.asyncIterator]();
   const head: Uint8Array[] = [];
-  for (let sizeBytes = 0; sizeBytes <= BUNDLED_BYTES_MAX; ) {
+  for (let sizeBytes = 0; sizeBytes <= BUNDLED_BYTES_MAX;) {
     const next = await iterator.next();
     if (next.done) return Buffer.concat(head);
     head.push(next.value);

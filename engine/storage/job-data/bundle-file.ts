@@ -83,7 +83,7 @@ export async function eraseEntries(path: string, entries: readonly BundleEntry[]
 }
 
 async function writeAll(fd: number, bytes: Buffer, position: number): Promise<void> {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     done += (await writeAt(fd, bytes, done, bytes.length - done, position + done)).bytesWritten;
   }
 }

@@ -91,7 +91,7 @@ export class S3Storage implements ObjectStorage {
       delimiter: "/",
       "max-keys": `${this.#limits.pageSize}`,
     };
-    for (let from = {}; ; ) {
+    for (let from = {}; ;) {
       const query = { ...all, ...from };
       const { status, body } = await this.#send({ action, method: "GET", url, query });
       const xml = body.toString();
@@ -155,7 +155,7 @@ async function* splitIntoParts(
   let part = Buffer.allocUnsafe(partBytes);
   let filled = 0;
   for await (const chunk of chunks) {
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       const taken = chunk.subarray(offset, offset + partBytes - filled);
       part.set(taken, filled);
       offset += taken.length;

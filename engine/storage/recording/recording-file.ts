@@ -97,5 +97,5 @@ const isEndOfTurn = (event: Recorded): boolean =>
   (event.kind === "take" && event.effects === null);
 
 function writeAll(fd: number | null, bytes: Uint8Array): void {
-  for (let at = 0; fd !== null && at < bytes.length; ) at += writeSync(fd, bytes, at);
+  for (let at = 0; fd !== null && at < bytes.length;) at += writeSync(fd, bytes, at);
 }

@@ -72,7 +72,7 @@ async function moveSteps(
   pack: FileHandle,
   steps: AsyncIterator<Step>,
 ): Promise<void> {
-  for (let next = await steps.next(); !next.done; ) {
+  for (let next = await steps.next(); !next.done;) {
     const { start, parts, stored } = next.value;
     requireSpareSpace(directory, stored.length);
     await writeAll(pack, stored, storedOffset(start));

@@ -94,7 +94,7 @@ export class CachedInput<Header> {
 }
 
 function writeAt(fd: number, bytes: Buffer, position: number): void {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     at += writeSync(fd, bytes, at, bytes.length - at, position + at);
   }
 }

@@ -85,7 +85,7 @@ export class FrameFile {
   /** A short write has no error. Writing the rest reveals it. */
   #write(parts: readonly Uint8Array[], length: number): void {
     const fd = this.#create();
-    for (let at = writevSync(fd, parts, this.size); at < length; )
+    for (let at = writevSync(fd, parts, this.size); at < length;)
       at += writevSync(fd, [Buffer.concat(parts).subarray(at)], this.size + at);
   }
 

@@ -61,7 +61,7 @@ export class StreamFiles {
 
   #keep(offset: number, bytes: Uint8Array, writtenAt: number): void {
     const disk = this.#disk;
-    for (let done = 0; done < bytes.length && disk.keepBytes > 0; ) {
+    for (let done = 0; done < bytes.length && disk.keepBytes > 0;) {
       const { file, freeBytes } = this.#target();
       const length = Math.min(freeBytes, bytes.length - done, FRAME_BYTES_MAX);
       const data = bytes.subarray(done, done + length);

@@ -2,7 +2,7 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { AttemptId } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { literalCommand } from "../../model/jobs/default-name.ts";
@@ -187,7 +187,7 @@ for (const shell of ["dash", "bash", "busybox"]) {
     const env = { PATH: `${withSh(shell)}:${SYSTEM}` };
 
     test("a pipe fails exactly if the rule says so", async () => {
-      const property = fc.asyncProperty(pipes, async ({ first, middle, last, bar, context }) => {
+      const property = fc.property(pipes, async ({ first, middle, last, bar, context }) => {
         const body = first.text.includes("<<") ? "\n1 | ü\nEND" : "";
         const before = [first, ...middle];
         const pipe = [...before.map(({ text }) => text), last].join(body ? " | " : bar);

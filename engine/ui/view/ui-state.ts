@@ -29,16 +29,7 @@ export type Tab = (typeof TABS)[number];
 
 /** The first page has three lists: `problems`, the nodes in `cluster`, and the jobs in `activity`. */
 export type View =
-  | Tab
-  | "problems"
-  | "activity"
-  | "node"
-  | "job"
-  | "array"
-  | "flow"
-  | "runs"
-  | "spec"
-  | "node-log";
+  Tab | "problems" | "activity" | "node" | "job" | "array" | "flow" | "runs" | "spec" | "node-log";
 
 export const FIRST_PAGE: readonly View[] = ["problems", "cluster", "activity"];
 

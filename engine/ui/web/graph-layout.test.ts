@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type GraphStep, layOutGraph, STEP_SIZE } from "./graph-layout.ts";
 
 /** Each list holds the indexes of earlier steps that a step depends on. */
@@ -13,10 +13,10 @@ function stepsOf(dependencies: readonly (readonly number[])[]): GraphStep[] {
   return steps;
 }
 
-test("no edge passes behind a step or leaves the graph", () => {
+test("no edge passes behind a step or leaves the graph", async () => {
   const graphs = fc.array(fc.array(fc.nat(9), { maxLength: 4 }), { minLength: 4, maxLength: 12 });
 
-  fc.assert(
+  await fc.assert(
     fc.property(graphs, (dependencies) => {
       const layout = layOutGraph(stepsOf(dependencies));
       // The curve between two points stays inside the rectangle that they span.

@@ -12,7 +12,7 @@ export async function awaitHolders(
 ): Promise<readonly string[]> {
   const client = connectClient(cluster);
   try {
-    for (const start = performance.now(); performance.now() - start < WAIT_MILLIS_MAX; ) {
+    for (const start = performance.now(); performance.now() - start < WAIT_MILLIS_MAX;) {
       const locations = need(await client.getJob(jobId)).job?.data?.locations;
       const holders = locations?.find(({ content }) => content !== "output")?.holders ?? [];
       if (holders.length >= count) return holders;

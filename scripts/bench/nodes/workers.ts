@@ -83,7 +83,7 @@ async function checkMap({ client, nl, outputPath }: Mapping): Promise<Omit<Targe
 async function watchNodes(client: Client, end: Promise<unknown>): Promise<ReadonlySet<string>> {
   const unhealthy = new Set<string>();
   const ended = end.then(() => true);
-  for (let hasEnded = false; !hasEnded; ) {
+  for (let hasEnded = false; !hasEnded;) {
     hasEnded = await Promise.race([ended, Bun.sleep(NODES_POLL_MILLIS).then(() => false)]);
     for (const { id, liveness, unreachable } of need(await client.listNodes()).nodes) {
       if (unreachable) unhealthy.add(`${id} unreachable`);

@@ -50,8 +50,7 @@ export type Task = Pick<JobSpec, "name" | "env" | "carry" | "emptyOnExit"> & {
 
 /** `lost`: the node vanishes before it reports. */
 export type Exit =
-  | { readonly exitCode: number; readonly carriedResult?: string; readonly detail?: string }
-  | "lost";
+  { readonly exitCode: number; readonly carriedResult?: string; readonly detail?: string } | "lost";
 
 export type ClusterOptions = {
   readonly seed: number;

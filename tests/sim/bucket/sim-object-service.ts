@@ -87,7 +87,7 @@ export class SimObjectService {
           if (objects.delete(url)) onRemove(url);
         }),
       async *list(directory) {
-        for (let after: string | undefined = ""; after !== undefined; ) {
+        for (let after: string | undefined = ""; after !== undefined;) {
           const listed = await page(directory, after);
           yield* listed;
           after = listed[PAGE_OBJECTS - 1]?.url;

@@ -114,7 +114,7 @@ export class SimObjectStore {
     const relay = () => this.#random.pick([...this.#readers.values()]);
     const { link, timers } = this.#readers.get(nodeId) ?? relay();
     const ranges = ids.map((id) => ({ id, offset: 0, length: 1 }));
-    timers.soon(async () => {
+    const load = async (): Promise<void> => {
       const read = await link.read(STORE_SOURCE, { ranges, attemptId: "", mayRelay: false });
       if (!read.ok) return;
       const found = new BlobDisk(this.written.nodeId, this.written.limitBytes);
@@ -122,7 +122,8 @@ export class SimObjectStore {
       for (const blob of blobs) found.write(blob);
       this.#cluster.observer.coverage.readObjects += blobs.length;
       timers.soon(() => done(found));
-    });
+    };
+    timers.soon(() => void load());
   }
 
   onApplied(view: ClusterView): void {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { runsTier } from "../../../../tests/support/tier.ts";
 import { neverStarted } from "../../../model/jobs/run-facts.ts";
 import type { Attempt, Job, JobState } from "../../cluster-state.ts";
@@ -12,8 +12,8 @@ import { specOf } from "../spec-of.ts";
 import { isFinished } from "./attempt-lifecycle.ts";
 
 describe("the job lifecycle under any sequence of commands", () => {
-  test("S2 S4 S5 S7 S14 S16 hold after every entry", () => {
-    fc.assert(
+  test("S2 S4 S5 S7 S14 S16 hold after every entry", async () => {
+    await fc.assert(
       fc.property(wantedJobs, steps, (wanted, all) => {
         const cluster = clusterWith(wanted);
         let before = memoryOf(cluster);

@@ -103,7 +103,7 @@ async function readToEnd(parts: Parts, exiting: Promise<TaskExit>): Promise<stri
   const { docker, watch, output } = parts;
   const exited = new AbortController();
   void exiting.then(() => exited.abort());
-  for (let life = watch.life(docker); ; ) {
+  for (let life = watch.life(docker); ;) {
     await Promise.race([output.ended, exiting]);
     const late = AbortSignal.timeout(output.isShort ? RETRY_MILLIS : LATE_END_MILLIS);
     await firstOf(...[exited.signal, life, late].map(whenAborted));

@@ -51,7 +51,7 @@ const openNonBlocking = (fd: number): number =>
 /** Returns false if the pipe has no reader. */
 async function writeAll(pipe: number, bytes: Uint8Array): Promise<boolean> {
   let pause = POLL_MILLIS;
-  for (let from = 0; from < bytes.length; ) {
+  for (let from = 0; from < bytes.length;) {
     const written = writeSome(pipe, bytes.subarray(from));
     if (written === null) return false;
     from += written;

@@ -74,7 +74,7 @@ export class StarterDecoder {
   /** Returns a promise if the listener applies backpressure. */
   decode(chunk: Uint8Array, listener: StarterListener): void | Promise<void> {
     let capacity: undefined | Promise<void>;
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const isOutput = this.#outputBytesLeft > 0;
       const wanted = isOutput ? this.#outputBytesLeft : HEADER_BYTES - this.#headerBytes;
       const part = chunk.subarray(at, at + wanted);

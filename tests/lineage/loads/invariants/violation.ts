@@ -1,11 +1,5 @@
 type InvariantName =
-  | "no loss"
-  | "progress"
-  | "honesty"
-  | "no silent wait"
-  | "deadlines"
-  | "files"
-  | "no surprises";
+  "no loss" | "progress" | "honesty" | "no silent wait" | "deadlines" | "files" | "no surprises";
 
 /** `what` is the same for all violations of one kind. */
 export class Violation extends Error {

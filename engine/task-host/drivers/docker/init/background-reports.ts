@@ -76,7 +76,7 @@ export class BackgroundReports {
 
   #split(bytes: Buffer): { readonly output: Buffer; readonly rest: Buffer } {
     const parts: Buffer[] = [];
-    for (let rest = bytes; ; ) {
+    for (let rest = bytes; ;) {
       const start = this.#findMark(rest);
       parts.push(rest.subarray(0, start));
       rest = rest.subarray(start);
