@@ -69,7 +69,7 @@ jobs:
         run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
       # The tests need root, Debian's packages and a Docker daemon that sees their files. A job with
       # `container` would get the runner's daemon. Without the recorded results, every part runs, which
-      # also finds a failure that the guarded paths of a part have missed.
+      # also finds a failure that the guarded paths of a part have missed. Debian's Python and GCC are too old.
       - name: Run .ci/run on Debian 12
         env:
           RUN: ${{ matrix.run }}
@@ -78,4 +78,7 @@ jobs:
           --volume /var/lib/docker --volume /tmp
           --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro"
           --volume "$PWD:/checkout:ro"
-          node:20-bookworm sh -c 'cp -R /checkout /nl && rm -f /nl/tests/release-results.jsonl && /nl/.ci/run $RUN'
+          node:26-bookworm sh -ec '
+          micromamba create --yes --quiet --prefix /opt/tools --channel conda-forge python=3.15 gcc=16;
+          ln -s /opt/tools/bin/python3 /opt/tools/bin/gcc /usr/local/bin;
+          cp -R /checkout /nl; rm -f /nl/tests/release-results.jsonl; /nl/.ci/run $RUN'
