@@ -10,9 +10,10 @@ import { TOOL_CACHE } from "../tests/support/requirements.ts";
  * compiler, for which it needs Python's venv.
  */
 
-const ZIG_VERSION = "0.13.0";
+const ZIG_VERSION = "0.17.1";
 const TARGETS = { x64: "x86_64-linux-none", arm64: "aarch64-linux-none" };
 const FLAGS = [
+  "-std=gnu23",
   ...["-Os", "-Wall", "-Wextra", "-Werror", "-static", "-nostdlib", "-ffreestanding", "-s"],
   ...["-fno-stack-protector", "-fno-unwind-tables", "-fno-asynchronous-unwind-tables"],
 ];

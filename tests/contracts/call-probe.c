@@ -44,7 +44,7 @@ static long open_memory(const char *path) {
   return fstat(open(path, O_RDWR), &file) == 0 && S_ISREG(file.st_mode) ? 0 : -1;
 }
 
-int main(void) {
+int main() {
   struct ifaddrs *interfaces;
   report("list interfaces", getifaddrs(&interfaces));
   report("change an interface", change(RTM_SETLINK));
@@ -55,13 +55,13 @@ int main(void) {
   pid_t child = fork();
   if (child == 0) return pause();
   report("read its child", copy(SYS_process_vm_readv, child));
-  report("trace its child", ptrace(PTRACE_SEIZE, child, 0, 0));
+  report("trace its child", ptrace(PTRACE_SEIZE, child, nullptr, nullptr));
   kill(child, SIGKILL);
 
   /* The kernel ignores the upper half of a pid. */
-  long pids[] = {1, 1 + (1L << 32), 1 - (1L << 32)};
+  constexpr long pids[] = {1, 1 + (1L << 32), 1 - (1L << 32)};
   for (int at = 0; at < 3; at++) {
-    report("trace process 1", syscall(SYS_ptrace, PTRACE_SEIZE, pids[at], 0, 0));
+    report("trace process 1", syscall(SYS_ptrace, PTRACE_SEIZE, pids[at], nullptr, nullptr));
     report("read process 1", copy(SYS_process_vm_readv, pids[at]));
     report("write to process 1", copy(SYS_process_vm_writev, pids[at]));
   }

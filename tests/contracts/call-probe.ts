@@ -11,7 +11,7 @@ export const ALLOWED_BY_PROBE = "list interfaces\nread its child\ntrace its chil
 export function buildCallProbe(directory: string, linking: "-static" | "-pie" = "-static"): string {
   const program = join(directory, "call-probe");
   const source = join(import.meta.dir, "call-probe.c");
-  const { success, stderr } = Bun.spawnSync(["gcc", linking, "-o", program, source]);
+  const { success, stderr } = Bun.spawnSync(["gcc", linking, "-o", program, "-std=gnu23", source]);
   if (!success) throw new Error(`${stderr}`);
   chmodSync(program, 0o755);
   return program;

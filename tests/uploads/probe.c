@@ -14,7 +14,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#define USER_FLAGS (FS_NODUMP_FL | FS_NOATIME_FL)
+constexpr int USER_FLAGS = FS_NODUMP_FL | FS_NOATIME_FL;
 
 static long long millis(struct statx_timestamp time) {
   return time.tv_sec * 1000 + time.tv_nsec / 1000000;
@@ -40,7 +40,7 @@ static int count_attributes(const char *path) {
 
 // Prints one record for each entry. Fields end with a tab, and records with a NUL.
 static void list(const char *path) {
-  struct statx s = {0};
+  struct statx s = {};
   char content[4096] = "";
   int flags = 0;
   if (statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS | STATX_BTIME, &s))
@@ -50,7 +50,7 @@ static void list(const char *path) {
   if (S_ISREG(s.stx_mode))
     sprintf(content, "%llu bytes, sum %u, %u names", s.stx_size, adler32(fd), s.stx_nlink);
   if (S_ISLNK(s.stx_mode) && readlink(path, content, sizeof content - 1) < 0) err(1, "%s", path);
-  int is_own = s.stx_uid == getuid() && s.stx_gid == getgid();
+  bool is_own = s.stx_uid == getuid() && s.stx_gid == getgid();
   printf("%s\t%o\t%s\town %d, flags %x, attributes %d\t%lld\t%lld\t%llu %lld.%u%c", path,
          s.stx_mode, content, is_own, flags & USER_FLAGS, count_attributes(path),
          millis(s.stx_mtime), millis(s.stx_atime), s.stx_ino, s.stx_btime.tv_sec,
@@ -68,7 +68,7 @@ static void list(const char *path) {
 static int write_mapped(const char *path) {
   int fd = open(path, O_RDWR | O_NOATIME);
   if (lseek(fd, 0, SEEK_END) <= 0) return 1;
-  volatile char *bytes = mmap(0, 1, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  volatile char *bytes = mmap(nullptr, 1, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
   if (bytes == MAP_FAILED) return 1;
   char first = bytes[0];
   bytes[0] = first + 1;

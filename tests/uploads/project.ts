@@ -15,7 +15,8 @@ const FIRST_ENTRIES = 40;
 
 export function buildProbe(directory: string): string {
   const path = join(directory, PROBE);
-  run(toolPath("gcc"), "-O1", "-s", "-static", "-o", path, join(import.meta.dir, "probe.c"));
+  const source = join(import.meta.dir, "probe.c");
+  run(toolPath("gcc"), "-std=gnu23", "-O1", "-s", "-static", "-o", path, source);
   return path;
 }
 

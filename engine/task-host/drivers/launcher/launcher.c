@@ -7,7 +7,7 @@
 
 #if defined(__x86_64__)
 /* The kernel pushes no return address, so the stack is not aligned as a function expects. */
-__attribute__((force_align_arg_pointer)) void _start(void);
+[[gnu::force_align_arg_pointer]] void _start();
 #endif
 
 enum { SEEK_CUR = 1, SEEK_END = 2, PROT_READ_WRITE = 3, MAP_PRIVATE_FIXED = 0x12 };
@@ -24,6 +24,7 @@ struct step {
   long skipped;  /* How many. */
   long result;
 };
+static_assert(sizeof(struct step) == 96, "as `plan.ts` writes a step");
 
 /* Writes a number and one character to the task host. */
 static long report(unsigned long number, char last) {
@@ -55,12 +56,12 @@ static long execute(const struct step *step) {
   return call(step->number, arguments);
 }
 
-void _start(void) {
+void _start() {
   /* The file's position is the first step, so a plan can continue after another program. */
   long index = CALL(LSEEK, PLAN_FD, 0, SEEK_CUR);
   long size = CALL(LSEEK, PLAN_FD, 0, SEEK_END);
   long address = CALL(MMAP, PLAN_ADDRESS, size, PROT_READ_WRITE, MAP_PRIVATE_FIXED, PLAN_FD);
-  if (address != PLAN_ADDRESS) CALL(EXIT, 126);
+  if (address != PLAN_ADDRESS) exit_with(126);
   for (;; index++) {
     struct step *step = (struct step *)address + index;
     long result = step->result = execute(step);
@@ -69,7 +70,7 @@ void _start(void) {
     } else if (result < 0 || (step->expected >= 0 && result != step->expected)) {
       report(index, ' ');
       report(result < 0 ? -result : 0, '\n');
-      CALL(EXIT, 1);
+      exit_with(1);
     }
   }
 }

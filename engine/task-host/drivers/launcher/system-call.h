@@ -41,3 +41,7 @@ static long call(long number, const long a[6]) {
 #endif
 
 #define CALL(number, ...) call(number, (const long[6]){__VA_ARGS__})
+
+[[noreturn]] static void exit_with(long code) {
+  for (;;) CALL(EXIT, code);
+}

@@ -11,7 +11,7 @@ static long execute(const char *path, char **command, char **variables) {
 
 /* As execvp(3). Returns the error. */
 static long search(char **command, char **variables) {
-  const char *name = command[0], *paths = 0;
+  const char *name = command[0], *paths = nullptr;
   for (const char *at = name; *at; at++)
     if (*at == '/') return execute(name, command, variables);
   for (char **one = variables; *one && !paths; one++) paths = after(*one, "PATH=");
@@ -53,14 +53,14 @@ static void print_error(long error) {
 }
 
 /* The message and exit code are those of Docker's init, which users and hints know. */
-static void fail(const char *name, long error) {
+[[noreturn]] static void fail(const char *name, long error) {
   print("[FATAL tini ("), print(number_text(CALL(GETPID, 0))), print(")] exec "), print(name);
   print(" failed: "), print_error(error), print("\n");
-  CALL(EXIT, error == ENOENT ? 127 : error == EACCES ? 126 : 1);
+  exit_with(error == ENOENT ? 127 : error == EACCES ? 126 : 1);
 }
 
-/* Does not return. It may overwrite the word before `command`. */
-static void become_command(char **command, char **variables) {
+/* It may overwrite the word before `command`. */
+[[noreturn]] static void become_command(char **command, char **variables) {
   long no_signals = 0;
   const char *name = *command;
   CALL(SETPGID, 0, 0);
@@ -69,27 +69,27 @@ static void become_command(char **command, char **variables) {
 }
 
 /* With this variable, whatever its value, Docker's init signals the command's process group. */
-static int is_group_variable(const char *variable) {
+static bool is_group_variable(const char *variable) {
   const char *rest = after(variable, "TINI_KILL_PROCESS_GROUP");
   return rest && (!*rest || *rest == '=');
 }
 
-static int has_group_variable(char **variables) {
+static bool has_group_variable(char **variables) {
   while (*variables && !is_group_variable(*variables)) variables++;
-  return *variables != 0;
+  return *variables != nullptr;
 }
 
 /* A command that has just started has no group yet. */
-static void signal_command(long pid, long number, int to_group) {
+static void signal_command(long pid, long number, bool to_group) {
   if (!to_group || CALL(KILL, -pid, number) < 0) CALL(KILL, pid, number);
 }
 
 /* The options of a call of Docker's init. `-s`, `-v` and `-w` only concern reaping and its log. */
-static struct { char is_success[256]; int has_codes, is_group; } init_options;
+static struct { bool is_success[256], has_codes, is_group; } init_options;
 
-static void reject_options(void) {
+[[noreturn]] static void reject_options() {
   print("usage: docker-init [-gsvw] [-e EXIT_CODE] [-p SIGNAL] -- COMMAND...\n");
-  CALL(EXIT, 1);
+  exit_with(1);
 }
 
 static void set_parent_death_signal(const char *name) {
@@ -115,25 +115,26 @@ static char **read_options(char **words) {
   const char *value = at[1] ? at + 1 : *words++;
   unsigned long code = value ? parse_number(value) : 0;
   if (value && *at == 'p') set_parent_death_signal(value);
-  else if (value && *at == 'e' && code < 256) init_options.has_codes = init_options.is_success[code] = 1;
+  else if (value && *at == 'e' && code < 256) init_options.has_codes = init_options.is_success[code] = true;
   else reject_options();
   return words;
 }
 
 /* An entrypoint may be `/sbin/docker-init -- COMMAND`. Process 1 does its work, except `-e` and `-g`. */
-static void run_as_docker_init(char **arguments, char **variables) {
+[[noreturn]] static void run_as_docker_init(char **arguments, char **variables) {
   for (arguments++; *arguments && **arguments == '-';) arguments = read_options(arguments);
   if (!*arguments) reject_options();
   if (!init_options.has_codes && !init_options.is_group) become_command(arguments, variables);
   long signals = open_signals(), pid = signals < 0 ? signals : CALL(CLONE, SIGCHLD);
   if (pid < 0) fail(*arguments, -pid);
   if (pid == 0) become_command(arguments, variables);
-  int status = 1 << 8, to_group = init_options.is_group || has_group_variable(variables);
+  int status = 1 << 8;
+  bool to_group = init_options.is_group || has_group_variable(variables);
   while (CALL(WAIT4, pid, (long)&status, WNOHANG) == 0) {
     struct signal signal;
-    await_events(&(struct poll){signals, POLLIN, 0}, 1, 0);
+    await_events(&(struct poll){signals, POLLIN, 0}, 1, false);
     while (CALL(READ, signals, (long)&signal, sizeof signal) > 0)
       if (signal.number != SIGCHLD) signal_command(pid, signal.number, to_group);
   }
-  CALL(EXIT, init_options.is_success[exit_code_of(status)] ? 0 : exit_code_of(status));
+  exit_with(init_options.is_success[exit_code_of(status)] ? 0 : exit_code_of(status));
 }

@@ -17,11 +17,12 @@ enum { SIGNAL_SUSPEND = 63, SIGNAL_RESUME = 64 };
 
 static struct {
   long pid;
-  int exit_code, has_exited, is_terminated, is_suspended, has_reported_end, is_group;
+  int exit_code;
+  bool has_exited, is_terminated, is_suspended, has_reported_end, is_group;
 } command;
 
 /* Every exit is reported, because a daemon that restarts may lose the exit code (ADR-0180). */
-static void report_background(void) {
+static void report_background() {
   scan_background(command.exit_code);
   if (!background.count && command.has_reported_end) return;
   command.has_reported_end = !background.count;
@@ -39,15 +40,16 @@ static void forward_signals(long signals) {
 }
 
 /* Returns whether any child is left. The command's exit is reported before others can see it. */
-static int reap(long signals) {
+static bool reap(long signals) {
   for (;;) {
-    struct { int number, error, code, padding, pid, uid, status, rest[25]; } child = {0};
-    if (CALL(WAITID, P_ALL, 0, (long)&child, WEXITED | WNOWAIT | WNOHANG | WAIT_ALL) < 0) return 0;
+    struct { int number, error, code, padding, pid, uid, status, rest[25]; } child = {};
+    static_assert(sizeof child == 128, "as siginfo_t");
+    if (CALL(WAITID, P_ALL, 0, (long)&child, WEXITED | WNOWAIT | WNOHANG | WAIT_ALL) < 0) return false;
     /* The suspension is sent before the signal that ends the child, so it has arrived by now. */
     forward_signals(signals);
-    if (child.pid == 0 || command.is_suspended) return 1;
+    if (child.pid == 0 || command.is_suspended) return true;
     if (child.pid == command.pid && !command.has_exited) {
-      command.has_exited = 1;
+      command.has_exited = true;
       command.exit_code = exit_code_of(child.code == CLD_EXITED ? child.status << 8 : child.status);
       report_background();
       begin_wait();
@@ -57,7 +59,7 @@ static int reap(long signals) {
 }
 
 /* As in `exit-delay.ts`. The index of st_mtime is the same on both architectures. */
-static int is_exit_delayed(void) {
+static bool is_exit_delayed() {
   enum { MODIFIED = 11, DELAY_TIME = 1 };
   long status[18];
   return CALL(NEWFSTATAT, AT_FDCWD, (long)"/sbin/docker-init", (long)status) == 0 && status[MODIFIED] == DELAY_TIME;
@@ -66,24 +68,24 @@ static int is_exit_delayed(void) {
 /* A daemon that starts discards the unread output of a container that has exited (ADR-0180). */
 static void await_daemon(long signals) {
   while (!command.is_terminated && is_exit_delayed()) {
-    await_events(&(struct poll){signals, POLLIN, 0}, 1, 1);
+    await_events(&(struct poll){signals, POLLIN, 0}, 1, true);
     forward_signals(signals);
   }
 }
 
 static long or_exit(long result) {
-  if (result < 0) print_error(-result), CALL(EXIT, 1);
+  if (result < 0) print_error(-result), exit_with(1);
   return result;
 }
 
 /* Does what the script of `probe-job.ts` does. */
-static void run_probe(long exit_code) {
+[[noreturn]] static void run_probe(long exit_code) {
   char text[64];
   long size = or_exit(CALL(READ, or_exit(open_at(AT_FDCWD, "input", 0)), (long)text, sizeof text));
   CALL(WRITE, 1, (long)text, size);
   long output = or_exit(CALL(OPENAT, AT_FDCWD, (long)"output", O_WRONLY | O_CREAT, 0644));
   or_exit(CALL(WRITE, output, (long)text, size));
-  CALL(EXIT, exit_code);
+  exit_with(exit_code);
 }
 
 /* As under nohup, a descriptor that is open only for writing makes each read fail. */
@@ -92,11 +94,11 @@ static void withhold_input(char **variables) {
   if (*variables) or_exit(CALL(DUP3, or_exit(open_at(AT_FDCWD, "/dev/null", O_WRONLY)), 0, 0));
 }
 
-__attribute__((used)) static void start(long *stack) {
+[[gnu::used]] static void start(long *stack) {
   char **arguments = (char **)stack + 1;
   if (stack[0] == 2 && after(arguments[0], "/nl-probe")) run_probe(parse_number(arguments[1]));
   if (CALL(GETPID, 0) != 1) run_as_docker_init(arguments, arguments + stack[0] + 1);
-  if (stack[0] < 4) CALL(EXIT, 1);
+  if (stack[0] < 4) exit_with(1);
   background.key = arguments[1], read_wait(arguments[2]);
   command.is_group = has_group_variable(arguments + stack[0] + 1);
   withhold_input(arguments + stack[0] + 1);
@@ -115,5 +117,5 @@ __attribute__((used)) static void start(long *stack) {
   for (int n = 0; n < STREAMS; n++) drain(&relays[n]);
   await_daemon(signals);
   report_sizes();
-  CALL(EXIT, command.exit_code);
+  exit_with(command.exit_code);
 }

@@ -22,16 +22,16 @@ static long open_relay(struct relay *relay, long descriptor) {
 }
 
 /* Moves at most one buffer. Returns whether more may be waiting. */
-static int relay_once(struct relay *relay) {
+static bool relay_once(struct relay *relay) {
   if (relay->start == relay->end) {
     long size = CALL(READ, relay->from, (long)relay->buffer, RELAY_BYTES);
-    if (size <= 0) return 0;
+    if (size <= 0) return false;
     relay->start = 0, relay->end = size, relay->bytes += size;
   }
   long size = CALL(WRITE, relay->to, (long)relay->buffer + relay->start, relay->end - relay->start);
   /* Bytes that cannot be written stay counted, so the task host notices their loss. */
   if (size != -EAGAIN) relay->start = size < 0 ? relay->end : relay->start + size;
-  return 1;
+  return true;
 }
 
 static struct poll next_event(const struct relay *relay) {
@@ -49,13 +49,13 @@ static void drain(struct relay *relay) {
 }
 
 /* A report bypasses the count. */
-static void send_report(void) {
+static void send_report() {
   const struct relay *errors = &relays[1];
   while (CALL(WRITE, errors->to, (long)background.report, background.report_bytes) == -EAGAIN)
     await_writable(errors);
 }
 
-static void report_sizes(void) {
+static void report_sizes() {
   background.report_bytes = 0;
   append(SEPARATOR), append_text(background.key), append(SEPARATOR);
   append_text(number_text(relays[0].bytes)), append('+'), append_text(number_text(relays[1].bytes));

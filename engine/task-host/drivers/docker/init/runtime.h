@@ -9,6 +9,8 @@ enum { F_SETFL = 4, POLLIN = 1, POLLOUT = 4, WNOHANG = 1, WAIT_ALL = 0x40000000 
 struct poll { int fd; short events, found; };
 struct entry { long inode, offset; unsigned short size; unsigned char type; char name[]; };
 struct signal { unsigned number; int error, code; unsigned pid, rest[28]; };
+static_assert(sizeof(struct poll) == 8, "as struct pollfd");
+static_assert(sizeof(struct signal) == 128, "as struct signalfd_siginfo");
 
 /* The compiler may call these. */
 void *memset(void *to, int byte, unsigned long size) {
@@ -30,11 +32,11 @@ static long length(const char *text) {
 /* What follows the prefix, or null. */
 static const char *after(const char *text, const char *prefix) {
   while (*prefix)
-    if (*text++ != *prefix++) return 0;
+    if (*text++ != *prefix++) return nullptr;
   return text;
 }
 
-static int is_dots(const char *name) {
+static bool is_dots(const char *name) {
   return name[0] == '.' && (!name[1] || (name[1] == '.' && !name[2]));
 }
 
@@ -43,12 +45,12 @@ static long open_at(long directory, const char *path, long flags) {
 }
 
 /* Calls `visit` until it fails. */
-static int each_entry(long directory, int depth, int visit(long, const char *, int)) {
+static bool each_entry(long directory, int depth, bool visit(long, const char *, int)) {
   long buffer[256], size;
   while ((size = CALL(GETDENTS64, directory, (long)buffer, sizeof buffer)) > 0) {
     for (long at = 0; at < size;) {
       struct entry *entry = (void *)buffer + at;
-      if (!is_dots(entry->name) && !visit(directory, entry->name, depth)) return 0;
+      if (!is_dots(entry->name) && !visit(directory, entry->name, depth)) return false;
       at += entry->size;
     }
   }
@@ -71,7 +73,7 @@ static const char *number_text(long number) {
 }
 
 /* Blocks every signal, and returns the descriptor from which they are read. */
-static long open_signals(void) {
+static long open_signals() {
   long every_signal = -1;
   CALL(RT_SIGPROCMASK, SIG_SETMASK, (long)&every_signal, 0, sizeof every_signal);
   return CALL(SIGNALFD4, -1, (long)&every_signal, sizeof every_signal, O_CLOEXEC | O_NONBLOCK);

@@ -19,7 +19,8 @@ enum { IS_REUSABLE = 1, FILLED_TMP = 2, FILLED_SHM = 4 };
 enum { SIGNAL_REQUEST = 1 << 30, TO_ALL = 1 << 8 };
 
 enum { AF_UNIX = 1, SOCK_STREAM = 1, PR_SET_NAME = 15, TMPFS = 0x01021994, MQUEUE = 0x19800202 };
-enum { AT_SYMLINK_NOFOLLOW = 0x100, FS_IOC_GETFLAGS = 0x80086601u };
+enum { AT_SYMLINK_NOFOLLOW = 0x100 };
+constexpr long FS_IOC_GETFLAGS = 0x80086601;
 enum { REQUEST_BYTES_MAX = 1 << 17, WORDS_MAX = 1 << 13, CHUNK_BYTES = 1 << 16, DEPTH_MAX = 32 };
 
 static char request[REQUEST_BYTES_MAX + 1];
@@ -32,7 +33,8 @@ static long host, signals;
 /* The running element. After TERM to all, the others may outlive the main process. */
 static struct {
   long pid, micros, peak;
-  int status, has_exited, is_terminated, waits_for_all, is_waiting, is_group;
+  int status;
+  bool has_exited, is_terminated, waits_for_all, is_waiting, is_group;
 } element;
 
 /* The end of the input means that the host has gone. The container ends with this process. */
@@ -40,17 +42,17 @@ static void receive(void *to, long size) {
   for (long count; size; size -= count, to += count) {
     while ((count = CALL(READ, host, (long)to, size)) == -EAGAIN)
       CALL(PPOLL, (long)&(struct poll){host, POLLIN, 0}, 1);
-    if (count <= 0) CALL(EXIT, 0);
+    if (count <= 0) exit_with(0);
   }
 }
 
-static void send_some(void) {
+static void send_some() {
   long count = CALL(WRITE, host, (long)&message + sent_bytes, message_bytes - sent_bytes);
-  if (count < 0 && count != -EAGAIN) CALL(EXIT, 1);
+  if (count < 0 && count != -EAGAIN) exit_with(1);
   if (count > 0) sent_bytes += count;
 }
 
-static void flush(void) {
+static void flush() {
   while (sent_bytes < message_bytes) {
     CALL(PPOLL, (long)&(struct poll){host, POLLOUT, 0}, 1);
     send_some();
@@ -72,22 +74,22 @@ static void report(unsigned kind, unsigned value, unsigned flags) {
 }
 
 /* Returns false if the pipe has nothing more. The previous message must have been sent. */
-static int relay(int pipe, unsigned kind) {
+static bool relay(int pipe, unsigned kind) {
   long count = CALL(READ, pipe, (long)message.bytes, CHUNK_BYTES);
   if (count > 0) begin_message(kind, count, count);
   return count > 0;
 }
 
-static void report_background(void) {
+static void report_background() {
   flush();
   scan_background(exit_code_of(element.status));
   memcpy(message.bytes, background.report, background.report_bytes);
   begin_message(STDERR, background.report_bytes, background.report_bytes);
 }
 
-static int empty(long directory, int depth);
+static bool empty(long directory, int depth);
 
-static int remove_entry(long directory, const char *name, int depth) {
+static bool remove_entry(long directory, const char *name, int depth) {
   long result = CALL(UNLINKAT, directory, (long)name, 0);
   if (result != -EISDIR) return result == 0;
   CALL(FCHMODAT, directory, (long)name, 0700);
@@ -96,8 +98,8 @@ static int remove_entry(long directory, const char *name, int depth) {
 }
 
 /* Closes the directory. No other process exists, so nothing changes meanwhile. */
-static int empty(long directory, int depth) {
-  int is_empty = each_entry(directory, depth, remove_entry);
+static bool empty(long directory, int depth) {
+  bool is_empty = each_entry(directory, depth, remove_entry);
   CALL(CLOSE, directory);
   return is_empty;
 }
@@ -105,14 +107,14 @@ static int empty(long directory, int depth) {
 static const char *const SCRATCH[] = {"/tmp", "/dev/shm", "/dev/mqueue"};
 
 /* Without CAP_SYS_ADMIN a file system cannot be replaced, so its entries are deleted. */
-static int empty_scratch(const char *path) {
+static bool empty_scratch(const char *path) {
   long counts[15];
-  if (CALL(STATFS, (long)path, (long)counts) < 0) return 0;
-  if (counts[0] != TMPFS && counts[0] != MQUEUE) return 0;
+  if (CALL(STATFS, (long)path, (long)counts) < 0) return false;
+  if (counts[0] != TMPFS && counts[0] != MQUEUE) return false;
   return empty(open_at(AT_FDCWD, path, 0), 0) && CALL(UTIMENSAT, AT_FDCWD, (long)path) == 0;
 }
 
-static int is_full(const char *path) {
+static bool is_full(const char *path) {
   long counts[15];
   return CALL(STATFS, (long)path, (long)counts) == 0 && counts[3] == 0;
 }
@@ -132,10 +134,10 @@ static void add_file(const char *path) {
 }
 
 /* Its extended attributes and flags, and what `stat` has before the times. */
-static void add_directory(const char *path, int has_status) {
-  long directory = open_at(AT_FDCWD, path, 0), flags = 0, status[18] = {0};
+static void add_directory(const char *path, bool has_status) {
+  long directory = open_at(AT_FDCWD, path, 0), flags = 0, status[18] = {};
   add_number(CALL(FLISTXATTR, directory));
-  CALL(IOCTL, directory, (unsigned)FS_IOC_GETFLAGS, (long)&flags);
+  CALL(IOCTL, directory, FS_IOC_GETFLAGS, (long)&flags);
   add_number(flags);
   if (has_status) CALL(NEWFSTATAT, AT_FDCWD, (long)path, (long)status);
   add(status, 9 * sizeof *status);
@@ -143,25 +145,25 @@ static void add_directory(const char *path, int has_status) {
 }
 
 /* Any change of a device, link or directory changes its ctime. */
-static int add_device(long directory, const char *name, int depth) {
-  long status[18] = {0};
+static bool add_device(long directory, const char *name, int depth) {
+  long status[18] = {};
   CALL(NEWFSTATAT, directory, (long)name, (long)status, AT_SYMLINK_NOFOLLOW);
   if (!after(name, "shm") && !after(name, "mqueue")) add(status + 13, 2 * sizeof *status);
   return depth == 0;
 }
 
 /* Everything that an element can change and the starter cannot undo. */
-static unsigned long fingerprint(void) {
+static unsigned long fingerprint() {
   static const char *const files[] = {
       "/proc/sysvipc/shm", "/proc/sysvipc/sem",     "/proc/sysvipc/msg", "/proc/net/dev",
       "/proc/net/snmp",    "/proc/net/unix",        "/proc/1/limits",    "/proc/1/autogroup",
       "/proc/1/oom_score_adj", "/proc/1/coredump_filter"};
   hash = 0;
   for (unsigned n = 0; n < sizeof files / sizeof *files; n++) add_file(files[n]);
-  for (int n = 0; n < 3; n++) add_directory(SCRATCH[n], 1);
+  for (int n = 0; n < 3; n++) add_directory(SCRATCH[n], true);
   /* The host sets the owner, mode and times of /work. */
-  add_directory("/work", 0);
-  long devices = open_at(AT_FDCWD, "/dev", 0), scheduling[8] = {0}, processors[128] = {0};
+  add_directory("/work", false);
+  long devices = open_at(AT_FDCWD, "/dev", 0), scheduling[8] = {}, processors[128] = {};
   add_device(devices, ".", 0), add_device(devices, "pts/ptmx", 0);
   each_entry(devices, 0, add_device);
   CALL(CLOSE, devices);
@@ -186,37 +188,37 @@ static void set_variables(char **pairs, long count) {
   }
 }
 
-static void become_element(long word_count) {
+[[noreturn]] static void become_element(long word_count) {
   long count = parse_number(words[1]);
-  words[word_count] = 0;
+  words[word_count] = nullptr;
   set_variables(words + 2, count);
   CALL(DUP3, open_at(AT_FDCWD, "/dev/null", 2), 0);
   become_command(words + 2 + count, variables);
 }
 
 /* Collects the processes that have exited. Returns whether any are left. */
-static int reap(long flags) {
+static bool reap(long flags) {
   for (;;) {
     long usage[18], pid;
     int status;
     if ((pid = CALL(WAIT4, -1, (long)&status, flags | WAIT_ALL, (long)usage)) <= 0) return pid == 0;
     element.micros += (usage[0] + usage[2]) * 1000000 + usage[1] + usage[3];
     if (usage[4] > element.peak) element.peak = usage[4];
-    if (pid == element.pid && !element.has_exited) element.status = status, element.has_exited = 1;
+    if (pid == element.pid && !element.has_exited) element.status = status, element.has_exited = true;
   }
 }
 
 /* Forwards signals, as an init does. One from outside is the daemon's, which is stopping us. */
-static void take_signals(void) {
+static void take_signals() {
   struct signal signal;
   while (CALL(READ, signals, (long)&signal, sizeof signal) > 0) {
-    if (signal.code == SI_USER && signal.pid == 0) CALL(EXIT, 1);
+    if (signal.code == SI_USER && signal.pid == 0) exit_with(1);
     if (signal.number != SIGCHLD && !element.has_exited)
       signal_command(element.pid, signal.number, element.is_group);
   }
 }
 
-static void take_signal_request(void) {
+static void take_signal_request() {
   unsigned word;
   receive(&word, sizeof word);
   long number = word & 0xff;
@@ -224,22 +226,22 @@ static void take_signal_request(void) {
   else if (!element.has_exited) signal_command(element.pid, number, element.is_group);
   element.is_terminated |= number == SIGTERM;
   if (number != SIGTERM || !(word & TO_ALL)) return;
-  element.waits_for_all = 1;
+  element.waits_for_all = true;
   CALL(KILL, -1, SIGCONT);
 }
 
 /* For the processes that have outlived the main one. */
-static int keeps_waiting(void) {
+static bool keeps_waiting() {
   if (element.is_terminated) return element.waits_for_all;
   if (!element.is_waiting) report_background(), begin_wait();
-  element.is_waiting = 1;
+  element.is_waiting = true;
   return !has_wait_ended();
 }
 
 /* While the host accepts nothing, the pipes are not read, which blocks the element. */
 static void supervise(int out, int err) {
   for (int pipes[] = {0, out, err};;) {
-    int is_blocked = sent_bytes < message_bytes;
+    bool is_blocked = sent_bytes < message_bytes;
     struct poll all[] = {{host, POLLIN, 0},
                          {is_blocked ? -1 : pipes[STDOUT], POLLIN, 0},
                          {is_blocked ? -1 : pipes[STDERR], POLLIN, 0},
@@ -253,13 +255,13 @@ static void supervise(int out, int err) {
       if (all[kind].found && sent_bytes == message_bytes) relay(pipes[kind], kind);
     if (!all[4].found && !element.is_waiting) continue;
     take_signals();
-    int has_children = reap(WNOHANG);
+    bool has_children = reap(WNOHANG);
     if (element.has_exited && !(has_children && keeps_waiting())) return;
   }
 }
 
 /* Returns the number of words. A signal for an element that has ended is dropped. */
-static long receive_element(void) {
+static long receive_element() {
   unsigned size;
   for (;;) {
     struct poll both[] = {{host, POLLIN, 0}, {signals, POLLIN, 0}};
@@ -269,12 +271,12 @@ static long receive_element(void) {
     receive(&size, sizeof size);
     if (!(size & SIGNAL_REQUEST)) break;
   }
-  if (size > REQUEST_BYTES_MAX) CALL(EXIT, 1);
+  if (size > REQUEST_BYTES_MAX) exit_with(1);
   receive(request, size);
   request[size] = 0;
   long count = 0;
   for (char *at = request; at <= request + size; at += length(at) + 1) {
-    if (count == WORDS_MAX) CALL(EXIT, 1);
+    if (count == WORDS_MAX) exit_with(1);
     words[count++] = at;
   }
   return count;
@@ -291,11 +293,11 @@ static int open_output(int kind) {
 /* Returns the flags of its end. An end without a start means that the element did not run. */
 static unsigned run(long word_count, unsigned long fresh) {
   int out = open_output(STDOUT), err = open_output(STDERR);
-  element = (typeof(element)){.has_exited = 1};
+  element = (typeof(element)){.has_exited = true};
   if (out < 0 || err < 0) return 0;
   if (CALL(CHDIR, (long)words[0]) || (element.pid = CALL(CLONE, SIGCHLD)) < 0) return 0;
   if (element.pid == 0) become_element(word_count);
-  element.has_exited = 0;
+  element.has_exited = false;
   element.is_group = has_group_variable(own_variables);
   for (long n = 0; n < parse_number(words[1]); n += 2)
     element.is_group |= is_group_variable(words[2 + n]);
@@ -320,29 +322,29 @@ static unsigned run(long word_count, unsigned long fresh) {
 
 /* Returns when the host has accepted the connection, which changes /proc/net/unix. */
 static void connect_to_host(const char *path) {
-  struct { unsigned short family; char path[108]; } address = {AF_UNIX, {0}};
+  struct { unsigned short family; char path[108]; } address = {.family = AF_UNIX};
   unsigned release;
   memcpy(address.path, path, length(path));
   host = CALL(SOCKET, AF_UNIX, SOCK_STREAM | O_CLOEXEC | O_NONBLOCK);
-  if (CALL(CONNECT, host, (long)&address, sizeof address)) CALL(EXIT, 1);
+  if (CALL(CONNECT, host, (long)&address, sizeof address)) exit_with(1);
   receive(&release, sizeof release);
 }
 
 /* The arguments are KEY WAIT_MILLIS SOCKET. */
-__attribute__((used)) static void start(long *stack) {
+[[gnu::used]] static void start(long *stack) {
   char **arguments = (char **)stack + 1;
   own_variables = arguments + stack[0] + 1;
   if (CALL(GETPID, 0) != 1) run_as_docker_init(arguments, own_variables);
-  if (stack[0] != 4 || (signals = open_signals()) < 0) CALL(EXIT, 1);
+  if (stack[0] != 4 || (signals = open_signals()) < 0) exit_with(1);
   background.key = arguments[1], read_wait(arguments[2]);
   CALL(PRCTL, PR_SET_NAME, (long)"nl-starter");
   connect_to_host(arguments[3]);
   /* What the runtime has put there, as Podman copies the image's /tmp, could not be restored. */
   unsigned long fresh = fingerprint();
   for (int n = 0; n < 3; n++)
-    if (!empty_scratch(SCRATCH[n])) CALL(EXIT, 1);
-  if (fingerprint() != fresh) CALL(EXIT, 1);
-  element.has_exited = 1;
+    if (!empty_scratch(SCRATCH[n])) exit_with(1);
+  if (fingerprint() != fresh) exit_with(1);
+  element.has_exited = true;
   report(READY, 0, 0);
   for (;;) {
     unsigned flags = run(receive_element(), fresh);
