@@ -62,7 +62,9 @@ export class OldPipelines {
     const { now } = this.#cluster;
     this.#open("open");
     const parts = await Promise.all(
-      [0, 1, 2].map((at) => output(now, ["result", "--flow", "repaired", `part/${at}`])),
+      [0, 1, 2].map((at) =>
+        output(now, ["result", "--flow", "repaired", `part/${at}`, "--attempt", "1"]),
+      ),
     );
 
     await output(now, ["flow", "rerun", "--failed", "--wait", "repaired"]);
