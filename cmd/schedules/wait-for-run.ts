@@ -89,7 +89,7 @@ export async function whenStarted(
 ): Promise<NamedRun> {
   const { world, limit } = waiting;
   let run = first;
-  for (let printed = ""; !run.hasFlow && run.steps.length === 0 && !limit.signal.aborted; ) {
+  for (let printed = ""; !run.hasFlow && run.steps.length === 0 && !limit.signal.aborted;) {
     const { detail = "", remedy = "" } = run.waiting ?? {};
     const line = cleanLine(`${runName(run.flow)} is waiting for ${detail}; ${remedy}`);
     if (line !== printed) world.err(`nl: ${line}\n`);

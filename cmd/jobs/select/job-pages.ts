@@ -24,7 +24,7 @@ export async function* jobPages(
   limit = Number.POSITIVE_INFINITY,
 ): AsyncGenerator<JobPage> {
   let left = limit;
-  for (let cursor = ""; ; ) {
+  for (let cursor = ""; ;) {
     const request = { ...selection, cursor, limit: Math.min(PAGE, left) };
     const page = orFail(await client.listJobs(request));
     yield page;

@@ -85,7 +85,7 @@ async function* ownElements(
   from: number,
 ): AsyncGenerator<Result<Element, NlError>> {
   let position = from;
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     if (call.caller.signal.aborted) return;
     const request = { jobId: array.id, next: position, open: [], inOrder: true };
     const batch = await callApi(call, CallsService.waitElements, request);
