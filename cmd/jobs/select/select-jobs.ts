@@ -153,7 +153,7 @@ async function* following(
   first: SelectJobsResponse,
   { limit, ...options }: Omit<Wanted, "states" | "selects"> & { readonly limit: number },
 ): AsyncGenerator<SelectJobsResponse> {
-  for (let [page, left] = [first, limit]; ; ) {
+  for (let [page, left] = [first, limit]; ;) {
     yield page;
     left -= page.jobs.length;
     if (page.next === undefined || left <= 0) return;

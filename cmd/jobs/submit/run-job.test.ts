@@ -40,7 +40,10 @@ test("a failure needs attention unless nl run has shown it on a terminal", async
   const target = () => ({ write: async () => {}, truncate: () => false });
 
   for (const [name, errIsTerminal] of Object.entries({ watched: true, scripted: false })) {
-    const ran = await repository.nl(["run", "--name", name, "--", "work"], { errIsTerminal, target });
+    const ran = await repository.nl(["run", "--name", name, "--", "work"], {
+      errIsTerminal,
+      target,
+    });
     expect(ran.code).toBe(3);
   }
   const [status, queue] = [await repository.nl(["status"]), await repository.nl(["dlq", "ls"])];
