@@ -61,10 +61,10 @@ export class OldPipelines {
   async expectToContinue(): Promise<void> {
     const { now } = this.#cluster;
     this.#open("open");
+    // Only an id chooses the results of a flow that has failed.
+    const { id } = JSON.parse(await output(now, ["flow", "show", "repaired", "-o", "json"]));
     const parts = await Promise.all(
-      [0, 1, 2].map((at) =>
-        output(now, ["result", "--flow", "repaired", `part/${at}`, "--attempt", "1"]),
-      ),
+      [0, 1, 2].map((at) => output(now, ["result", "--flow", id, `part/${at}`])),
     );
 
     await output(now, ["flow", "rerun", "--failed", "--wait", "repaired"]);
