@@ -6,7 +6,7 @@ import { ALL_FIELDS } from "../engine/model/job-fields/field-list.ts";
 import * as hosts from "../engine/model/node/host-directories.ts";
 import { OPTION_ROWS } from "../engine/model/schedules/schedule-options.ts";
 import { COMMANDS } from "../engine/state/command-table.ts";
-import { RECORD_KINDS } from "../engine/state/store/record-kinds.ts";
+import { RECORD_KINDS } from "../engine/state/record-kinds.ts";
 import { LAST_RELEASE, RELEASES } from "./cluster/harness/old-build.ts";
 
 /** No cluster reaches a level above the open one, so whatever requires it could never be used. */

@@ -15,18 +15,18 @@ import type {
 } from "../platform/notifier.ts";
 import { detailWithWorker } from "../scheduler/awaited-worker.ts";
 import { mayStillUse } from "../state/access/owner-rights.ts";
-import { itemOf } from "../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { flowById } from "../state/flows/flow.ts";
+import { itemOf } from "../state/jobs/element-id.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { flowState } from "../state/lineage/flow-outcome.ts";
-import { changesOfJob } from "../state/lineage/run-changes.ts";
 import type { NotificationContent } from "../state/notifications/notification.ts";
 import { isRunReplaced, runForJob } from "../state/runs/read-runs.ts";
 import { zoneOfJob } from "../state/runs/recorded-time.ts";
+import { changesOfJob } from "../state/runs/run-changes.ts";
 import { SCHEDULE } from "../state/schedules/schedule.ts";
-import { receivedSecrets } from "../state/secrets/received-secrets.ts";
 import { SECRET } from "../state/secrets/secret.ts";
+import { receivedSecrets } from "../state/tasks/received-secrets.ts";
 
 const FAILED_ELEMENTS_MAX = 3;
 /** Each lookup of an element computes a hash, so one message makes at most this many. */

@@ -18,11 +18,11 @@ import type {
   PersistJob,
   SnapshotMeta,
 } from "../raft/types.ts";
+import { INDEXES_SKIPPED } from "../state/cluster/restored-index.ts";
 import type { CommandBody } from "../state/command.ts";
 import { encodeCommand } from "../state/command-codec.ts";
 import { NODE } from "../state/nodes/node.ts";
 import { leaveLocation } from "../state/snapshot/restore-objects.ts";
-import { INDEXES_SKIPPED } from "../state/snapshot/restored-index.ts";
 import { encodeState } from "../state/snapshot/state-walk.ts";
 import { nodeFiles } from "../storage/node-files.ts";
 import { addRecovery, unmarkSuperseded } from "../storage/small-files/recovery-files.ts";

@@ -2,7 +2,7 @@ import type { NlError } from "../model/error-code.ts";
 import type { AttemptId, Index, NodeId, Term } from "../model/ids.ts";
 import type { Exemption } from "../model/node/exemption-watch.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
-import type { StateMark } from "../state/snapshot/state-marks.ts";
+import type { StateMark } from "../state/hash/state-marks.ts";
 import type { Done } from "./completion.ts";
 
 export type Heartbeat = {

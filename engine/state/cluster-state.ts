@@ -3,14 +3,12 @@ import type { Approval } from "../model/jobs/approval.ts";
 import type { JOB_STATES, RunFacts } from "../model/jobs/run-facts.ts";
 import type { RunCause } from "../model/triggers/triggers.ts";
 import type { BlobIndex } from "./blobs/blob-index.ts";
-import type { JobRelations } from "./flows/job-relations.ts";
+import type { StateMark } from "./hash/state-marks.ts";
 import type { JobLinks } from "./jobs/job-fields.ts";
+import type { JobRelations } from "./jobs/job-relations.ts";
 import type { JobWaits } from "./jobs/job-waits.ts";
-import type { RerunCause } from "./lineage/run-record.ts";
-import type { NeedsIndex } from "./schedules/needs-index.ts";
-import type { ScheduleLink } from "./schedules/schedule-link.ts";
-import type { JobsOfSchedule, ScheduleKey } from "./schedules/scheduled-jobs.ts";
-import type { StateMark } from "./snapshot/state-marks.ts";
+import type { RerunCause } from "./jobs/rerun-fields.ts";
+import type { ScheduleKey, ScheduleLink } from "./jobs/schedule-link.ts";
 import type { Demand } from "./store/demand.ts";
 import type { ExpiredJob } from "./store/expired-jobs.ts";
 import type { FinishedJobs } from "./store/finished-jobs.ts";
@@ -18,7 +16,9 @@ import type { JobOwners } from "./store/job-owners.ts";
 import type { Held } from "./store/live-attempts.ts";
 import type { Anchor, ReadyKinds } from "./store/pending-queue.ts";
 import type { IndexedKind, RecordKind, SmallRecord } from "./store/record-kind.ts";
+import type { JobsOfSchedule } from "./store/scheduled-jobs.ts";
 import type { SlotQueues } from "./store/slot-queues.ts";
+import type { UpwardCalls } from "./upward-calls.ts";
 
 export type JobState = (typeof JOB_STATES)[number];
 
@@ -353,7 +353,8 @@ export interface ClusterView {
   /** The stored jobs of a schedule's runs, including reruns. */
   scheduledJobs(schedule: ScheduleKey): JobsOfSchedule;
   readonly relations: Pick<JobRelations, "liveElements">;
-  readonly needs: Pick<NeedsIndex, "dependents">;
+  /** The rules of the upper floors, for the floors below them. */
+  readonly upward: UpwardCalls;
   /** Jobs whose id starts with `prefix`, at most `limit`. */
   findByPrefix(prefix: string, limit: number): readonly Job[];
 }

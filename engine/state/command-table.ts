@@ -4,7 +4,6 @@ import { REMOVE_USER } from "./access/remove-user.ts";
 import { REVOKE_CREDENTIAL } from "./access/revoke-credential.ts";
 import { SET_TEAM } from "./access/set-team.ts";
 import { SET_USER } from "./access/set-user.ts";
-import { SET_ALERTS } from "./alerts/set-alerts.ts";
 import { DECIDE_APPROVAL } from "./approvals/decide-approval.ts";
 import { FAIL_UNSUITED } from "./arrays/fail-unsuited.ts";
 import { FAN_OUT } from "./arrays/fan-out.ts";
@@ -42,7 +41,6 @@ import { HOLD_JOB, RELEASE_JOB } from "./jobs/hold-job.ts";
 import { REMOVE_JOB } from "./jobs/remove-job.ts";
 import { SUBMIT_JOBS } from "./jobs/submit-jobs.ts";
 import { TIME_OUT_PENDING } from "./jobs/time-out-pending.ts";
-import { REVIEW_ALERTS } from "./legacy/review-alerts.ts";
 import type { LogCommand, WireCase } from "./log-command.ts";
 import { DRAIN_NODE } from "./nodes/drain-node.ts";
 import { END_EXEMPTION } from "./nodes/lease-exemption.ts";
@@ -52,24 +50,9 @@ import { REJECT_INSTANCE } from "./nodes/reject-instance.ts";
 import { UNDRAIN_NODE } from "./nodes/undrain-node.ts";
 import { DROP_NOTIFICATIONS } from "./notifications/drop-notifications.ts";
 import { RECORD_DELIVERY } from "./notifications/record-delivery.ts";
-import { SET_DEFAULT_RECEIVERS } from "./notifications/set-default-receivers.ts";
 import { SET_QUOTA } from "./quotas/set-quota.ts";
 import { SET_RESOURCE } from "./resources/set-resource.ts";
-import { MAINTAIN_RUNS } from "./runs/maintain-runs.ts";
-import { NOTE_ABSENCE } from "./schedules/absence.ts";
-import { ADVANCE_BACKFILL } from "./schedules/advance-backfill.ts";
-import { BACKFILL_STEPS } from "./schedules/backfill-steps.ts";
-import { CANCEL_WAITING_RUN } from "./schedules/cancel-waiting-run.ts";
-import { CANCEL_BACKFILL, START_BACKFILL } from "./schedules/change-backfill.ts";
-import { REMOVE_SCHEDULE } from "./schedules/change-schedule.ts";
-import { FIRE_SCHEDULE } from "./schedules/fire-schedule.ts";
-import { PAUSE_SCHEDULE } from "./schedules/pause-schedule.ts";
-import { PUT_SCHEDULE } from "./schedules/put-schedule.ts";
-import { REJECT_DELIVERY } from "./schedules/reject-delivery.ts";
-import { REWIND_SCHEDULE } from "./schedules/rewind-schedule.ts";
-import { SET_SCHEDULE_ORIGIN } from "./schedules/set-schedule-origin.ts";
-import { START_DELIVERY } from "./schedules/start-delivery.ts";
-import { WITHDRAW_RUN } from "./schedules/withdraw-run.ts";
+import { SCHEDULE_COMMANDS } from "./schedules/schedule-commands.ts";
 import { REMOVE_SECRET } from "./secrets/remove-secret.ts";
 import { RESEAL_SECRET } from "./secrets/reseal-secret.ts";
 import { RETIRE_KEY } from "./secrets/retired-key.ts";
@@ -109,27 +92,9 @@ export const COMMANDS = {
   timeOutFlow: TIME_OUT_FLOW,
 
   dropNotices: DROP_NOTIFICATIONS,
-  setDefaultReceivers: SET_DEFAULT_RECEIVERS,
   recordDelivery: RECORD_DELIVERY,
 
-  putSchedule: PUT_SCHEDULE,
-  removeSchedule: REMOVE_SCHEDULE,
-  pauseSchedule: PAUSE_SCHEDULE,
-  fireSchedule: FIRE_SCHEDULE,
-  startDelivery: START_DELIVERY,
-  rejectDelivery: REJECT_DELIVERY,
-  maintainRuns: MAINTAIN_RUNS,
-  startBackfill: START_BACKFILL,
-  advanceBackfill: ADVANCE_BACKFILL,
-  backfillSteps: BACKFILL_STEPS,
-  cancelBackfill: CANCEL_BACKFILL,
-  cancelWaitingRun: CANCEL_WAITING_RUN,
-  reviewAlerts: REVIEW_ALERTS,
-  setAlerts: SET_ALERTS,
-  noteAbsence: NOTE_ABSENCE,
-  withdrawRun: WITHDRAW_RUN,
-  rewindSchedule: REWIND_SCHEDULE,
-  setScheduleOrigin: SET_SCHEDULE_ORIGIN,
+  ...SCHEDULE_COMMANDS,
 
   putTemplate: PUT_TEMPLATE,
   removeTemplate: REMOVE_TEMPLATE,
@@ -174,6 +139,12 @@ export const COMMANDS = {
   noteMembers: NOTE_MEMBERS,
   setNodeHost: SET_NODE_HOST,
 } as const satisfies { readonly [Case in WireCase]: { readonly wireCase?: Case } };
+
+declare module "./command.ts" {
+  interface Tables {
+    readonly commands: typeof COMMANDS;
+  }
+}
 
 export type AnyLogCommand = Omit<LogCommand<CommandBody, WireCase>, "encode" | "decode"> & {
   readonly encode?: (body: CommandBody) => unknown;

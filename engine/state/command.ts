@@ -1,11 +1,7 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
 import type { RunFacts } from "../model/jobs/run-facts.ts";
 import type { AttemptCause, NodeRole, RaftRole } from "./cluster-state.ts";
-import type { COMMANDS } from "./command-table.ts";
-import type { GraphStep } from "./flows/flow-graph.ts";
-import type { RerunCause } from "./lineage/run-record.ts";
-import type { REJECTIONS } from "./rejection-table.ts";
-import type { FlowRun } from "./schedules/schedule-link.ts";
+import type { RerunCause } from "./jobs/rerun-fields.ts";
 
 /**
  * One log entry. Every value that is not a function of the state (ids, times, the caller) is chosen
@@ -21,7 +17,14 @@ export type Command = {
   readonly body: CommandBody;
 };
 
-export type CommandBody = Parameters<(typeof COMMANDS)[keyof typeof COMMANDS]["describe"]>[0];
+/**
+ * `command-table.ts` and `rejection-table.ts` each add the type of their table here. The unions below
+ * thus cover every floor, although this file imports none of the upper ones.
+ */
+// biome-ignore lint/suspicious/noEmptyInterface: only an interface can be extended from another file
+export interface Tables {}
+
+export type CommandBody = Parameters<Tables["commands"][keyof Tables["commands"]]["describe"]>[0];
 
 /** The roles that an operator can assign. The others result from joining and leaving. */
 export type AssignableRaftRole = Extract<RaftRole, "voter" | "learner">;
@@ -35,21 +38,6 @@ export type SubmittedJob = {
   readonly rerunOf?: JobId;
   /** Absent = `request`. */
   readonly rerunCause?: RerunCause;
-};
-
-/** Jobs that are submitted atomically, each listed after its dependencies. */
-export type SubmittedFlow = {
-  readonly flowId: string;
-  readonly name: string;
-  readonly description?: string | undefined;
-  readonly jobs: readonly (SubmittedJob & { readonly name: string })[];
-  /** For a partial rerun: the flow whose other steps it keeps. */
-  readonly rerunOf?: string;
-  /** Every step, if some are kept. Without it, the graph is that of `rerunOf`. */
-  readonly graph?: readonly GraphStep[];
-  /** The run of a schedule that the jobs belong to. Without it, a job inherits its own. */
-  readonly run?: FlowRun;
-  readonly isStepTrial?: boolean | undefined;
 };
 
 export type Assignment = {
@@ -116,8 +104,10 @@ export type Outcome =
   | { readonly kind: "refused"; readonly rejection: Rejection };
 
 export type Rejection = {
-  [Kind in keyof typeof REJECTIONS]: { readonly kind: Kind } & Fields<(typeof REJECTIONS)[Kind]>;
-}[keyof typeof REJECTIONS];
+  [Kind in keyof Tables["rejections"]]: { readonly kind: Kind } & Fields<
+    Tables["rejections"][Kind]
+  >;
+}[keyof Tables["rejections"]];
 
 type Fields<Row> = Row extends (fields: infer Taken) => unknown ? Taken : never;
 

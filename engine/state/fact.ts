@@ -27,7 +27,7 @@ export type Fact = { readonly index: Index; readonly ordinal: number } & (
       readonly learners: readonly PeerId[];
     }
   | { readonly kind: "join-token-changed"; readonly tokenId: string }
-  /** A record of any other kind (`store/record-kinds.ts`). Deleted if the view does not have it. */
+  /** A record of any other kind (`record-kinds.ts`). Deleted if the view does not have it. */
   | { readonly kind: "record-changed"; readonly recordKind: string; readonly id: string }
   | { readonly kind: "feature-level-raised"; readonly featureLevel: number }
   /** A stale report or assignment, which is harmless and only counted. */

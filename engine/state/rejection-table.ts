@@ -25,6 +25,12 @@ export const REJECTIONS = {
   ...SCHEDULE_REJECTIONS,
 };
 
+declare module "./command.ts" {
+  interface Tables {
+    readonly rejections: typeof REJECTIONS;
+  }
+}
+
 export function rejectionError(rejection: Rejection): NlError {
   // `Rejection` is derived from the table, so each kind has the fields that its row takes.
   return (REJECTIONS[rejection.kind] as (fields: Rejection) => NlError)(rejection);

@@ -1,5 +1,6 @@
 import type { Index, UnixMillis } from "../model/ids.ts";
 import type { RecordKind } from "./store/record-kind.ts";
+import type { UpwardCalls } from "./upward-calls.ts";
 
 /** What a state store is created with, before it has any records. */
 export type StateStart = {
@@ -10,5 +11,6 @@ export type StateStart = {
   readonly appliedAt: UnixMillis;
   /** Seeds the hash tables. Local to this process. */
   readonly lookupSeed?: number;
-  readonly kinds?: readonly RecordKind[];
+  readonly kinds: readonly RecordKind[];
+  readonly upward: UpwardCalls;
 };

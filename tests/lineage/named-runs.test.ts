@@ -4,7 +4,7 @@ import type { Dependency } from "../../engine/model/job-spec.ts";
 import { jobInputs, unmetSources } from "../../engine/scheduler/inputs/job-inputs.ts";
 import { removedInput } from "../../engine/scheduler/inputs/removed-input.ts";
 import { InputsCluster, shards } from "../../engine/scheduler/inputs/testing/inputs-cluster.ts";
-import { elementId } from "../../engine/state/arrays/element-id.ts";
+import { elementId } from "../../engine/state/jobs/element-id.ts";
 import { dependenciesOfRerun } from "../../engine/state/lineage/dependency-runs.ts";
 import { job } from "../../engine/state/testing/test-cluster.ts";
 import { runsTier } from "../support/tier.ts";

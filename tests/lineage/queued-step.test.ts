@@ -3,9 +3,9 @@ import { rerunJob } from "../../engine/api/jobs/rerun-job.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import type { JobId } from "../../engine/model/ids.ts";
 import { inputObstacle } from "../../engine/scheduler/inputs/input-obstacle.ts";
-import { elementId } from "../../engine/state/arrays/element-id.ts";
 import type { Attempt, Job } from "../../engine/state/cluster-state.ts";
 import { bindFlow } from "../../engine/state/flows/bind-flow.ts";
+import { elementId } from "../../engine/state/jobs/element-id.ts";
 import { job, node, reportOf, specWith } from "../../engine/state/testing/test-cluster.ts";
 import { ALICE, ApiCluster } from "./api-cluster.ts";
 

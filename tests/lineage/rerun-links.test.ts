@@ -25,12 +25,14 @@ const HANDLES_LINKS: Readonly<Record<string, number>> = {
   "engine/state/cluster-state.ts": 1,
   "engine/state/flows/not-needed.ts": 1,
   "engine/state/flows/submit-flow.ts": 2,
+  "engine/state/hash/record-hash.ts": 1,
   "engine/state/jobs/job-fields.ts": 2,
-  "engine/state/jobs/submit-jobs.ts": 5,
+  "engine/state/jobs/submit-jobs.ts": 3,
+  "engine/state/schedules/join-run.ts": 2,
   "engine/state/schedules/overlap.ts": 1,
-  "engine/state/snapshot/record-hash.ts": 1,
   "engine/state/snapshot/snapshot-records.ts": 1,
   "engine/state/store/expired-jobs.ts": 6,
+  "engine/state/store/rerun-index.ts": 7,
   "engine/state/store/state-store.ts": 2,
 };
 

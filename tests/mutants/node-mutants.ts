@@ -133,7 +133,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
       : [{ kind: "decline", attempt }];`,
   }),
   node("N16", "an on_lost: fail task outlives the lease", {
-    file: "engine/state/jobs/task-spec.ts",
+    file: "engine/state/tasks/task-spec.ts",
     find: 'spec.onLost === "fail" ?',
     replace: "false ?",
   }),

@@ -15,7 +15,7 @@ const mailMutant = detectedBy("tests/mail/random-failures.test.ts");
 /** Bugs in the delivery of notifications. */
 export const NOTIFICATION_MUTANTS: readonly Mutant[] = [
   mutant("W1", "a notification is lost when its job is removed", {
-    file: "engine/state/notifications/add-notifications.ts",
+    file: "engine/state/flows/job-notifications.ts",
     find: "JSON.stringify({ ...contentOfJob(state, job, target), ...route })",
     replace: '""',
   }),

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { pauseSchedule } from "../../engine/api/schedules/pause-schedule.ts";
 import { LIMITS } from "../../engine/model/limits.ts";
+import { SCHEDULE } from "../../engine/state/schedules/schedule.ts";
 import { job } from "../../engine/state/testing/test-cluster.ts";
 import { EVERY_INTERVAL, Laptop, time } from "../lineage/absences/laptop.ts";
 import { ALICE } from "../lineage/api-cluster.ts";
@@ -36,7 +37,7 @@ async function reportsAfter(kind: Disturbance["kind"], report: Partial<Plan>, fa
   const dayOf = (one: { readonly at: number }): number => Math.floor((one.at - START) / DAY);
   return {
     started: lines.filter(({ schedule }) => schedule === "report").map(dayOf),
-    waiting: (nl.state.needs.dependents("load")[0]?.blocked ?? []).map(dayOf),
+    waiting: (nl.state.index(SCHEDULE).dependents("load")[0]?.blocked ?? []).map(dayOf),
   };
 }
 

@@ -12,7 +12,7 @@ import type {
   NodeRecord,
 } from "../../engine/state/cluster-state.ts";
 import type { Fact } from "../../engine/state/fact.ts";
-import { isElement } from "../../engine/state/flows/job-relations.ts";
+import { isElement } from "../../engine/state/jobs/job-kinds.ts";
 import { specOf } from "../../engine/state/jobs/spec-of.ts";
 import { SCHEDULE } from "../../engine/state/schedules/schedule.ts";
 import { firingsOf } from "../../engine/state/testing/test-schedule.ts";

@@ -6,7 +6,7 @@ import { wasDeclined } from "../../model/jobs/run-facts.ts";
 import { TRACE_VARIABLE } from "../../model/jobs/trace-ids.ts";
 import type { Change, ChangeKind } from "../../model/notes/change-text.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
-import { isArray } from "../../state/flows/job-relations.ts";
+import { isArray } from "../../state/jobs/job-kinds.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { SECRET, wasSetBetween } from "../../state/secrets/secret.ts";
 

@@ -5,7 +5,7 @@ import type { Change } from "../../model/notes/change-text.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
-import { isElement } from "../../state/flows/job-relations.ts";
+import { isElement } from "../../state/jobs/job-kinds.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { originalFlow } from "../../state/lineage/latest-runs.ts";
 import { runInSlices, type SliceCaller, type Sliced, scanJobs } from "../history/slices.ts";

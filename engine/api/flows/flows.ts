@@ -3,7 +3,6 @@ import { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
-import { elementId } from "../../state/arrays/element-id.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import {
   DELETED_FLOW,
@@ -16,15 +15,16 @@ import {
 import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
 import { failsFlow, positionsOf } from "../../state/flows/flow-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { elementId } from "../../state/jobs/element-id.ts";
 import { runTimes } from "../../state/jobs/run-times.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { isPartialRerun, lastFlow } from "../../state/lineage/flow-chain.ts";
 import { flowOutcome } from "../../state/lineage/flow-outcome.ts";
 import { stepRuns } from "../../state/lineage/latest-runs.ts";
-import { changesOfFlow } from "../../state/lineage/run-changes.ts";
 import { isEmptyFlow } from "../../state/runs/empty-flow.ts";
 import { hasEmptyRuns, isOfEmptyRun, lastStoredWork } from "../../state/runs/read-runs.ts";
 import { zoneOfJob } from "../../state/runs/recorded-time.ts";
+import { changesOfFlow } from "../../state/runs/run-changes.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { isOwner } from "../access/as-owner.ts";
 import { jobMessage } from "../jobs/job-message.ts";

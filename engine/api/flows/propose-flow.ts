@@ -5,11 +5,11 @@ import type {
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
-import { idsOf, rejectFlowIds } from "../../state/access/id-owners.ts";
-import type { SubmittedFlow } from "../../state/command.ts";
 import type { DefaultValues } from "../../state/defaults/job-defaults.ts";
 import type { NamedSpec } from "../../state/flows/bind-flow.ts";
 import { flowById } from "../../state/flows/flow.ts";
+import { idsOf, rejectFlowIds } from "../../state/flows/flow-ids.ts";
+import type { SubmittedFlow } from "../../state/flows/submitted-flow.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import type { Submitter } from "../access/as-owner.ts";

@@ -1,6 +1,6 @@
 import type { SlowestElement, TimeSpan } from "../../../proto/gen/nl/v1/history.ts";
-import { itemOf } from "../../state/arrays/element-id.ts";
 import type { Job } from "../../state/cluster-state.ts";
+import { itemOf } from "../../state/jobs/element-id.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
 import { durationOf } from "./job-times.ts";

@@ -1,6 +1,6 @@
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { isElement } from "../../state/flows/job-relations.ts";
 import { DEAD_LETTER } from "../../state/jobs/dead-letter.ts";
+import { isElement } from "../../state/jobs/job-kinds.ts";
 import { numberIn } from "../../state/jobs/spec-codec.ts";
 import { SPEC_FIELD } from "../../state/jobs/spec-wire-fields.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";

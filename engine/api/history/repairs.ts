@@ -1,5 +1,5 @@
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { isElement } from "../../state/flows/job-relations.ts";
+import { isElement } from "../../state/jobs/job-kinds.ts";
 import { newerRun, ownRuns } from "../../state/lineage/latest-runs.ts";
 import { isRunReplaced, runForJob } from "../../state/runs/read-runs.ts";
 import { allJobsOf } from "../../state/runs/run-jobs.ts";

@@ -1,9 +1,9 @@
 import { JobHistory, type PastRun } from "../../../proto/gen/nl/v1/history.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { itemOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { itemOf } from "../../state/jobs/element-id.ts";
 import { retriesOf } from "../../state/jobs/run-times.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";

@@ -10,7 +10,7 @@ import { compareNaturally } from "../../model/node/compare-naturally.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Flow, FlowMember } from "../../state/flows/flow.ts";
 import { type Step, stepDependencies } from "../../state/flows/flow-progress.ts";
-import { isElement } from "../../state/flows/job-relations.ts";
+import { isElement } from "../../state/jobs/job-kinds.ts";
 import { flowOutcome } from "../../state/lineage/flow-outcome.ts";
 import { stepRuns } from "../../state/lineage/latest-runs.ts";
 import { deletedStepOutcome, infoOf } from "../flows/flows.ts";

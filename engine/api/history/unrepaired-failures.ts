@@ -1,7 +1,8 @@
 import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { type Flow, flowById } from "../../state/flows/flow.ts";
-import { isElement } from "../../state/flows/job-relations.ts";
+import { isElement } from "../../state/jobs/job-kinds.ts";
+import { TRIAL_RUN_INDEX } from "../../state/jobs/schedule-link.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
@@ -10,7 +11,6 @@ import { currentFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
 import { isRerun } from "../../state/lineage/run.ts";
 import { runForJob } from "../../state/runs/read-runs.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
-import { TRIAL_RUN_INDEX } from "../../state/schedules/schedule-link.ts";
 import { flowFailure } from "../reruns/failed-run.ts";
 import { jobOrigin } from "../reruns/latest-row.ts";
 import { outlastsLaterRuns } from "../schedules/past-failures.ts";

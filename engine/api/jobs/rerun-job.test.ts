@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { elementId } from "../../state/arrays/element-id.ts";
+import { elementId } from "../../state/jobs/element-id.ts";
 import { job, node, TestCluster } from "../../state/testing/test-cluster.ts";
 import { rerunSpec } from "./rerun-job.ts";
 

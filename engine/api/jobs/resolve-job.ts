@@ -1,13 +1,13 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId } from "../../model/ids.ts";
-import { expiredElement } from "../../state/arrays/displaced-elements.ts";
-import { indexesOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { indexesOf } from "../../state/jobs/element-id.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { expiredElement } from "../../state/store/displaced-elements.ts";
 import { jobIdOf, UUID } from "../compat/job-uuid.ts";
 import { expiredJob } from "../pipeline/errors.ts";
 

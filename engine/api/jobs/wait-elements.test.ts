@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { WaitElementsRequest } from "../../../proto/gen/nl/v1/calls.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
-import { elementId } from "../../state/arrays/element-id.ts";
+import { elementId } from "../../state/jobs/element-id.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { specOf, value } from "../testing/live-cluster.ts";

@@ -2,7 +2,7 @@ import { CallsService, type FinishedElement } from "../../../proto/gen/nl/v1/cal
 import { type Job, JobsService, ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
-import { indexesOf } from "../../state/arrays/element-id.ts";
+import { indexesOf } from "../../state/jobs/element-id.ts";
 import { type Call, callApi } from "../http/route.ts";
 import { isDenial } from "../pipeline/admit-caller.ts";
 

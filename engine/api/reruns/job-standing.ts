@@ -4,8 +4,8 @@ import { familyOf, memberOf } from "../../state/lineage/find-lineage.ts";
 import { isDue, type StepOutcome, stepOf } from "../../state/lineage/flow-outcome.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
 import { type Run, shapeOf } from "../../state/lineage/run.ts";
-import { changesOfJob } from "../../state/lineage/run-changes.ts";
 import { perState } from "../../state/per-state.ts";
+import { changesOfJob } from "../../state/runs/run-changes.ts";
 
 /** A list needs it for each job of a flow. */
 const jobCounts = perState(() => new Map<string, number>());

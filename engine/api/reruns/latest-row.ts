@@ -1,9 +1,8 @@
 import type { Job as JobMessage, JobOrigin } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
-import { isElement } from "../../state/flows/job-relations.ts";
-import { isSkipped } from "../../state/flows/skip-step.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { isElement, isSkipped } from "../../state/jobs/job-kinds.ts";
 import { firstFlowId } from "../../state/lineage/flow-chain.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
 import { newerRun, originalFlow, ownRuns } from "../../state/lineage/latest-runs.ts";

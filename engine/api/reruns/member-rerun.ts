@@ -2,7 +2,7 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { currentCommand } from "../../model/notes/run-changes.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { stepOf } from "../../state/lineage/flow-outcome.ts";
-import { changesOfFlow, hasPresentDefinition } from "../../state/lineage/run-changes.ts";
+import { changesOfFlow, hasPresentDefinition } from "../../state/runs/run-changes.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { ownerName } from "../access/as-owner.ts";

@@ -1,9 +1,9 @@
 import type { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { SelectedJob } from "../../../proto/gen/nl/v1/selection.ts";
-import { indexesOf } from "../../state/arrays/element-id.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { isElement } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { indexesOf } from "../../state/jobs/element-id.ts";
+import { isElement } from "../../state/jobs/job-kinds.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { laterLineages, newerRun } from "../../state/lineage/latest-runs.ts";

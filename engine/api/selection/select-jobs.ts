@@ -9,7 +9,7 @@ import { cleanLine, clip } from "../../lib/text/clean-text.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { WORDS_MAX } from "../../model/jobs/id-words.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { isElement } from "../../state/flows/job-relations.ts";
+import { isElement } from "../../state/jobs/job-kinds.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { runInSlices, type Sliced, scanJobs } from "../history/slices.ts";
 import { jobName } from "../history/spec-texts.ts";

@@ -9,10 +9,10 @@ import { parseSlurmId, SLURM_PREFIX, slurmJobId } from "../../model/ids.ts";
 import { enforcedLimit } from "../../model/jobs/here.ts";
 import { demandOf } from "../../scheduler/capacity.ts";
 import { idleNodes, type UnmetDemand } from "../../scheduler/unmet-demands.ts";
-import { expiredElement } from "../../state/arrays/displaced-elements.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { SPEC_FIELD, withoutFields } from "../../state/jobs/spec-wire-fields.ts";
+import { expiredElement } from "../../state/store/displaced-elements.ts";
 import type { ExpiredJob } from "../../state/store/expired-jobs.ts";
 
 /** Jobs from `sbatch` as compact rows: their specs have a script and a whole environment each. */

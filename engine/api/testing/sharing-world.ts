@@ -8,7 +8,7 @@ import type { RunFacts } from "../../model/jobs/run-facts.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { Role } from "../../security/identity.ts";
 import type { Job } from "../../state/cluster-state.ts";
-import { isArray } from "../../state/flows/job-relations.ts";
+import { isArray } from "../../state/jobs/job-kinds.ts";
 import { BACKFILL, rerunsSteps } from "../../state/schedules/backfill.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { job, nodeInfo, reportOf } from "../../state/testing/test-cluster.ts";

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import type { WatchFrame, WatchSnapshot } from "../../../proto/gen/nl/v1/watch.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
-import { elementId } from "../../state/arrays/element-id.ts";
+import { elementId } from "../../state/jobs/element-id.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { specOf } from "../testing/live-cluster.ts";

@@ -4,7 +4,7 @@ import { type AttemptId, type NodeId, parseAttemptId, type UnixMillis } from "..
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import { isReplicated } from "../../state/blobs/blob-index.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { type JobSource, sourceName, sourceOf } from "../../state/schedules/job-source.ts";
+import { type JobSource, sourceName, sourceOf } from "../../state/jobs/job-source.ts";
 import { UPLOAD_LIST } from "../../state/uploads/upload-list.ts";
 import { BlobsByAge } from "./blobs-by-age.ts";
 

@@ -3,8 +3,8 @@ import { admits } from "../../model/disk/new-artifacts.ts";
 import type { StoreLimit } from "../../model/disk/store-items.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
+import { sourceOf } from "../../state/jobs/job-source.ts";
 import { keptTest } from "../../state/retention/retention-rule.ts";
-import { sourceOf } from "../../state/schedules/job-source.ts";
 import { jobOfBlob } from "./holdings.ts";
 import { readStore, type StoreInput } from "./read-store.ts";
 

@@ -1,6 +1,6 @@
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { contentOfJob } from "../../state/flows/job-notifications.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import { contentOfJob } from "../../state/notifications/add-notifications.ts";
 import type { Notification } from "../../state/notifications/notification.ts";
 
 /** For a notification from below `PIPELINES_LEVEL`, which is lost if its job is removed. */

@@ -1,4 +1,5 @@
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import type { JobSource } from "../../state/jobs/job-source.ts";
 import {
   emptyTest,
   hasKeep,
@@ -7,7 +8,6 @@ import {
   unfinishedTimes,
 } from "../../state/retention/last-runs.ts";
 import { hasEmptyRuns, timeBefore } from "../../state/runs/read-runs.ts";
-import type { JobSource } from "../../state/schedules/job-source.ts";
 
 /** Jobs or their data, grouped by source. All sizes have the same unit. */
 type Evictable<T> = {

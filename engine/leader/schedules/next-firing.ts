@@ -3,12 +3,12 @@ import { afterLast, plannedInstant, plannedWall } from "../../calendar/planned-t
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
 import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../model/schedule.ts";
+import { fractionOf } from "../../state/hash/record-hash.ts";
 import { isAway } from "../../state/schedules/absence.ts";
 import { deferredTimes } from "../../state/schedules/deferred-times.ts";
 import type { FireSchedule } from "../../state/schedules/fire-schedule.ts";
 import { GRACE_MILLIS } from "../../state/schedules/put-schedule.ts";
 import type { EndedPause, Schedule } from "../../state/schedules/schedule.ts";
-import { fractionOf } from "../../state/snapshot/record-hash.ts";
 import { nextMissedPause } from "./paused-times.ts";
 
 /** `watchedSince` is when the schedule was created, or it or the cluster last resumed, if that is recorded. */

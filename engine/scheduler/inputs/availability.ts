@@ -3,8 +3,8 @@ import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import { hasCollectedFiles } from "../../state/blobs/attempt-data.ts";
 import { type BlobRecord, UNSEALED } from "../../state/blobs/blob.ts";
 import { isObjectMissing } from "../../state/blobs/object-store.ts";
+import { predatesRestore } from "../../state/cluster/restored-index.ts";
 import type { Attempt, ClusterView } from "../../state/cluster-state.ts";
-import { predatesRestore } from "../../state/snapshot/restored-index.ts";
 import { holdersOf, isReachable } from "./blob-holders.ts";
 
 /** The cluster at one point in time. */

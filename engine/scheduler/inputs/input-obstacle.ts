@@ -2,7 +2,7 @@ import { isOptionalPart } from "../../model/blobs/manifest.ts";
 import { omissionNote } from "../../model/blobs/omitted-artifacts.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
-import { isArray } from "../../state/flows/job-relations.ts";
+import { isArray } from "../../state/jobs/job-kinds.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { type OldApproval, oldApprovalBefore } from "../../state/lineage/approvals.ts";
 import { lineageOf, memberOf } from "../../state/lineage/find-lineage.ts";

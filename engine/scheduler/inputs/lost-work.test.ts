@@ -1,7 +1,7 @@
 import { expect, spyOn, test } from "bun:test";
 import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { ConcurrencyOverlap, JobSpec } from "../../model/job-spec.ts";
-import { elementId } from "../../state/arrays/element-id.ts";
+import { elementId } from "../../state/jobs/element-id.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { lineageOf } from "../../state/lineage/find-lineage.ts";
 import { job, node, specWith, TestCluster } from "../../state/testing/test-cluster.ts";

@@ -10,10 +10,10 @@ import {
 import { neverStarted } from "../../model/jobs/run-facts.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { activeMillis } from "../../state/cluster/pause.ts";
+import { predatesRestore } from "../../state/cluster/restored-index.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
-import { predatesRestore } from "../../state/snapshot/restored-index.ts";
 import { uploadList } from "../../state/uploads/upload-list.ts";
 import type { Situation } from "./availability.ts";
 import { liveServers, locationOf } from "./blob-holders.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { elementId } from "../arrays/element-id.ts";
 import type { CommandBody } from "../command.ts";
+import { elementId } from "../jobs/element-id.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";

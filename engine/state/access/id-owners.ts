@@ -1,8 +1,7 @@
 import type { JobId } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import type { Rejection, SubmittedFlow } from "../command.ts";
-import { flowById } from "../flows/flow.ts";
+import type { Rejection } from "../command.ts";
 
 /**
  * An id is also an idempotency key, and anyone can compute the id of another user's key. So only
@@ -21,24 +20,4 @@ export function rejectJobIds(
     if (!mayAccess({ principal }, job)) return { kind: "id-taken", id };
   }
   return null;
-}
-
-/** The id of a flow or of a schedule run, and the job ids that are derived from it. */
-type FlowIds = { readonly flowId: string; readonly jobIds: readonly JobId[] };
-
-export const idsOf = ({ flowId, jobs }: SubmittedFlow): FlowIds => ({
-  flowId,
-  jobIds: jobs.map(({ jobId }) => jobId),
-});
-
-export function rejectFlowIds(
-  view: ClusterView,
-  principal: string,
-  { flowId, jobIds }: FlowIds,
-): Rejection | null {
-  const known = flowById(view, flowId);
-  if (known !== undefined && !mayAccess({ principal }, known)) {
-    return { kind: "id-taken", id: flowId };
-  }
-  return rejectJobIds(view, principal, jobIds);
 }

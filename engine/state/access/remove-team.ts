@@ -1,10 +1,8 @@
 import { teamUser } from "../../model/users/team-name.ts";
-import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
 import { DEFAULT_RECEIVERS } from "../notifications/default-receivers.ts";
-import { SCHEDULE } from "../schedules/schedule.ts";
 import { revokeFormerMembers } from "./membership.ts";
 import { TEAM } from "./team.ts";
 
@@ -22,10 +20,8 @@ function applyRemoveTeam(applying: Applying, { name }: RemoveTeam): Outcome {
   const { state } = applying;
   if (!state.records(TEAM).has(name)) return applying.reject({ kind: "unknown-team", name });
   const owner = { principal: `user/${teamUser(name)}` };
-  const owned = [...state.records(SCHEDULE).values()].find((one) => mayAccess(owner, one));
-  if (owned !== undefined) {
-    return applying.reject({ kind: "team-has-schedules", name, id: owned.id });
-  }
+  const id = applying.upward.scheduleOwnedBy(state, owner);
+  if (id !== undefined) return applying.reject({ kind: "team-has-schedules", name, id });
   applying.remove(TEAM, name);
   applying.remove(DEFAULT_RECEIVERS, owner.principal);
   revokeFormerMembers(applying);

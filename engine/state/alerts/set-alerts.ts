@@ -4,9 +4,9 @@ import { ALERT_KINDS, type AlertKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
-import { addAlertNotifications } from "../notifications/add-notifications.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import { addAlertNotifications } from "./alert-notifications.ts";
 import {
   type ExaminedDeadline,
   healthOf,

@@ -1,7 +1,7 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
+import { addApprovalNotifications } from "../flows/job-notifications.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { addApprovalNotifications } from "../notifications/add-notifications.ts";
 import type { StoredJob } from "../store/state-store.ts";
 
 export const lacksApproval = ({ spec, approval }: StoredJob): boolean =>

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import type { ArraySpec } from "../../model/job-spec.ts";
 import type { Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { taskSpec } from "../jobs/task-spec.ts";
+import { taskSpec } from "../tasks/task-spec.ts";
 import { job, node, TestCluster } from "../testing/test-cluster.ts";
 import { ITEM_BUFFER } from "./item-buffer.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { taskSpec } from "../jobs/task-spec.ts";
+import { taskSpec } from "../tasks/task-spec.ts";
 import { job, TestCluster } from "../testing/test-cluster.ts";
 
 const PART: Partial<JobSpec> = {

@@ -3,6 +3,7 @@ import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { isElement } from "../jobs/job-kinds.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import {
   failedDependencies,
@@ -23,7 +24,6 @@ import {
   stepDependencies,
 } from "./flow-progress.ts";
 import { endOfStep } from "./flow-state.ts";
-import { isElement } from "./job-relations.ts";
 import { skipStep } from "./skip-step.ts";
 import { forgetStepGraph, stepGraph } from "./step-graph.ts";
 

@@ -3,10 +3,10 @@ import { isJobId, type JobId } from "../../model/ids.ts";
 import { renameItemsSource } from "../../model/job-fields/items-from.ts";
 import { type JobSpec, secretsOf } from "../../model/job-spec.ts";
 import { orderByNeeds } from "../../model/triggers/order-by-needs.ts";
-import { elementId } from "../arrays/element-id.ts";
-import type { SubmittedFlow } from "../command.ts";
+import { elementId } from "../jobs/element-id.ts";
+import type { RerunCause } from "../jobs/rerun-fields.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
-import type { RerunCause } from "../lineage/run-record.ts";
+import type { SubmittedFlow } from "./submitted-flow.ts";
 
 export type NamedSpec = {
   readonly name: string;

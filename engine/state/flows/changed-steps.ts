@@ -1,6 +1,6 @@
 import type { JobId } from "../../model/ids.ts";
 import type { Job } from "../cluster-state.ts";
-import { isElement } from "./job-relations.ts";
+import { isElement } from "../jobs/job-kinds.ts";
 
 /** Sorts the changed jobs of one entry by flow. The list may grow between calls. */
 export class ChangedSteps {

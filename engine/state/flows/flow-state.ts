@@ -2,10 +2,10 @@ import type { JobId } from "../../model/ids.ts";
 import type { Condition, JobSpec } from "../../model/job-spec.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { isSkipped } from "../jobs/job-kinds.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import type { Flow, FlowMember } from "./flow.ts";
 import type { Step, StepStatus } from "./flow-progress.ts";
-import { isSkipped } from "./skip-step.ts";
 
 export type FlowState = "running" | "completed" | "failed" | "cancelled";
 

@@ -2,14 +2,14 @@ import { describe, expect, spyOn, test } from "bun:test";
 import type { JobId } from "../../model/ids.ts";
 import type { ArraySpec, ConcurrencyOverlap, JobSpec, NotifyWhen } from "../../model/job-spec.ts";
 import { LIMITS } from "../../model/limits.ts";
-import { elementId } from "../arrays/element-id.ts";
-import type { SubmittedFlow } from "../command.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
+import { elementId } from "../jobs/element-id.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
 import { job, node, specWith, TestCluster } from "../testing/test-cluster.ts";
 import { FLOW } from "./flow.ts";
+import type { SubmittedFlow } from "./submitted-flow.ts";
 
 const cluster = (): TestCluster => new TestCluster({ nodes: 2 });
 

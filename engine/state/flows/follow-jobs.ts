@@ -1,28 +1,23 @@
-import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { JobId } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
-import { noteJobEnd } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import { lacksApproval, requestApproval } from "../approvals/request-approval.ts";
 import { beginArray, noteElementBegin, noteElementEnd } from "../arrays/arrays.ts";
 import type { JobState } from "../cluster-state.ts";
-import type { ClusterState } from "../create-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { addDeadLetter } from "../jobs/dead-letters.ts";
 import { endJob } from "../jobs/end-job.ts";
+import { isElement, isSkipped } from "../jobs/job-kinds.ts";
+import { reasonToWait } from "../jobs/reason-to-wait.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { addNotifications } from "../notifications/add-notifications.ts";
-import { recordJobEnd } from "../runs/follow-run.ts";
-import { jobAhead, jobsInTurn, setFlowDeadline } from "../schedules/delivery-turns.ts";
-import type { ScheduleKey } from "../schedules/scheduled-jobs.ts";
-import { wasWithdrawn } from "../schedules/withdraw-run.ts";
-import type { StoredJob } from "../store/state-store.ts";
+import type { StateStore, StoredJob } from "../store/state-store.ts";
 import { advanceFlow, type FlowChange, runningStep } from "./advance-flow.ts";
 import { ChangedSteps } from "./changed-steps.ts";
 import { failStranded } from "./fail-stranded.ts";
 import { isStepFinished } from "./flow-progress.ts";
-import { isElement } from "./job-relations.ts";
+import { addNotifications } from "./job-notifications.ts";
 import { isInUnneededBranch, wasNotNeeded } from "./not-needed.ts";
-import { isSkipped, skipStep } from "./skip-step.ts";
+import { skipStep } from "./skip-step.ts";
 
 /**
  * Propagates job changes: dependents start or fail, a concurrency key passes to the next job, an
@@ -57,24 +52,13 @@ function followEnd(applying: Applying, job: StoredJob, changedSteps: ChangedStep
   if (running !== null && !isStepFinished(running.step)) {
     followFlow(applying, { ...running, changed: changedSteps.take(running.flow.id) });
   }
-  recordJobEnd(applying, job);
-  const isAlerted = noteJobEnd(applying, job);
+  const { upward } = applying;
+  const isAlerted = upward.onJobEnd(applying, job);
   if (job.state === "failed" && !mayFail(job)) addDeadLetter(applying, job);
-  if (!isSkipped(job) && !wasWithdrawn(applying.state, job))
+  if (!isSkipped(job) && !upward.wasWithdrawn(applying.state, job))
     addNotifications(applying, job, isAlerted);
   followDependents(applying, job);
-  const { scheduled } = job;
-  if (scheduled)
-    passTurnOn(applying, { id: scheduled.schedule, createdIndex: scheduled.createdIndex });
-}
-
-/** Call when a job of the schedule has finished, or its definition has changed. */
-export function passTurnOn(applying: Applying, schedule: ScheduleKey): void {
-  for (const { id } of jobsInTurn(applying, schedule)) {
-    setFlowDeadline(applying, id);
-    const job = applying.state.jobs.get(id);
-    if (job?.reason === "blocked") reconsider(applying, job);
-  }
+  upward.afterDependents(applying, job);
 }
 
 const mayFail = ({ spec }: StoredJob): boolean => spec.relates && specOf(spec).allowFailure;
@@ -123,7 +107,7 @@ export function reconsider(applying: Applying, job: StoredJob): void {
     });
     return;
   }
-  if (obstacle !== null || (job.run === null && jobAhead(state, job))) return;
+  if (obstacle !== null || (job.run === null && applying.upward.awaitsTurn(state, job))) return;
   if (isInUnneededBranch(state, spec.after, running)) {
     skipStep(applying, job, "all of its dependencies were skipped");
   } else if (lacksApproval(job)) requestApproval(applying, job);
@@ -140,10 +124,6 @@ function unblock(applying: Applying, job: StoredJob): void {
   else applying.putJob({ ...job, reason: reasonToWait(job, at), updatedIndex: index });
 }
 
-/** The pending reason of a job that is neither held nor blocked. */
-export const reasonToWait = ({ run }: StoredJob, at: UnixMillis): "queued" | "backoff" =>
-  (run?.notBefore ?? 0) <= at ? "queued" : "backoff";
-
 function passKeyOn(applying: Applying, job: StoredJob): void {
   const key = specOf(job.spec).concurrency?.key;
   if (key === undefined) return;
@@ -156,10 +136,7 @@ function passKeyOn(applying: Applying, job: StoredJob): void {
 }
 
 /** Null if all dependencies are satisfied. */
-function obstacleIn(
-  state: ClusterState,
-  after: readonly Dependency[],
-): "passing" | "lasting" | null {
+function obstacleIn(state: StateStore, after: readonly Dependency[]): "passing" | "lasting" | null {
   let isPassing = false;
   for (const dependency of after) {
     const end = finalState(state, dependency.job as JobId);
@@ -170,7 +147,7 @@ function obstacleIn(
 }
 
 /** Null if the job is unfinished. A job without a tombstone finished long ago, result unknown. */
-function finalState(state: ClusterState, id: JobId): JobState | null {
+function finalState(state: StateStore, id: JobId): JobState | null {
   const job = state.jobs.get(id);
   if (job !== undefined) return isJobFinished(job) ? job.state : null;
   return state.expired(id)?.state ?? "cancelled";
@@ -179,7 +156,7 @@ function finalState(state: ClusterState, id: JobId): JobState | null {
 const suits = ({ when }: Dependency, end: JobState): boolean =>
   when === "any" || (end === "completed") === (when !== "failure");
 
-function whyNever(state: ClusterState, after: readonly Dependency[]): string {
+function whyNever(state: StateStore, after: readonly Dependency[]): string {
   for (const dependency of after) {
     const id = dependency.job as JobId;
     const end = finalState(state, id);

@@ -1,11 +1,11 @@
 import type { JobId } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import type { ClusterView } from "../cluster-state.ts";
+import { isSkipped } from "../jobs/job-kinds.ts";
 import type { RunningStep } from "./advance-flow.ts";
 import { stepOutcomes } from "./failed-dependencies.ts";
 import { flowById } from "./flow.ts";
 import { stepDependencies } from "./flow-progress.ts";
-import { isSkipped } from "./skip-step.ts";
 import { stepGraph } from "./step-graph.ts";
 
 /**

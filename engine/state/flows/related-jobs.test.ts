@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { JobId } from "../../model/ids.ts";
 import type { ArraySpec, ConcurrencyOverlap, JobSpec } from "../../model/job-spec.ts";
-import { elementId } from "../arrays/element-id.ts";
+import { elementId } from "../jobs/element-id.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { restoreState } from "../snapshot/restore-state.ts";
 import { decodeState } from "../snapshot/state-loader.ts";

@@ -1,7 +1,8 @@
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { ClusterView, Job } from "../cluster-state.ts";
+import type { ClusterView } from "../cluster-state.ts";
 import { endJob } from "../jobs/end-job.ts";
+import { isSkipped } from "../jobs/job-kinds.ts";
 import type { StoredJob } from "../store/state-store.ts";
 
 /**
@@ -11,8 +12,6 @@ import type { StoredJob } from "../store/state-store.ts";
 export function skipStep(applying: Applying, job: StoredJob, detail: string): void {
   endJob(applying, job, { state: "cancelled", reason: "skipped", detail });
 }
-
-export const isSkipped = ({ reason }: Pick<Job, "reason">): boolean => reason === "skipped";
 
 /** Whether a job, stored or deleted, exited with its `empty_on_exit`. No other skipped job has run. */
 export function hasExitedEmpty(view: ClusterView, id: JobId): boolean {

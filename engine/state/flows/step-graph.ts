@@ -1,5 +1,5 @@
 import type { JobId } from "../../model/ids.ts";
-import { RecordHasher } from "../snapshot/record-hasher.ts";
+import { RecordHasher } from "../hash/record-hasher.ts";
 import type { Flow } from "./flow.ts";
 import { type FlowProgress, STEP_FIELD, stepDependencies } from "./flow-progress.ts";
 

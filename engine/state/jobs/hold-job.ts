@@ -1,10 +1,9 @@
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { reasonToWait, reconsider } from "../flows/follow-jobs.ts";
-import { isElement } from "../flows/job-relations.ts";
 import type { LogCommand } from "../log-command.ts";
-import { jobAhead, setFlowDeadline } from "../schedules/delivery-turns.ts";
+import { isElement } from "./job-kinds.ts";
+import { reasonToWait } from "./reason-to-wait.ts";
 
 type HoldJob = { readonly kind: "hold-job"; readonly jobId: JobId };
 
@@ -45,11 +44,11 @@ function applyReleaseJob(applying: Applying, { jobId }: ReleaseJob): Outcome {
   }
   if (job.reason !== "held") return applying.done(true);
   const relates =
-    (job.spec.relates || jobAhead(applying.state, job) !== undefined) && !isElement(job);
+    (job.spec.relates || applying.upward.awaitsTurn(applying.state, job)) && !isElement(job);
   const reason = relates ? "blocked" : reasonToWait(job, applying.at);
   const released = { ...job, reason, updatedIndex: applying.index } as const;
   applying.putJob(released);
-  if (job.runCause === "webhook") setFlowDeadline(applying, jobId);
-  if (relates) reconsider(applying, released);
+  applying.upward.onRelease(applying, job);
+  if (relates) applying.upward.reconsider(applying, released);
   return applying.done();
 }

@@ -17,8 +17,6 @@ import type { Index, JobId } from "../../model/ids.ts";
 import type { Approval } from "../../model/jobs/approval.ts";
 import type { RunCause } from "../../model/triggers/triggers.ts";
 import type { Attempt } from "../cluster-state.ts";
-import type { RerunCause } from "../lineage/run-record.ts";
-import { SCHEDULE_LINK } from "../schedules/schedule-link.ts";
 import { LaterFields } from "../store/later-fields.ts";
 import type { Anchor } from "../store/pending-queue.ts";
 import type { RecordOf } from "../store/record-fields.ts";
@@ -35,6 +33,8 @@ import {
   text,
   word,
 } from "../store/record-fields.ts";
+import type { RerunCause } from "./rerun-fields.ts";
+import { SCHEDULE_LINK } from "./schedule-link.ts";
 
 /** Links to other jobs that are not part of the spec. */
 export type JobLinks = {
@@ -56,6 +56,8 @@ export type Elements = {
   readonly failed: number;
   readonly cancelled: number;
 };
+
+export const NO_LINKS: JobLinks = { flow: "", rerunOf: "", array: "", index: 0, elements: null };
 
 const links: Field<JobLinks | null> = {
   write(writer, value) {

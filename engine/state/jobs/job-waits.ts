@@ -2,9 +2,9 @@ import { addToSet, removeFromSet } from "../../lib/collections/set-map.ts";
 import type { JobId, NodeId, UnixMillis } from "../../model/ids.ts";
 import { lacksItems } from "../../model/job-fields/items-from.ts";
 import { awaitsApproval } from "../../model/jobs/approval.ts";
-import { itemOf } from "../arrays/element-id.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import type { StoredJob } from "../store/state-store.ts";
+import { itemOf } from "./element-id.ts";
 import { pendingDeadline } from "./pending-deadline.ts";
 import { specOf } from "./spec-of.ts";
 

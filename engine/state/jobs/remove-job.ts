@@ -1,8 +1,6 @@
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { evictTombstones } from "../lineage/evict-tombstones.ts";
-import { deleteEmptyFlows, flowsKeptBy } from "../lineage/flow-lifetime.ts";
 import type { LogCommand } from "../log-command.ts";
 import { isJobFinished } from "./attempts/attempt-lifecycle.ts";
 
@@ -29,9 +27,9 @@ function applyRemoveJob(applying: Applying, { jobId }: RemoveJob): Outcome {
   }
   const by = state.neededBy(job);
   if (by !== null) return applying.reject({ kind: "still-needed", jobId, by });
-  const flowIds = flowsKeptBy(state, [job]);
+  const flowIds = applying.upward.flowsKeptBy(state, [job]);
   applying.removeJob(job, "request");
-  deleteEmptyFlows(applying, flowIds);
-  evictTombstones(state);
+  applying.upward.deleteEmptyFlows(applying, flowIds);
+  applying.upward.evictTombstones(state);
   return applying.done();
 }

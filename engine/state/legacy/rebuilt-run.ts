@@ -1,9 +1,11 @@
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import { isFull, newestWithin } from "../../model/limits.ts";
 import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
-import { elementId } from "../arrays/element-id.ts";
+import { predatesRestore } from "../cluster/restored-index.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { FLOW, flowById } from "../flows/flow.ts";
+import { elementId } from "../jobs/element-id.ts";
+import type { ScheduleKey } from "../jobs/schedule-link.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { familyOf } from "../lineage/find-lineage.ts";
 import { isPartialRerun, lastFlow } from "../lineage/flow-chain.ts";
@@ -20,8 +22,6 @@ import {
 } from "../runs/scheduled-run.ts";
 import { BACKFILL } from "../schedules/backfill.ts";
 import type { Firing, Schedule } from "../schedules/schedule.ts";
-import type { ScheduleKey } from "../schedules/scheduled-jobs.ts";
-import { predatesRestore } from "../snapshot/restored-index.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import { backfilledUntil, mayReplaceFiring, mayReplaceStored } from "./deleted-backfill.ts";
 import { type RunOutcome, stateWithoutFlow } from "./run-outcome-8.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import { ACCESS_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
-import { elementId } from "../arrays/element-id.ts";
+import { elementId } from "../jobs/element-id.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { taskSpec } from "../jobs/task-spec.ts";
+import { taskSpec } from "../tasks/task-spec.ts";
 import { job, node, reportOf } from "../testing/test-cluster.ts";
 import { minute, putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
 import { storedRunsAt } from "./stored-runs.ts";

@@ -1,9 +1,9 @@
 import type { JobId } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
-import { elementId, itemOf } from "../arrays/element-id.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { elementId, itemOf } from "../jobs/element-id.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { excludesFailure, type WrittenConditions, writtenConditions } from "./conditions.ts";
 import { memberOf } from "./find-lineage.ts";

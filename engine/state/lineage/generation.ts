@@ -1,8 +1,8 @@
 import { assert } from "../../lib/assert.ts";
 import type { JobId } from "../../model/ids.ts";
-import { elementId, indexesOf } from "../arrays/element-id.ts";
 import type { ClusterView, Job, JobState } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { elementId, indexesOf } from "../jobs/element-id.ts";
 import type { Elements } from "../jobs/job-fields.ts";
 import { isRecomputation, type Run, type Shape, shapeOf } from "./run.ts";
 import { NO_ELEMENTS } from "./run-record.ts";

@@ -1,10 +1,11 @@
 import type { Index, JobId } from "../../model/ids.ts";
 import type { ArraySpec } from "../../model/job-spec.ts";
 import type { ClusterView, Job, JobState } from "../cluster-state.ts";
-import { hasExitedEmpty, isSkipped } from "../flows/skip-step.ts";
+import { hasExitedEmpty } from "../flows/skip-step.ts";
 import type { Elements } from "../jobs/job-fields.ts";
+import { isSkipped } from "../jobs/job-kinds.ts";
+import type { RerunCause } from "../jobs/rerun-fields.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import type { RerunCause } from "./run-record.ts";
 
 /** One run of a job, whether it is stored or has been deleted. An element is part of its array's. */
 export type Run = {

@@ -1,5 +1,6 @@
 import type { ClusterView } from "../cluster-state.ts";
-import type { Rejection, SubmittedFlow } from "../command.ts";
+import type { Rejection } from "../command.ts";
+import type { SubmittedFlow } from "../flows/submitted-flow.ts";
 import { lineageOf } from "./find-lineage.ts";
 
 /** The same work would run twice at a time. Apply checks it too, because two requests can race. */

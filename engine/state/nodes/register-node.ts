@@ -3,9 +3,9 @@ import { hostNameOf } from "../../model/node/node-labels.ts";
 import type { Applying } from "../applying.ts";
 import { wasRemoved } from "../cluster/worker-names.ts";
 import type { Outcome, RegisterNode, Rejection } from "../command.ts";
-import type { ClusterState } from "../create-state.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
+import type { StateStore } from "../store/state-store.ts";
 import { stillAdopted } from "./adopt-retention.ts";
 import { reviewExemption } from "./lease-exemption.ts";
 import { NODE_ROLES } from "./node-role.ts";
@@ -53,7 +53,7 @@ function applyRegisterNode(applying: Applying, command: RegisterNodeBody): Outco
   return applying.done(known?.registered ?? false);
 }
 
-function rejectionFor(state: ClusterState, node: RegisterNode): Rejection | null {
+function rejectionFor(state: StateStore, node: RegisterNode): Rejection | null {
   const known = state.nodes.get(node.nodeId);
   // The level rises without personal workers, so they may be older.
   if (node.featureLevel < state.featureLevel && known?.owner === undefined) {
@@ -66,11 +66,7 @@ function rejectionFor(state: ClusterState, node: RegisterNode): Rejection | null
 }
 
 /** A job with `here` names its machine, so it would alternate between two that have one name. */
-function rejectionForHost(
-  state: ClusterState,
-  owner: string,
-  node: RegisterNode,
-): Rejection | null {
+function rejectionForHost(state: StateStore, owner: string, node: RegisterNode): Rejection | null {
   const namesake = workersOf(state, owner)
     .filter(({ id, registered, seat }) => id !== node.nodeId && registered && seat !== "leaving")
     .find((other) => hostNameOf(other) === hostNameOf(node));
@@ -79,7 +75,7 @@ function rejectionForHost(
 
 /** A worker can be added by registering. A server must join first to get its peer id. */
 function rejectionForUnknown(
-  state: ClusterState,
+  state: StateStore,
   { nodeId, peerId }: RegisterNode,
 ): Rejection | null {
   if (wasRemoved(state, nodeId)) return { kind: "removed-node", nodeId };

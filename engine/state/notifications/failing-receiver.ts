@@ -3,11 +3,11 @@ import type { UnixMillis } from "../../model/ids.ts";
 import type { Notify } from "../../model/job-spec.ts";
 import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { hashBytes } from "../snapshot/record-hash.ts";
+import { nodeReceiver } from "../events/node-receiver.ts";
+import { hashBytes } from "../hash/record-hash.ts";
 import type { RecordOf } from "../store/record-fields.ts";
 import { flag, number, omittable, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
-import { namedReceivers } from "./named-receivers.ts";
 
 /** A receiver whose last delivery failed. The next successful delivery removes the record. */
 type FailingReceiver = RecordOf<typeof FIELDS>;
@@ -47,8 +47,14 @@ export function receiverId(owner: string, { to, secret }: Pick<Notify, "to" | "s
 }
 
 /** The ids of the receivers that an owner's schedules or settings name. */
-export const namedReceiverIds = (view: ClusterView, owner: string): ReadonlySet<string> =>
-  new Set(namedReceivers(view, owner).map((one) => receiverId(owner, one)));
+export function namedReceiverIds(view: ClusterView, owner: string): ReadonlySet<string> {
+  const ofNodes = nodeReceiver(view);
+  const named = [
+    ...(ofNodes?.principal === owner ? [ofNodes] : []),
+    ...view.upward.receiversOfSchedules(view, owner),
+  ];
+  return new Set(named.map((one) => receiverId(owner, one)));
+}
 
 /**
  * The receivers that `nl status` and the metrics report, most recent failure first. One that has

@@ -1,12 +1,12 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
+import { sourceName } from "../jobs/job-source.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { timesOfCompleteSteps } from "../legacy/complete-steps.ts";
 import { perState } from "../per-state.ts";
 import { EARLIER_SUCCESS, SCHEDULED_RUN } from "../runs/scheduled-run.ts";
-import { sourceName } from "../schedules/job-source.ts";
 import type { Schedule } from "../schedules/schedule.ts";
-import type { Series, SeriesName } from "./series-index.ts";
+import type { Series, SeriesName } from "../store/series-index.ts";
 import { storedFiles } from "./stored-files.ts";
 
 /**

@@ -1,10 +1,10 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
+import type { JobSource } from "../jobs/job-source.ts";
 import { finishTime, mayExpire } from "../lineage/retention.ts";
 import { hasEmptyRuns } from "../runs/read-runs.ts";
 import { historyOf } from "../runs/run-history.ts";
-import type { JobSource } from "../schedules/job-source.ts";
 import type { Schedule } from "../schedules/schedule.ts";
 import {
   hasKeep,

@@ -4,7 +4,7 @@ import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { CONTENT_BYTES_MIN, missingPatterns, UNKNOWN_SHARE } from "../legacy/complete-steps.ts";
 import { tasksOf } from "../runs/run-attempts.ts";
-import type { SeriesMember, StoredFiles } from "./series-index.ts";
+import type { SeriesMember, StoredFiles } from "../store/series-index.ts";
 
 /** The series of which these jobs have files. With reruns, a time can be listed twice in one. */
 export function storedFiles(view: ClusterView, jobs: readonly Job[]): StoredFiles {

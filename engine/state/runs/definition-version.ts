@@ -1,6 +1,6 @@
+import { hashBytes } from "../hash/record-hash.ts";
+import { RecordHasher } from "../hash/record-hasher.ts";
 import type { Schedule } from "../schedules/schedule.ts";
-import { hashBytes } from "../snapshot/record-hash.ts";
-import { RecordHasher } from "../snapshot/record-hasher.ts";
 
 const versions = new WeakMap<Schedule["jobs"], string>();
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { isRestricted } from "../../model/jobs/restricted.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { taskSpec } from "../jobs/task-spec.ts";
+import { taskSpec } from "../tasks/task-spec.ts";
 import { job } from "../testing/test-cluster.ts";
 import { minute, putNightly, TestSchedule } from "../testing/test-schedule.ts";
 import { BACKFILL, type BackfillPlan, WHOLE_RUNS } from "./backfill.ts";

@@ -3,11 +3,12 @@ import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { RUNNING_FLOW } from "../flows/flow.ts";
+import { reconsider } from "../flows/follow-jobs.ts";
+import type { ScheduleKey } from "../jobs/schedule-link.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
-import type { ScheduleKey } from "./scheduled-jobs.ts";
 
 /**
  * A delivery was acknowledged, so `overlap` can neither skip nor replace it. Its jobs are submitted at
@@ -50,8 +51,17 @@ function takesTurns(view: ClusterView, { id }: ScheduleKey): boolean {
   return schedule.overlap !== "allow" && !hasKey;
 }
 
+/** Call when a job of the schedule has finished, or its definition has changed. */
+export function passTurnOn(applying: Applying, schedule: ScheduleKey): void {
+  for (const { id } of jobsInTurn(applying, schedule)) {
+    setFlowDeadline(applying, id);
+    const job = applying.state.jobs.get(id);
+    if (job?.reason === "blocked") reconsider(applying, job);
+  }
+}
+
 /** The blocked jobs of deliveries that no earlier run holds up. They may wait for something else. */
-export function jobsInTurn({ state }: Applying, key: ScheduleKey): readonly StoredJob[] {
+function jobsInTurn({ state }: Applying, key: ScheduleKey): readonly StoredJob[] {
   if (state.featureLevel < DELIVERY_TURNS_LEVEL) return [];
   const isInTurn = (job: StoredJob): boolean =>
     job.runCause === "webhook" &&

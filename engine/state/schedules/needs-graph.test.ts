@@ -83,7 +83,12 @@ describe("in a chain of needs that is ten times as long", () => {
 
 describe("the schedules that need another", () => {
   const needing = (view: ClusterView): readonly (readonly string[])[] =>
-    ["a", "b"].map((name) => view.needs.dependents(name).map(({ id }) => id));
+    ["a", "b"].map((name) =>
+      view
+        .index(SCHEDULE)
+        .dependents(name)
+        .map(({ id }) => id),
+    );
 
   /** Its schedules gained their needs in another order than they were created in. */
   function edited(): Schedules {

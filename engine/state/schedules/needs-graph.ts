@@ -20,7 +20,7 @@ export function rejectNeeds(
   const schedules = view.records(SCHEDULE);
   // The stored schedules have no cycle, so only a new need of a needed schedule can close one.
   const added = needs.filter((one) => !schedules.get(name)?.needs?.includes(one));
-  const isNeeded = added.includes(name) || view.needs.dependents(name).length > 0;
+  const isNeeded = added.includes(name) || view.index(SCHEDULE).dependents(name).length > 0;
   const order = orderByNeeds(isNeeded ? [name] : [], (one) => {
     if (one === name) return added;
     return planned.has(one) ? [] : schedules.get(one)?.needs;
@@ -54,14 +54,20 @@ function rejectWithoutTimes(
 
 /** The schedules that have a valid need of this one. */
 export const dependents = (view: ClusterView, needed: NeedParty): readonly Schedule[] =>
-  view.needs.dependents(needed.id).filter((other) => mayNeed(view, other, needed));
+  view
+    .index(SCHEDULE)
+    .dependents(needed.id)
+    .filter((other) => mayNeed(view, other, needed));
 
 /** Only these can block an edit or a removal, because the owner cannot change a colleague's needs. */
 export const ownDependents = (
   view: ClusterView,
   { id, principal }: NeedParty,
 ): readonly Schedule[] =>
-  view.needs.dependents(id).filter((other) => other.principal === principal);
+  view
+    .index(SCHEDULE)
+    .dependents(id)
+    .filter((other) => other.principal === principal);
 
 /** The timing as the owner defined it. */
 export const declaredTiming = (

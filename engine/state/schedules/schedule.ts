@@ -35,8 +35,9 @@ import {
   text,
   word,
 } from "../store/record-fields.ts";
-import { recordKind } from "../store/record-kind.ts";
+import { indexedKind, recordKind } from "../store/record-kind.ts";
 import { type InProject, PROJECT_FIELD } from "../stored-project.ts";
+import { NeedsIndex } from "./needs-index.ts";
 
 /** A job that a schedule submits. Its id is chosen at each firing. */
 export type ScheduledJob = {
@@ -218,11 +219,14 @@ const FIELDS = {
   origin: omittable(ORIGIN_LEVEL, word()),
 };
 
-export const SCHEDULE = recordKind<Schedule>({
-  name: "schedule",
-  number: 30,
-  level: 3,
-  deletion: "by-command",
-  isRestored: true,
-  fields: FIELDS,
-});
+export const SCHEDULE = indexedKind(
+  recordKind<Schedule>({
+    name: "schedule",
+    number: 30,
+    level: 3,
+    deletion: "by-command",
+    isRestored: true,
+    fields: FIELDS,
+  }),
+  () => new NeedsIndex(),
+);

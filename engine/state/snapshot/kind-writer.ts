@@ -1,6 +1,6 @@
 import { assert } from "../../lib/assert.ts";
 import type { KindRecords } from "../store/kind-table.ts";
-import type { ByteWriter } from "./snapshot-bytes.ts";
+import type { ByteWriter } from "../store/snapshot-bytes.ts";
 
 /**
  * Writes the records of several kinds in sequence. Each kind but nodes is prefixed by its number.

@@ -1,6 +1,6 @@
 import { crc32c } from "../../lib/bytes/crc32c.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import type { ByteWriter, Chunk } from "./snapshot-bytes.ts";
+import type { ByteWriter, Chunk } from "../store/snapshot-bytes.ts";
 
 /**
  * The container format of all snapshots, including the bootstrap snapshot:

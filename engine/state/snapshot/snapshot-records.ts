@@ -22,48 +22,29 @@ import type {
   JobRun,
   JobState,
 } from "../cluster-state.ts";
-import type { AttemptFields } from "../jobs/job-fields.ts";
-import { RUN_RECORD } from "../lineage/run-record.ts";
-import type { ExpiredJob, ExpiryRule } from "../store/expired-jobs.ts";
-import type { NewJob, StoredJob } from "../store/state-store.ts";
-import { enumNamesOf, readEnum } from "./enum-numbers.ts";
 import {
   CAUSE_NUMBERS,
   OUTPUTS_NUMBERS,
   REASON_NUMBERS,
   RULE_NUMBERS,
   STATE_NUMBERS,
-} from "./record-hash.ts";
-import type { ByteReader, ByteWriter } from "./snapshot-bytes.ts";
+} from "../hash/record-hash.ts";
+import type { AttemptFields } from "../jobs/job-fields.ts";
+import { RUN_RECORD } from "../jobs/rerun-fields.ts";
+import { enumNamesOf, readEnum } from "../store/enum-numbers.ts";
+import type { ExpiredJob, ExpiryRule } from "../store/expired-jobs.ts";
+import type { SnapshotEnd, SnapshotHead } from "../store/record-walk.ts";
+import type { ByteReader, ByteWriter } from "../store/snapshot-bytes.ts";
+import type { NewJob, StoredJob } from "../store/state-store.ts";
 import type { NumberedSpecs } from "./spec-numbers.ts";
 
 /**
  * The snapshot encoding of jobs, attempts, the header and the trailer. Each `write` is followed by
- * its `read`. Other kinds are listed in `store/record-kinds.ts`. The layout depends on the
+ * its `read`. Other kinds are listed in `record-kinds.ts`. The layout depends on the
  * cluster's feature level (`later-fields.ts`).
  */
 
 /** The first frame: the values outside any record. */
-export type SnapshotHead = {
-  readonly featureLevel: number;
-  readonly clusterId: string;
-  readonly clusterName: string;
-  readonly appliedIndex: Index;
-  readonly appliedAt: UnixMillis;
-  readonly nextPeerId: PeerId;
-};
-
-/** The last frame: record counts and the hash, to verify what was read. */
-export type SnapshotEnd = {
-  /** The count of each kind of feature level 1, in declaration order. */
-  readonly firstKinds: readonly number[];
-  readonly jobs: number;
-  readonly attempts: number;
-  readonly stateHash: string;
-  /** The total count of all other kinds. */
-  readonly others: number;
-};
-
 const FIRST_KINDS = 3;
 
 /**

@@ -2,13 +2,14 @@ import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { isJobId } from "../../model/ids.ts";
+import { UPWARD_CALLS } from "../call-table.ts";
 import type { ClusterState } from "../create-state.ts";
 import { ATTEMPT_FIELDS, JOB_FIELDS } from "../jobs/job-fields.ts";
 import { NODE } from "../nodes/node.ts";
+import { RECORD_KINDS } from "../record-kinds.ts";
 import type { RecordKind } from "../store/record-kind.ts";
-import { RECORD_KINDS } from "../store/record-kinds.ts";
+import { ByteReader } from "../store/snapshot-bytes.ts";
 import { StateStore, type StoredJob } from "../store/state-store.ts";
-import { ByteReader } from "./snapshot-bytes.ts";
 import { damaged, type Frame, FrameCutter, SECTIONS } from "./snapshot-frames.ts";
 import {
   JOB_TAGS,
@@ -115,6 +116,7 @@ export class StateLoader {
       ...head,
       lookupSeed: this.#lookupSeed,
       kinds: this.#kinds,
+      upward: UPWARD_CALLS,
     });
     this.#state.setNextPeerId(head.nextPeerId);
     this.#frame = null;

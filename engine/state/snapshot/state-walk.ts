@@ -4,9 +4,9 @@ import type { Attempt } from "../cluster-state.ts";
 import type { ClusterState } from "../create-state.ts";
 import { ATTEMPT_FIELDS, JOB_FIELDS } from "../jobs/job-fields.ts";
 import { firstOrdinalOf, ordinalOf } from "../store/pending-queue.ts";
+import type { RecordWalk } from "../store/record-walk.ts";
+import { ByteWriter, type Chunk } from "../store/snapshot-bytes.ts";
 import { KindWriter } from "./kind-writer.ts";
-import type { RecordWalk } from "./record-walk.ts";
-import { ByteWriter, type Chunk } from "./snapshot-bytes.ts";
 import {
   closeFrame,
   FRAME_BYTES,

@@ -2,7 +2,7 @@ import { assert } from "../../lib/assert.ts";
 import { BASE32, JOB_ID_LENGTH, type JobId, type UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
 import type { JobReason, JobState } from "../cluster-state.ts";
-import type { RunRecord } from "../lineage/run-record.ts";
+import type { RunRecord } from "../jobs/rerun-fields.ts";
 import { SlotIndex } from "./slot-index.ts";
 
 /** Why a job was deleted: its age, lack of capacity (`room`), or a user's request. */

@@ -1,7 +1,7 @@
 import { assert } from "../../lib/assert.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Job } from "../cluster-state.ts";
-import { type JobSource, sourceName, sourceOf } from "../schedules/job-source.ts";
+import { type JobSource, sourceName, sourceOf } from "../jobs/job-source.ts";
 import type { RecordTable } from "./record-table.ts";
 import { NO_SLOT, SlotLists } from "./slot-lists.ts";
 

@@ -1,9 +1,9 @@
 import { addCount } from "../../lib/collections/add-count.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Attempt, Job, QueuedJob } from "../cluster-state.ts";
-import { isElement } from "../flows/job-relations.ts";
 import { isQueued } from "../jobs/attempts/assigned-ahead.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { isElement } from "../jobs/job-kinds.ts";
 import { quotaSubjectsOf } from "../quotas/quota.ts";
 import { OwnerTurns } from "./owner-turns.ts";
 

@@ -1,6 +1,6 @@
 import type { Job, JobCounts, JobState, SkippedCounts } from "../cluster-state.ts";
-import { isSkipped } from "../flows/skip-step.ts";
 import type { JobLinks } from "../jobs/job-fields.ts";
+import { isSkipped } from "../jobs/job-kinds.ts";
 
 type Counted = Pick<Job, "state" | "reason"> & { readonly links: JobLinks | null };
 

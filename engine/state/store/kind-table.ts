@@ -1,8 +1,8 @@
 import { assert } from "../../lib/assert.ts";
 import { FEATURE_LEVEL_FIRST } from "../../model/feature-level.ts";
 import { isFull } from "../../model/limits.ts";
-import { hashRecord } from "../snapshot/record-hash.ts";
-import type { StateHash } from "../snapshot/state-hash.ts";
+import { hashRecord } from "../hash/record-hash.ts";
+import type { StateHash } from "../hash/state-hash.ts";
 import type { KindIndex, RecordKind, SmallRecord } from "./record-kind.ts";
 
 /** All records of a kind, in their order. */

@@ -1,7 +1,7 @@
 import { EXTENSIBLE_RECORDS_LEVEL } from "../../model/feature-level.ts";
-import type { RecordHasher } from "../snapshot/record-hasher.ts";
-import type { ByteReader, ByteWriter } from "../snapshot/snapshot-bytes.ts";
+import type { RecordHasher } from "../hash/record-hasher.ts";
 import type { Field } from "./record-fields.ts";
+import type { ByteReader, ByteWriter } from "./snapshot-bytes.ts";
 
 /** Terminates the later fields of a record, which are numbered from 1. */
 const END = 0;

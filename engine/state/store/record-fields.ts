@@ -1,6 +1,6 @@
-import { enumNamesOf, readEnum } from "../snapshot/enum-numbers.ts";
-import type { RecordHasher } from "../snapshot/record-hasher.ts";
-import type { ByteReader, ByteWriter } from "../snapshot/snapshot-bytes.ts";
+import type { RecordHasher } from "../hash/record-hasher.ts";
+import { enumNamesOf, readEnum } from "./enum-numbers.ts";
+import type { ByteReader, ByteWriter } from "./snapshot-bytes.ts";
 
 /** How the values of one field are written in snapshots, read again, and hashed. */
 export type Field<V> = {

@@ -3,14 +3,15 @@ import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { following, type Index, type PeerId, type UnixMillis } from "../../model/ids.ts";
 import { overrideLimits } from "../../model/limits.ts";
 import { Applying } from "../applying.ts";
+import { UPWARD_CALLS } from "../call-table.ts";
 import type { ClusterState } from "../create-state.ts";
+import { RECORD_KINDS } from "../record-kinds.ts";
 import { restoreState } from "../snapshot/restore-state.ts";
 import { StateLoader } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
 import { node, START } from "../testing/test-cluster.ts";
 import { flag, later, list, number, text, word } from "./record-fields.ts";
 import { indexedKind, type RecordKind, recordKind } from "./record-kind.ts";
-import { RECORD_KINDS } from "./record-kinds.ts";
 import { StateStore } from "./state-store.ts";
 
 /** An example kind with a field that was added later. */
@@ -59,6 +60,7 @@ function stateWith(kindsThere: readonly RecordKind[], featureLevel = 2): Cluster
     appliedIndex: 1 as Index,
     appliedAt: START,
     kinds: kindsThere,
+    upward: UPWARD_CALLS,
   });
 }
 

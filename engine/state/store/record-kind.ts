@@ -1,7 +1,7 @@
 import type { LimitName } from "../../model/limits.ts";
-import type { RecordHasher } from "../snapshot/record-hasher.ts";
-import type { ByteReader, ByteWriter } from "../snapshot/snapshot-bytes.ts";
+import type { RecordHasher } from "../hash/record-hasher.ts";
 import { type FieldsOf, LaterFields } from "./later-fields.ts";
+import type { ByteReader, ByteWriter } from "./snapshot-bytes.ts";
 
 export type SmallRecord = { readonly id: string };
 

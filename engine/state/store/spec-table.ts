@@ -1,9 +1,9 @@
 import type { SpecRecord } from "../cluster-state.ts";
+import { hashBytes, hexOf } from "../hash/record-hash.ts";
+import type { HashLanes } from "../hash/record-hasher.ts";
 import { numberIn, relatesToOthers, specPriority } from "../jobs/spec-codec.ts";
 import { SPEC_FIELD, wireFields } from "../jobs/spec-wire-fields.ts";
 import { projectOf } from "../quotas/project-of.ts";
-import { hashBytes, hexOf } from "../snapshot/record-hash.ts";
-import type { HashLanes } from "../snapshot/record-hasher.ts";
 import { blobsOf } from "../uploads/pinned-uploads.ts";
 import { type Demand, readDemand } from "./demand.ts";
 import { RecentMap } from "./recent-map.ts";

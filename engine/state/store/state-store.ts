@@ -15,19 +15,15 @@ import type {
   NodeRecord,
   Submission,
 } from "../cluster-state.ts";
-import { JobRelations } from "../flows/job-relations.ts";
+import { hashAttempt, hashExpired, hashJob, hashScalars } from "../hash/record-hash.ts";
+import { StateHash } from "../hash/state-hash.ts";
+import { type StateMark, StateMarks } from "../hash/state-marks.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { JobRelations } from "../jobs/job-relations.ts";
 import { JobWaits } from "../jobs/job-waits.ts";
-import { neededBy } from "../lineage/retention.ts";
 import { NODE } from "../nodes/node.ts";
-import { NeedsIndex } from "../schedules/needs-index.ts";
-import { SCHEDULE } from "../schedules/schedule.ts";
-import { hashAttempt, hashExpired, hashJob, hashScalars } from "../snapshot/record-hash.ts";
-import { RecordWalk } from "../snapshot/record-walk.ts";
-import type { SnapshotEnd } from "../snapshot/snapshot-records.ts";
-import { StateHash } from "../snapshot/state-hash.ts";
-import { type StateMark, StateMarks } from "../snapshot/state-marks.ts";
 import type { StateStart } from "../state-start.ts";
+import type { UpwardCalls } from "../upward-calls.ts";
 import { demandOfJob } from "./demand.ts";
 import { type ExpiredJob, ExpiredJobs } from "./expired-jobs.ts";
 import { FinishedJobs } from "./finished-jobs.ts";
@@ -39,8 +35,9 @@ import { newestBelow } from "./newest-below.ts";
 import { firstOrdinalOf, ordinalOf, PendingQueue, type ReadyKinds } from "./pending-queue.ts";
 import { PrefixIndex } from "./prefix-index.ts";
 import type { IndexedKind, RecordKind, SmallRecord } from "./record-kind.ts";
-import { RECORD_KINDS } from "./record-kinds.ts";
 import { RecordTable } from "./record-table.ts";
+import type { SnapshotEnd } from "./record-walk.ts";
+import { RecordWalk } from "./record-walk.ts";
 import { SharedWords } from "./shared-words.ts";
 import { SlotQueues } from "./slot-queues.ts";
 import { type InternedSpec, SpecTable } from "./spec-table.ts";
@@ -61,6 +58,7 @@ const NO_ATTEMPTS: readonly Attempt[] = [];
 export class StateStore implements ClusterView {
   readonly clusterId: string;
   readonly clusterName: string;
+  readonly upward: UpwardCalls;
   readonly #tables: ReadonlyMap<RecordKind, KindTable<SmallRecord>>;
   #nextPeerId = 1 as PeerId;
   readonly #attempts: RecordTable<AttemptId, Attempt>;
@@ -75,7 +73,6 @@ export class StateStore implements ClusterView {
   readonly relations = new JobRelations();
   readonly hasJobOfFlow = this.relations.hasJobOfFlow.bind(this.relations);
   readonly scheduledJobs = this.relations.scheduled.of.bind(this.relations.scheduled);
-  readonly needs = new NeedsIndex();
   readonly #queue = new PendingQueue<StoredJob>(demandOfJob);
   readonly owners = new JobOwners();
   readonly slotQueues = new SlotQueues();
@@ -95,12 +92,12 @@ export class StateStore implements ClusterView {
   constructor(start: StateStart) {
     this.clusterId = start.clusterId;
     this.clusterName = start.clusterName;
-    const { kinds = RECORD_KINDS } = start;
+    this.upward = start.upward;
+    const { kinds } = start;
     this.#tables = new Map(
       kinds.map((kind) => [kind, new KindTable(kind, this.#hash, () => this.#featureLevel)]),
     );
     if (kinds.includes(BLOB)) this.table(BLOB).index = this.blobs;
-    if (kinds.includes(SCHEDULE)) this.table(SCHEDULE).index = this.needs;
     this.#attempts = new RecordTable(start.lookupSeed);
     this.#jobs = new RecordTable(start.lookupSeed);
     this.finishedJobs = new FinishedJobs(this.#jobs);
@@ -281,7 +278,7 @@ export class StateStore implements ClusterView {
   }
 
   neededBy(job: Job, except?: ReadonlySet<JobId>): JobId | null {
-    return neededBy(this, job, except);
+    return this.upward.neededBy(this, job, except);
   }
 
   dependentsOf(id: JobId): readonly Job[] {

@@ -6,9 +6,9 @@ import { bindFlow } from "../flows/bind-flow.ts";
 import { type Flow, flowById } from "../flows/flow.ts";
 import type { FlowState } from "../flows/flow-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { taskSpec } from "../jobs/task-spec.ts";
 import { flowState } from "../lineage/flow-outcome.ts";
 import type { StoredJob } from "../store/state-store.ts";
+import { taskSpec } from "../tasks/task-spec.ts";
 import { node, reportOf, specWith, type TestCluster } from "./test-cluster.ts";
 
 export type TestSteps = Readonly<Record<string, Partial<JobSpec>>>;

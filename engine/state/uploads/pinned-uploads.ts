@@ -4,8 +4,6 @@ import type { ClusterView, SpecRecord } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { SPEC_FIELD, wireFields } from "../jobs/spec-wire-fields.ts";
-import { recentDefinitions } from "../schedules/changes/schedule-change.ts";
-import { SCHEDULE } from "../schedules/schedule.ts";
 import { TEMPLATE } from "../templates/template.ts";
 
 const IN_DEFINITION = /"(?:upload|items_hash)"\s*:\s*"([0-9a-f]{64})"/g;
@@ -39,10 +37,7 @@ export const templateUploads = (view: ClusterView): readonly string[] =>
 
 /** The uploads that schedules and templates reference. A job may need them at any time. */
 export function definedUploads(view: ClusterView): Set<string> {
-  const hashes = new Set<string>();
-  for (const { jobs } of view.records(SCHEDULE).values()) {
-    for (const hash of jobs.flatMap(({ spec }) => blobsOf(spec))) hashes.add(hash);
-  }
+  const hashes = new Set(view.upward.scheduledSpecs(view).flatMap(blobsOf));
   for (const hash of templateUploads(view)) hashes.add(hash);
   return hashes;
 }
@@ -52,8 +47,8 @@ export function pinnedUploads(
   view: ClusterView,
   now: number = view.appliedAt,
 ): ReadonlySet<string> {
-  const earlier = recentDefinitions(view, now).flatMap(({ jobs }) => jobs);
-  return definedUploads(view).union(new Set(earlier.flatMap(({ spec }) => blobsOf(spec))));
+  const earlier = view.upward.recentSpecs(view, now);
+  return definedUploads(view).union(new Set(earlier.flatMap(blobsOf)));
 }
 
 /** The uploads without which a schedule, a template or an unfinished job fails. */

@@ -1,4 +1,4 @@
-import { StateHash } from "../../../engine/state/snapshot/state-hash.ts";
+import { StateHash } from "../../../engine/state/hash/state-hash.ts";
 
 /** Preloaded into nl: the state loses a record, as if a bit had flipped in memory. */
 const LOST_AT = 50;

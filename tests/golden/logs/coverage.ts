@@ -7,8 +7,8 @@ import { COMMANDS } from "../../../engine/state/command-table.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { hasExitedEmpty } from "../../../engine/state/flows/skip-step.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
+import { RECORD_KINDS } from "../../../engine/state/record-kinds.ts";
 import type { ExpiredJob } from "../../../engine/state/store/expired-jobs.ts";
-import { RECORD_KINDS } from "../../../engine/state/store/record-kinds.ts";
 import { RECORD_CASES } from "./record-cases.ts";
 
 /** Cases within a command or a record kind, by the first level whose log must have them. */

@@ -19,10 +19,10 @@ import type { Job } from "../../../engine/state/cluster-state.ts";
 import type { AttemptReport } from "../../../engine/state/command.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
-import { taskSpec } from "../../../engine/state/jobs/task-spec.ts";
 import { NOTIFICATION, storedContent } from "../../../engine/state/notifications/notification.ts";
 import { SCHEDULE, type Schedule } from "../../../engine/state/schedules/schedule.ts";
 import { encodeState } from "../../../engine/state/snapshot/state-walk.ts";
+import { taskSpec } from "../../../engine/state/tasks/task-spec.ts";
 import { job, node, reportOf } from "../../../engine/state/testing/test-cluster.ts";
 import {
   GetScheduleRequest,

@@ -5,7 +5,7 @@ import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
-import { RECORD_KINDS } from "../../../engine/state/store/record-kinds.ts";
+import { RECORD_KINDS } from "../../../engine/state/record-kinds.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { type Member, must } from "../checker.ts";
 import type { SimCluster } from "../cluster.ts";

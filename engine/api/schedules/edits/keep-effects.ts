@@ -14,9 +14,9 @@ import {
   retentionRule,
   retentionSettings,
 } from "../../../state/retention/retention-rule.ts";
-import type { SeriesName } from "../../../state/retention/series-index.ts";
 import type { Schedule } from "../../../state/schedules/schedule.ts";
 import { scheduledSpecs } from "../../../state/schedules/start-run.ts";
+import type { SeriesName } from "../../../state/store/series-index.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 
 const LISTED_MAX = 100;

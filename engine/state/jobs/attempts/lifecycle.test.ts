@@ -3,8 +3,8 @@ import fc from "fast-check";
 import { runsTier } from "../../../../tests/support/tier.ts";
 import { neverStarted } from "../../../model/jobs/run-facts.ts";
 import type { Attempt, Job, JobState } from "../../cluster-state.ts";
+import { RECORD_KINDS } from "../../record-kinds.ts";
 import { byQueuePosition, ordinalOf } from "../../store/pending-queue.ts";
-import { RECORD_KINDS } from "../../store/record-kinds.ts";
 import { StateStore } from "../../store/state-store.ts";
 import { clusterWith, type Step, steps, take, wantedJobs } from "../../testing/random-steps.ts";
 import type { TestCluster } from "../../testing/test-cluster.ts";
@@ -124,6 +124,8 @@ function rebuiltHash({ state }: TestCluster): string {
     featureLevel: state.featureLevel,
     appliedIndex: state.appliedIndex,
     appliedAt: state.appliedAt,
+    kinds: state.kinds,
+    upward: state.upward,
   });
   for (const kind of RECORD_KINDS) {
     for (const record of [...state.records(kind).values()].toReversed())

@@ -1,6 +1,6 @@
 import type { AttemptId } from "../../../model/ids.ts";
 import type { RetryPolicy } from "../../../model/job-spec.ts";
-import { fractionOf } from "../../snapshot/record-hash.ts";
+import { fractionOf } from "../../hash/record-hash.ts";
 
 /** How many attempts a job may lose to node failures and agent faults before it fails. */
 export const LOSSES_MAX = 3;

@@ -2,9 +2,9 @@ import type { JobId } from "../../../../engine/model/ids.ts";
 import { isListedAtStart } from "../../../../engine/model/job-fields/items-from.ts";
 import { arraySize } from "../../../../engine/state/arrays/arrays.ts";
 import type { Job, JobState } from "../../../../engine/state/cluster-state.ts";
-import { isElement } from "../../../../engine/state/flows/job-relations.ts";
 import { QUEUED_PER_SLOT_MAX } from "../../../../engine/state/jobs/attempts/assigned-ahead.ts";
 import { isJobFinished } from "../../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
+import { isElement } from "../../../../engine/state/jobs/job-kinds.ts";
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
 import { type Checker, must } from "../../checker.ts";
 

@@ -1,8 +1,8 @@
 import type { JobId } from "../../../../engine/model/ids.ts";
 import type { Dependency } from "../../../../engine/model/job-spec.ts";
 import type { JobState } from "../../../../engine/state/cluster-state.ts";
-import { isElement } from "../../../../engine/state/flows/job-relations.ts";
 import { isJobFinished } from "../../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
+import { isElement } from "../../../../engine/state/jobs/job-kinds.ts";
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
 import { type Checker, must } from "../../checker.ts";
 

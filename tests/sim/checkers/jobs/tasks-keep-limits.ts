@@ -1,6 +1,6 @@
 import type { JobId } from "../../../../engine/model/ids.ts";
 import type { Job } from "../../../../engine/state/cluster-state.ts";
-import { isElement } from "../../../../engine/state/flows/job-relations.ts";
+import { isElement } from "../../../../engine/state/jobs/job-kinds.ts";
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
 import { PROJECT_LABEL } from "../../../../engine/state/quotas/quota.ts";
 import { type Checker, must } from "../../checker.ts";

@@ -1,16 +1,35 @@
 import { assert } from "../../lib/assert.ts";
-import type { JobId } from "../../model/ids.ts";
+import type { Index, JobId, PeerId, UnixMillis } from "../../model/ids.ts";
 import type { Attempt } from "../cluster-state.ts";
-import type { ExpiredJob } from "../store/expired-jobs.ts";
-import type { KindRecords } from "../store/kind-table.ts";
-import { ordinalOf } from "../store/pending-queue.ts";
-import type { RecordTable } from "../store/record-table.ts";
-import { NO_SLOT } from "../store/slot-lists.ts";
-import { SortedChunks } from "../store/sorted-chunks.ts";
-import type { StoredJob } from "../store/state-store.ts";
-import type { SnapshotEnd, SnapshotHead } from "./snapshot-records.ts";
+import type { ExpiredJob } from "./expired-jobs.ts";
+import type { KindRecords } from "./kind-table.ts";
+import { ordinalOf } from "./pending-queue.ts";
+import type { RecordTable } from "./record-table.ts";
+import { NO_SLOT } from "./slot-lists.ts";
+import { SortedChunks } from "./sorted-chunks.ts";
+import type { StoredJob } from "./state-store.ts";
 
 type KeptJob = { readonly job: StoredJob; readonly attempts: readonly Attempt[] };
+
+export type SnapshotHead = {
+  readonly featureLevel: number;
+  readonly clusterId: string;
+  readonly clusterName: string;
+  readonly appliedIndex: Index;
+  readonly appliedAt: UnixMillis;
+  readonly nextPeerId: PeerId;
+};
+
+/** The last frame: record counts and the hash, to verify what was read. */
+export type SnapshotEnd = {
+  /** The count of each kind of feature level 1, in declaration order. */
+  readonly firstKinds: readonly number[];
+  readonly jobs: number;
+  readonly attempts: number;
+  readonly stateHash: string;
+  /** The total count of all other kinds. */
+  readonly others: number;
+};
 
 /** The live state that a walk reads. */
 export type WalkSource = {

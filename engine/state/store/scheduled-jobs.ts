@@ -7,11 +7,11 @@ import {
 } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import type { ScheduleKey } from "../jobs/schedule-link.ts";
+import { TRIAL_RUN_INDEX } from "../jobs/schedule-link.ts";
 import { SPEC_FIELD, wireFields } from "../jobs/spec-wire-fields.ts";
-import { SeriesIndex } from "../retention/series-index.ts";
-import { SortedChunks } from "../store/sorted-chunks.ts";
-import type { Schedule } from "./schedule.ts";
-import { TRIAL_RUN_INDEX } from "./schedule-link.ts";
+import { SeriesIndex } from "./series-index.ts";
+import { SortedChunks } from "./sorted-chunks.ts";
 
 /** The stored jobs of one schedule, without array elements. Each set is in submission order. */
 export type JobsOfSchedule = {
@@ -25,9 +25,6 @@ export type JobsOfSchedule = {
   /** May include those of deleted jobs, so apply must not read it. */
   readonly timezones: ReadonlySet<string>;
 };
-
-/** Without `createdIndex`, the newest schedule of that name that has jobs, even if it was removed. */
-export type ScheduleKey = Pick<Schedule, "id"> & Partial<Pick<Schedule, "createdIndex">>;
 
 type Entry = ReturnType<typeof createEntry>;
 

@@ -5,8 +5,8 @@ import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { rejectSecrets } from "../jobs/submit-jobs.ts";
 import type { LogCommand } from "../log-command.ts";
+import { DEFAULT_RECEIVERS } from "../notifications/default-receivers.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
-import { DEFAULT_RECEIVERS } from "./default-receivers.ts";
 
 type SetDefaultReceivers = {
   readonly kind: "set-default-receivers";

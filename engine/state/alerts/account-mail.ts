@@ -8,7 +8,6 @@ import {
   SENDMAIL,
   SENDMAIL_LABEL,
 } from "../../model/notifications/account-mail.ts";
-import { healthOf, updateHealth } from "../alerts/schedule-health.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job, NodeRecord } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
@@ -16,6 +15,7 @@ import { decodeSpec } from "../jobs/spec-codec.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { countsForRun } from "../lineage/latest-runs.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import { healthOf, updateHealth } from "./schedule-health.ts";
 
 const OUTPUT_LINES = 20;
 

@@ -5,17 +5,12 @@ import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { REDACTED } from "../../model/jobs/redacted.ts";
 import { isRestricted, restricted } from "../../model/jobs/restricted.ts";
 import { ownerRights } from "../access/owner-rights.ts";
-import { itemOf } from "../arrays/element-id.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
+import { itemOf } from "../jobs/element-id.ts";
 import { stateBeforeFinally } from "../lineage/flow-outcome.ts";
 import { currentFlow } from "../lineage/latest-runs.ts";
 import { withUnitVariables } from "../resources/unit-variables.ts";
-import { receivedValue } from "../runs/carry.ts";
-import { neededRunVariables } from "../runs/met-needs.ts";
-import { runAt, runForJob } from "../runs/read-runs.ts";
-import { scheduledTimeText } from "../runs/recorded-time.ts";
-import { historyKey } from "../runs/run-history.ts";
-import { SCHEDULE } from "../schedules/schedule.ts";
+import { lacksAdminMark, withPreviousRun, withSchedule } from "../runs/task-of-run.ts";
 
 /** Why the item of an element must not be put into its command, or null. */
 export function elementError(job: Job, spec: JobSpec): string | null {
@@ -40,21 +35,6 @@ export function taskSpec(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
   return withSchedule(view, job, brief);
 }
 
-function withPreviousRun(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
-  const run = runForJob(view, job);
-  if (run === undefined) return spec;
-  const value = receivedValue(view, job, run);
-  const { previousAt: at, timezone } = run;
-  const variables = {
-    ...(at && {
-      NL_PREVIOUS_AT: scheduledTimeText({ at, timezone }, runAt(view, historyKey(run), at)),
-    }),
-    ...(value && { NL_PREVIOUS_RESULT: value }),
-    ...neededRunVariables(view, run),
-  };
-  return { ...spec, env: { ...spec.env, ...variables } };
-}
-
 /** A `finally` step that is rerun by itself gets the present state of the run that it came from. */
 function withFlowState(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
   const flow = spec.isFinally ? currentFlow(view, job) : undefined;
@@ -69,17 +49,9 @@ function withFlowState(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
 const fenced = (spec: JobSpec): JobSpec =>
   spec.onLost === "fail" ? { ...spec, onLost: "rerun" } : spec;
 
-/** False after a demotion, and for schedules that an earlier version stored without the mark. */
-function hasAdminRights(view: ClusterView, { id, principal, links, scheduled }: Job): boolean {
-  if (!ownerRights(view, principal).mayBeAdmin) return false;
-  const fired = links?.array || id;
-  for (const schedule of view.records(SCHEDULE).values()) {
-    if (schedule.mayUseAll || schedule.principal !== principal) continue;
-    if (scheduled?.schedule === schedule.id) return false;
-    if (schedule.running.some((jobId) => jobId === fired)) return false;
-  }
-  return true;
-}
+/** False after a demotion. */
+const hasAdminRights = (view: ClusterView, job: Job): boolean =>
+  ownerRights(view, job.principal).mayBeAdmin && !lacksAdminMark(view, job);
 
 /** Adds the values that distinguish the job from others with the same spec. */
 function withLinks(job: Job, spec: JobSpec): JobSpec {
@@ -102,18 +74,6 @@ function withLinks(job: Job, spec: JobSpec): JobSpec {
   const command = fills ? withItem(spec.command, element) : spec.command;
   // Otherwise every task would receive the items and indexes of the whole array.
   return { ...spec, command, env: { ...spec.env, ...variables }, array: null };
-}
-
-function withSchedule(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
-  const { scheduled } = job;
-  if (scheduled === null) return spec;
-  const time = scheduledTimeText(scheduled, runForJob(view, job));
-  const variables = {
-    NL_SCHEDULE: scheduled.schedule,
-    NL_SCHEDULED_AT: time,
-    NL_SCHEDULED_DATE: time.slice(0, "YYYY-MM-DD".length),
-  };
-  return { ...spec, env: { ...spec.env, ...variables } };
 }
 
 function elementOf({ array, index }: NonNullable<Job["links"]>, spec: JobSpec): JobSpec["env"] {

@@ -1,7 +1,7 @@
 import { addToSet, removeFromSet } from "../../lib/collections/set-map.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import type { ExpiredJobs } from "../store/expired-jobs.ts";
+import type { ExpiredJobs } from "./expired-jobs.ts";
 
 const NONE: readonly JobId[] = [];
 

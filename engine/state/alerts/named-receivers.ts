@@ -4,19 +4,18 @@ import { machineName } from "../../model/jobs/here.ts";
 import { hasOwnMailRule } from "../../model/notifications/account-mail.ts";
 import { receiverName, withoutNone } from "../../model/notifications/receiver.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { nodeReceiver } from "../events/node-receiver.ts";
+import { DEFAULT_RECEIVERS } from "../notifications/default-receivers.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { scheduledSpecs } from "../schedules/start-run.ts";
 import { mailNode } from "./account-mail.ts";
-import { DEFAULT_RECEIVERS } from "./default-receivers.ts";
 
 type Target = Pick<Notify, "to" | "secret">;
 
 /** Each status repeats the question, and decoding the specs is most of the work. */
 const knownTargets = new WeakMap<Schedule["jobs"], readonly Notify[]>();
 
-/** The receivers that an owner's schedules or settings name, and that will get further messages. */
-export function namedReceivers(view: ClusterView, owner: string): readonly Target[] {
+/** The receivers that an owner's schedules name or use by default. They will get further messages. */
+export function receiversOfSchedules(view: ClusterView, owner: string): readonly Target[] {
   const schedules = view
     .records(SCHEDULE)
     .values()
@@ -24,12 +23,7 @@ export function namedReceivers(view: ClusterView, owner: string): readonly Targe
     .toArray();
   // Nobody else can remove the default receivers of a user who has left.
   const defaults = schedules.length === 0 ? undefined : view.records(DEFAULT_RECEIVERS).get(owner);
-  const ofNodes = nodeReceiver(view);
-  return [
-    ...(defaults?.receivers ?? []),
-    ...(ofNodes?.principal === owner ? [ofNodes] : []),
-    ...schedules.flatMap(targetsOf),
-  ];
+  return [...(defaults?.receivers ?? []), ...schedules.flatMap(targetsOf)];
 }
 
 /** Who gets the schedule's failures, as its owner would name them. Null if the owner has chosen nobody. */

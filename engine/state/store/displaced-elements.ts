@@ -1,8 +1,8 @@
 import type { JobId } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import type { ExpiredJob } from "../store/expired-jobs.ts";
-import { elementId } from "./element-id.ts";
+import { elementId } from "../jobs/element-id.ts";
+import type { ExpiredJob } from "./expired-jobs.ts";
 
 /**
  * Elements whose usual id was taken by another job (`arrays.ts`). Derived from the jobs, and not

@@ -1,9 +1,9 @@
 import { mayAccess, type Owned } from "../../security/ownership.ts";
+import { TEAM, type Team } from "../access/team.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import type { Flow } from "../flows/flow.ts";
 import { historyKey, presentSchedule } from "../runs/run-history.ts";
-import type { Schedule } from "../schedules/schedule.ts";
-import { TEAM, type Team } from "./team.ts";
+import type { Schedule } from "./schedule.ts";
 
 /**
  * The schedule through which `object` is now shared with `person`: the object itself, or the one

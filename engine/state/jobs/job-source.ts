@@ -1,9 +1,9 @@
 import type { Job } from "../cluster-state.ts";
-import type { Schedule } from "./schedule.ts";
+import type { ScheduleKey } from "./schedule-link.ts";
 import { TRIAL_RUN_INDEX } from "./schedule-link.ts";
 
 /** The schedule that a job ran for, which may have been removed. Null for all other jobs. */
-export type JobSource = Pick<Schedule, "id" | "createdIndex"> | null;
+export type JobSource = Required<ScheduleKey> | null;
 
 export function sourceOf({ scheduled }: Job): JobSource {
   if (scheduled === null || scheduled.createdIndex === TRIAL_RUN_INDEX) return null;

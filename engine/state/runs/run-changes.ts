@@ -9,20 +9,20 @@ import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import type { Flow } from "../flows/flow.ts";
 import { stepsOf } from "../flows/flow-state.ts";
+import { TRIAL_RUN_INDEX } from "../jobs/schedule-link.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { beforeGrowth } from "../jobs/submitted-spec.ts";
+import { memberOf } from "../lineage/find-lineage.ts";
+import { stepOf } from "../lineage/flow-outcome.ts";
 import { perState } from "../per-state.ts";
-import { isChosenParameter } from "../runs/chosen-parameters.ts";
-import { definitionVersion } from "../runs/definition-version.ts";
-import { isRunReplaced, runForJob } from "../runs/read-runs.ts";
-import { scheduledTimeText } from "../runs/recorded-time.ts";
-import { upgradedSpec } from "../runs/upgraded-spec.ts";
 import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
-import { TRIAL_RUN_INDEX } from "../schedules/schedule-link.ts";
 import { scheduledSpecs } from "../schedules/start-run.ts";
 import { isSameBytes } from "../store/spec-table.ts";
-import { memberOf } from "./find-lineage.ts";
-import { stepOf } from "./flow-outcome.ts";
+import { isChosenParameter } from "./chosen-parameters.ts";
+import { definitionVersion } from "./definition-version.ts";
+import { isRunReplaced, runForJob } from "./read-runs.ts";
+import { scheduledTimeText } from "./recorded-time.ts";
+import { upgradedSpec } from "./upgraded-spec.ts";
 
 /**
  * A rerun repeats stored jobs, so those are compared with the schedule. The version that a run

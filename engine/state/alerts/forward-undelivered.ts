@@ -1,10 +1,14 @@
 import type { JobId } from "../../model/ids.ts";
 import { SENDMAIL } from "../../model/notifications/account-mail.ts";
 import type { Applying } from "../applying.ts";
+import { addNotification, defaultRoutes, type Route } from "../notifications/add-notifications.ts";
+import { receiverId } from "../notifications/failing-receiver.ts";
+import {
+  NOTIFICATION,
+  type NotificationContent,
+  storedContent,
+} from "../notifications/notification.ts";
 import { claimAccountMail } from "./account-mail.ts";
-import { addNotification, defaultRoutes, type Route } from "./add-notifications.ts";
-import { receiverId } from "./failing-receiver.ts";
-import { NOTIFICATION, type NotificationContent, storedContent } from "./notification.ts";
 
 /**
  * Copies what a dead receiver has to report about schedules to the owner's default receivers, or else to

@@ -4,6 +4,9 @@ import type { RunCause } from "../../model/triggers/triggers.ts";
 import type { Anchor } from "../store/pending-queue.ts";
 import { type Field, group, number, type RecordOf, text, word } from "../store/record-fields.ts";
 
+/** Without `createdIndex`, the newest schedule of that name that has jobs, even if it was removed. */
+export type ScheduleKey = { readonly id: string; readonly createdIndex?: Index };
+
 /** One run of a schedule. */
 type RunLink = Omit<ScheduleLink, "step">;
 

@@ -1,7 +1,7 @@
 import { BASE32, JOB_ID_LENGTH, type JobId } from "../../model/ids.ts";
 import type { ArraySpec } from "../../model/job-spec.ts";
 import type { Job } from "../cluster-state.ts";
-import { RecordHasher } from "../snapshot/record-hasher.ts";
+import { RecordHasher } from "../hash/record-hasher.ts";
 
 const hasher = new RecordHasher();
 /** Each 32-bit hash lane gives this many 5-bit characters; two lanes make an id. */

@@ -2,7 +2,7 @@ import type { JobId } from "../../model/ids.ts";
 import type { Attempt, ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
-import { SECRET, type Secret } from "./secret.ts";
+import { SECRET, type Secret } from "../secrets/secret.ts";
 
 /** A secret whose value may have reached a job. */
 export type ReceivedSecret = {

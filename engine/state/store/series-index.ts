@@ -1,5 +1,5 @@
 import type { UnixMillis } from "../../model/ids.ts";
-import { SortedChunks } from "../store/sorted-chunks.ts";
+import { SortedChunks } from "./sorted-chunks.ts";
 
 export type SeriesName = {
   readonly step: string;

@@ -1,10 +1,10 @@
 import { OWN_WORK_LEVEL } from "../../model/feature-level.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { flowById } from "../flows/flow.ts";
-import { awaitedByImport } from "../legacy/import-runs.ts";
 import { perState } from "../per-state.ts";
 import { unfinishedChangedRun } from "../runs/changed-reruns.ts";
 import { RUN_HISTORY } from "../runs/run-history.ts";
+import { awaitedByImport } from "./import-runs.ts";
 
 /**
  * The work that only the rules of level 14 complete, and what a user can do about it. The level

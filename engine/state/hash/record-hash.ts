@@ -8,7 +8,7 @@ import type {
   JobState,
 } from "../cluster-state.ts";
 import { ATTEMPT_FIELDS, JOB_FIELDS } from "../jobs/job-fields.ts";
-import { RUN_RECORD } from "../lineage/run-record.ts";
+import { RUN_RECORD } from "../jobs/rerun-fields.ts";
 import type { ExpiredJob, ExpiryRule, Outputs } from "../store/expired-jobs.ts";
 import type { RecordKind, SmallRecord } from "../store/record-kind.ts";
 import { type HashLanes, RecordHasher } from "./record-hasher.ts";

@@ -2,8 +2,8 @@ import { clip } from "../../lib/text/clean-text.ts";
 import type { EndedJob } from "../../model/notifications/notification-subject.ts";
 import { runParameters } from "../../model/schedules/run-parameters.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
-import { flowById } from "../flows/flow.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { flowById } from "./flow.ts";
 
 /** These limit the size of a pending notification. The rest is cut off. */
 const PARAMETERS_MAX = 32;

@@ -1,15 +1,15 @@
 import { addCount } from "../../lib/collections/add-count.ts";
 import { addToSet, removeFromSet } from "../../lib/collections/set-map.ts";
 import type { JobId } from "../../model/ids.ts";
-import { DisplacedElements } from "../arrays/displaced-elements.ts";
-import type { Job } from "../cluster-state.ts";
-import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
-import { specOf } from "../jobs/spec-of.ts";
-import { RerunIndex } from "../lineage/rerun-index.ts";
-import { ScheduledJobs } from "../schedules/scheduled-jobs.ts";
+import { DisplacedElements } from "../store/displaced-elements.ts";
 import { byQueuePosition, ordinalOf, type QueuePosition } from "../store/pending-queue.ts";
+import { RerunIndex } from "../store/rerun-index.ts";
+import { ScheduledJobs } from "../store/scheduled-jobs.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import type { StoredJob } from "../store/state-store.ts";
+import { isJobFinished } from "./attempts/attempt-lifecycle.ts";
+import { isElement } from "./job-kinds.ts";
+import { specOf } from "./spec-of.ts";
 
 /** The holder of a concurrency key, and the jobs that wait for it in queue order. */
 type KeyHolders = {
@@ -163,12 +163,6 @@ export class JobRelations {
     if (holders.holder === null && holders.blocked.size === 0) this.#keys.delete(key);
   }
 }
-
-export const isElement = ({ links }: Pick<Job, "links">): boolean =>
-  links !== null && links.array !== "";
-
-/** An element has the spec of its array, but is a single job. */
-export const isArray = (job: Job): boolean => specOf(job.spec).array !== null && !isElement(job);
 
 const isNew = (job: StoredJob): boolean => job.state === "pending" && job.run === null;
 

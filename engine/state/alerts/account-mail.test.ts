@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { SENDMAIL_LABEL } from "../../model/notifications/account-mail.ts";
-import { elementId } from "../arrays/element-id.ts";
+import { elementId } from "../jobs/element-id.ts";
+import { receiverId } from "../notifications/failing-receiver.ts";
+import { NOTIFICATION, storedContent } from "../notifications/notification.ts";
 import { job, nodeInfo } from "../testing/test-cluster.ts";
 import { scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
-import { receiverId } from "./failing-receiver.ts";
 import { failureReceivers } from "./named-receivers.ts";
-import { NOTIFICATION, storedContent } from "./notification.ts";
 
 const [ACCOUNT, HOOK, DEFAULT] = ["sendmail:n1", "https://example.com/a", "mailto:a@example.com"];
 const HERE = { here: "/srv", machine: "desk" };
