@@ -2,6 +2,8 @@ import type { Mutant } from "./mutant.ts";
 
 const DUE_ALERTS = "engine/leader/schedules/due-alerts.ts";
 const WAITING = "engine/state/alerts/waiting-times.ts";
+const JOBS = "engine/state/alerts/overdue-jobs.ts";
+const GRACES = "engine/state/alerts/graces.ts";
 const DROPPED = "engine/state/alerts/dropped-times.ts";
 const STUCK = "engine/leader/schedules/stuck-alert.ts";
 const OVERDUE = "engine/state/alerts/overdue-times.ts";
@@ -30,17 +32,13 @@ export const SILENCE_MUTANTS: readonly Mutant[] = [
     'const detail: string | undefined = "stuck";',
   ]),
   mutant("SI3", "a failed need has a day", [WAITING, "owed.isBroken || isLong", "isLong"]),
-  mutant("SI4", "a wait for a node has a day", [WAITING, "millis >= HOUR_MILLIS &&", "false &&"]),
+  mutant("SI4", "a wait for a node has a day", [GRACES, "millis >= HOUR_MILLIS &&", "false &&"]),
   mutant("SI5", "a need in progress is never late", [
     WAITING,
     "owed.isBroken || isLong",
     "owed.isBroken",
   ]),
-  mutant("SI6", "a turn is never late", [
-    WAITING,
-    'if (kind !== "node") return isLong;',
-    'if (kind !== "node") return false;',
-  ]),
+  mutant("SI6", "a turn is never late", [JOBS, ": wait.isLong;", ": false;"]),
   mutant("SI7", "a queued time is never overdue", [
     OVERDUE,
     "...overdueInQueue(review, waits),",
@@ -70,5 +68,5 @@ export const SILENCE_MUTANTS: readonly Mutant[] = [
     "isSettling: false }).length > 0) return false; else return true;",
   ]),
   mutant("SI15", "a message stands for all later times", [STUCK, "movedAt > one.sentAt", "false"]),
-  mutant("SI16", "a run never hangs", [WAITING, "millis >= HANG_MILLIS &&", "false &&"]),
+  mutant("SI16", "a run never hangs", [JOBS, "millis >= HANG_MILLIS &&", "false &&"]),
 ];

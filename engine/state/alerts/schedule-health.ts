@@ -10,14 +10,12 @@ import {
   OVERDUE_LEVEL,
   PIPELINES_LEVEL,
   REMINDERS_LEVEL,
-  SUCCESS_LEVEL,
-  V1_LEVEL,
 } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Alert, AlertKind } from "../../model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
-import { HELD_WORK } from "../legacy/held-work-field.ts";
+import { FORMER_HEALTH } from "../legacy/former-health.ts";
 import type { Drop } from "../runs/scheduled-run.ts";
 import type { Schedule } from "../schedules/schedule.ts";
 import type { RecordOf } from "../store/record-fields.ts";
@@ -34,7 +32,13 @@ import {
 } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-/** How a schedule is doing. Notifications, the API and the metrics all read this record. */
+/**
+ * How a schedule is doing. Notifications, the API and the metrics all read this record.
+ * Apply notes what happens, the leader reviews the notes, and `set-alerts` stores its verdict.
+ *
+ * Example: a run fails in entry 40, which adds an incident. The leader finds it unreported, and
+ * proposes the alert `failing` with `reviewedIndex: 40`. A new leader then reports it no second time.
+ */
 export type ScheduleHealth = RecordOf<typeof FIELDS>;
 
 export type Watched = {
@@ -44,20 +48,34 @@ export type Watched = {
   readonly now: UnixMillis;
 };
 
-/** Something that went wrong with the run of `at`. It begins an alert even if it is made good at once. */
+/**
+ * Something that went wrong with the run of `at`. It begins an alert even if it is made good at once.
+ *
+ * Example: a poll fails, and the next succeeds before the leader's review. The failure is still reported.
+ */
 export type Incident = RecordOf<typeof INCIDENT>;
 
 /**
- * `at` is the last `done_by` that was examined. The last that was missed needs a success from `from`
- * on, and a run from `lateAt` on that ends well. Both are 0 if nothing is missing.
+ * The result of checking `done_by`. `from` and `lateAt` are 0 if no deadline remains missed.
+ *
+ * Example: the run of 02:00 has not ended at its deadline of 06:00. `at` is 06:00, and `lateAt` is
+ * 02:00. The alert ends when that run or a later one succeeds.
  */
 export type ExaminedDeadline = {
+  /** The last deadline that was examined. */
   readonly at: number;
+  /** The last missed deadline needs a success from this time on. */
   readonly from: number;
+  /** It also needs a run from this time on that ends well. */
   readonly lateAt: number;
 };
 
-/** The times that one message of `stuck` stands for. */
+/**
+ * The times that one message of `stuck` stands for.
+ *
+ * Example: Monday's message also covers Tuesday. After a run has started on Wednesday, an overdue
+ * Thursday gets a message of its own.
+ */
 export type NamedTimes = RecordOf<typeof NAMED_TIMES>;
 
 const NAMED_TIMES = {
@@ -91,6 +109,7 @@ const INCIDENT = {
   index: number(),
 };
 
+/** The order is that of the stored format, so each field of `FORMER_HEALTH` keeps its position. */
 const FIELDS = {
   /** The name of the schedule. */
   id: text(),
@@ -101,30 +120,29 @@ const FIELDS = {
   misses: group({ missed: number(), refused: number(), stuck: number() }),
   /** The active alerts, at most one of each kind, oldest first. */
   alerts: list(group<Alert>({ kind: ALERT_KIND_FIELD, since: number(), detail: text() })),
-  /** Only below `RUN_RECORDS_LEVEL`: the time that the latest successful run stood for. */
-  succeededFor: omittable(V1_LEVEL, number<UnixMillis>()),
+  succeededFor: FORMER_HEALTH.succeededFor,
   /** When the rejection of a webhook delivery was last recorded. */
   deliveryRejectedAt: omittable(MAINTENANCE_LEVEL, number<UnixMillis>()),
   /** With `failing`: the times of the last runs that failed since a run ended well. */
   failedRuns: omittable(MAIL_LEVEL, list(number<UnixMillis>())),
+  /** With `done_by`. */
   deadline: omittable(
     CARRY_LEVEL,
     group<ExaminedDeadline>({ at: number(), from: number(), lateAt: number() }),
   ),
-  /** When its kept runs were last found at risk or deleted, and when a deletion was last reported. */
+  /** When its kept runs were last found at risk or deleted. */
   keepAtRiskAt: omittable(KEEP_ALERT_LEVEL, number<UnixMillis>()),
+  /** When a deletion of its kept runs was last reported. */
   keepLostAt: omittable(KEEP_ALERT_LEVEL, number<UnixMillis>()),
-  /** Only below `OUTCOMES_LEVEL`, like the next: the start of the last examined deadline's day, or 0. */
-  deadlineDayFrom: omittable(SUCCESS_LEVEL, number()),
-  heldWork: omittable(SUCCESS_LEVEL, HELD_WORK),
+  deadlineDayFrom: FORMER_HEALTH.deadlineDayFrom,
+  heldWork: FORMER_HEALTH.heldWork,
   /** When its active alerts were last sent again. */
   remindedAt: omittable(REMINDERS_LEVEL, number<UnixMillis>()),
   /** The newest of each kind. */
   incidents: omittable(OUTCOMES_LEVEL, list(group<Incident>(INCIDENT))),
-  /** The log index up to which the leader has reported the incidents. */
+  /** The log index up to which the leader has reviewed the incidents and drops. */
   reviewedIndex: omittable(OUTCOMES_LEVEL, number()),
-  /** Only below `OVERDUE_LEVEL`: the last due time at which the previous run lacked a node, until a job has run. */
-  starved: omittable(OUTCOMES_LEVEL, group({ at: number(), index: number() })),
+  starved: FORMER_HEALTH.starved,
   /** The last dropped times, with their entries. A result that follows at once must not hide them. */
   drops: omittable(OVERDUE_LEVEL, list(group({ at: number<UnixMillis>(), index: number() }))),
   /** Only meaningful while `stuck` is active. */
@@ -157,7 +175,11 @@ export const healthOf = (view: ClusterView, name: string, now: UnixMillis): Sche
     alerts: [],
   };
 
-/** The scheduled times before this one preceded the schedule, or fell into its last pause. */
+/**
+ * The scheduled times before this one preceded the schedule, or fell into its last pause.
+ *
+ * Example: a daily schedule for 02:00 is resumed on Wednesday at 09:00. Thursday is its first due time.
+ */
 export const dueSince = (health: ScheduleHealth): UnixMillis =>
   health.watchedSinceOnClocks ?? health.watchedSince;
 
@@ -167,26 +189,38 @@ export const updateHealth = (
   change: Partial<ScheduleHealth>,
 ) => applying.put(SCHEDULE_HEALTH, { ...healthOf(applying.state, id, applying.at), ...change });
 
-/** The incidents that no message and no active alert covers. Each run has leftovers of its own. */
+/**
+ * The incidents since the last review that need a message. An active alert covers those of its kind,
+ * except that each run has leftovers of its own.
+ *
+ * Example: Monday's failure begins `failing`. Tuesday's failure is an incident too, but is covered.
+ */
 export function unreportedIncidents(health: ScheduleHealth): readonly Incident[] {
   const { incidents = [], reviewedIndex = 0, alerts } = health;
-  return incidents.filter(
-    ({ kind, index }) =>
-      index > reviewedIndex && (kind === "leftovers" || !alerts.some((one) => one.kind === kind)),
-  );
+  const isCovered = ({ kind }: Incident): boolean =>
+    kind !== "leftovers" && alerts.some((alert) => alert.kind === kind);
+  return incidents.filter((incident) => incident.index > reviewedIndex && !isCovered(incident));
 }
 
 export const unreviewedDrops = ({ drops = [], reviewedIndex = 0 }: ScheduleHealth) =>
   drops.filter(({ index }) => index > reviewedIndex);
 
-/** Whether the time is overdue depends on the calendar, so the leader decides that. */
+/**
+ * Lists a dropped time for the next review. Whether it is overdue depends on the calendar, so the
+ * leader decides that.
+ *
+ * Example: `overlap: skip` drops a time. The leader alerts at once for a monthly schedule, but not for a poll.
+ */
 export function noteDrop(
   applying: Applying,
   schedule: Schedule,
   { at, drop }: { readonly at: UnixMillis; readonly drop: Drop | undefined },
 ): void {
-  if (drop !== "absence" && drop !== "replaced" && drop !== "skipped") return;
+  if (!mayRaiseStuck(drop)) return;
   const earlier = unreviewedDrops(healthOf(applying.state, schedule.id, applying.at));
   const drops = [...earlier, { at, index: applying.index }].slice(-DROPS_MAX);
   updateHealth(applying, schedule, { drops });
 }
+
+const mayRaiseStuck = (drop: Drop | undefined): boolean =>
+  drop === "absence" || drop === "replaced" || drop === "skipped";
