@@ -47,7 +47,7 @@ export type FlowCalls = {
   readonly evictTombstones: (state: StateStore) => void;
 };
 
-/** The rules of schedules, runs and alerts. None has an effect on a job without `scheduled`. */
+/** The rules of schedules, runs and alerts. They leave a job alone unless it belongs to a run. */
 export type ScheduleCalls = {
   /** Rejects a rerun that would overlap another run of its schedule. */
   readonly rejectOverlap: (view: ClusterView, submitted: SubmittedJob) => Rejection | null;
