@@ -42,5 +42,5 @@ export const seenFor = (review: Review, key: string): number =>
   waitedMillis(review, review.firstSeen(key, review.now));
 
 /** The job is of a time's first run. A manual run, a backfill, a delivery or a rerun is not. */
-export const isDue = ({ runCause, rerunCause }: Job): boolean =>
+export const isDueJob = ({ runCause, rerunCause }: Job): boolean =>
   (runCause === "time" || runCause === "needs") && rerunCause === undefined;

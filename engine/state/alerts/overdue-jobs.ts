@@ -1,7 +1,7 @@
 import { utcTime } from "../../lib/time/local-time.ts";
 import { activeMillis } from "../cluster/pause.ts";
 import type { Job } from "../cluster-state.ts";
-import { hasWaitedDay, isDue, lacksNodeTooLong, seenFor } from "./graces.ts";
+import { hasWaitedDay, isDueJob, lacksNodeTooLong, seenFor } from "./graces.ts";
 import { AWAITED, type JobWait, lostNodeOf } from "./job-waits.ts";
 import type { OwedTime } from "./owed-times.ts";
 import { DAY_MILLIS, inLogTime, MINUTE_MILLIS, type Review, waitedMillis } from "./review.ts";
@@ -38,7 +38,7 @@ export function* overdueJobs(review: Review, waits: readonly JobWait[]): Generat
  */
 function countsForStuck({ schedule }: Review, { job, kind }: JobWait, isIdle: boolean): boolean {
   const mayHoldUpDueTime = isIdle && schedule.lastAt > job.submittedAt;
-  return isDue(job) || kind === "run" || mayHoldUpDueTime;
+  return isDueJob(job) || kind === "run" || mayHoldUpDueTime;
 }
 
 function isPastGrace(review: Review, { job, kind }: JobWait, at: number): boolean {
@@ -85,7 +85,7 @@ function lengthOfWait(review: Review, job: Job, at: number): WaitLength {
   const { view } = review;
   const jobs = submittedWith(view, job);
   const hasBegun = jobs.some((one) => lastStartOf(view, one) !== null);
-  const since = !hasBegun && isDue(job) ? inLogTime(review, at) : lastProgressOf(review, jobs);
+  const since = !hasBegun && isDueJob(job) ? inLogTime(review, at) : lastProgressOf(review, jobs);
   return { at, hasBegun, isLong: hasWaitedDay(review, at, since) };
 }
 

@@ -2,7 +2,7 @@ import { utcTime } from "../../lib/time/local-time.ts";
 import { activeMillis } from "../cluster/pause.ts";
 import { SCHEDULED_RUN } from "../runs/scheduled-run.ts";
 import { isAway } from "../schedules/absence.ts";
-import { hasWaitedDay, isDue, lacksNodeTooLong, seenFor } from "./graces.ts";
+import { hasWaitedDay, isDueJob, lacksNodeTooLong, seenFor } from "./graces.ts";
 import type { JobWait } from "./job-waits.ts";
 import { type OwedTime, owedToNeeds } from "./owed-times.ts";
 import {
@@ -66,7 +66,7 @@ function isQueueStalled(review: Review, waits: readonly JobWait[], at: number): 
   const running = waits.filter(({ kind }) => kind === "running").map(({ job }) => job);
   const absentMillis = schedule.absence && running.length === 0 ? seenFor(review, "absence") : 0;
   if (lacksNodeTooLong(review, at, absentMillis)) return true;
-  const starts = running.filter(isDue).map((job) => lastStartOf(view, job) ?? Infinity);
+  const starts = running.filter(isDueJob).map((job) => lastStartOf(view, job) ?? Infinity);
   return hasWaitedDay(review, at, Math.min(inLogTime(review, at), ...starts));
 }
 
@@ -79,7 +79,7 @@ function isQueueStalled(review: Review, waits: readonly JobWait[], at: number): 
  */
 export function* heldUpAcrossPause(review: Review, waits: readonly JobWait[]): Generator<OwedTime> {
   const { view, schedule, health, now } = review;
-  const { job } = waits.find(({ kind, job }) => kind === "running" && isDue(job)) ?? {};
+  const { job } = waits.find(({ kind, job }) => kind === "running" && isDueJob(job)) ?? {};
   const spansPause = job !== undefined && job.submittedAt < health.watchedSince;
   if (!spansPause || schedule.overlap === "allow") return;
   const { dropped } = view.index(SCHEDULED_RUN).of(schedule);
