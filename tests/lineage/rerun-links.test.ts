@@ -14,11 +14,9 @@ const NOT_SOURCE = /\.test\.tsx?$|\/testing\//;
 
 /** The lines that submit, store or print a link, or test for one, without deciding what counts. */
 const HANDLES_LINKS: Readonly<Record<string, number>> = {
-  "cmd/jobs/select/replacements.ts": 1,
   "cmd/output/array-artifacts.ts": 1,
   "cmd/output/cp.ts": 1,
   "cmd/output/expand-arrays.ts": 1,
-  "cmd/output/reject-incomplete.ts": 1,
   "engine/api/access/node-account.ts": 1,
   "engine/api/flows/flows.ts": 1,
   "engine/api/jobs/job-message.ts": 1,
