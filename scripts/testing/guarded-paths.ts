@@ -13,6 +13,8 @@ export const SIMULATED_CORE: readonly string[] = [
   "engine/platform/{log-store,snapshot-link,snapshot-store}.ts",
   // They encode the records of a snapshot.
   "engine/state/store/{later-fields,record-fields,record-kind}.ts",
+  "engine/state/store/{enum-numbers,record-walk,snapshot-bytes}.ts",
+  ...["engine/state/hash/", "engine/state/cluster/restored-index.ts"],
 ];
 
 export const LAUNCHER: readonly string[] = [
