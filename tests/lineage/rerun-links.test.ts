@@ -14,23 +14,23 @@ const NOT_SOURCE = /\.test\.tsx?$|\/testing\//;
 
 /** The lines that submit, store or print a link, or test for one, without deciding what counts. */
 const HANDLES_LINKS: Readonly<Record<string, number>> = {
-  "cmd/jobs/select/replacements.ts": 1,
   "cmd/output/array-artifacts.ts": 1,
   "cmd/output/cp.ts": 1,
   "cmd/output/expand-arrays.ts": 1,
-  "cmd/output/reject-incomplete.ts": 1,
   "engine/api/access/node-account.ts": 1,
   "engine/api/flows/flows.ts": 1,
   "engine/api/jobs/job-message.ts": 1,
   "engine/state/cluster-state.ts": 1,
   "engine/state/flows/not-needed.ts": 1,
   "engine/state/flows/submit-flow.ts": 2,
+  "engine/state/hash/record-hash.ts": 1,
   "engine/state/jobs/job-fields.ts": 2,
-  "engine/state/jobs/submit-jobs.ts": 5,
+  "engine/state/jobs/submit-jobs.ts": 3,
+  "engine/state/schedules/join-run.ts": 2,
   "engine/state/schedules/overlap.ts": 1,
-  "engine/state/snapshot/record-hash.ts": 1,
   "engine/state/snapshot/snapshot-records.ts": 1,
   "engine/state/store/expired-jobs.ts": 6,
+  "engine/state/store/rerun-index.ts": 7,
   "engine/state/store/state-store.ts": 2,
 };
 

@@ -1,7 +1,7 @@
 import type { JobActions } from "../../../proto/gen/nl/v1/selection.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { isElement } from "../../state/flows/job-relations.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { isElement } from "../../state/jobs/job-kinds.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { stepOf } from "../../state/lineage/flow-outcome.ts";
 import { ownRuns } from "../../state/lineage/latest-runs.ts";
