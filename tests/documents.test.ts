@@ -185,7 +185,7 @@ describe("the manual", () => {
   });
 
   test("names releases and numbered feature levels only in the page on upgrades", () => {
-    const versions = /\blevel\s\d+|\b1\.\d\.0\b|\b(0f29857|a5f305d4|e7a266bd)\b/g;
+    const versions = /\blevel\s\d+|(?<!Bun )\b1\.\d\.0\b|\b(0f29857|a5f305d4|e7a266bd)\b/g;
 
     const found = manual
       .filter(({ path }) => path !== "cmd/help/upgrades.md")

@@ -90,28 +90,15 @@ test("a schedule that is or stays paused has no next time", async () => {
   expect((await apply({ idle: { ...plain, paused: false } })).out).toContain("next ");
 });
 
-test("after a schedule is cut to one job, its flow's name notes the newer run", async () => {
+test("after a schedule is cut to one job, its name means that job and not the earlier flow", async () => {
   const step = { driver: "auto", run: "true" };
   const timing = { every: "24h", overlap: "allow" };
   await apply({ etl: { ...timing, jobs: { a: step, b: step } } });
   await nl("schedule", "run", "etl");
-  expect((await nl("flow", "cancel", "etl")).err).not.toContain("newer run");
+  await nl("flow", "cancel", "etl");
 
   await apply({ etl: { ...timing, jobs: { a: step } } });
   const id = (await nl("schedule", "run", "etl")).out.trim();
 
-  const commands = [
-    "flow show",
-    "flow wait",
-    "flow cancel",
-    "flow rerun --dry-run",
-    "logs --flow",
-    "wait --flow",
-    "result a --flow",
-    "cp a:x - --flow",
-  ];
-  for (const command of commands) {
-    const { err } = await nl(...command.split(" "), "etl");
-    expect(err, command).toContain(`schedule etl has a newer run without a flow: job ${id}`);
-  }
+  expect((await nl("flow", "show", "etl", "-q")).out).toBe(`${id}\n`);
 });

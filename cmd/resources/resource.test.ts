@@ -55,7 +55,7 @@ test("apply replaces the amounts that a command has set, and prunes", async () =
   const file = writeResourceFile({ licence: { cluster: 4 } });
   const applied = await nl("apply", file, "--project", "p", "--prune");
 
-  expect(applied).toMatch(/changed resource licence cluster nodes\.\*\nremoved resource db/);
+  expect(applied).toMatch(/changed resource licence cluster, nodes\.\*\nremoved resource db/);
   expect(JSON.parse(await nl("resource", "ls", "-o", "json"))).toMatchObject([
     { name: "licence", node: "", amount: 4, used: 0 },
   ]);

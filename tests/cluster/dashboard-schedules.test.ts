@@ -295,21 +295,21 @@ describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
 
   test("a resumption asks before it starts a paused time, or else reports it", async () => {
     const paused = { every: "1s", paused: true, driver: "auto", run: "sleep 60" };
-    await apply({ asks: paused, reports: { ...paused, catch_up: 2 } });
-    await visit("/schedules/asks");
+    await apply({ prompts: paused, reports: { ...paused, catch_up: 2 } });
+    await visit("/schedules/prompts");
     await until("a time has passed", async () => {
-      const answer = await page.request.get(new URL("/v1/schedules/asks", page.url()).href);
+      const answer = await page.request.get(new URL("/v1/schedules/prompts", page.url()).href);
       return "startsOnResume" in (await answer.json());
     });
 
-    await button("Resume asks").click();
+    await button("Resume prompts").click();
     await button("Resume without it").click();
-    await page.getByText(/^asks resumed; .* will stay missed/).waitFor();
+    await page.getByText(/^prompts resumed; .* will stay missed/).waitFor();
     await visit("/schedules/reports");
     await button("Resume reports").click();
     await page.getByText(/^reports resumed; .* will start late/).waitFor();
 
-    for (const name of ["asks", "reports"]) await nl(`schedule rm ${name} --yes`);
+    for (const name of ["prompts", "reports"]) await nl(`schedule rm ${name} --yes`);
     await button("Run now: reports").waitFor({ state: "detached" });
     expect(await page.getByRole("main").textContent()).toContain("was removed");
   });

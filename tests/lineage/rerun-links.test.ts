@@ -32,6 +32,7 @@ const HANDLES_LINKS: Readonly<Record<string, number>> = {
   "engine/state/store/expired-jobs.ts": 6,
   "engine/state/store/rerun-index.ts": 7,
   "engine/state/store/state-store.ts": 2,
+  "tui/detail-polls.ts": 1,
 };
 
 const linesWithLinks = (source: string): number =>

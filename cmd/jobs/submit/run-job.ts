@@ -1,7 +1,10 @@
 import type { Client, Job } from "../../../engine/client/client.ts";
 import { idFromKey, KEY_LENGTH_MAX } from "../../../engine/documents/jobs/id-from-key.ts";
 import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
-import { LACKING_INPUT_LEVEL, SHOWN_FAILURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import {
+  LACKING_INPUT_LEVEL,
+  ACKNOWLEDGED_FAILURE_LEVEL,
+} from "../../../engine/model/feature-level.ts";
 import { isJobId, type JobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { versioned } from "../../../engine/records/versioned.ts";
@@ -80,7 +83,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
       const { followArray } = await import("../../map/follow-array.ts");
       const printing = { inOrder: false, isTagged: true, cancels: true };
       const code = await followArray({ client, invocation, world, jobId, ...printing });
-      return await markShown(code, { client, jobId, world });
+      return await acknowledgeFailure(code, { client, jobId, world });
     }
     const expectsRestart = whole.retries.count > 0 || invocation.text("on-lost") === "rerun";
     const output = new RunOutput({ client, jobId, world, expectsRestart });
@@ -89,7 +92,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
     const job = await followWithInput(following, existed);
     const code = await reportExit(job, client, world);
     if (!interrupted.aborted) output.end();
-    return await markShown(code, following);
+    return await acknowledgeFailure(code, following);
   } finally {
     client.close();
   }
@@ -99,13 +102,13 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
  * A failure that the user has watched needs no further attention. If the mark cannot be set, the
  * failure stays listed. Returns the exit code that it was given.
  */
-async function markShown(
+async function acknowledgeFailure(
   code: number,
   { client, jobId, world }: Pick<Following, "client" | "jobId" | "world">,
 ): Promise<number> {
   if (code === 0 || !world.errIsTerminal || world.interrupted.aborted) return code;
-  const canMark = await client.hasLevel(SHOWN_FAILURE_LEVEL);
-  if (canMark.ok && canMark.value) await client.dropDeadLetters([jobId], { wasShown: true });
+  const canMark = await client.hasLevel(ACKNOWLEDGED_FAILURE_LEVEL);
+  if (canMark.ok && canMark.value) await client.dropDeadLetters([jobId], { isAcknowledged: true });
   return code;
 }
 

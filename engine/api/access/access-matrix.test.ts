@@ -127,7 +127,7 @@ async function keepThings(owner: string): Promise<void> {
     }
     const flow = {
       flowId: newJobId(),
-      name: target,
+      name: flowName(target),
       jobs: [{ name: "one", spec: specOf("exit", "0") }],
     };
     value(await client.submitFlow(flow));
@@ -145,6 +145,9 @@ async function keepThings(owner: string): Promise<void> {
 
 /** Operators would remove objects that later callers still need. */
 const removed = (target: Target): string => `${target}-removed`;
+
+/** A schedule with the same name would take precedence. */
+const flowName = (target: Target): string => `${target}-flow`;
 
 const scheduleOf = (name: string): ScheduleDefinition => ({
   name,
@@ -278,7 +281,7 @@ function requestFor(method: string, target: Target): Uint8Array {
       }).finish();
     case FlowsService.rerunFlow.path:
       return RerunFlowRequest.encode({
-        flow: target,
+        flow: flowName(target),
         newFlowId: newJobId(),
         onlyFailed: false,
       }).finish();
@@ -334,7 +337,8 @@ function questionFor({ verb, path }: Route, target: Target): readonly [string, R
   const thing = path.startsWith("/v1/jobs/") ? jobs[target] : "nobody";
   const isNamed = /^\/v1\/(secrets|flows|schedules)\//.test(path);
   const isRemoved = path === "/v1/schedules/{id}" && verb === "delete";
-  const named = isRemoved ? removed(target) : target;
+  const plainName = path.startsWith("/v1/flows/") ? flowName(target) : target;
+  const named = isRemoved ? removed(target) : plainName;
   const id = isNamed ? named : path.startsWith("/v1/dead-letters/") ? jobs[target] : thing;
   const method = verb.toUpperCase();
   const where = path.replace("{id}", id);

@@ -192,7 +192,7 @@ test("a failure that a terminal has shown is not listed, and hides no earlier on
   runJob(cluster, 1, 1, BUILD);
   runJob(cluster, 2, 1, BUILD);
 
-  cluster.run({ kind: "drop-dead-letters", jobIds: [job(2)], wasShown: true });
+  cluster.run({ kind: "drop-dead-letters", jobIds: [job(2)], isAcknowledged: true });
 
   expect(failedIds(cluster)).toEqual([job(1)]);
 });

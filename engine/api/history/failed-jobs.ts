@@ -26,7 +26,7 @@ export const wasOwnFailure = (view: ClusterView, job: Job): boolean =>
 const isReportable = (view: ClusterView, job: Job): boolean =>
   !wasLeftOut(job) &&
   numberIn(job.spec.bytes, SPEC_FIELD.allowFailure) === 0 &&
-  view.records(DEAD_LETTER).get(job.id)?.wasShown !== true;
+  view.records(DEAD_LETTER).get(job.id)?.isAcknowledged !== true;
 
 /** Whether reruns have completed all of the job's work since. */
 export function wasRedone(view: ClusterView, job: Job): boolean {

@@ -131,7 +131,7 @@ export const jobSummaryMessage = (job: Job, view: ClusterView): JobMessage => ({
 });
 
 /** A recall is routine, and would hide why the job waits. Its attempt still reports it. */
-const shownDetail = ({ detail = "" }: Partial<JobRun>): string =>
+const displayedDetail = ({ detail = "" }: Partial<JobRun>): string =>
   detail === RECALLED_DETAIL ? "" : detail;
 
 function row(view: ClusterView, job: Job, spec: SpecMessage): JobMessage {
@@ -154,7 +154,7 @@ function row(view: ClusterView, job: Job, spec: SpecMessage): JobMessage {
     updatedIndex: job.updatedIndex,
     attempts: [],
     waitingFor: "",
-    detail: shownDetail(run),
+    detail: displayedDetail(run),
     submittedOrder: 0,
     flow: links?.flow ?? "",
     rerunOf: links?.rerunOf ?? "",

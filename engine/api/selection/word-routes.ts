@@ -188,8 +188,8 @@ function decidingJob(target: Target): Response {
   const unsuccessful = steps.find(({ job }) => job?.state !== "completed");
   const { job } = steps.find(isUnfinishedStep) ?? inState.at(-1) ?? unsuccessful ?? steps[0] ?? {};
   // A forced step or a partial rerun can complete although its run has not.
-  const shown = job && jobDetail(job.finishedAt > 0 ? { ...job, state } : job);
-  const response = json({ job: shown ?? null, index, ageMillis: 0 });
+  const detail = job && jobDetail(job.finishedAt > 0 ? { ...job, state } : job);
+  const response = json({ job: detail ?? null, index, ageMillis: 0 });
   response.headers.set(RUN_STATE, state);
   return response;
 }

@@ -1,4 +1,4 @@
-import { SHOWN_FAILURE_LEVEL } from "../../model/feature-level.ts";
+import { ACKNOWLEDGED_FAILURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import { flag, number, omittable, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
@@ -8,7 +8,7 @@ export type DeadLetter = {
   readonly id: JobId;
   readonly failedAt: UnixMillis;
   /** `nl run` has shown the failure on a terminal, so it needs no further attention. */
-  readonly wasShown?: boolean | undefined;
+  readonly isAcknowledged?: boolean | undefined;
 };
 
 export const DEAD_LETTER = recordKind<DeadLetter>({
@@ -17,5 +17,9 @@ export const DEAD_LETTER = recordKind<DeadLetter>({
   level: 3,
   deletion: "by-command",
   isRestored: true,
-  fields: { id: text(), failedAt: number(), wasShown: omittable(SHOWN_FAILURE_LEVEL, flag()) },
+  fields: {
+    id: text(),
+    failedAt: number(),
+    isAcknowledged: omittable(ACKNOWLEDGED_FAILURE_LEVEL, flag()),
+  },
 });

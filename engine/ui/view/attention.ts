@@ -55,8 +55,8 @@ function findAttention({ jobs, polled: { overview, attention } }: Model): Urgent
   const overdueRuns = (overview?.lateSchedules ?? []).filter(({ kind }) => kind === "overdue");
   const undecided = [...jobs.values()].filter(awaitsApproval).slice(0, UNDECIDED_MAX);
   // A list has the rerun in the place of the job that it replaces.
-  const shown = failures.filter((job) => (jobs.get(job.id) ?? job).newerRun === undefined);
-  const first = [...undecided, ...shown.slice(0, FAILED_MAX), ...late.slice(0, LATE_MAX)];
+  const latest = failures.filter((job) => (jobs.get(job.id) ?? job).newerRun === undefined);
+  const first = [...undecided, ...latest.slice(0, FAILED_MAX), ...late.slice(0, LATE_MAX)];
   return {
     problems,
     failures: byId(failures),

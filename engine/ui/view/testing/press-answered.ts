@@ -17,9 +17,9 @@ export function pressAnswered(before: UiState, key: string, model: Model): Press
     return { ...byItself(id), cancelIds: finishedAt ? [] : [id], flowId: flow, continuesRun };
   });
   const choices = rerunChoices(actions, effect.title);
-  const shown =
+  const changes =
     typeof choices === "string"
       ? ({ dialog: null, message: { text: choices, tone: "warn" } } as const)
       : { dialog: rerunDialog(choices) };
-  return { ui: { ...ui, ...shown }, effects: [] };
+  return { ui: { ...ui, ...changes }, effects: [] };
 }

@@ -354,7 +354,7 @@ export interface RecordDelivery {
 export interface DropDeadLetters {
   jobIds: string[];
   /** Marks the records instead of deleting them. Since feature level 15. */
-  wasShown?: boolean | undefined;
+  isAcknowledged?: boolean | undefined;
 }
 
 export interface CancelJob {
@@ -4413,7 +4413,7 @@ export const RecordDelivery: MessageFns<RecordDelivery> = {
 };
 
 function createBaseDropDeadLetters(): DropDeadLetters {
-  return { jobIds: [], wasShown: undefined };
+  return { jobIds: [], isAcknowledged: undefined };
 }
 
 export const DropDeadLetters: MessageFns<DropDeadLetters> = {
@@ -4421,8 +4421,8 @@ export const DropDeadLetters: MessageFns<DropDeadLetters> = {
     for (const v of message.jobIds) {
       writer.uint32(10).string(v!);
     }
-    if (message.wasShown !== undefined) {
-      writer.uint32(2040).bool(message.wasShown);
+    if (message.isAcknowledged !== undefined) {
+      writer.uint32(2040).bool(message.isAcknowledged);
     }
     return writer;
   },
@@ -4453,7 +4453,7 @@ export const DropDeadLetters: MessageFns<DropDeadLetters> = {
               break;
             }
 
-            message.wasShown = reader.bool();
+            message.isAcknowledged = reader.bool();
             continue;
           }
         }
@@ -4474,7 +4474,7 @@ export const DropDeadLetters: MessageFns<DropDeadLetters> = {
   fromPartial(object: DeepPartial<DropDeadLetters>): DropDeadLetters {
     const message = createBaseDropDeadLetters();
     message.jobIds = object.jobIds?.map((e) => e) || [];
-    message.wasShown = object.wasShown ?? undefined;
+    message.isAcknowledged = object.isAcknowledged ?? undefined;
     return message;
   },
 };

@@ -620,7 +620,7 @@ export interface DropDeadLettersRequest {
    * A terminal has shown these failures. They leave the list of GetAttention, and stay in the
    * queue. Requires feature level 15.
    */
-  wasShown?: boolean | undefined;
+  isAcknowledged?: boolean | undefined;
 }
 
 export interface DropDeadLettersResponse {
@@ -5545,7 +5545,7 @@ export const DebugJobResponse: MessageFns<DebugJobResponse> = {
 };
 
 function createBaseDropDeadLettersRequest(): DropDeadLettersRequest {
-  return { jobIds: [], wasShown: undefined };
+  return { jobIds: [], isAcknowledged: undefined };
 }
 
 export const DropDeadLettersRequest: MessageFns<DropDeadLettersRequest> = {
@@ -5553,8 +5553,8 @@ export const DropDeadLettersRequest: MessageFns<DropDeadLettersRequest> = {
     for (const v of message.jobIds) {
       writer.uint32(10).string(v!);
     }
-    if (message.wasShown !== undefined) {
-      writer.uint32(2040).bool(message.wasShown);
+    if (message.isAcknowledged !== undefined) {
+      writer.uint32(2040).bool(message.isAcknowledged);
     }
     return writer;
   },
@@ -5585,7 +5585,7 @@ export const DropDeadLettersRequest: MessageFns<DropDeadLettersRequest> = {
               break;
             }
 
-            message.wasShown = reader.bool();
+            message.isAcknowledged = reader.bool();
             continue;
           }
         }
@@ -5606,7 +5606,7 @@ export const DropDeadLettersRequest: MessageFns<DropDeadLettersRequest> = {
   fromPartial(object: DeepPartial<DropDeadLettersRequest>): DropDeadLettersRequest {
     const message = createBaseDropDeadLettersRequest();
     message.jobIds = object.jobIds?.map((e) => e) || [];
-    message.wasShown = object.wasShown ?? undefined;
+    message.isAcknowledged = object.isAcknowledged ?? undefined;
     return message;
   },
 };
