@@ -3,6 +3,7 @@ import { globSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { value } from "../../../../engine/api/testing/live-cluster.ts";
 import type { GrpcClient } from "../../../../engine/client/grpc-client.ts";
 import { readAllOutput } from "../read-all-output.ts";
+import { expectApplied } from "./expect-applied.ts";
 import type { OldCluster } from "./old-cluster.ts";
 import { output } from "./old-pipelines.ts";
 
@@ -57,7 +58,7 @@ export class OldEditedUpload {
   /** This version divides the files alike. The rerun and the undo then use only stored archives. */
   async expectToContinue(): Promise<void> {
     const { now, lab, client } = this.#cluster;
-    await output(now, ["apply", "-f", FILE, "--dry-run", "--exit-code"]);
+    await expectApplied(now, FILE);
     rmSync(lab.path(NAME), { recursive: true });
 
     const rerunId = (await output(now, ["rerun", this.#jobId, "-o", "name"])).trim();

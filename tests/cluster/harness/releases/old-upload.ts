@@ -1,6 +1,7 @@
 import { expect } from "bun:test";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { expectApplied } from "./expect-applied.ts";
 import type { OldCluster } from "./old-cluster.ts";
 import { output } from "./old-pipelines.ts";
 
@@ -32,7 +33,7 @@ export class OldUpload {
   async expectUnchanged(serverId: string): Promise<void> {
     const { now } = this.#cluster;
     const server = ["--addr", now.addressOf(serverId)];
-    await output(now, ["apply", ...server, "-f", "uploaded.yaml", "--dry-run", "--exit-code"]);
+    await expectApplied(now, "uploaded.yaml", server);
     const flags = [...server, "--driver", "process", "--require", "node=w1", "--upload", "large"];
     expect(await output(now, ["run", ...flags, "--", "sh", "-c", SCRIPT])).toMatch(/^one\n9000000/);
   }
