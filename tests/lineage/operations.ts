@@ -162,7 +162,10 @@ export async function compareRerun(
   const rerun = await rerunJob(nl.context, ALICE, { ...request, spec: undefined });
   if (!rerun.ok) {
     const isDone = onlyFailed && (!isSettled || failed.length === 0);
-    const isRight = lacksApproval || isDone || isExcused(world, subject, rerun.error);
+    const isLive = model.works.some(({ step, end }) => step === work.step && end === undefined);
+    const wouldRunTwice = isLive && rerun.error.message.endsWith("would run twice");
+    const isRight =
+      lacksApproval || isDone || wouldRunTwice || isExcused(world, subject, rerun.error);
     world.expect("the rerun of a job", isRight || rerun.error.message, true);
     return;
   }

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { newJobId } from "../../../engine/api/testing/live-cluster.ts";
 import { Repository } from "../../apply/testing/repository.ts";
 
 /** A task writes its variable ROW and its index. It fails if FAILS is `all` or has that index. */
@@ -202,14 +203,28 @@ test("following a filter includes the jobs that have finished", async () => {
 });
 
 test("a rerun of an unfinished job is rejected until it is cancelled", async () => {
-  const [id] = (await nl("submit -q --require disk=none -- true")).lines;
+  const [id = ""] = (await nl("submit -q --require disk=none -- true")).lines;
+  const client = await repository.client("ci");
 
   const early = await nl(`rerun ${id}`);
+  const request = { jobId: id, newJobId: newJobId(), spec: null, onlyFailed: false };
+  const called = await client.rerunJob(request);
   await nl(`cancel ${id}`);
   const late = await nl(`rerun ${id}`);
 
   expect(early).toMatchObject({ code: 4, lines: [], err: expect.stringContaining("nl cancel") });
+  expect(called).toMatchObject({ error: { code: "wrong_state" } });
   expect(late.code).toBe(0);
+});
+
+test("an array is not rerun while the rerun of one of its elements is unfinished", async () => {
+  const [id] = (await submit("b=twice", line("twice", {}, { array: { count: 2 } }))).lines;
+  const [part] = (await nl(`rerun ${id}/0 --set require.disk=none -q`)).lines;
+
+  const whole = await nl("rerun twice");
+  await nl(`cancel ${part}`);
+
+  expect(whole).toMatchObject({ code: 4, err: expect.stringContaining(`nl cancel ${part}`) });
 });
 
 const step = (more = {}) => ({ run: "work", env: { ROW: "row" }, result: "r.json", ...more });

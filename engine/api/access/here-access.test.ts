@@ -77,6 +77,7 @@ test.each<[string, string, Role, boolean]>([
   const attempt = { jobId: id(1), nodeId: context.nodeId, driver: "plain" } as Attempt;
 
   const entry = rejectEntry(caller, context.replica.view, attempt);
+  fake.apply({ kind: "cancel-job", jobId: id(1) });
   const again = { jobId: id(1), newJobId: id(2), onlyFailed: false, spec: undefined };
   const rerun = await fake.settle(rerunJob(context, caller, again));
   const start = RunScheduleRequest.fromPartial({ name: "s", jobId: id(3) });

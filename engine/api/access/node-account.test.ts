@@ -100,6 +100,7 @@ test("other work under the id of a job does not pass for a repeated submission",
 test("an administrator's changed rerun of a restricted job stays restricted", async () => {
   const { fake, context, as, submit, runsRestricted } = machine();
   await submit("submitter", id(1));
+  fake.apply({ kind: "cancel-job", jobId: id(1) });
 
   const spec = specToMessage({ ...PLAIN, name: "changed" });
   const request = { jobId: id(1), newJobId: id(2), onlyFailed: false, spec };
@@ -114,6 +115,7 @@ test.each<[Role, Role, boolean]>([
 ])("a job of an %s, rerun by a %s, is restricted: %p", async (first, second, expected) => {
   const { fake, context, as, submit, runsRestricted } = machine();
   await submit(first, id(1));
+  fake.apply({ kind: "cancel-job", jobId: id(1) });
 
   const request = { jobId: id(1), newJobId: id(2), onlyFailed: false, spec: undefined };
   await fake.settle(rerunJob(context, as(second), request));

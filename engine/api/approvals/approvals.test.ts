@@ -113,6 +113,7 @@ describe("the steps after an approval", () => {
   test("cannot be rerun alone after a rejection, except for an alarm", async () => {
     const { id } = await started();
     value(await alice.rejectJob(id("gate")));
+    value(await finished(id("alarm")));
 
     expect(await rerun(id("deploy"))).toMatchObject(REJECTED);
     expect(await rerun(id("verify"))).toMatchObject(REJECTED);

@@ -17,6 +17,7 @@ async function rerun(fields: object, change: Change, clientLevel?: number) {
   const [jobId, rerunId] = [newJobId(), newJobId()];
   const submitted = value(parseJobSpec({ command: ["true"], ...fields }));
   value(await client.submitJob({ jobId, spec: submitted }));
+  await client.cancelJob(jobId);
   const read = value(await client.getJob(jobId)).job?.spec as SpecMessage;
   const spec = { ...read, env: { DAY: "2" }, ...change(read) };
   const request = RerunJobRequest.fromPartial({ jobId, newJobId: rerunId, spec, clientLevel });

@@ -10,7 +10,7 @@ import {
 } from "../../../proto/gen/nl/v1/selection.ts";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { fromFailure, type NlError, nlError } from "../../model/error-code.ts";
+import { fromFailure, type NlError } from "../../model/error-code.ts";
 import { isJobId } from "../../model/ids.ts";
 import { isUnfinishedStep } from "../../model/jobs/steps-to-cancel.ts";
 import { flowRecord, stepRecord } from "../../records/flow-record.ts";
@@ -20,7 +20,7 @@ import { invalid } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import { type Call, callApi, json, type Route } from "../http/route.ts";
 import { rerunRoute as jobRerun } from "../reruns/job-rerun-route.ts";
-import { rejectWaiting, runSubject } from "./choose-step.ts";
+import { rejectWaiting } from "./choose-step.ts";
 
 /** `forward` calls the route, or another one, with this id in place of the word. */
 type Named = {
@@ -227,12 +227,7 @@ async function cancelRun({ call, target }: Named): Promise<Response> {
 function rerun({ target, forward }: Named): ReturnType<Verb["handle"]> {
   const { run, job, id } = target;
   if (run?.hasFlow && job === undefined) return forward(id, flowRerun);
-  const rejection = run && (rejectWaiting(run) ?? rejectRunning(run, target));
+  const rejection = run && rejectWaiting(run);
   if (rejection) return problemResponse(rejection);
   return forward(job?.id ?? run?.steps[0]?.job?.id ?? id, jobRerun);
 }
-
-const rejectRunning = (run: GetRunResponse, { state }: Target): NlError | null =>
-  !run.hasFlow && state === "running"
-    ? nlError("wrong_state", `${runSubject(run)} is running`, "wait for it first")
-    : null;

@@ -180,6 +180,7 @@ test("a job that is submitted again with its payload field has the same large pa
   const { jobId } = await call(plain, RPC.submitJob, large);
   const { payload } = (await call(plain, RPC.getJobStatus, { jobId })).job ?? large;
   const { jobs } = await call(plain, RPC.listJobs, { statusFilter: "", limit: 1, offset: 0 });
+  await client.cancelJob(jobId);
 
   const again = await call(plain, RPC.submitJob, { ...large, payload, priority: 7 });
   const ofOtherType = await rejection(RPC.submitJob, { ...SUBMISSION, payload });
