@@ -28,7 +28,7 @@ type Chunks = ReturnType<Client["readArtifacts"]>;
 type Take = (element: Job, chunks: Chunks) => Promise<number>;
 
 /** Copies to `target/INDEX`, or all into `target`, where no element may overwrite another's file. */
-export function copyArrayArtifacts(
+export async function copyArrayArtifacts(
   reading: Reading,
   { target, isFlat }: { readonly target: string; readonly isFlat: boolean },
 ): Promise<number> {
@@ -45,14 +45,17 @@ export function copyArrayArtifacts(
       "leave out --flat to get one directory for each element",
     );
   };
-  return eachElement(reading, false, async (element, chunks) => {
+  let isWhole = true;
+  const code = await eachElement(reading, false, async (element, chunks) => {
     const where = { path, target: isFlat ? `${target}/` : `${target}/${element.arrayIndex}/` };
     const mayHaveOlder = isRerunOf(element, array.standing) && existsSync(where.target);
     const claim = (to: string): void => claimFor(element, to);
-    const count = await writeFiles(chunks, { ...where, world, claim });
+    const written = await writeFiles(chunks, { ...where, world, claim });
+    isWhole &&= written.isWhole;
     if (mayHaveOlder) await removeReplaced(element.id, { ...where, client, writers });
-    return count;
+    return written.count;
   });
+  return code || (isWhole ? 0 : EXIT_PARTLY_FAILED);
 }
 
 /** The files of all elements, each under its index, and the exit code. */

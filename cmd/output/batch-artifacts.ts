@@ -3,6 +3,7 @@ import type { ArtifactPiece, Client, Job } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
+import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { type Batch, collect } from "./batch-jobs.ts";
@@ -18,7 +19,7 @@ type Reading = CommandContext & {
 };
 
 /** Copies into one directory for each job, or all into `target`, where no job may overwrite another's file. */
-export function copyBatchArtifacts(
+export async function copyBatchArtifacts(
   batch: Batch,
   reading: Reading,
   target: string,
@@ -33,17 +34,20 @@ export function copyBatchArtifacts(
     const message = cleanLine(`jobs ${other} and ${id} both have ${destination}`);
     throw nlFailure("refused", message, "leave out --flat to get one directory for each job");
   };
+  let isWhole = true;
   const read = async (job: Job) => {
     const { id } = job;
     const directory = invocation.isSet("flat") ? `${target}/` : `${target}/${directories.get(id)}/`;
     const where = { path, target: directory };
     const mayHaveOlder = isRerunOf(job, job.standing) && existsSync(directory);
     const claim = (to: string): void => claimFor(id, to);
-    const count = await writeFiles(chunksOf(id, reading, false), { ...where, world, claim });
+    const written = await writeFiles(chunksOf(id, reading, false), { ...where, world, claim });
+    isWhole &&= written.isWhole;
     if (mayHaveOlder) await removeReplaced(id, { ...where, client: reading.client, writers });
-    return count > 0 || mayHaveNoFiles(job) ? ok(null) : err(noArtifacts().error);
+    return written.count > 0 || mayHaveNoFiles(job) ? ok(null) : err(noArtifacts().error);
   };
-  return collect(batch, { invocation, world, read, line: () => "" });
+  const code = await collect(batch, { invocation, world, read, line: () => "" });
+  return code || (isWhole ? 0 : EXIT_PARTLY_FAILED);
 }
 
 /** The files of all jobs, each under its directory, and the exit code. */

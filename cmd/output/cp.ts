@@ -11,7 +11,13 @@ import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
-import { hasFilter, SELECT_ARGS, SELECT_REPEAT, STEP_ARGS } from "../jobs/select/selection.ts";
+import {
+  hasFilter,
+  readsOneStep,
+  SELECT_ARGS,
+  SELECT_REPEAT,
+  STEP_ARGS,
+} from "../jobs/select/selection.ts";
 import { findJobToRead } from "../jobs/select/targets.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
@@ -20,7 +26,7 @@ import { copyBatchArtifacts, listBatchArtifacts } from "./batch-artifacts.ts";
 import { selectBatch } from "./batch-jobs.ts";
 import { mayHaveNoFiles } from "./may-have-no-files.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
-import { noArtifacts, writeArtifacts, writeFiles } from "./write-artifacts.ts";
+import { noArtifacts, writeArtifacts } from "./write-artifacts.ts";
 
 export const cp = command({
   name: "cp",
@@ -95,6 +101,7 @@ function isBatch(invocation: Invocation): boolean {
   const { positionals } = invocation;
   const hasSource = positionals.length > (invocation.isSet("ls") ? 0 : 1);
   const namesStep = hasSource || positionals.some((word) => word.includes(":"));
+  if (/^[^:]+:/.test(positionals[0] ?? "") && readsOneStep(invocation)) return false;
   const isOfRun = /^[^:/]+:/.test(positionals[0] ?? "") && !invocation.isGiven("flow");
   const isOneStep = isOfRun && !invocation.text("name")?.includes("*");
   const filter = isOneStep ? invocation.without("name") : invocation;
@@ -167,10 +174,12 @@ async function copyJob(
     allKinds: target !== undefined,
   };
   const chunks = client.readArtifacts(request, new AbortController().signal);
-  const write = mayHaveNoFiles(job) && target !== "-" ? writeFiles : writeArtifacts;
-  if (target !== undefined)
-    await write(withProgress(chunks, { target, world }), { path, target, world });
-  else printRows(await Array.fromAsync(chunks, orFail), PRINTING, { invocation, world });
+  if (target !== undefined) {
+    const mayBeEmpty = mayHaveNoFiles(job) && target !== "-";
+    const wanted = { path, target, world, mayBeEmpty };
+    return writeArtifacts(withProgress(chunks, { target, world }), wanted);
+  }
+  printRows(await Array.fromAsync(chunks, orFail), PRINTING, { invocation, world });
   return 0;
 }
 

@@ -9,7 +9,13 @@ import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
 import { isArray } from "../jobs/select/current-jobs.ts";
-import { hasFilter, SELECT_ARGS, SELECT_REPEAT, STEP_ARGS } from "../jobs/select/selection.ts";
+import {
+  hasFilter,
+  readsOneStep,
+  SELECT_ARGS,
+  SELECT_REPEAT,
+  STEP_ARGS,
+} from "../jobs/select/selection.ts";
 import { findJobToRead } from "../jobs/select/targets.ts";
 import { printBatchResults } from "./batch-results.ts";
 import { failingIfMasked } from "./masked-output.ts";
@@ -65,6 +71,7 @@ async function printResult(client: Client, { invocation, world }: CommandContext
 /** A name without a pattern selects one job or step, and so does a schedule's run. */
 function isBatch(invocation: Invocation): boolean {
   const name = invocation.text("name");
+  if (invocation.positionals.length > 0 && readsOneStep(invocation)) return false;
   if (name?.includes("*") || hasFilter(invocation.without("name"))) return true;
   return name === null && invocation.positionals.length === 0 && !invocation.isGiven("date");
 }

@@ -49,6 +49,20 @@ test("a completed step of a failed flow is read only by an id or its state", asy
   expect(await Promise.all(chosen.map(isRejected))).toEqual(chosen.map(() => false));
 });
 
+test("--state chooses one step or element of a failed flow, if it has that state", async () => {
+  const file = "{name: split, jobs: {part: {run: work, result: r.json, array: 2}}}";
+  await nl("flow run - --wait", file);
+  const errors = async (step: string) => {
+    const flags = "--flow split --state completed";
+    const lines = [`result ${flags} ${step}`, `cp --ls ${flags} ${step}:`];
+    return Promise.all(lines.map(async (line) => (await nl(line)).err));
+  };
+
+  for (const err of await errors("part/0")) expect(err).not.toMatch(/incomplete|--flow|--state/);
+  for (const err of await errors("part/1")) expect(err).toContain("is failed");
+  for (const err of await errors("part")) expect(err).toContain("--name part");
+});
+
 test("an array is read by its name only if the latest run of each element has completed", async () => {
   const id = (await nl("submit --name parts --array 2 --artifact x --wait -- work")).out.trim();
   await nl(`rerun ${id}/0 --wait`);

@@ -92,12 +92,12 @@ test("links, empty directories and times are restored, but no link out of the de
   const warnings: string[] = [];
   const world = { out: () => {}, err: (text: unknown) => void warnings.push(`${text}`) };
 
-  await writeArtifacts(entries(), { path: "", target: directory, world });
+  const code = await writeArtifacts(entries(), { path: "", target: directory, world });
 
   const out = join(directory, "out");
   expect(readdirSync(out).sort()).toEqual(["current", "empty", "here", "up", "v1"]);
   expect(statSync(join(out, "current")).mtimeMs).toBe(1_000_000);
-  expect(warnings).toHaveLength(3);
+  expect([code, warnings.join("").match(/the link out/g)?.length]).toEqual([8, 3]);
 });
 
 test("a pipe is written to, and not replaced", async () => {
@@ -140,7 +140,7 @@ test("a copy does not publish or remove the incomplete file of another", async (
 });
 
 /** Writes the first half of the file x. */
-async function startCopy(): Promise<{ finish(): Promise<void> }> {
+async function startCopy(): Promise<{ finish(): Promise<number> }> {
   const [started, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   async function* halves() {
     for await (const chunk of chunks(["x"])) {

@@ -16,6 +16,7 @@ import type { Result } from "../../engine/lib/result.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
+import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { type Entry, setTime, writeEntries } from "./write-entries.ts";
 
@@ -31,13 +32,23 @@ type Wanted = {
 
 type Chunks = AsyncIterable<Result<ArtifactPiece, NlError>>;
 
-/** Writes files as `cp -r` would. Each gets its final name only when it is complete. */
-export async function writeArtifacts(chunks: Chunks, wanted: Wanted): Promise<void> {
-  if ((await writeFiles(chunks, wanted)) === 0) throw noArtifacts();
+/** `count` is the number of files, links and directories, with the links that were omitted. */
+type Written = { readonly count: number; readonly isWhole: boolean };
+
+const STORE_THE_FILE = "in the job, delete the link, or store its file with cp -L";
+
+/** Writes the files of one job, and returns the exit code. */
+export async function writeArtifacts(
+  chunks: Chunks,
+  wanted: Wanted & { readonly mayBeEmpty?: boolean },
+): Promise<number> {
+  const { count, isWhole } = await writeFiles(chunks, wanted);
+  if (count === 0 && !wanted.mayBeEmpty) throw noArtifacts();
+  return isWhole ? 0 : EXIT_PARTLY_FAILED;
 }
 
-/** Returns the number of files, links and directories. */
-export async function writeFiles(chunks: Chunks, wanted: Wanted): Promise<number> {
+/** Writes files as `cp -r` would. Each gets its final name only when it is complete. */
+export async function writeFiles(chunks: Chunks, wanted: Wanted): Promise<Written> {
   const others: ArtifactPiece[] = [];
   async function* regularFiles(): Chunks {
     for await (const chunk of chunks) {
@@ -48,7 +59,7 @@ export async function writeFiles(chunks: Chunks, wanted: Wanted): Promise<number
   const count = await writeRegularFiles(regularFiles(), wanted);
   if (wanted.target === "-") {
     if (count === 0 && others.length > 0) throw notOneFile(wanted.path);
-    return count;
+    return { count, isWhole: true };
   }
   const entries = others.map((chunk): Entry => ({ chunk, destination: entryPath(chunk, wanted) }));
   for (const { chunk, destination } of entries) {
@@ -57,9 +68,10 @@ export async function writeFiles(chunks: Chunks, wanted: Wanted): Promise<number
   const skipped = writeEntries(entries, wanted.target);
   for (const { chunk } of skipped) {
     const link = cleanLine(`${chunk.path} -> ${chunk.target}`);
-    wanted.world.err(`warning: skipped the link ${link}: it leads out of the destination\n`);
+    wanted.world.err(`nl: did not copy the link ${link}: it leads out of the destination\n`);
   }
-  return count + entries.length - skipped.length;
+  if (skipped.length > 0) wanted.world.err(`hint: ${STORE_THE_FILE}\n`);
+  return { count: count + entries.length, isWhole: skipped.length === 0 };
 }
 
 /** Unlike a single file, a directory is always created inside the destination. */

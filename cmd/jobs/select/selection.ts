@@ -81,6 +81,10 @@ export const isNamed = (invocation: Invocation): boolean =>
 export const hasFilter = (invocation: Invocation): boolean =>
   Object.keys(SELECT_ARGS).some((flag) => flag !== "flow" && invocation.isGiven(flag));
 
+/** For a command line that names a step of `--flow`: whether it reads that job, and no list. */
+export const readsOneStep = (invocation: Invocation): boolean =>
+  invocation.isGiven("flow") && !hasFilter(invocation.without("state"));
+
 /** For words that are not one run, among whose jobs a filter could select. */
 export function rejectFilter(invocation: Invocation): void {
   const flag = Object.keys(SELECT_ARGS).find((name) => invocation.isGiven(name));

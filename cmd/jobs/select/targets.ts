@@ -8,10 +8,12 @@ import { OTHER_RUN_TEXT } from "../../../engine/model/notes/run-changes.ts";
 import { newerFilesText } from "../../../engine/model/notes/run-remarks.ts";
 import { runDate } from "../../../engine/ui/view/runs/run-text.ts";
 import type { Invocation } from "../../cli/invocation.ts";
-import { NlFailure, orFail } from "../../cli/nl-failure.ts";
+import { NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { type NamedRun, runName } from "../../schedules/named-run.ts";
+import { isArray } from "./current-jobs.ts";
+import { selectionOf } from "./selection.ts";
 
 export type TargetFinder = Pick<Client, "selectJobs">;
 
@@ -98,8 +100,8 @@ export async function findJob(
 }
 
 /**
- * The job of a word, or a step of the run in `--flow`. Only an id or `--attempt` chooses work that
- * has not completed. `latestRuns`: an array stands for the latest run of each element.
+ * The job of a word, or a step of the run in `--flow`. Only an id, `--attempt` or `--state` chooses
+ * work that has not completed. `latestRuns`: an array stands for the latest run of each element.
  */
 export async function findJobToRead(
   client: TargetFinder,
@@ -117,9 +119,23 @@ export async function findJobToRead(
   if (failure) throw new NlFailure(fromFailure(failure));
   if (run === null && word !== null && step !== null)
     throw new UsageError("an id cannot be combined with --name", "use one of them");
-  if (incomplete && !invocation.isGiven("attempt")) throw new NlFailure(fromFailure(incomplete));
   assert(job !== undefined, "a target without an error has its job");
+  if (invocation.isGiven("state")) requireState(job, context);
+  else if (incomplete && !invocation.isGiven("attempt"))
+    throw new NlFailure(fromFailure(incomplete));
   return { job, latestRuns: target.isByName || run !== null };
+}
+
+function requireState(job: Job, { invocation, world }: CommandContext): void {
+  const { states = [] } = selectionOf(invocation, world, []);
+  const step = cleanLine(job.spec?.name ?? "");
+  if (isArray(job)) {
+    const hint = `to select its elements by their state, use --name ${step} instead`;
+    throw new UsageError(`step ${step} is an array`, hint);
+  }
+  if (states.includes(job.state)) return;
+  const hint = `to read it anyway, use --state ${job.state}`;
+  throw nlFailure("wrong_state", `job ${job.id} of step ${step} is ${job.state}`, hint);
 }
 
 /** With `--flow`, the word is a step. Without a word, `--name` is the name of a job. */
@@ -144,7 +160,7 @@ const withStepHint = (target: Target, hint: string): Target =>
 /** For an empty selection: rejects a `--name` that can never match, as the flow has no such step. */
 export async function checkStepName(
   client: TargetFinder,
-  run: NamedRun | null | undefined,
+  run: NamedRun | null,
   invocation: Invocation,
 ): Promise<void> {
   const step = invocation.text("name") ?? "";
