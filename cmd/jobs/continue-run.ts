@@ -29,9 +29,9 @@ export async function flowToContinue(
   const left = steps.flatMap(({ name, job, outOfDate }) =>
     name === step || (job?.state === "completed" && !outOfDate) ? [] : name,
   );
-  if (left.length === 0) return null;
   const names = [...left.slice(0, NAMES_MAX), ...(left.length > NAMES_MAX ? ["…"] : [])].join(", ");
-  world.err(`${cleanLine(`${step} is a step of ${flow?.name}, which also lacks: ${names}`)}\n`);
+  const others = names && `, which also lacks: ${names}`;
+  world.err(`${cleanLine(`${step} is a step of ${flow?.name}${others}`)}\n`);
   return (await isAccepted(world)) ? actions.flowId : null;
 }
 

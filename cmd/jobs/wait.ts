@@ -30,7 +30,7 @@ import {
   type Selected,
   SOME_JOBS,
 } from "./select/selection.ts";
-import { checkStepName, findTarget, findTargets } from "./select/targets.ts";
+import { findTarget, findTargets } from "./select/targets.ts";
 import { reportWaiting } from "./submit/report-waiting.ts";
 
 /** Naming the run of a failed job takes a call, so only the first failures are named. */
@@ -195,7 +195,7 @@ async function jobsToWaitFor(
 /** A batch that has finished has no running jobs, but a mistyped filter has none in any state. */
 async function rejectUnmatched(
   client: Waiter,
-  { run, filter, isWhole }: Selection,
+  { filter, isWhole }: Selection,
   { invocation }: Waiting,
 ): Promise<void> {
   const flags = invocation.without("state").without("all");
@@ -203,7 +203,6 @@ async function rejectUnmatched(
   if (invocation.isGiven("state")) {
     if ((await collectJobs(client, { ...filter, states: [] }, 1)).length > 0) return;
   }
-  await checkStepName(client, run, invocation);
   throw nlFailure("not_found", "no jobs match", "to list all jobs: nl ps --all");
 }
 

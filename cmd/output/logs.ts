@@ -18,7 +18,6 @@ import {
   SOME_JOBS,
   selectionOf,
 } from "../jobs/select/selection.ts";
-import { checkStepName } from "../jobs/select/targets.ts";
 import { outputFormat } from "../print/print.ts";
 import { DATE_ARGS, noteOutcome } from "../schedules/named-run.ts";
 import { deletedElementsNote, deletedStepNotes } from "./deleted-notes.ts";
@@ -117,10 +116,7 @@ async function jobsToRead(
   const { notes, fetched } = reading;
   noteReplacedJobs(jobs, world);
   printRepairNotes([...gaps, ...notes], world);
-  if (jobs.length === 0) {
-    await checkStepName(client, selections[0]?.run, invocation);
-    world.err("no jobs match\n");
-  }
+  if (jobs.length === 0) world.err("no jobs match\n");
   if (invocation.isSet("follow") && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
     world.err("nl: array elements that start later are not followed\n");
   }

@@ -5,7 +5,6 @@ import type { CommandContext } from "../../cli/world.ts";
 import { noteOutcome } from "../../schedules/named-run.ts";
 import { collectJobs } from "../select/job-pages.ts";
 import { type JobSelector, jobsOf, selectJobs } from "../select/select-jobs.ts";
-import { checkStepName } from "../select/targets.ts";
 
 type RunFinder = JobSelector & Pick<Client, "getJob">;
 
@@ -29,7 +28,6 @@ async function targetId(client: RunFinder, context: CommandContext): Promise<str
   noteOutcome(run?.flow, context.world);
   const selected = await jobsOf(selections);
   if (!isListed && selected[0] !== undefined) return selected[0].id;
-  if (selected.length === 0) await checkStepName(client, run, context.invocation);
   return chooseJob(selected.flatMap(({ job }) => job ?? [])).id;
 }
 

@@ -14,7 +14,7 @@ import type { CommandContext } from "../../cli/world.ts";
 import { type NamedRun, requireJobs } from "../../schedules/named-run.ts";
 import { noteOmittedElements, withNodeId } from "./node-filter.ts";
 import { hasFilter, rejectFilter, type Selected, selectionOf } from "./selection.ts";
-import { checked, dateOf, findTargets, runOfTarget } from "./targets.ts";
+import { checked, checkStepName, dateOf, findTargets, runOfTarget } from "./targets.ts";
 
 export type JobSelector = Pick<Client, "selectJobs" | "listJobs" | "listNodes">;
 
@@ -126,6 +126,7 @@ async function select(
     rejectFilter(invocation);
     return unlisted([jobOfWord(target)], first.ageMillis);
   }
+  if (first.jobs.length === 0) await checkStepName(client, run, invocation);
   const applied = first.filter ?? {};
   const isWhole = run !== null && !hasFilter(invocation);
   const isOneJob = run?.hasFlow === false;

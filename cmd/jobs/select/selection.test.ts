@@ -369,6 +369,37 @@ test("neither another user's job nor another schedule's step makes a name ambigu
   expect((await nl("status check --date last", { user: "ann" })).out).toBe("success\n");
 });
 
+test("a job's name means your own job before another user's", async () => {
+  runTasks("mine");
+  await nl("submit --name train --wait -- mine");
+  const theirs = await nl("submit --name train --require disk=none -- theirs", { user: "ann" });
+
+  const [status, cancel] = [await nl("status train"), await nl("cancel train")];
+
+  expect([status.out, cancel.code]).toEqual(["failed\n", 4]);
+  expect((await nl("cancel train", { user: "ann" })).out).toContain(theirs.out.trim());
+});
+
+test.each([
+  ["alone", "{dump: {run: dump, driver: auto, array: {count: 2}}}"],
+  ["among", STEPS],
+])("--state changes an array only if the array has that state: %s", async (name, jobs) => {
+  runTasks();
+  await runSchedule(name, jobs);
+  const rerun = await nl(`rerun ${name} --state failed`);
+  const listed = await restJson(`GET /selection?word=${name}&state=failed`);
+  const { promise: started, resolve } = Promise.withResolvers<void>();
+  repository.tasks.onStart = () => resolve();
+  await nl(`schedule run ${name}`);
+  await started;
+
+  const waiting = await nl(`cancel ${name} --name dump --state assigned --yes`);
+  const all = await nl(`cancel ${name}`);
+  await nl(`wait ${name}`);
+
+  expect([rerun.out, listed.jobs, waiting.out, all.code]).toEqual(["", [], "", 0]);
+});
+
 test("a selection shows a viewer no command, and no filter finds one", async () => {
   runTasks();
   await runSchedule("hidden", "{a: {run: hunter2, array: {items: [hunter2]}}, b: {run: hunter2}}");
@@ -389,13 +420,14 @@ test("a selection shows a viewer no command, and no filter finds one", async () 
 });
 
 test.each([
-  ["", "success\n"],
-  ["n", "failed\n"],
+  ["", "dump", "success\n"],
+  ["n", "dump", "failed\n"],
+  ["", "check", "success\n"],
 ])(
-  "on a terminal, the answer %j to the rerun of a failed step leaves its run: %s",
-  async (answer, status) => {
-    const name = `asked${answer}`;
-    runTasks("dump");
+  "on a terminal, the answer %j to the rerun of the failed step %s leaves its run: %s",
+  async (answer, step, status) => {
+    const name = `asked-${step}${answer}`;
+    runTasks(step);
     await runSchedule(name);
     runTasks();
     const terminal = { inIsTerminal: true, outIsTerminal: true, errIsTerminal: true, columns: 80 };
@@ -403,7 +435,7 @@ test.each([
       yield answer;
     }
 
-    const { err } = await nl(`rerun ${await stepId(name, "dump")} --wait`, {
+    const { err } = await nl(`rerun ${await stepId(name, step)} --wait`, {
       ...terminal,
       inputLines,
     });
@@ -415,6 +447,9 @@ test.each([
 
 test.each([
   ["wait --flow counted --name prat", "has no step prat"],
+  ["rerun counted --name prat --wait", "has no step prat"],
+  ["cancel counted --name prat", "has no step prat"],
+  ["inspect counted --name prat", "has no step prat"],
   ["wait counted --name dump/7", "has no element 7"],
   ["wait --flow counted --name dump/1", "its id is"],
   ["wait --flow counted --name x*", "no jobs match"],

@@ -118,9 +118,14 @@ const newerNamesake = (
 const alsoNamed = (view: ClusterView, { id }: Submitted): string =>
   `the newer ${flowById(view, id) ? "flow" : "job"} ${id} has that name too`;
 
-/** A job and its reruns count as one, and an unfinished one hides those that have finished. */
-export function byJobName({ view, named }: Selecting, name: string): Found | undefined {
-  const jobs = named.get(name) ?? [];
+/**
+ * The caller's jobs hide those of other users, and an unfinished job hides those that have
+ * finished. A job and its reruns count as one.
+ */
+export function byJobName({ view, caller, named }: Selecting, name: string): Found | undefined {
+  const all = named.get(name) ?? [];
+  const own = all.filter((job) => isOwner(caller, job));
+  const jobs = own.length > 0 ? own : all;
   const isLatest = latestRunFilter(view, { flow: "", array: "", states: [] });
   const latest = (some: readonly Job[]) => some.values().filter(isLatest).take(2).toArray();
   const live = latest(jobs.filter((job) => !isJobFinished(job)));

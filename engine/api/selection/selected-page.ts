@@ -34,10 +34,13 @@ export function selectedPage(selecting: Selecting, request: Request, found?: Fou
       ? pageWithoutFlow(selecting, filter, found)
       : listPage(selecting, filter, latestJobs(view, filter, steps));
   if (!page.ok) return page;
-  const { nextCursor: cursor, total } = page.value;
+  const { nextCursor: cursor } = page.value;
+  const others = arraysInOtherStates(request, filter.latestRuns || !filter.flow ? steps : []);
+  const listed = page.value.jobs.filter(({ id }) => !others.has(id));
+  const total = Math.max(0, page.value.total - (page.value.jobs.length - listed.length));
   const marks = request.marksReplaced ? replacedWork(selecting, filter) : () => ({});
   const elements = elementReader(selecting, filter, (request.expandsArrays && steps) || []);
-  const jobs = page.value.jobs.map((job): SelectedJob => {
+  const jobs = listed.map((job): SelectedJob => {
     const stored = view.jobs.get(job.id as JobId);
     const plain = { job, isReplaced: false, replacedIndexes: [], remainingState: "" };
     return stored ? { ...plain, ...marks(stored), elements: elements(stored) } : plain;
@@ -60,6 +63,16 @@ function appliedFilter(request: Request, found: FoundRun | undefined): ListJobsR
     // The rerun of a step belongs to its flow.
     withReruns: filter.withReruns ?? marksReplaced,
   };
+}
+
+/** A list has such an array for the sake of its elements, but a change would apply to all of it. */
+function arraysInOtherStates(
+  { filter: { states }, expandsArrays }: Request,
+  steps: readonly Generation[] = [],
+): ReadonlySet<string | undefined> {
+  if (expandsArrays || states.length === 0) return new Set();
+  const others = steps.filter(({ shape, state }) => shape && !states.includes(state));
+  return new Set(others.map(({ job }) => job?.id));
 }
 
 function stepsOfRun(view: ClusterView, { run }: FoundRun): readonly Generation[] {
