@@ -1,0 +1,48 @@
+import { expect, test } from "bun:test";
+import type { OverviewRecord } from "../../../engine/records/history-schema.ts";
+import { until } from "../harness/until.ts";
+import { LAPTOP, PHONE, page, visit } from "./morning.ts";
+
+/** Counts, filters, addresses and keys. */
+export function testNavigation(): void {
+  test("the count of failures above the chart includes all that the chart shows", async () => {
+    await visit("/");
+    const section = page.getByRole("region", { name: /^Jobs since/ });
+    const total = await section.getByRole("link", { name: "failed" }).textContent();
+    const answer = await page.request.get(new URL("/v1/overview", page.url()).href);
+
+    const { buckets } = (await answer.json()) as OverviewRecord;
+    const drawn = buckets.reduce((sum, { failed, repaired = 0 }) => sum + failed - repaired, 0);
+    expect(total).toBe(`${drawn} failed`);
+  });
+
+  test("a mistyped filter lists no job, and a malformed address has a page", async () => {
+    await visit("/jobs?q=status:failed");
+    await page
+      .getByRole("status")
+      .getByText(/^0 of [1-9]/)
+      .waitFor();
+    expect(await page.getByLabel("Select all").count()).toBe(0);
+
+    await visit("/jobs/100%");
+    await page.getByRole("heading", { name: "Job 100%" }).waitFor();
+  });
+
+  test("the arrow keys scroll the manual, whose text is in view on a phone", async () => {
+    await visit("/help/dashboard");
+    await page.getByRole("heading", { name: "Web dashboard", level: 1 }).waitFor();
+    await page.keyboard.press("ArrowDown");
+    await until("the page has scrolled", () => page.evaluate<boolean>("scrollY > 0"));
+
+    await page.setViewportSize(PHONE);
+    await page.getByRole("link", { name: "All topics" }).click();
+    const topic = page.getByRole("navigation", { name: "Topics" }).getByRole("link").nth(1);
+    await topic.click();
+    const name = (await topic.textContent()) ?? "";
+    const heading = page.getByRole("heading", { name, level: 1 });
+    const box = await heading.boundingBox();
+    await page.setViewportSize(LAPTOP);
+
+    expect(box?.y).toBeWithin(0, PHONE.height / 2);
+  });
+}
