@@ -58,6 +58,5 @@ function lacksNode(view: ClusterView, job: Job, idle: IdleNodes): boolean {
 
 /** The cause and the remedy, for one of `strandedJobs`. */
 export function strandedText({ id, links }: Job): string {
-  const command = links?.flow ? `flow cancel ${links.flow}` : `cancel ${id}`;
-  return `job ${id} of an earlier run waits for a node that is not available (to end that run: nl ${command})`;
+  return `job ${id} of an earlier run waits for a node that is not available (to end that run: nl cancel ${links?.flow || id})`;
 }

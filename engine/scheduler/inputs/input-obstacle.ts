@@ -97,7 +97,7 @@ function approvalObstacle({ gate, becauseOf }: OldApproval): InputObstacle {
   const remedy =
     becauseOf === null
       ? "submit the flow again"
-      : "request a new approval with nl flow rerun --failed";
+      : "request a new approval with nl rerun FLOW --failed";
   const failure = `${words}; ${remedy}`;
   return { kind: "removed", isNotFound: false, words, failure, recomputable: [], reruns: [] };
 }
