@@ -112,8 +112,7 @@ function uplotOptions(
   element: HTMLElement,
   { unit, curves, hasPoints = false, onPoint }: PlotOptions,
 ): uPlot.Options {
-  const style = getComputedStyle(element);
-  const color = (name: string): string => style.getPropertyValue(`--${name}`).trim();
+  const color = (name: string): string => themeColor(element, name);
   const axis = {
     stroke: color("muted"),
     grid: { stroke: color("line"), width: 1 },
@@ -160,4 +159,12 @@ function uplotOptions(
       })),
     ],
   };
+}
+
+/** A canvas draws `light-dark()` as black, and a variable has that text until a property uses it. */
+function themeColor(element: HTMLElement, name: string): string {
+  element.style.color = `var(--${name})`;
+  const { color } = getComputedStyle(element);
+  element.style.color = "";
+  return color;
 }
