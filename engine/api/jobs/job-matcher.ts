@@ -1,6 +1,7 @@
 import type { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec_LabelsEntry as LabelMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { patternTest } from "../../lib/text/text-pattern.ts";
+import { localTime } from "../../lib/time/local-time.ts";
 import { type Filterable, type JobFilter, matches } from "../../model/jobs/job-filter.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
@@ -10,6 +11,7 @@ import { isElement } from "../../state/jobs/job-kinds.ts";
 import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
 import { newerRun, ownRuns, stepRuns } from "../../state/lineage/latest-runs.ts";
 import { isRerun } from "../../state/lineage/run.ts";
+import { zoneOfJob } from "../../state/runs/recorded-time.ts";
 import { historyKey } from "../../state/runs/run-history.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { stateAt } from "../history/job-times.ts";
@@ -109,11 +111,18 @@ export function searchTest(view: ClusterView, filter: JobFilter | null, maySee: 
       principal,
       labels,
       nodeId: run?.nodeId ?? "",
+      date: () => scheduledDate(view, job),
       ...rowFacts(view, job, maySee),
     };
     // A search finds a job by any part of its ID. The interfaces narrow the result.
     return matches(filter, row, (word) => id.includes(word));
   };
+}
+
+function scheduledDate(view: ClusterView, job: Job): string {
+  const at = job.scheduled?.at;
+  if (at === undefined) return "";
+  return localTime(at, zoneOfJob(view, job) || "UTC").replace("T", " ");
 }
 
 function rowFacts(

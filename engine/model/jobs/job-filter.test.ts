@@ -8,6 +8,7 @@ const job = {
   nodeId: "n1",
   principal: "user/Alice",
   labels: { team: "ML" },
+  date: () => "2026-11-15 02:30",
 };
 
 test.each([
@@ -29,6 +30,13 @@ test.each([
   ["train !heartbeat", true],
   ["!owner:alice", false],
   ["!state:failed ! !name:", true],
+  ["train 2026-11-15", true],
+  ["11-15 02:30", true],
+  ["2026-11", true],
+  ["2026-11-16", false],
+  ["!11-15", false],
+  ["train 15", false],
+  ["26-11", false],
 ])("the filter %p matches: %p", (text, expected) => {
   const filter = parseFilter(text);
 

@@ -5,7 +5,7 @@ import { JOB_STATES } from "./run-facts.ts";
 /**
  * The filter grammar shared by all interfaces: space-separated terms that must all match, such as
  * `state:running,failed node:n3 name:train id:01j9 label:team=ml owner:alice word !word`. A bare word
- * searches the name, the flow or schedule, and, if it is long enough, the ID. A label can be matched by its key alone. `!`
+ * searches the name, the flow or schedule, the scheduled date, and, if it is long enough, the ID. A label can be matched by its key alone. `!`
  * hides what the rest of its term matches.
  */
 export type JobFilter = { readonly [Key in keyof Terms]: readonly string[] } & {
@@ -19,6 +19,8 @@ export type Filterable = {
   readonly name: string;
   /** The name of the flow or schedule. */
   readonly origin?: string;
+  /** The scheduled time, as `2026-12-24 02:15`. It is formatted only for a word that can match it. */
+  readonly date?: () => string;
   readonly state: string;
   /** Such an array matches `state:failed` in any state. */
   readonly hasFailedElements?: boolean;
@@ -48,6 +50,9 @@ const KEYS = {
   owner: "owners",
 } as const;
 
+/** A month, a day or a time of day. A plain number would match most dates. */
+const DATE_WORD = /^(\d{4}-[\d-]*|\d\d[-:][\d:]*)$/;
+
 /** On failure, the error is one sentence to show to the user. */
 export function parseFilter(text: string): Result<JobFilter, string> {
   const terms = text.trim().toLowerCase().split(/\s+/).filter(Boolean);
@@ -66,7 +71,7 @@ function parseTerms(terms: readonly string[]): Result<JobFilter, string> {
   const filter = noTerms();
   for (const word of terms) {
     const colon = word.indexOf(":");
-    if (colon < 0) {
+    if (colon < 0 || DATE_WORD.test(word)) {
       filter.words.push(word);
       continue;
     }
@@ -99,9 +104,16 @@ export function matches(filter: JobFilter, job: Filterable, findsId = isPartOfId
     isAny(filter.owners, (owner) => job.principal.toLowerCase() === `user/${owner}`) &&
     !filter.excluded.some((term) => matches(term, { ...job, hasFailedElements: false }, findsId)) &&
     filter.words.every(
-      (word) => name.includes(word) || origin.includes(word) || findsId(word, job.id),
+      (word) =>
+        name.includes(word) || origin.includes(word) || findsId(word, job.id) || hasDate(job, word),
     )
   );
+}
+
+function hasDate({ date }: Filterable, word: string): boolean {
+  if (date === undefined || !DATE_WORD.test(word)) return false;
+  const [day = "", time = ""] = date().split(" ");
+  return [day, day.slice("YYYY-".length), time].some((part) => part.startsWith(word));
 }
 
 /** IDs are random, so a shorter word would match some of them by chance. */

@@ -6,6 +6,7 @@ import { cachedAttention } from "./attention.ts";
 import { jobDisplayName, jobTitle } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 import { groupedByRun } from "./runs/run-groups.ts";
+import { runDate } from "./runs/run-text.ts";
 
 /** Sort keys. `attention` has no column. */
 export const SORT_KEYS = [
@@ -131,6 +132,7 @@ export function jobMatches(job: Job, filter: JobFilter): boolean {
     id,
     name: name === title ? name : `${name} ${title}`,
     origin: origin?.name ?? schedule,
+    date: () => runDate(job.scheduledAt, origin?.timezone),
     state: job.state,
     hasFailedElements: (elements?.failed ?? 0) > 0,
     nodeId,

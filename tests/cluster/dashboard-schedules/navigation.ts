@@ -3,7 +3,14 @@ import type { OverviewRecord } from "../../../engine/records/history-schema.ts";
 import { until } from "../harness/until.ts";
 import { LAPTOP, PHONE, page, visit } from "./morning.ts";
 
-/** Counts, filters, addresses and keys. */
+const HAS_COLOUR_OF_LEGEND = `{
+  const canvas = document.querySelector("figure canvas");
+  const wanted = getComputedStyle(document.querySelector("figure .tone-ok")).color;
+  const { data } = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
+  data.some((_, at) => at % 4 === 0 && \`rgb(\${data.subarray(at, at + 3).join(", ")})\` === wanted);
+}`;
+
+/** Charts, filters, addresses and keys. */
 export function testNavigation(): void {
   test("the count of failures above the chart includes all that the chart shows", async () => {
     await visit("/");
@@ -45,4 +52,29 @@ export function testNavigation(): void {
 
     expect(box?.y).toBeWithin(0, PHONE.height / 2);
   });
+
+  test.each(["2024-01-01", "01-01 01:00"])(
+    "the filter of jobs finds the run of %s",
+    async (date) => {
+      await visit(`/jobs?q=zz-half ${date}`);
+      const headings = page.getByRole("region", { name: "Jobs", exact: true }).locator("tr.run");
+      await headings.first().waitFor();
+
+      expect(await headings.count()).toBe(date.startsWith("2024") ? 1 : 2);
+      expect(await headings.allTextContents()).toContainEqual(
+        expect.stringContaining("2024-01-01"),
+      );
+    },
+  );
+
+  test.each(["light", "dark"] as const)(
+    "a curve has the colour of its legend in the %s scheme",
+    async (colorScheme) => {
+      await page.emulateMedia({ colorScheme });
+      await visit("/");
+      await page.locator("figure canvas").first().waitFor();
+
+      await until("the curve is drawn", () => page.evaluate<boolean>(HAS_COLOUR_OF_LEGEND));
+    },
+  );
 }
