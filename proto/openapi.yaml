@@ -13588,6 +13588,12 @@ components:
               continuesRun:
                 type: boolean
                 description: "prefer to rerun that flow, with onlyFailed"
+              unfinishedRerunId:
+                description: "its latest rerun, which has not finished"
+                type: string
+              completedRerunId:
+                description: the rerun that has repaired this job
+                type: string
             required:
               - id
               - cancelIds

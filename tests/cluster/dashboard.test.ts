@@ -390,6 +390,9 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
       .getByRole("row", { name: new RegExp(serving) })
       .getByRole("cell", { name: "down", exact: true })
       .waitFor();
+    await page.getByRole("button", { name: `Drain ${other}` }).click();
+    await page.getByRole("dialog").getByText("would lose the quorum").waitFor();
+    await page.keyboard.press("Escape");
     await page.getByRole("link", { name: "Overview", exact: true }).click();
     await page
       .getByRole("list", { name: "Needs attention" })

@@ -165,7 +165,50 @@ test("nl top offers no continuation for the old failure of a run that has comple
   await nl("rerun mended --failed --wait");
   using top = await headlessTop(client);
 
-  expect(await top.press(...toJob(failed), "r")).toContain(`Rerun ${failed}?`);
+  const question = await top.press(...toJob(failed), "r");
+
+  expect(question).toContain(`Rerun ${failed}?`);
+  expect(question).toContain(`its rerun ${await stepId(run, "dump")} has completed`);
+});
+
+test.each([
+  ["job", "submit --name busy-job --wait -- dump", "rerun busy-job"],
+  ["array", "submit --name busy-array --array 1 --wait -- dump", "rerun busy-array"],
+  ["step", "flow run - --wait", "rerun busy-step --failed"],
+])("nl top does not start a failed %s next to its unfinished rerun", async (kind, start, rerun) => {
+  const name = `busy-${kind}`;
+  runTasks({ dump: "fails", dump0: "fails" });
+  await nl(start, { name, jobs: steps(name) });
+  const failed = await out(`inspect -q ${name}${kind === "step" ? " --name dump" : ""}`);
+  runTasks({ dump: "hangs", dump0: "hangs" });
+  await nl(rerun);
+  using top = await headlessTop(client);
+
+  const screen = await top.press(...toJob(failed), "r");
+  await nl(`cancel ${name} --yes`);
+  await nl(`wait ${name}`);
+  await nl(`rm ${failed} --yes`);
+
+  expect(screen).toContain("has not finished");
+});
+
+test("the filter of nl top finds a run by its date, also among the stored jobs", async () => {
+  runTasks();
+  await define("dated");
+  await nl("schedule backfill dated --from 2022-01-01 --to 2023-01-01 --wait");
+  const [wanted, other] = [
+    await out("inspect -q dated --date 2022-01-01 --name load"),
+    await out("inspect -q dated --date 2023-01-01 --name load"),
+  ];
+  const search = "dated load 2022-01-01 01:00";
+  using top = await headlessTop(client);
+
+  const screen = await top.press("2", "/", ...search);
+  const { jobs } = value(await client.listJobs({ search }));
+
+  expect(screen).toContain(wanted);
+  expect(screen).not.toContain(other);
+  expect(jobs.map(({ id }) => id)).toEqual([wanted]);
 });
 
 test("nl top continues the runs of several steps, and reruns the other marked jobs", async () => {

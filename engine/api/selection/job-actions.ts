@@ -4,7 +4,7 @@ import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { isElement } from "../../state/jobs/job-kinds.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { stepOf } from "../../state/lineage/flow-outcome.ts";
-import { ownRuns } from "../../state/lineage/latest-runs.ts";
+import { newerRun, ownRuns } from "../../state/lineage/latest-runs.ts";
 import { outOfDateOf } from "../reruns/job-standing.ts";
 
 /** What the actions of `nl top` and the dashboard apply to. They show an array with its reruns. */
@@ -21,7 +21,20 @@ export function jobActions(view: ClusterView, job: Job): JobActions {
     rerunId: keepsElements ? id : (array?.full.job?.id ?? id),
     keepsElements,
     ...runOfStep(view, job, state),
+    ...latestRerun(view, job),
   };
+}
+
+/** A failure stays listed while its rerun runs, and alerts link to it after its repair. */
+function latestRerun(
+  view: ClusterView,
+  job: Job,
+): Pick<JobActions, "unfinishedRerunId" | "completedRerunId"> {
+  const newer = newerRun(view, job);
+  if (newer === undefined) return {};
+  if (!isJobFinished(newer)) return { unfinishedRerunId: newer.id };
+  const { state } = isElement(newer) ? newer : ownRuns(view, newer);
+  return job.state !== "completed" && state === "completed" ? { completedRerunId: newer.id } : {};
 }
 
 function runOfStep(

@@ -73,6 +73,8 @@ const actions = z.looseObject({
   keepsElements: z.boolean().describe("that rerun needs onlyFailed"),
   flowId: z.string().describe("for a step: the newest flow of its run"),
   continuesRun: z.boolean().describe("prefer to rerun that flow, with onlyFailed"),
+  unfinishedRerunId: z.string().optional().describe("its latest rerun, which has not finished"),
+  completedRerunId: z.string().optional().describe("the rerun that has repaired this job"),
 });
 
 const actionsRoute: RouteDeclaration = {

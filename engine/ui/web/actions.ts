@@ -7,7 +7,10 @@ import {
   replacedText,
   takeOverText,
 } from "../../model/notes/run-changes.ts";
+import { drainDialog } from "../view/drain-dialog.ts";
 import { jobTitle } from "../view/job-rows.ts";
+import type { Model } from "../view/model.ts";
+import { repairedFacts, unfinishedText } from "../view/runs/rerun-dialog.ts";
 import { cancelAll, newId, selectActions } from "./bulk-actions.ts";
 import { openQuestion, type Question } from "./parts/confirm.tsx";
 import { type Problem, problemMessage, request } from "./request.ts";
@@ -23,11 +26,18 @@ async function post(path: string, done: string, body?: object): Promise<boolean>
   return answer.ok;
 }
 
-export const drain = (id: string, running: number): Question => ({
+/** The warnings are those of `nl top`: a lost quorum, a dead node, and data without a copy. */
+function drainWarnings(id: string, model: Model): readonly string[] {
+  const { warnings = [] } = drainDialog({ nodes: id, deadline: "", reason: "" }, model);
+  return warnings.map((text) => `Warning: ${text}.`);
+}
+
+export const drain = (id: string, running: number, model: Model): Question => ({
   title: `Drain ${id}?`,
   facts: [
     "The node stops accepting jobs. After one hour, jobs that may start again are rescheduled. The others can finish.",
     running === 1 ? "1 task is running." : `${running} tasks are running.`,
+    ...drainWarnings(id, model),
   ],
   command: `nl drain ${id}`,
   verb: "Drain",
@@ -82,23 +92,31 @@ export const rerun = (job: Job): Promise<void> =>
   once(job.id, async () => {
     const [actions] = (await selectActions([job.id])) ?? [];
     if (actions === undefined) return;
+    const unfinished = unfinishedText(actions);
+    if (unfinished !== "") return toasts.show(unfinished, "warn");
     const choices = jobChoices(actions);
-    if (!actions.continuesRun) return chooseRerun(choices);
+    const repaired = repairedFacts([actions]).map((fact) => `The job is repaired: ${fact}.`);
+    const alone = {
+      command: choices.earlier.command,
+      onYes: () => void once(job.id, () => chooseRerun(choices)),
+    };
+    if (!actions.continuesRun) {
+      if (repaired.length === 0) return chooseRerun(choices);
+      const title = `Rerun ${jobTitle(job)}?`;
+      return openQuestion.set({ ...alone, title, facts: repaired, verb: "Run it again" });
+    }
     openQuestion.set({
       title: `Continue the run of ${jobTitle(job)}?`,
       facts: [
         "The steps that have not completed or are out of date run again, and then the steps after them.",
         "A rerun of only this job starts no other step.",
+        ...repaired,
       ],
       command: `nl rerun ${actions.flowId} --failed`,
       verb: "Continue the run",
       isDefault: true,
       onYes: () => void rerunFlow(actions.flowId, true),
-      alternative: {
-        command: choices.earlier.command,
-        verb: "Rerun only this job",
-        onYes: () => void once(job.id, () => chooseRerun(choices)),
-      },
+      alternative: { ...alone, verb: "Rerun only this job" },
     });
   });
 

@@ -114,4 +114,25 @@ export function testReruns(): void {
     expect(await accessibilityViolations(page, "Array")).toEqual([]);
     await nl(`cancel ${id} --yes`);
   });
+
+  test("Rerun on an old failure waits for its rerun, and asks once that has completed", async () => {
+    const [fixed, done] = [lab.path("fixed"), lab.path("done")];
+    const run = `test -e ${fixed}; until test -e ${done}; do sleep 0.1; done`;
+    const failed = await nl("submit -f -", JSON.stringify({ name: "zz-twice", run }));
+    await cluster.nl(["wait", failed]);
+    await Bun.write(fixed, "");
+    const [first] = (await nl(`rerun ${failed}`)).split(" ");
+    await visit(`/jobs/${failed}`);
+
+    await button("Rerun").click();
+    await page.getByText(`its rerun ${first} has not finished`).waitFor();
+    await Bun.write(done, "");
+    await nl(`wait ${first}`);
+    await button("Rerun").click();
+    await page.getByRole("dialog").getByText(`its rerun ${first} has completed`).waitFor();
+    expect(await nl("inspect -q zz-twice")).toBe(first ?? "");
+    await button("Run it again").click();
+
+    await page.getByText(/^Submitted \w+$/).waitFor();
+  });
 }

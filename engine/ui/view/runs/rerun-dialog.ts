@@ -14,15 +14,17 @@ export const awaitedDialog = (ids: readonly string[]): Dialog => ({
 
 /** A message if none of the jobs can be rerun. `title` is shown for a single job. */
 export function rerunChoices(all: readonly JobActions[], title: string): RerunChoices | string {
-  const finished = all.filter(({ cancelIds }) => cancelIds.length === 0);
+  const finished = all.filter((one) => unfinishedText(one) === "");
+  const [first, second] = all;
   if (finished.length === 0)
-    return all.length === 1 ? `${all[0]?.id} has not finished` : "none of these jobs has finished";
+    return first && !second ? unfinishedText(first) : "none of these jobs has finished";
   const left = all.length - finished.length;
   const effect = rerunEffect(finished);
   const dialog = jobsDialog("rerun", effect.jobIds, [
     all.length === 1 ? title : "each job reruns with a new ID",
     ...(effect.partialIds.length > 0 ? ["completed elements do not run again"] : []),
     ...(finished.some(({ flowId }) => flowId !== "") ? ["no other step starts"] : []),
+    ...repairedFacts(finished),
     ...(left === 0 ? [] : [`${formatCount(left)} unfinished: not affected`]),
   ]);
   const flag = finished.every(({ keepsElements }) => keepsElements) ? " --failed" : "";
@@ -30,6 +32,21 @@ export function rerunChoices(all: readonly JobActions[], title: string): RerunCh
     alone: { ...dialog, effect, cli: `${dialog.cli}${flag}` },
     continuing: continueDialog(finished),
   };
+}
+
+/** Why a job cannot be rerun yet; empty if it can. */
+export function unfinishedText({ id, cancelIds, unfinishedRerunId }: JobActions): string {
+  if (unfinishedRerunId) return `${id}: its rerun ${unfinishedRerunId} has not finished`;
+  return cancelIds.length === 0 ? "" : `${id} has not finished`;
+}
+
+/** The rerun of a repaired failure repeats work that is done. */
+export function repairedFacts(jobs: readonly JobActions[]): readonly string[] {
+  const ids = jobs.flatMap(({ completedRerunId }) => completedRerunId ?? []);
+  if (ids.length === 0) return [];
+  return jobs.length === 1
+    ? [`its rerun ${ids[0]} has completed`]
+    : [`already repaired by a rerun: ${counted(ids.length, "job")}`];
 }
 
 /** In `nl top`, `o` switches between the two. */

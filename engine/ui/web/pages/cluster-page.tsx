@@ -52,7 +52,7 @@ export function ClusterPage({ model, samples, version, now }: ClusterPageProps) 
       {all.length > 1 && (
         <section aria-labelledby="cluster">
           <h2 id="cluster">Membership</h2>
-          <PeerTable rows={rows} isSingle={isSingle} />
+          <PeerTable rows={rows} model={model} isSingle={isSingle} />
           {toggle}
           {!isSingle && <LogLine model={model} />}
         </section>

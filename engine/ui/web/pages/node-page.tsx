@@ -37,7 +37,7 @@ export function NodePage({ model, id, now }: DetailPageProps) {
         </span>
         <span className={`tone-${statusTone(row)}`}>{statusText(row)}</span>
         <span className="actions">
-          <NodeActions row={row} />
+          <NodeActions row={row} model={model} />
         </span>
       </header>
       {node === null ? null : <Details node={node} now={now} />}

@@ -2,6 +2,7 @@ import type { Node } from "../../../client/client.ts";
 import { HOST_LABEL } from "../../../model/jobs/constraints.ts";
 import { ownerName } from "../../../model/node/personal-node.ts";
 import { formatBytes, formatCount } from "../../view/format.ts";
+import type { Model } from "../../view/model.ts";
 import {
   type PeerRow,
   peerRole,
@@ -16,6 +17,7 @@ import { Link } from "./link.tsx";
 
 type PeerTableProps = {
   readonly rows: readonly PeerRow[];
+  readonly model: Model;
   /** A single server replicates nothing, so the columns for that are left out. */
   readonly isSingle: boolean;
 };
@@ -34,7 +36,7 @@ const COLUMNS = {
 };
 
 /** The node table: each node's Raft role, replication progress and worker capacity. */
-export function PeerTable({ rows, isSingle }: PeerTableProps) {
+export function PeerTable({ rows, model, isSingle }: PeerTableProps) {
   const columns = Object.entries(COLUMNS).filter(
     ([title]) => !isSingle || !["Lag", "RTT"].includes(title),
   );
@@ -53,7 +55,7 @@ export function PeerTable({ rows, isSingle }: PeerTableProps) {
         </thead>
         <tbody>
           {rows.map((row) => (
-            <PeerLine key={row.id} row={row} isSingle={isSingle} />
+            <PeerLine key={row.id} row={row} model={model} isSingle={isSingle} />
           ))}
         </tbody>
       </table>
@@ -61,9 +63,9 @@ export function PeerTable({ rows, isSingle }: PeerTableProps) {
   );
 }
 
-type PeerLineProps = { readonly row: PeerRow };
+type PeerLineProps = { readonly row: PeerRow; readonly model: Model };
 
-function PeerLine({ row, isSingle }: PeerLineProps & Pick<PeerTableProps, "isSingle">) {
+function PeerLine({ row, model, isSingle }: PeerLineProps & Pick<PeerTableProps, "isSingle">) {
   const { id, peer, node } = row;
   const role = peerRole(row);
   const isKnown = peer?.known === true && peer.matchIndex > 0;
@@ -84,13 +86,13 @@ function PeerLine({ row, isSingle }: PeerLineProps & Pick<PeerTableProps, "isSin
       <td className="muted spare">{node === null ? "" : machineText(node)}</td>
       <td className="muted spare">{node?.version ?? ""}</td>
       <td className="actions">
-        <NodeActions row={row} />
+        <NodeActions row={row} model={model} />
       </td>
     </tr>
   );
 }
 
-export function NodeActions({ row: { id, node, peer, status, isLeader } }: PeerLineProps) {
+export function NodeActions({ row: { id, node, peer, status, isLeader }, model }: PeerLineProps) {
   const isReady = node === null || node.eligibility === "ready" || node.eligibility === "";
   // A draining or full server would hand leadership on.
   const mayLead = !isLeader && peer?.role === "follower" && isReady && !node?.lowDisk;
@@ -98,7 +100,10 @@ export function NodeActions({ row: { id, node, peer, status, isLeader } }: PeerL
     <>
       <Allowed to="Nodes.DrainNode" owner={node?.owner ?? ""}>
         {isReady ? (
-          <button type="button" onClick={() => openQuestion.set(drain(id, node?.running ?? 0))}>
+          <button
+            type="button"
+            onClick={() => openQuestion.set(drain(id, node?.running ?? 0, model))}
+          >
             Drain<span className="hidden"> {id}</span>
           </button>
         ) : (

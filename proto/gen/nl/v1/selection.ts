@@ -132,6 +132,12 @@ export interface JobActions {
    * `only_failed` is then the default, because it also starts the later steps.
    */
   continuesRun: boolean;
+  /** The latest rerun, while it has not finished. Another one would run the work twice at once. */
+  unfinishedRerunId?:
+    | string
+    | undefined;
+  /** For a job that did not complete: the latest rerun, if that has completed the work. */
+  completedRerunId?: string | undefined;
 }
 
 export interface SelectedJob {
@@ -711,7 +717,16 @@ export const Target: MessageFns<Target> = {
 };
 
 function createBaseJobActions(): JobActions {
-  return { id: "", cancelIds: [], rerunId: "", keepsElements: false, flowId: "", continuesRun: false };
+  return {
+    id: "",
+    cancelIds: [],
+    rerunId: "",
+    keepsElements: false,
+    flowId: "",
+    continuesRun: false,
+    unfinishedRerunId: undefined,
+    completedRerunId: undefined,
+  };
 }
 
 export const JobActions: MessageFns<JobActions> = {
@@ -733,6 +748,12 @@ export const JobActions: MessageFns<JobActions> = {
     }
     if (message.continuesRun !== false) {
       writer.uint32(48).bool(message.continuesRun);
+    }
+    if (message.unfinishedRerunId !== undefined) {
+      writer.uint32(58).string(message.unfinishedRerunId);
+    }
+    if (message.completedRerunId !== undefined) {
+      writer.uint32(66).string(message.completedRerunId);
     }
     return writer;
   },
@@ -798,6 +819,22 @@ export const JobActions: MessageFns<JobActions> = {
             message.continuesRun = reader.bool();
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.unfinishedRerunId = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.completedRerunId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -821,6 +858,8 @@ export const JobActions: MessageFns<JobActions> = {
     message.keepsElements = object.keepsElements ?? false;
     message.flowId = object.flowId ?? "";
     message.continuesRun = object.continuesRun ?? false;
+    message.unfinishedRerunId = object.unfinishedRerunId ?? undefined;
+    message.completedRerunId = object.completedRerunId ?? undefined;
     return message;
   },
 };
