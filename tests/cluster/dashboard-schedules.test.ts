@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe } from "bun:test";
 import { isMissing } from "../support/requirements.ts";
-import { testFirstLook } from "./dashboard-schedules/first-look.ts";
+import { testFirstPages } from "./dashboard-schedules/first-pages.ts";
 import { endMorning, startMorning } from "./dashboard-schedules/morning.ts";
 import { testNavigation } from "./dashboard-schedules/navigation.ts";
 import { testReruns } from "./dashboard-schedules/reruns.ts";
@@ -13,7 +13,7 @@ afterAll(endMorning);
 describe.skipIf(isMissing("chromium"))("schedules in the dashboard", () => {
   beforeAll(startMorning);
 
-  testFirstLook();
+  testFirstPages();
   testReruns();
   testSchedulePage();
   testNavigation();

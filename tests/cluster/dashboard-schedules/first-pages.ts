@@ -10,7 +10,7 @@ const statusRows = (status: string): Promise<readonly string[]> =>
     .allTextContents();
 
 /** These change nothing, and expect the cluster as the night has left it. */
-export function testFirstLook(): void {
+export function testFirstPages(): void {
   test("the overview shows what failed, is late, was repaired and starts next, without scrolling", async () => {
     const region = (name: string) => page.getByRole("region", { name, exact: true });
     await region(PROBLEMS).getByRole("link", { name: "zz-silent" }).waitFor();
