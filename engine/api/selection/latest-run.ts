@@ -20,7 +20,10 @@ export function describeLatestRun(
   const { view } = reading;
   const schedule = view.records(SCHEDULE).get(name);
   if (schedule !== undefined && lastTime(view, schedule) === 0) {
-    const hint = `for its runs: nl schedule history ${name}; to start one: nl schedule run ${name}`;
+    const hint =
+      schedule.when.kind === "at"
+        ? `to cancel its only run: nl schedule rm ${name}; to start one now: nl schedule run ${name}`
+        : `for its runs: nl schedule history ${name}; to start one: nl schedule run ${name}`;
     return failWith("not_found", `${name} is a schedule that has not run yet`, hint);
   }
   const stored = describeRun(reading, { name, date: "" });
