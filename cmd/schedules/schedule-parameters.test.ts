@@ -226,8 +226,9 @@ test("after a backfill, lists have each run's local date, and flow show names th
   watching.stop();
 
   const printed = await sam("flow show filled");
-  expect(printed.out).toContain("scheduled for 2024-02-29T00:00:00+09:00");
-  expect(printed.err).toContain(` (${latest?.flow}); `);
+  const dated = await sam("flow show filled --date 2024-02-29");
+  expect(printed.out).toStartWith(`filled ${latest?.flow}: `);
+  expect(dated.out).toContain("scheduled for 2024-02-29T00:00:00+09:00");
   expect((await sam("flow ls --name filled")).out).toContain(" 2024-02-29 00:00 ");
   expect((await sam("schedule history filled")).out).toContain(` ${latest?.flow} `);
 });

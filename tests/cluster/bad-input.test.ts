@@ -289,7 +289,8 @@ describe("no Docker", () => {
       expect(outcome.code).toBe(0);
       expect(outcome.stdout).toBe("hi\n");
       expect(record.stdout).toContain("docker");
-      expect(status.stderr).not.toContain("docker");
+      // The job with an image is still listed, because this one does not repair it.
+      expect(status.stderr.replace(/^! job echo hi failed .*/m, "")).not.toContain("docker");
       expectCleanError(outcome);
     },
   );

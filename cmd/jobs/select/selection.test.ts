@@ -400,6 +400,17 @@ test.each([
   expect([rerun.out, listed.jobs, waiting.out, all.code]).toEqual(["", [], "", 0]);
 });
 
+test("a mistyped step of a schedule with one job is rejected", async () => {
+  runTasks();
+  await runSchedule("single", "{dump: {run: dump, driver: auto}}");
+
+  const mistyped = await nl("rerun single --name dmup");
+  const finished = await nl("cancel single --name dump --state running");
+
+  expect([mistyped.code, mistyped.err]).toEqual([3, expect.stringContaining("no step dmup")]);
+  expect(finished.code).toBe(0);
+});
+
 test("a selection shows a viewer no command, and no filter finds one", async () => {
   runTasks();
   await runSchedule("hidden", "{a: {run: hunter2, array: {items: [hunter2]}}, b: {run: hunter2}}");

@@ -157,14 +157,20 @@ const withStepHint = (target: Target, hint: string): Target =>
     ? { ...target, failure: { ...target.failure, hint: cleanLine(hint) } }
     : target;
 
-/** For an empty selection: rejects a `--name` that can never match, as the flow has no such step. */
+/** For an empty selection: rejects a `--name` that can never match, as the run has no such step. */
 export async function checkStepName(
   client: TargetFinder,
   run: NamedRun | null,
   invocation: Invocation,
 ): Promise<void> {
   const step = invocation.text("name") ?? "";
-  if (!run?.hasFlow || step === "" || step.includes("*")) return;
+  if (run === null || step === "" || step.includes("*")) return;
+  if (!run.hasFlow) {
+    const names = run.steps.flatMap(({ name, job }) => [name, job?.spec?.name]);
+    if (names.length === 0 || names.includes(step)) return;
+    const message = cleanLine(`${run.flow.schedule} has no step ${step}`);
+    throw nlFailure("not_found", message, "its run is a single job, so omit --name");
+  }
   const selector = { words: [run.flow.id], oneJob: { step, reads: "" } };
   const { failure, job } = await findTarget(client, selector);
   if (failure?.code === "not_found") throw new NlFailure(fromFailure(failure));
