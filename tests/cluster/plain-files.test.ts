@@ -37,7 +37,7 @@ test("collecting a repaired batch again replaces the files of its failed jobs", 
   const lines = [{ run: 'echo 1 >"$NL_OUTPUTS"/rows' }, { run }, { run, array: 1 }];
   const stdin = lines.map((one) => JSON.stringify({ ...one, outputs: "required" })).join("\n");
   const nl = (line: string) => cluster.nl(line.split(" "), { stdin });
-  const [good, bad, array] = (await nl("submit --jsonl -l b=1 --wait")).stdout.split("\n");
+  const [, bad, array] = (await nl("submit --jsonl -l b=1 --wait")).stdout.split("\n");
   for (const state of ["completed", "failed"]) await nl(`cp -l b=1 --state ${state} ${out}`);
   writeFileSync(`${out}/${bad}/edited`, "mine");
   writeFileSync(flag, "");
@@ -48,7 +48,7 @@ test("collecting a repaired batch again replaces the files of its failed jobs", 
   const files = readdirSync(out, { recursive: true }).filter((path) => /\/\D/.test(`${path}`));
   expect(again).toMatchObject({ code: 0 });
   expect(files.sort()).toEqual(
-    [`${good}/rows`, `${bad}/edited`, `${bad}/rows`, `${array}/0/rows`].sort(),
+    ["echo/rows", `${bad}/edited`, `${bad}/rows`, `${array}/0/rows`].sort(),
   );
 });
 
