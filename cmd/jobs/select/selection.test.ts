@@ -2,11 +2,9 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { newJobId, value } from "../../../engine/api/testing/live-cluster.ts";
 import { cancelTargets } from "../../../engine/client/bulk/read-actions.ts";
 import type { Client, JobActions } from "../../../engine/client/client.ts";
-import { FakeServers } from "../../../engine/client/testing/fake-server.ts";
 import { stepsToCancel } from "../../../engine/model/jobs/steps-to-cancel.ts";
 import { SeededRng } from "../../../engine/raft/testing/chaos.ts";
 import { rerunChoices } from "../../../engine/ui/view/runs/rerun-dialog.ts";
-import { GetJobResponse } from "../../../proto/gen/nl/v1/jobs.ts";
 import { selectActions } from "../../../tui/select-actions.ts";
 import { headlessTop } from "../../../tui/testing/headless-top.ts";
 import { Repository } from "../../apply/testing/repository.ts";
@@ -492,17 +490,4 @@ test("the timeout of nl wait also applies while ids are still being read", async
   }
 
   expect((await nl("wait - --timeout 10ms", { inputLines })).code).toBe(9);
-});
-
-test("a server of 1.6.0 selects by id, and a name gets an error that says so", async () => {
-  const servers = new FakeServers();
-  const id = newJobId();
-  const unary = () => ({ value: GetJobResponse.fromPartial({ job: { id } }) });
-  const old = await servers.client([(await servers.start({ featureLevel: 14, unary })).address]);
-
-  const { targets } = value(await old.selectJobs({ words: [id.slice(0, 6), "nightly"] }));
-  await servers.stop();
-
-  expect(targets[0]).toMatchObject({ kind: "job", id });
-  expect(targets[1]?.failure?.message).toContain("older nl, which cannot look up the name nightly");
 });

@@ -2,8 +2,8 @@ import type { Client, Job } from "../../../engine/client/client.ts";
 import { idFromKey, KEY_LENGTH_MAX } from "../../../engine/documents/jobs/id-from-key.ts";
 import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
 import {
-  LACKING_INPUT_LEVEL,
   ACKNOWLEDGED_FAILURE_LEVEL,
+  LACKING_INPUT_LEVEL,
 } from "../../../engine/model/feature-level.ts";
 import { isJobId, type JobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
