@@ -29,6 +29,12 @@ export const TASK_COMMAND = ["bash", "/witness/task.sh"];
 export const TASK_VOLUMES = ["witness:/witness", "node:/node:ro"];
 export const TASK_RESOURCES = { cpu: "250m", memory: "32Mi" };
 
+/**
+ * 1.6.0 stores `on_lost: rerun` like the default, so after the upgrade only a retry lets its
+ * interrupted plain jobs start again. No task exits with this code.
+ */
+const UNUSED_RETRY = { count: 1, on_exit: [99] };
+
 /** Gives the fields of a job that runs `task.sh`. */
 export type TaskSpec = (orders: TaskOrders, fields?: Fields) => Fields;
 
@@ -42,6 +48,7 @@ export const createTaskSpec =
     resources: TASK_RESOURCES,
     kill_grace: "1s",
     on_lost: "rerun",
+    ...(orders.repeats !== "once" && { retries: UNUSED_RETRY }),
     env: taskVariables(orders),
     ...(orders.repeats === "once" && { once: true }),
     ...(orders.fileBytes !== undefined && { artifacts: ["file"] }),
