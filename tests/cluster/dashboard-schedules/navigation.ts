@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { OverviewRecord } from "../../../engine/records/history-schema.ts";
 import { until } from "../harness/until.ts";
-import { LAPTOP, PHONE, page, visit } from "./morning.ts";
+import { button, LAPTOP, nl, PHONE, page, visit } from "./morning.ts";
 
 const HAS_COLOUR_OF_LEGEND = `{
   const canvas = document.querySelector("figure canvas");
@@ -66,6 +66,17 @@ export function testNavigation(): void {
       );
     },
   );
+
+  test("a deleted job leaves its open page", async () => {
+    const id = (await nl("submit -q --name zz-deleted --wait -- true")).trim();
+    await visit(`/jobs/${id}`);
+    await button("Rerun").waitFor();
+
+    await nl(`rm ${id} --yes`);
+
+    await button("Rerun").waitFor({ state: "detached" });
+    expect(await page.getByRole("main").textContent()).toMatch(/deleted|expired|not found/);
+  });
 
   test.each(["light", "dark"] as const)(
     "a curve has the colour of its legend in the %s scheme",
