@@ -117,7 +117,7 @@ test("the files of a failed run are rejected, and last-success selects the good 
 
   for (const line of ["result dump", "cp dump:day.json -", "logs dump"]) {
     const [last, good] = await Promise.all([nl(line), nl(`${line} --date last-success`)]);
-    expect(last.stderr).toContain("the run of dump for 2024-03-02 failed");
+    expect(last.stderr).toMatch(/the run of dump for 2024-03-02 (02:00 )?failed/);
     expect(good).toMatchObject({ code: 0, stderr: expect.not.stringContaining("failed") });
     if (line === "logs dump") continue;
     expect(last).toMatchObject({ code: 4, stdout: "" });

@@ -40,7 +40,7 @@ test.each([
 test.each(["ps --node typo", "cancel --array typo", "timeline --node typo"])(
   "nl %s reports the unknown name",
   async (line) => {
-    expect((await nl(line)).stderr).toMatch(/no (node|job)\b.* typo/);
+    expect((await nl(line)).stderr).toMatch(/no (node|job)\b.*typo/);
   },
 );
 

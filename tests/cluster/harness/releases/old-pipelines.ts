@@ -53,8 +53,12 @@ export class OldPipelines {
     return pipelines;
   }
 
-  async expectUnchanged(): Promise<void> {
-    expect(await this.#read(this.#cluster.now)).toEqual(this.#stored as never);
+  /** Only an upgraded server looks up names for this version's CLI. */
+  async expectUnchanged(serverId: string): Promise<void> {
+    const { now } = this.#cluster;
+    expect(await this.#read(now, { NL_ADDR: now.addressOf(serverId) })).toEqual(
+      this.#stored as never,
+    );
   }
 
   /** Resumes, approves and releases with this version, and then deletes the flow with its reruns. */
@@ -135,16 +139,18 @@ export class OldPipelines {
     expect(this.#stored).toMatchObject({ states: ["failed", "running"] });
   }
 
-  async #read(cluster: LocalCluster) {
-    const state = async (name: string): Promise<string> =>
-      flowRecord.parse(JSON.parse((await cluster.nl(["flow", "show", name, "-o", "json"])).stdout))
-        .state;
+  async #read(cluster: LocalCluster, env: Record<string, string> = {}) {
+    const state = async (name: string): Promise<string> => {
+      const { stdout, stderr } = await cluster.nl(["flow", "show", name, "-o", "json"], { env });
+      expect(stdout, stderr).not.toBe("");
+      return flowRecord.parse(JSON.parse(stdout)).state;
+    };
     const [repaired, gated, parts, bundled, waiting] = await Promise.all([
       state("repaired"),
       state("gated"),
-      output(cluster, ["logs", "--flow", "repaired", "--name", "part"]),
-      output(cluster, ["logs", "--name", "bundled"]),
-      cluster.nl(["explain", "report"]),
+      output(cluster, ["logs", "--flow", "repaired", "--name", "part"], env),
+      output(cluster, ["logs", "--name", "bundled"], env),
+      cluster.nl(["explain", "report"], { env }),
     ]);
     const lines = (text: string): readonly string[] => text.split("\n").toSorted();
     const isWaiting = waiting.stdout.includes("which failed");
