@@ -8,8 +8,8 @@ import { shellWord } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { advertisedAddresses } from "../data-root/cluster-file.ts";
 import { findFreePorts } from "../data-root/ports.ts";
-import { DEFAULT_PORT } from "../dev-cluster/create-cluster.ts";
-import { stopCluster } from "../dev-cluster/stop-cluster.ts";
+import { DEFAULT_PORT } from "../up/create-cluster.ts";
+import { stopCluster } from "../up/stop-cluster.ts";
 
 /**
  * A single-node cluster whose log and state are in memory. Clients still need certificates and an

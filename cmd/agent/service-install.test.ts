@@ -7,8 +7,8 @@ import { Invocation } from "../cli/invocation.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
 import type { World } from "../cli/world.ts";
 import { releasePorts } from "../data-root/ports.ts";
-import { createLocalCluster } from "../dev-cluster/create-cluster.ts";
 import { Steps } from "../print/steps.ts";
+import { createLocalCluster } from "../up/create-cluster.ts";
 import { serviceInstall } from "./service-install.ts";
 import { serviceUnit } from "./service-unit.ts";
 

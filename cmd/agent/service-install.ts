@@ -9,7 +9,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { clusterFile, readClusterFile } from "../data-root/cluster-file.ts";
 import { joinedDirectory } from "../data-root/data-root.ts";
-import { ownerFlag } from "../dev-cluster/owner-flag.ts";
+import { ownerFlag } from "../up/owner-flag.ts";
 import { JOIN_ARGS, joinOrMove } from "./join-or-move.ts";
 import { type Manager, serviceUnit, unitDirectory } from "./service-unit.ts";
 import { findUser, ownUser } from "./settings/account-flags.ts";

@@ -5,9 +5,9 @@ import { orFail } from "../cli/nl-failure.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
-import { listenHint } from "../dev-cluster/listen-host.ts";
 import { printRecord } from "../print/print.ts";
 import { shortTime } from "../print/short-time.ts";
+import { listenHint } from "../up/listen-host.ts";
 import { joinAddresses, LOOPBACK_ONLY } from "./join-addresses.ts";
 
 export const clusterJoin = command({

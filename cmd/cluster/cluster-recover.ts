@@ -16,9 +16,9 @@ import { asTyped } from "../cli/program-name.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { givenAddresses } from "../connection/connect.ts";
-import { forgetNodesIn } from "../dev-cluster/forget-local-node.ts";
 import { isJoined, NODE_DIR_ARG } from "../nodes/machine-nodes.ts";
 import { startHint } from "../nodes/node-setup.ts";
+import { forgetNodesIn } from "../up/forget-local-node.ts";
 import {
   hasHealthyMajority,
   memberNames,

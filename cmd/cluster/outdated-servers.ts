@@ -19,7 +19,7 @@ import {
 import { envVariableName, SETTINGS } from "../agent/settings/settings.ts";
 import { programName, shellWord } from "../cli/program-name.ts";
 import type { CommandContext } from "../cli/world.ts";
-import { localNodeIds } from "../dev-cluster/restart-hint.ts";
+import { localNodeIds } from "../up/restart-hint.ts";
 import type { NodeFlags } from "./add/messages.ts";
 
 type Change = {

@@ -24,12 +24,12 @@ import { crontabNotes } from "../crontab/open-reports.ts";
 import { localNodes } from "../data-root/cluster-file.ts";
 import { dataRoot, forPeople } from "../data-root/data-root.ts";
 import { agentPid } from "../data-root/node-process.ts";
-import { bootFields } from "../dev-cluster/at-boot/boot-state.ts";
-import { localNodeIds, restartHint } from "../dev-cluster/restart-hint.ts";
 import { isNamed } from "../jobs/select/selection.ts";
 import { printStatusWord } from "../jobs/status-word.ts";
 import { isForPeople, outputFormat, printRecord } from "../print/print.ts";
 import { DATE_ARGS } from "../schedules/named-run.ts";
+import { bootFields } from "../up/at-boot/boot-state.ts";
+import { localNodeIds, restartHint } from "../up/restart-hint.ts";
 import { problemNotes } from "./problem-notes.ts";
 import { lossNotes, readLosses } from "./report-losses.ts";
 

@@ -1,7 +1,7 @@
 import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
 import { command } from "../cli/command.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
-import { readCronLines } from "../dev-cluster/at-boot/cron-line.ts";
+import { readCronLines } from "../up/at-boot/cron-line.ts";
 import { type AppliedLine, adoptionDirectory, readAdoption } from "./adoption.ts";
 import { withoutReplacedLines } from "./crontab-text.ts";
 import { type EntryLine, entryLines } from "./entry-lines.ts";

@@ -1,8 +1,8 @@
 import { nlFailure } from "../cli/nl-failure.ts";
 import { runTool } from "../cli/process/run-tool.ts";
 import type { World } from "../cli/world.ts";
-import { ADOPT_CRON_MARK, cronWord, readCronLines } from "../dev-cluster/at-boot/cron-line.ts";
 import { readLine } from "../schedules/crontab/read-line.ts";
+import { ADOPT_CRON_MARK, cronWord, readCronLines } from "../up/at-boot/cron-line.ts";
 import { prefixOf, withoutPrefix } from "./prefix.ts";
 
 /** The lines of a crontab, with one character for each byte. */

@@ -1,7 +1,7 @@
 import { nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { isOwnLine } from "../dev-cluster/at-boot/cron-line.ts";
 import type { Steps } from "../print/steps.ts";
+import { isOwnLine } from "../up/at-boot/cron-line.ts";
 import { type Adoption, saveAdoption } from "./adoption.ts";
 import { type Applied, applyLines } from "./apply-lines.ts";
 import { awaitBetweenStarts, unstartedRuns } from "./between-starts.ts";

@@ -1,7 +1,7 @@
 import { orNull } from "../../engine/lib/result.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
-import { readCronLines } from "../dev-cluster/at-boot/cron-line.ts";
+import { readCronLines } from "../up/at-boot/cron-line.ts";
 import { adoptionDirectory, readAdoption } from "./adoption.ts";
 import { prefixOf } from "./prefix.ts";
 

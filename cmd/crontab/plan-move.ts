@@ -1,5 +1,5 @@
 import { err } from "../../engine/lib/result.ts";
-import { isOwnLine } from "../dev-cluster/at-boot/cron-line.ts";
+import { isOwnLine } from "../up/at-boot/cron-line.ts";
 import type { Adoption } from "./adoption.ts";
 import type { ListedLine } from "./confirm.ts";
 import type { CrontabText } from "./crontab-text.ts";

@@ -5,7 +5,7 @@ import { ownUser } from "../agent/settings/account-flags.ts";
 import { asFailure } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
-import { ADOPT_CRON_MARK } from "../dev-cluster/at-boot/cron-line.ts";
+import { ADOPT_CRON_MARK } from "../up/at-boot/cron-line.ts";
 import { crontabProject } from "./adoption.ts";
 import { asInCron, type ClusterFlags } from "./cluster-flags.ts";
 import type { CrontabText } from "./crontab-text.ts";

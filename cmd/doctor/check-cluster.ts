@@ -4,8 +4,8 @@ import { pauseText } from "../../engine/model/notes/pause-text.ts";
 import { readFallback } from "../../engine/task-host/drivers/driver-fallback.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import type { CommandContext } from "../cli/world.ts";
-import { atBootCommand, bootDoubt, localBootState } from "../dev-cluster/at-boot/boot-state.ts";
-import { restartHint } from "../dev-cluster/restart-hint.ts";
+import { atBootCommand, bootDoubt, localBootState } from "../up/at-boot/boot-state.ts";
+import { restartHint } from "../up/restart-hint.ts";
 import { type Finding, fine, warning } from "./finding.ts";
 import type { ReachedCluster } from "./reach-cluster.ts";
 

@@ -2,7 +2,7 @@ import { orNull } from "../../engine/lib/result.ts";
 import type { World } from "../cli/world.ts";
 import { adoptionDirectory, readAdoption } from "../crontab/adoption.ts";
 import { hasOldPrefix } from "../crontab/prefix.ts";
-import { readCronLines } from "../dev-cluster/at-boot/cron-line.ts";
+import { readCronLines } from "../up/at-boot/cron-line.ts";
 import { type Finding, warning } from "./finding.ts";
 
 /** Whether the crontab has lines as 1.6.0 adopted them. */

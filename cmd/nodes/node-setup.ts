@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import { shellWord } from "../cli/program-name.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { type Installation, readInstallation } from "../cluster/add/installation.ts";
-import { readBootFile } from "../dev-cluster/at-boot/boot-file.ts";
+import { readBootFile } from "../up/at-boot/boot-file.ts";
 import { type InstalledUnit, installedUnit } from "./installed-unit.ts";
 import { isJoined } from "./machine-nodes.ts";
 import { nodeCommand } from "./select-node.ts";

@@ -7,7 +7,7 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { nodeDirectory, readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot, withoutLinks } from "../data-root/data-root.ts";
-import { findLocalNode } from "../dev-cluster/local-node.ts";
+import { findLocalNode } from "../up/local-node.ts";
 import { isJoined, type MachineNode, machineNodes, onlyNode } from "./machine-nodes.ts";
 
 export type SelectedNode = Pick<MachineNode, "directory" | "nodeId" | "isJoined">;

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { stopCluster } from "../../cmd/dev-cluster/stop-cluster.ts";
+import { stopCluster } from "../../cmd/up/stop-cluster.ts";
 import type { Lab } from "./lab/lab.ts";
 import { echoMap, SLOTS } from "./lab/map-cases.ts";
 import { BARE_DOCKER } from "./lab/map-peers.ts";

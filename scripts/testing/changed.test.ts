@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { type ChangePlan, omittedLines, omittedScriptLines, planChange } from "./changed.ts";
 
-const CHANGED = ["cmd/dev-cluster/waiting.ts"];
+const CHANGED = ["cmd/up/waiting.ts"];
 /** It imports nothing of the changed file, but starts the binary. */
 const OF_CI = "tests/cluster/changed-settings.test.ts";
 const OF_RELEASE = "tests/cluster/upgrade-earlier.test.ts";
@@ -12,7 +12,7 @@ const filesOf = ({ parts }: ChangePlan): readonly string[] =>
 test("the dependent files of higher tiers are counted, and run when the tier is named", () => {
   const [usual, withCi] = [planChange(CHANGED, "default"), planChange(CHANGED, "ci")];
 
-  expect(filesOf(usual)).toContain("cmd/dev-cluster/waiting.test.ts");
+  expect(filesOf(usual)).toContain("cmd/up/waiting.test.ts");
   expect(filesOf(usual)).not.toContain(OF_CI);
   expect(usual.omitted).toEqual(
     expect.arrayContaining([OF_CI, OF_RELEASE, "tests/vm/one-machine.test.ts"]),

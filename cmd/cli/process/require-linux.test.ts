@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "bun:test";
 import { agent } from "../../agent/agent.ts";
-import { up } from "../../dev-cluster/up.ts";
+import { up } from "../../up/up.ts";
 import { Invocation } from "../invocation.ts";
 import type { World } from "../world.ts";
 

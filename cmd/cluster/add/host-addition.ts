@@ -3,7 +3,7 @@ import type { JobId } from "../../../engine/model/ids.ts";
 import { isLoopback } from "../../../engine/model/node/is-loopback.ts";
 import { createWaitLimit } from "../../cli/input/wait-timeout.ts";
 import { asFailure, NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
-import { listenHint } from "../../dev-cluster/listen-host.ts";
+import { listenHint } from "../../up/listen-host.ts";
 import { awaitMembers } from "../await-members.ts";
 import { joinAddresses, LOOPBACK_ONLY } from "../join-addresses.ts";
 import { listServers, openNode } from "../rolling/open-node.ts";

@@ -22,7 +22,7 @@ import { selfProgram } from "../../cli/process/self-command.ts";
 import type { World } from "../../cli/world.ts";
 import { joinedDirectory, nearestExisting, withoutLinks } from "../../data-root/data-root.ts";
 import { ownDrivers } from "../../data-root/own-drivers.ts";
-import type { Stopping } from "../../dev-cluster/stop-cluster.ts";
+import type { Stopping } from "../../up/stop-cluster.ts";
 import { planAdoption } from "./adoption.ts";
 import { type AddingUser, type DefaultAccount, defaultAccount } from "./default-account.ts";
 import { inheritSettings } from "./inherit-settings.ts";

@@ -28,10 +28,10 @@ import {
   readCronLines,
   setRebootLine,
   WORKER_CRON_MARK,
-} from "../../dev-cluster/at-boot/cron-line.ts";
-import { enableLingering, isLingering } from "../../dev-cluster/at-boot/lingering.ts";
-import { exitReason } from "../../dev-cluster/start-report.ts";
-import { type Stopping, stopCluster } from "../../dev-cluster/stop-cluster.ts";
+} from "../../up/at-boot/cron-line.ts";
+import { enableLingering, isLingering } from "../../up/at-boot/lingering.ts";
+import { exitReason } from "../../up/start-report.ts";
+import { type Stopping, stopCluster } from "../../up/stop-cluster.ts";
 import { unitMachine } from "./installation.ts";
 import type { NodeFlags, Replies } from "./messages.ts";
 

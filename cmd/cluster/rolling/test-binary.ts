@@ -9,7 +9,7 @@ import { nlFailure } from "../../cli/nl-failure.ts";
 import { selfCommand } from "../../cli/process/self-command.ts";
 import { agentPid, currentTaskHost } from "../../data-root/node-process.ts";
 import { releasePorts, reserveFreePorts } from "../../data-root/ports.ts";
-import { stopCluster } from "../../dev-cluster/stop-cluster.ts";
+import { stopCluster } from "../../up/stop-cluster.ts";
 import { driverFits } from "../add/run-test-job.ts";
 
 const LIMIT_MILLIS = 90_000;

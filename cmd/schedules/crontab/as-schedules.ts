@@ -2,7 +2,7 @@ import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { checkTokens } from "../../../engine/documents/yaml/yaml-tokens.ts";
 import { cleanLine, escapeControls } from "../../../engine/lib/text/clean-text.ts";
-import { isOwnLine } from "../../dev-cluster/at-boot/cron-line.ts";
+import { isOwnLine } from "../../up/at-boot/cron-line.ts";
 import type { Fields, Item, SourceLine } from "./read-crontab.ts";
 import { scheduleName } from "./schedule-name.ts";
 

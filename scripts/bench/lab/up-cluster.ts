@@ -11,7 +11,7 @@ import {
 import { agentPid } from "../../../cmd/data-root/node-process.ts";
 import { findFreePorts } from "../../../cmd/data-root/ports.ts";
 import { livingProcess } from "../../../cmd/data-root/process-file.ts";
-import { stopCluster } from "../../../cmd/dev-cluster/stop-cluster.ts";
+import { stopCluster } from "../../../cmd/up/stop-cluster.ts";
 import type { Client } from "../../../engine/client/client.ts";
 import { connect } from "../../../engine/client/grpc-client.ts";
 import { orNull } from "../../../engine/lib/result.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { Turns } from "../../../cmd/cluster/add/turns.ts";
-import { stopCluster } from "../../../cmd/dev-cluster/stop-cluster.ts";
+import { stopCluster } from "../../../cmd/up/stop-cluster.ts";
 import { writeBootTools } from "../../../tests/cluster/harness/boot-tools.ts";
 import { usageOf } from "../idle.ts";
 import { CpuMeter } from "../lab/cpu-meter.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { readClusterFile } from "../../../../cmd/data-root/cluster-file.ts";
-import { ownerFlag } from "../../../../cmd/dev-cluster/owner-flag.ts";
+import { ownerFlag } from "../../../../cmd/up/owner-flag.ts";
 import type { ClusterStatus, Job } from "../../../../engine/client/client.ts";
 import type { GrpcClient } from "../../../../engine/client/grpc-client.ts";
 import { FEATURE_LEVEL } from "../../../../engine/model/feature-level.ts";
