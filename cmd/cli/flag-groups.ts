@@ -1,21 +1,28 @@
+import { type Flag, HELP_GROUPS } from "../../engine/model/job-fields/field.ts";
+import { FIELD_FLAGS } from "../../engine/model/job-fields/field-list.ts";
+
 /** Titled groups of flags, for the help of commands that have many. Each title has flag names. */
 type Groups = Readonly<Record<string, string>>;
 
-const COMMON_TITLE = "Common flags";
+const COMMON_TITLE = HELP_GROUPS.common;
 
-const JOB_FLAGS: Groups = {
-  [COMMON_TITLE]: "here upload image name env cpu memory timeout retries max-parallel",
-  "Files and secrets": "outputs artifact volume copy stdin secret env-file output-keep",
-  Resources: "memory-max gpus reserve device pids tmp shm",
-  Placement: "machine require prefer placement priority concurrency after pending-timeout",
-  Arrays: "array max-failures all-nodes unsafe-placeholders",
-  Failures: "once on-lost lost-after grace accept",
-  "Container and sandbox": "driver entrypoint workdir user network pull rm",
-  "Cron's rules": "oversubscribe mailto kill-mode",
-  Notifications: "notify notify-when",
-  Templates: "type param payload",
-  Identity: "label id idempotency-key",
-};
+/** The flags of a submission that set no field of the job. */
+const SUBMISSION_FLAGS: Readonly<Record<string, string>> = {
+  failures: "accept",
+  sandbox: "rm",
+  templates: "type param payload",
+  identity: "id idempotency-key",
+} satisfies Partial<Record<Flag["helpGroup"], string>>;
+
+function jobGroups(): Groups {
+  const position = ({ helpOrder = FIELD_FLAGS.length }: Flag): number => helpOrder;
+  const flags = FIELD_FLAGS.map(({ flag }) => flag).sort((a, b) => position(a) - position(b));
+  const groups = Object.entries(HELP_GROUPS).map(([group, title]) => {
+    const names = flags.filter(({ helpGroup }) => helpGroup === group).map(({ name }) => name);
+    return [title, [...names, SUBMISSION_FLAGS[group] ?? ""].join(" ")];
+  });
+  return Object.fromEntries(groups);
+}
 
 const NODE_FLAGS: Groups = {
   [COMMON_TITLE]: "dir config name join listen roles slots label",
@@ -39,7 +46,7 @@ const GROUPED_FLAGS_MIN = 20;
  * command's own, and comes first.
  */
 export function groupFlags(names: readonly string[]): ReadonlyMap<string, readonly string[]> {
-  for (const groups of [JOB_FLAGS, NODE_FLAGS]) {
+  for (const groups of [jobGroups(), NODE_FLAGS]) {
     const titled = Object.entries(groups).map(
       ([title, patterns]) => [title, matching(names, patterns)] as const,
     );

@@ -12,6 +12,7 @@ import {
 } from "../../../engine/model/job-fields/field.ts";
 import {
   ALL_FIELDS,
+  FIELD_FLAGS,
   type FieldEntry,
   valueIn,
   withValue,
@@ -35,13 +36,11 @@ const VALUE_HINTS: Readonly<Partial<Record<Field["type"], string>>> = {
 
 export const FIELD_ARGS: ArgsDef = {};
 const REPEATABLE: string[] = [];
-for (const { field } of ALL_FIELDS) {
-  for (const flag of field.flag === undefined ? (field.customFlags ?? []) : [field.flag]) {
-    const repeats =
-      flag.repeats ?? (field.type === "mapping" || (field.type === "list" && flag === field.flag));
-    FIELD_ARGS[flag.name] = flagDefinition(field, flag, repeats);
-    if (repeats) REPEATABLE.push(flag.name);
-  }
+for (const { field, flag } of FIELD_FLAGS) {
+  const repeats =
+    flag.repeats ?? (field.type === "mapping" || (field.type === "list" && flag === field.flag));
+  FIELD_ARGS[flag.name] = flagDefinition(field, flag, repeats);
+  if (repeats) REPEATABLE.push(flag.name);
 }
 
 /** The flags of the table of job fields, and those of a submission. */

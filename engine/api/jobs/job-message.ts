@@ -5,6 +5,7 @@ import type {
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { keptPatterns } from "../../model/files/outputs.ts";
+import { CONFIDENTIAL_FIELDS, type ConfidentialKey } from "../../model/job-fields/field-list.ts";
 import { REDACTED, redactDetail } from "../../model/jobs/redacted.ts";
 import { withoutRestriction } from "../../model/jobs/restricted.ts";
 import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
@@ -27,6 +28,11 @@ import { usedBy } from "../usage/used-by.ts";
 const SUMMARY_COMMAND_LENGTH = 256;
 /** Labels are included up to this total length. */
 const SUMMARY_LABELS_LENGTH = 128;
+
+const UNSET = SpecMessage.create();
+const NOT_IN_SUMMARY = Object.fromEntries(
+  CONFIDENTIAL_FIELDS.map(({ key }) => [key, UNSET[key as ConfidentialKey]]),
+);
 
 /** Equal specs share one record, so most rows of a list cost no decoding. */
 const decoded = new SpecCache<SpecMessage>();
@@ -97,15 +103,22 @@ export function withoutQuotes<Message extends { detail: string }>(message: Messa
 }
 
 export function specWithoutSecrets(spec: SpecMessage): SpecMessage {
-  const env = Object.fromEntries(Object.keys(spec.env).map((name) => [name, REDACTED]));
-  const files = spec.files.map((file) => ({ ...file, content: REDACTED }));
-  const stdin = spec.stdin === "" ? "" : REDACTED;
-  const notify = spec.notify.map((one) => ({ ...one, to: hideAddress(one.to) }));
-  const mailto = spec.mailto === "" ? "" : REDACTED;
-  return { ...spec, env, files, stdin, notify, mailto, upload: hiddenUpload(spec) };
+  const hidden: Record<string, unknown> = { ...spec };
+  for (const { key } of CONFIDENTIAL_FIELDS) hidden[key] = hideValue(spec[key as ConfidentialKey]);
+  return {
+    ...(hidden as unknown as SpecMessage),
+    // Other users may see the paths of files, and the kinds of receivers.
+    files: spec.files.map((file) => ({ ...file, content: REDACTED })),
+    notify: spec.notify.map((one) => ({ ...one, to: hideAddress(one.to) })),
+  };
 }
 
-const hiddenUpload = ({ upload }: SpecMessage): string => (upload === "" ? "" : REDACTED);
+/** Shows only that a text is set, the length of a list, and the keys of a mapping. */
+function hideValue(value: string | object | undefined): unknown {
+  if (typeof value !== "object") return value && REDACTED;
+  if (Array.isArray(value)) return value.map(() => REDACTED);
+  return Object.fromEntries(Object.keys(value).map((name) => [name, REDACTED]));
+}
 
 /** Only the origin stays: the rest of a webhook address is often a password. */
 export function hideAddress(to: string): string {
@@ -121,8 +134,8 @@ export function jobListMessage(job: Job, view: ClusterView): JobMessage {
 }
 
 /**
- * A job for a table row: without attempts, environment, files or notifications, and with labels
- * and command truncated. An array includes its size.
+ * A job for a table row: without attempts or confidential fields, and with labels and command
+ * truncated. An array includes its size.
  */
 export const jobSummaryMessage = (job: Job, view: ClusterView): JobMessage => ({
   ...row(view, job, summary(job.spec)),
@@ -180,14 +193,8 @@ function summary(spec: SpecRecord): SpecMessage {
   const known = summaries.get(spec);
   if (known !== undefined) return known;
   const whole = decodeForUsers(spec);
-  const nothing = {
-    env: {},
-    files: [],
-    stdin: "",
-    notify: [],
-    mailto: "",
-    upload: hiddenUpload(whole),
-  };
+  // A row shows whether the job has an upload, or the environment of its submitter.
+  const marks = { upload: whole.upload && REDACTED, callerEnv: whole.callerEnv };
   const labels = firstOf(whole.labels);
   const array = whole.array && {
     ...whole.array,
@@ -195,7 +202,14 @@ function summary(spec: SpecRecord): SpecMessage {
     items: [],
     only: [],
   };
-  const message = { ...whole, ...nothing, labels, command: cut(whole.command), array };
+  const message = {
+    ...whole,
+    ...NOT_IN_SUMMARY,
+    ...marks,
+    labels,
+    command: cut(whole.command),
+    array,
+  };
   summaries.add(spec, message);
   return message;
 }

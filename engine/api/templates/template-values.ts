@@ -4,6 +4,7 @@ import type {
 } from "../../../proto/gen/nl/v1/templates.ts";
 import type { Parameter } from "../../documents/templates/template.ts";
 import { isMapping } from "../../lib/collections/is-mapping.ts";
+import { CONFIDENTIAL_FIELDS } from "../../model/job-fields/field-list.ts";
 import { REDACTED } from "../../model/jobs/redacted.ts";
 import { hideAddress } from "../jobs/job-message.ts";
 
@@ -58,15 +59,14 @@ function hideNotify(notify: unknown): unknown {
 }
 
 const HIDE = new Map<string, (value: unknown) => unknown>([
+  // A later entry replaces an earlier one with the same name.
+  ...CONFIDENTIAL_FIELDS.map(({ path }) => [path, () => REDACTED] as const),
   ["run", () => REDACTED],
   ["command", () => [REDACTED]],
   ["entrypoint", () => [REDACTED]],
   ["array", hideItems],
-  ["mailto", () => REDACTED],
   ["env", hideValues],
   ["files", hideValues],
-  ["stdin", () => REDACTED],
-  ["upload", () => REDACTED],
   ["notify", hideNotify],
   ["defaults", hideStep],
   ["jobs", hideSteps],

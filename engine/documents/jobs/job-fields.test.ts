@@ -49,6 +49,19 @@ describe("the table of job fields", () => {
     },
   );
 
+  test("the fields of released levels that do not change a step's work are frozen", () => {
+    const neutral = ALL_FIELDS.filter(
+      ({ field }) => "changesWork" in field && !field.changesWork && (field.level ?? 1) <= 14,
+    );
+
+    expect(neutral.map(({ key }) => key).sort()).toEqual(
+      `after allowFailure concurrency description flowTimeoutMillis givenLimits held isFinally
+      isOnLostExplicit killGraceMillis killMode labels mailto notify onLost once outputKeepBytes
+      oversubscribe pendingTimeoutMillis placement prefer priority require reserve resources resumes
+      retries shmBytes startTimeoutMillis submittedMemoryBytes timeoutMillis tmpBytes`.split(/\s+/),
+    );
+  });
+
   test("numbers outside their range are rejected with the field's name", () => {
     for (const entry of ALL_FIELDS) {
       const { field, path } = entry;

@@ -1,4 +1,4 @@
-import type { Field, Fields, Values } from "./field.ts";
+import type { Field, Fields, Flag, Values } from "./field.ts";
 import { JOB_FIELDS } from "./job-fields.ts";
 
 type Table = typeof JOB_FIELDS;
@@ -23,6 +23,7 @@ export type FieldEntry = {
 // Every nl command derives lists from the table at startup. That code uses loops, `filter` and `map`,
 // because `flatMap` is slow before it is compiled.
 const all: FieldEntry[] = [];
+const flags: { readonly field: Field; readonly flag: Flag }[] = [];
 addEntries(JOB_FIELDS, null, "");
 
 function addEntries(fields: Fields, group: string | null, prefix: string): void {
@@ -30,12 +31,23 @@ function addEntries(fields: Fields, group: string | null, prefix: string): void 
     const field = fields[key] as Field;
     const path = prefix + (field.name ?? key);
     all.push({ key, field, group, path });
+    for (const flag of field.flag ? [field.flag] : (field.customFlags ?? [])) {
+      flags.push({ field, flag });
+    }
     if (field.type === "group") addEntries(field.fields, key, `${path}.`);
   }
 }
 
 /** Each group is followed by its members. */
 export const ALL_FIELDS: readonly FieldEntry[] = all;
+
+export const FIELD_FLAGS: Readonly<typeof flags> = flags;
+
+export type ConfidentialKey = KeysWith<{ isConfidential: true }>;
+
+export const CONFIDENTIAL_FIELDS = all.filter(
+  ({ field }) => "isConfidential" in field && field.isConfidential,
+);
 
 /** The fields that a feature level above 1 introduced. */
 export const NEWER_FIELDS = all.filter(({ field }) => field.level !== undefined);

@@ -1,7 +1,27 @@
 /** The shape of a row in the table of job fields (`job-fields.ts`). */
 
+import type { JobSpec } from "../job-spec.ts";
+
+/** The titles under which help lists the flags of a job, in that order. */
+export const HELP_GROUPS = {
+  common: "Common flags",
+  files: "Files and secrets",
+  resources: "Resources",
+  placement: "Placement",
+  arrays: "Arrays",
+  failures: "Failures",
+  sandbox: "Container and sandbox",
+  cron: "Cron's rules",
+  notifications: "Notifications",
+  templates: "Templates",
+  identity: "Identity",
+} as const;
+
 export type Flag = {
   readonly name: string;
+  readonly helpGroup: keyof typeof HELP_GROUPS;
+  /** The position in that group. Flags without one follow, in the order of the table. */
+  readonly helpOrder?: number;
   readonly alias?: string;
   /** What the help shows for the value, such as `DIR`. Most types of field have a default. */
   readonly value?: string;
@@ -102,8 +122,21 @@ export interface Fields {
   readonly [key: string]: Field;
 }
 
+/** What the author of a top-level field must decide. The members of a group share its answers. */
+type Traits = {
+  /**
+   * Another value can change what a completed step has produced, so a repair runs the step again.
+   * Apply reads this, so it is frozen for the fields of a released level.
+   */
+  readonly changesWork: boolean;
+  /** Only users who may read the job's output see the value, and summaries omit it. */
+  readonly isConfidential: boolean;
+};
+
+export type JobTable = { readonly [Key in keyof JobSpec]-?: FieldTable<JobSpec>[Key] & Traits };
+
 /** One row for each property of `T`, of a type that fits the property. */
-export type FieldTable<T> = {
+type FieldTable<T> = {
   readonly [Key in keyof T]-?: RowFor<Required<T>[Key]> | CustomField<T[Key]>;
 };
 

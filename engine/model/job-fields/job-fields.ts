@@ -1,5 +1,4 @@
-import type { JobSpec } from "../job-spec.ts";
-import type { FieldTable } from "./field.ts";
+import type { JobTable } from "./field.ts";
 import { ATTEMPT_FIELDS } from "./subjects/attempt-fields.ts";
 import { ENVIRONMENT_FIELDS } from "./subjects/environment-fields.ts";
 import { FILE_FIELDS } from "./subjects/file-fields.ts";
@@ -22,4 +21,4 @@ export const JOB_FIELDS = {
   ...PLACEMENT_FIELDS,
   ...SUBMISSION_FIELDS,
   ...FLOW_FIELDS,
-} as const satisfies FieldTable<JobSpec>;
+} as const satisfies JobTable;

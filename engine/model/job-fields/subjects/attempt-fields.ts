@@ -1,5 +1,5 @@
-import { type JobSpec, ON_LOST } from "../../job-spec.ts";
-import type { FieldTable } from "../field.ts";
+import { ON_LOST } from "../../job-spec.ts";
+import type { JobTable } from "../field.ts";
 import { DAY, GIB, HOUR, KIB, MIB, MINUTE, SECOND, TIB } from "./units.ts";
 
 /** The limits of an attempt, and the rules for starting another. */
@@ -7,6 +7,8 @@ export const ATTEMPT_FIELDS = {
   resources: {
     type: "group",
     name: "resources",
+    changesWork: false,
+    isConfidential: false,
     description: "Resources that are reserved for the job and enforced as limits",
     isFlatOnWire: true,
     fields: {
@@ -20,7 +22,11 @@ export const ATTEMPT_FIELDS = {
         hint: (millis) =>
           `cpu: ${millis > 1_024_000 && millis % 1_000 === 0 ? millis / 1_000 : 500}m`,
         description: "CPU cores; the smallest enforced limit is 10m",
-        flag: { name: "cpu", description: "CPU cores to reserve, also the limit" },
+        flag: {
+          name: "cpu",
+          helpGroup: "common",
+          description: "CPU cores to reserve, also the limit",
+        },
       },
       memoryBytes: {
         type: "size",
@@ -31,7 +37,7 @@ export const ATTEMPT_FIELDS = {
         // A tiny number of bytes is usually mebibytes without the unit.
         hint: (bytes) => `memory: ${bytes >= 6 && bytes < MIB ? bytes : 256}Mi`,
         description: "Memory to reserve, also the limit",
-        flag: { name: "memory", alias: "m" },
+        flag: { name: "memory", helpGroup: "common", alias: "m" },
       },
       memoryMaxBytes: {
         type: "size",
@@ -43,7 +49,7 @@ export const ATTEMPT_FIELDS = {
         hint: (bytes) => `memory_max: ${bytes >= 6 && bytes < MIB ? bytes : 4096}Mi`,
         description:
           "After an out-of-memory kill, run again with twice the memory, up to this size",
-        flag: { name: "memory-max" },
+        flag: { name: "memory-max", helpGroup: "resources", helpOrder: 1 },
       },
       pids: {
         type: "number",
@@ -52,7 +58,7 @@ export const ATTEMPT_FIELDS = {
         min: 1,
         max: 32_768,
         description: "Maximum number of processes",
-        flag: { name: "pids" },
+        flag: { name: "pids", helpGroup: "resources" },
       },
     },
   },
@@ -62,8 +68,10 @@ export const ATTEMPT_FIELDS = {
     default: HOUR,
     min: 100,
     max: 30 * DAY,
+    changesWork: false,
+    isConfidential: false,
     description: "Maximum run time of each attempt",
-    flag: { name: "timeout" },
+    flag: { name: "timeout", helpGroup: "common" },
   },
   startTimeoutMillis: {
     type: "duration",
@@ -71,6 +79,8 @@ export const ATTEMPT_FIELDS = {
     default: 10 * MINUTE,
     min: 100,
     max: DAY,
+    changesWork: false,
+    isConfidential: false,
     description: "Maximum time to start an attempt, including the image pull",
   },
   pendingTimeoutMillis: {
@@ -80,8 +90,14 @@ export const ATTEMPT_FIELDS = {
     min: SECOND,
     max: 30 * DAY,
     level: 5,
+    changesWork: false,
+    isConfidential: false,
     description: "Maximum time to wait for a node before the job fails",
-    flag: { name: "pending-timeout", description: "Fail the job if it waits this long for a node" },
+    flag: {
+      name: "pending-timeout",
+      helpGroup: "placement",
+      description: "Fail the job if it waits this long for a node",
+    },
   },
   killGraceMillis: {
     type: "duration",
@@ -89,13 +105,21 @@ export const ATTEMPT_FIELDS = {
     default: 10 * SECOND,
     min: 0,
     max: 10 * MINUTE,
+    changesWork: false,
+    isConfidential: false,
     description:
       "Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster",
-    flag: { name: "grace", description: "Grace period between SIGTERM and SIGKILL" },
+    flag: {
+      name: "grace",
+      helpGroup: "failures",
+      description: "Grace period between SIGTERM and SIGKILL",
+    },
   },
   retries: {
     type: "group",
     name: "retries",
+    changesWork: false,
+    isConfidential: false,
     description: "Retry policy; a number sets `count`",
     shorthand: "count",
     fields: {
@@ -106,7 +130,7 @@ export const ATTEMPT_FIELDS = {
         min: 0,
         max: 1_000,
         description: "Number of retries if the program fails",
-        flag: { name: "retries" },
+        flag: { name: "retries", helpGroup: "common" },
       },
       backoffMillis: {
         type: "duration",
@@ -144,8 +168,16 @@ export const ATTEMPT_FIELDS = {
     name: "on_lost",
     choices: ON_LOST,
     default: "rerun",
+    changesWork: false,
+    isConfidential: false,
     description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node",
-    flag: { name: "on-lost", value: "WHAT", description: "Action if the job's node is lost" },
+    flag: {
+      name: "on-lost",
+      helpGroup: "failures",
+      helpOrder: 2,
+      value: "WHAT",
+      description: "Action if the job's node is lost",
+    },
   },
   lostAfterMillis: {
     type: "duration",
@@ -155,15 +187,24 @@ export const ATTEMPT_FIELDS = {
     max: DAY,
     rejectsZero: true,
     level: 7,
+    changesWork: true,
+    isConfidential: false,
     description: "How long the task keeps running without contact with a leader; 15s if not set",
-    flag: { name: "lost-after", description: "Keep running this long without a leader" },
+    flag: {
+      name: "lost-after",
+      helpGroup: "failures",
+      helpOrder: 3,
+      description: "Keep running this long without a leader",
+    },
   },
   once: {
     type: "boolean",
     name: "once",
     default: false,
+    changesWork: false,
+    isConfidential: false,
     description: "Run at most once; never start a second attempt",
-    flag: { name: "once" },
+    flag: { name: "once", helpGroup: "failures", helpOrder: 1 },
   },
   priority: {
     type: "number",
@@ -171,14 +212,24 @@ export const ATTEMPT_FIELDS = {
     default: 50,
     min: 0,
     max: 100,
+    changesWork: false,
+    isConfidential: false,
     description: "0 to 100; higher priorities start first",
-    flag: { name: "priority", value: "0-100", description: "Priority; higher starts first" },
+    flag: {
+      name: "priority",
+      helpGroup: "placement",
+      helpOrder: 5,
+      value: "0-100",
+      description: "Priority; higher starts first",
+    },
   },
   labels: {
     type: "mapping",
     name: "labels",
+    changesWork: false,
+    isConfidential: false,
     description: "Key-value pairs for selecting and grouping jobs",
-    flag: { name: "label", alias: "l", description: "Set a label" },
+    flag: { name: "label", helpGroup: "identity", alias: "l", description: "Set a label" },
   },
   outputKeepBytes: {
     type: "size",
@@ -187,7 +238,9 @@ export const ATTEMPT_FIELDS = {
     min: KIB,
     max: GIB,
     hint: () => "output_keep: 1Mi",
+    changesWork: false,
+    isConfidential: false,
     description: "Bytes to keep from the start and from the end of each output stream",
-    flag: { name: "output-keep" },
+    flag: { name: "output-keep", helpGroup: "files" },
   },
-} as const satisfies Partial<FieldTable<JobSpec>>;
+} as const satisfies Partial<JobTable>;

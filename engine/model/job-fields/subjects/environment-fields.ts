@@ -1,5 +1,5 @@
-import { type JobSpec, NETWORKS, PULLS } from "../../job-spec.ts";
-import type { FieldTable } from "../field.ts";
+import { NETWORKS, PULLS } from "../../job-spec.ts";
+import type { JobTable } from "../field.ts";
 import { MIB, TIB } from "./units.ts";
 
 /** The environment of a task, and its standard streams. */
@@ -9,10 +9,13 @@ export const ENVIRONMENT_FIELDS = {
     name: "entrypoint",
     default: [],
     level: 2,
+    changesWork: true,
+    isConfidential: false,
     description: 'Overrides the entrypoint of the image; `[""]` clears it',
     customFlags: [
       {
         name: "entrypoint",
+        helpGroup: "sandbox",
         value: "PROGRAM",
         description: 'Override the image\'s entrypoint; "" for none',
       },
@@ -23,18 +26,23 @@ export const ENVIRONMENT_FIELDS = {
     name: "workdir",
     default: "",
     level: 2,
+    changesWork: true,
+    isConfidential: false,
     description: "Working directory; defaults to the image's, or /tmp",
-    flag: { name: "workdir", alias: "w", value: "DIR" },
+    flag: { name: "workdir", helpGroup: "sandbox", alias: "w", value: "DIR" },
   },
   user: {
     type: "text",
     name: "user",
     default: "",
     level: 2,
+    changesWork: true,
+    isConfidential: false,
     description:
       "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody",
     flag: {
       name: "user",
+      helpGroup: "sandbox",
       alias: "u",
       value: "UID[:GID]",
       description: "User to run as (default: the image's user, or nobody)",
@@ -46,8 +54,10 @@ export const ENVIRONMENT_FIELDS = {
     choices: NETWORKS,
     default: "none",
     level: 2,
+    changesWork: true,
+    isConfidential: false,
     description: "`none`, `bridge` (outbound, without access to the node itself) or `host`",
-    flag: { name: "network", description: "Network mode" },
+    flag: { name: "network", helpGroup: "sandbox", description: "Network mode" },
   },
   tmpBytes: {
     type: "size",
@@ -57,9 +67,15 @@ export const ENVIRONMENT_FIELDS = {
     max: TIB,
     hint: () => "tmp: 1Gi",
     level: 2,
+    changesWork: false,
+    isConfidential: false,
     description:
       "Size of /tmp, in addition to `memory`; without it, /tmp is on disk or has 64Mi (nl help sandbox)",
-    flag: { name: "tmp", description: "Size of /tmp, in addition to --memory" },
+    flag: {
+      name: "tmp",
+      helpGroup: "resources",
+      description: "Size of /tmp, in addition to --memory",
+    },
   },
   shmBytes: {
     type: "size",
@@ -69,9 +85,15 @@ export const ENVIRONMENT_FIELDS = {
     max: TIB,
     hint: () => "shm: 1Gi",
     level: 6,
+    changesWork: false,
+    isConfidential: false,
     description:
       "Size of /dev/shm, in addition to `memory`; without it, /dev/shm has 64Mi that count toward `memory`",
-    flag: { name: "shm", description: "Size of /dev/shm, in addition to --memory" },
+    flag: {
+      name: "shm",
+      helpGroup: "resources",
+      description: "Size of /dev/shm, in addition to --memory",
+    },
   },
   pull: {
     type: "choice",
@@ -79,18 +101,29 @@ export const ENVIRONMENT_FIELDS = {
     choices: PULLS,
     default: "missing",
     level: 2,
+    changesWork: true,
+    isConfidential: false,
     description: "When to pull the image: `missing`, `always` or `never`",
-    flag: { name: "pull", value: "WHEN", description: "When to pull the image" },
+    flag: {
+      name: "pull",
+      helpGroup: "sandbox",
+      value: "WHEN",
+      description: "When to pull the image",
+    },
   },
   stdin: {
     type: "custom",
     name: "stdin",
     default: "",
     level: 2,
+    changesWork: true,
+    isConfidential: true,
     description: "Text to pass on standard input",
     customFlags: [
       {
         name: "stdin",
+        helpGroup: "files",
+        helpOrder: 5,
         value: "FILE",
         description: "File to use as standard input; stored with the job",
       },
@@ -100,18 +133,24 @@ export const ENVIRONMENT_FIELDS = {
     type: "boolean",
     default: false,
     level: 2,
+    changesWork: true,
+    isConfidential: false,
     description: "Standard input is streamed from the submitter",
   },
   lacksInput: {
     type: "boolean",
     default: false,
     level: 15,
+    changesWork: false,
+    isConfidential: false,
     description: "The submitter has not passed on its standard input, so reading it fails",
   },
   held: {
     type: "boolean",
     default: false,
     level: 2,
+    changesWork: false,
+    isConfidential: false,
     description: "Output is held until the submitter has read it",
   },
-} as const satisfies Partial<FieldTable<JobSpec>>;
+} as const satisfies Partial<JobTable>;

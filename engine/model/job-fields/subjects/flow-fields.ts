@@ -1,6 +1,5 @@
-import type { JobSpec } from "../../job-spec.ts";
 import { DESCRIPTION_FORMAT } from "../description-format.ts";
-import type { FieldTable } from "../field.ts";
+import type { JobTable } from "../field.ts";
 import { DAY } from "./units.ts";
 
 /** How a job relates to other jobs, and reports its end. */
@@ -10,17 +9,21 @@ export const FLOW_FIELDS = {
     name: "notify",
     default: [],
     level: 3,
+    changesWork: false,
+    isConfidential: true,
     description:
       "Where to report failures: a webhook URL, `secret:NAME`, `mailto:ADDRESS`, `command`, `none`, or `{to, when, format, output, stderr, secret}` (`nl help notifications`)",
     customFlags: [
       {
         name: "notify",
+        helpGroup: "notifications",
         value: "URL",
         repeats: true,
         description: "Report a failure to a webhook, secret:NAME, mailto:ADDRESS, command or none",
       },
       {
         name: "notify-when",
+        helpGroup: "notifications",
         value: "OUTCOME",
         description: "What --notify reports when the job ends: failure (default), success or any",
       },
@@ -31,10 +34,14 @@ export const FLOW_FIELDS = {
     name: "after",
     default: [],
     level: 3,
+    changesWork: false,
+    isConfidential: false,
     description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names",
     customFlags: [
       {
         name: "after",
+        helpGroup: "placement",
+        helpOrder: 7,
         value: "ID[:any]",
         repeats: true,
         description: "Start after this job succeeds, fails (:failure) or finishes (:any)",
@@ -46,27 +53,36 @@ export const FLOW_FIELDS = {
     name: "array",
     default: null,
     level: 3,
+    changesWork: true,
+    isConfidential: false,
     description:
       "Run as an array: a number, or `count`, `items`, `items_file`, `items_from`, `items_hash` or `all_nodes`, with `max_parallel`, `max_failures`, `placeholders`, `columns`, `batch` and `only`",
     customFlags: [
       {
         name: "array",
+        helpGroup: "arrays",
+        helpOrder: 1,
         value: "N",
         description: "Run an array of N elements, or one for each index in a list such as 1-9,20",
       },
       {
         name: "max-parallel",
+        helpGroup: "common",
         alias: "j",
         value: "N",
         description: "Maximum array elements running at once",
       },
       {
         name: "max-failures",
+        helpGroup: "arrays",
+        helpOrder: 2,
         value: "N",
         description: "Start no more array elements after N have failed",
       },
       {
         name: "all-nodes",
+        helpGroup: "arrays",
+        helpOrder: 3,
         isSwitch: true,
         description: "Run once on every node that matches; with -j 1, on one after the other",
       },
@@ -77,6 +93,8 @@ export const FLOW_FIELDS = {
     name: "skip_unsuited",
     default: false,
     level: 15,
+    changesWork: false,
+    isConfidential: false,
     description: "With `all_nodes`, run on each node that can, and leave out the others",
   },
   concurrency: {
@@ -84,11 +102,15 @@ export const FLOW_FIELDS = {
     name: "concurrency",
     default: null,
     level: 3,
+    changesWork: false,
+    isConfidential: false,
     description:
       "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`",
     customFlags: [
       {
         name: "concurrency",
+        helpGroup: "placement",
+        helpOrder: 6,
         value: "KEY",
         description: "Concurrency key; only one job with the same key runs at a time",
       },
@@ -100,6 +122,8 @@ export const FLOW_FIELDS = {
     default: "",
     level: 7,
     format: DESCRIPTION_FORMAT,
+    changesWork: false,
+    isConfidential: false,
     description: "What the job does, for `nl flow show`",
   },
   approve: {
@@ -108,6 +132,8 @@ export const FLOW_FIELDS = {
     default: "",
     level: 7,
     format: { ...DESCRIPTION_FORMAT, hint: "approve: Deploy to production?" },
+    changesWork: true,
+    isConfidential: false,
     description: "Question that a user must answer with `nl approve` before the job starts",
   },
   allowFailure: {
@@ -115,6 +141,8 @@ export const FLOW_FIELDS = {
     name: "allow_failure",
     default: false,
     level: 5,
+    changesWork: false,
+    isConfidential: false,
     description: "A failure neither fails the flow nor enters the dead-letter queue",
   },
   carry: {
@@ -122,6 +150,8 @@ export const FLOW_FIELDS = {
     name: "carry",
     default: false,
     level: 10,
+    changesWork: true,
+    isConfidential: false,
     description:
       "Pass the `result` of a successful run to the schedule's next run (`nl help connect-runs`)",
   },
@@ -130,6 +160,8 @@ export const FLOW_FIELDS = {
     name: "multiline_cursor",
     default: false,
     level: 15,
+    changesWork: false,
+    isConfidential: false,
     description: "With `carry`, a text result may have several lines (`nl help carry`)",
   },
   mergesInputs: {
@@ -137,6 +169,8 @@ export const FLOW_FIELDS = {
     name: "merge_inputs",
     default: false,
     level: 15,
+    changesWork: false,
+    isConfidential: false,
     description:
       "Merge the inputs with the upload, and set `$NL_INPUTS` to `/work` (`nl help inputs`)",
   },
@@ -148,12 +182,16 @@ export const FLOW_FIELDS = {
     max: 255,
     rejectsZero: true,
     level: 10,
+    changesWork: true,
+    isConfidential: false,
     description: "Exit code that means nothing to do: the step is skipped, and its run is empty",
   },
   isFinally: {
     type: "boolean",
     default: false,
     level: 5,
+    changesWork: false,
+    isConfidential: false,
     description: "The job is one of the `finally` steps of its flow",
   },
   flowTimeoutMillis: {
@@ -162,6 +200,8 @@ export const FLOW_FIELDS = {
     min: 100,
     max: 30 * DAY,
     level: 5,
+    changesWork: false,
+    isConfidential: false,
     description: "Maximum time from the submission of the job's flow until its `finally` steps",
   },
-} as const satisfies Partial<FieldTable<JobSpec>>;
+} as const satisfies Partial<JobTable>;

@@ -1,5 +1,5 @@
-import { type JobSpec, KILL_MODES, PLACEMENTS } from "../../job-spec.ts";
-import type { FieldTable } from "../field.ts";
+import { KILL_MODES, PLACEMENTS } from "../../job-spec.ts";
+import type { JobTable } from "../field.ts";
 
 const NODE_LABELS = {
   type: "list",
@@ -16,9 +16,13 @@ export const PLACEMENT_FIELDS = {
     default: [],
     maxItems: 64,
     level: 2,
+    changesWork: true,
+    isConfidential: false,
     description: "Devices of the node to expose, such as /dev/fuse",
     flag: {
       name: "device",
+      helpGroup: "resources",
+      helpOrder: 4,
       value: "PATH",
       description: "Give the job access to a device of the node",
     },
@@ -33,8 +37,10 @@ export const PLACEMENT_FIELDS = {
       message: "must be a number or all",
       hint: "gpus: all",
     },
+    changesWork: true,
+    isConfidential: false,
     description: "Number of GPUs to reserve, or `all`",
-    flag: { name: "gpus", value: "N|all" },
+    flag: { name: "gpus", helpGroup: "resources", helpOrder: 2, value: "N|all" },
   },
   reserve: {
     type: "list",
@@ -44,18 +50,30 @@ export const PLACEMENT_FIELDS = {
     acceptsMapping: true,
     hasAmounts: true,
     level: 6,
+    changesWork: false,
+    isConfidential: false,
     description:
       "Named resources that each attempt holds, such as `{licence: 1}` (`nl help resources`)",
-    flag: { name: "reserve", value: "NAME[=N]", description: "Reserve units of a named resource" },
+    flag: {
+      name: "reserve",
+      helpGroup: "resources",
+      helpOrder: 3,
+      value: "NAME[=N]",
+      description: "Reserve units of a named resource",
+    },
   },
   require: {
     ...NODE_LABELS,
     name: "require",
     level: 3,
+    changesWork: false,
+    isConfidential: false,
     description:
       "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name",
     flag: {
       name: "require",
+      helpGroup: "placement",
+      helpOrder: 2,
       value: "KEY=VALUE",
       description: "Run only on nodes with this label, or on node=NAME",
     },
@@ -64,9 +82,13 @@ export const PLACEMENT_FIELDS = {
     ...NODE_LABELS,
     name: "prefer",
     level: 3,
+    changesWork: false,
+    isConfidential: false,
     description: "Labels of nodes to use first if they have free capacity",
     flag: {
       name: "prefer",
+      helpGroup: "placement",
+      helpOrder: 3,
       value: "KEY=VALUE",
       description: "Prefer nodes with this label if they have capacity",
     },
@@ -77,20 +99,32 @@ export const PLACEMENT_FIELDS = {
     choices: ["", ...PLACEMENTS],
     default: "",
     level: 3,
+    changesWork: false,
+    isConfidential: false,
     description:
       "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy",
-    flag: { name: "placement", value: "POLICY", description: "Placement policy" },
+    flag: {
+      name: "placement",
+      helpGroup: "placement",
+      helpOrder: 4,
+      value: "POLICY",
+      description: "Placement policy",
+    },
   },
   here: {
     type: "text",
     name: "here",
     default: "",
     level: 5,
+    changesWork: true,
+    isConfidential: false,
     description:
       "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)",
     customFlags: [
       {
         name: "here",
+        helpGroup: "common",
+        helpOrder: 1,
         isSwitch: true,
         description: "Run in the current directory as your Unix account, without a sandbox",
       },
@@ -107,11 +141,15 @@ export const PLACEMENT_FIELDS = {
       hint: "machine: build-1",
     },
     acceptsList: true,
+    changesWork: true,
+    isConfidential: false,
     description:
       "Host name of the machine that has the `here` directory, or several for failover; the CLI sets its own",
     customFlags: [
       {
         name: "machine",
+        helpGroup: "placement",
+        helpOrder: 1,
         value: "HOST",
         description: "Run on any node of this host; with --here, in the same directory there",
       },
@@ -127,6 +165,8 @@ export const PLACEMENT_FIELDS = {
       message: "must be three octal digits",
       hint: 'umask: "077"',
     },
+    changesWork: true,
+    isConfidential: false,
     description: 'Umask of a job with `here`, such as `"077"`; the CLI sets its own, otherwise 022',
   },
   oversubscribe: {
@@ -134,8 +174,14 @@ export const PLACEMENT_FIELDS = {
     name: "oversubscribe",
     default: false,
     level: 14,
+    changesWork: false,
+    isConfidential: false,
     description: "With `here`: start at once, and reserve no slot, CPU or memory; quotas apply",
-    flag: { name: "oversubscribe", description: "With --here: start at once, without a slot" },
+    flag: {
+      name: "oversubscribe",
+      helpGroup: "cron",
+      description: "With --here: start at once, without a slot",
+    },
   },
   mailto: {
     type: "text",
@@ -149,8 +195,15 @@ export const PLACEMENT_FIELDS = {
       hint: "mailto: [alice, ops@example.com]",
     },
     acceptsList: true,
+    changesWork: false,
+    isConfidential: true,
     description: "With `here`: addresses to which the machine's sendmail sends any output",
-    flag: { name: "mailto", value: "ADDRESSES", description: "With --here: mail any output" },
+    flag: {
+      name: "mailto",
+      helpGroup: "cron",
+      value: "ADDRESSES",
+      description: "With --here: mail any output",
+    },
   },
   killMode: {
     type: "choice",
@@ -158,8 +211,15 @@ export const PLACEMENT_FIELDS = {
     choices: KILL_MODES,
     default: "control-group",
     level: 14,
+    changesWork: false,
+    isConfidential: false,
     description:
       "For processes that outlive the command: `control-group` stops them and fails the job, `stop` only stops them, and `process` (with `here`) leaves them running",
-    flag: { name: "kill-mode", value: "MODE", description: "Action for background processes" },
+    flag: {
+      name: "kill-mode",
+      helpGroup: "cron",
+      value: "MODE",
+      description: "Action for background processes",
+    },
   },
-} as const satisfies Partial<FieldTable<JobSpec>>;
+} as const satisfies Partial<JobTable>;

@@ -1,22 +1,34 @@
-import { DRIVERS, type JobSpec } from "../../job-spec.ts";
-import type { FieldTable } from "../field.ts";
+import { DRIVERS } from "../../job-spec.ts";
+import type { JobTable } from "../field.ts";
 
 /** What a job runs. */
 export const PROGRAM_FIELDS = {
   name: {
     type: "text",
     name: "name",
+    changesWork: true,
+    isConfidential: false,
     description: "Job name; does not have to be unique",
-    flag: { name: "name", value: "NAME" },
+    flag: { name: "name", helpGroup: "common", value: "NAME" },
   },
-  command: { type: "custom", name: "command", description: "Program and arguments, as a list" },
+  command: {
+    type: "custom",
+    name: "command",
+    changesWork: true,
+    isConfidential: false,
+    description: "Program and arguments, as a list",
+  },
   image: {
     type: "text",
     name: "image",
+    changesWork: true,
+    isConfidential: false,
     description:
       "Container image; without one, the node's default image or a process sandbox is used",
     flag: {
       name: "image",
+      helpGroup: "common",
+      helpOrder: 3,
       value: "IMAGE",
       description: "Container image (default: the node's default image)",
     },
@@ -26,24 +38,30 @@ export const PROGRAM_FIELDS = {
     name: "driver",
     choices: DRIVERS,
     default: "auto",
+    changesWork: true,
+    isConfidential: false,
     description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)",
-    flag: { name: "driver", description: "Task driver" },
+    flag: { name: "driver", helpGroup: "sandbox", description: "Task driver" },
   },
   env: {
     type: "mapping",
     name: "env",
+    changesWork: true,
+    isConfidential: true,
     description: "Environment variables; names that start with NL_ are reserved",
     customFlags: [
       {
         name: "env",
+        helpGroup: "common",
         alias: "e",
         description: "Set an environment variable; KEY alone copies your value",
       },
       {
         name: "env-file",
+        helpGroup: "files",
         value: "FILE",
         description: "Read environment variables from a file of KEY=VALUE lines",
       },
     ],
   },
-} as const satisfies Partial<FieldTable<JobSpec>>;
+} as const satisfies Partial<JobTable>;
