@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { join } from "node:path";
+import { layeredPath } from "./layered-path.ts";
 
 const root = join(import.meta.dir, "..");
 
@@ -139,5 +140,5 @@ function splitIntoWords(name: string): string {
 }
 
 function layerName(path: string): string {
-  return /^(engine\/(ui\/)?)?[^/]+/.exec(path)?.[0] ?? path;
+  return /^(engine\/(ui\/)?)?[^/]+/.exec(layeredPath(path))?.[0] ?? path;
 }
