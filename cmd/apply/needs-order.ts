@@ -1,4 +1,4 @@
-import { orderByNeeds } from "../../engine/model/triggers/order-by-needs.ts";
+import { orderByNeeds } from "../../engine/lib/order-by-needs.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { type NamedResource, type Relations, subjectOf } from "./desired-resource.ts";
 

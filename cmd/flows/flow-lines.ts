@@ -1,7 +1,7 @@
 import type { FlowInfo, FlowStep, GetRunResponse } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { localTime } from "../../engine/lib/time/local-time.ts";
-import { runParameters } from "../../engine/model/schedules/run-parameters.ts";
+import { runParameters } from "../../engine/model/jobs/run-parameters.ts";
 import { flowCounts } from "../../engine/ui/view/flow-steps.ts";
 
 /** `nightly 01j9xk5a2b3c: running, 3 completed, 1 running`. */

@@ -1,9 +1,9 @@
 import type { Client, Schedule } from "../../engine/client/client.ts";
 import { parseInstant } from "../../engine/documents/parse-time.ts";
+import { orderByNeeds } from "../../engine/lib/order-by-needs.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
-import { orderByNeeds } from "../../engine/model/triggers/order-by-needs.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { promptLine } from "../cli/input/prompt-line.ts";

@@ -1,5 +1,5 @@
 import { Cron } from "croner";
-import { CRON_EXPRESSIONS_MAX, cronExpressions, joinCron } from "../model/schedules/cron-list.ts";
+import { CRON_EXPRESSIONS_MAX, cronExpressions, joinCron } from "../lib/time/cron-list.ts";
 import { CRON_FIELDS, correctCron, NICKNAMES } from "./correct-cron.ts";
 
 /** The error, and a correction or an example. */

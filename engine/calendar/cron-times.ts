@@ -1,7 +1,7 @@
 import { Cron } from "croner";
+import { cronExpressions, runsEveryHour } from "../lib/time/cron-list.ts";
 import { zoneOffset } from "../lib/time/zone-rules.ts";
 import type { UnixMillis } from "../model/ids.ts";
-import { cronExpressions, runsEveryHour } from "../model/schedules/cron-list.ts";
 import { occurrences, reachedAt } from "./wall-clock.ts";
 
 /** croner only finds wall times, because its time zones would be those of the runtime. */

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { CRON_EXPRESSIONS_MAX } from "../model/schedules/cron-list.ts";
+import { CRON_EXPRESSIONS_MAX } from "../lib/time/cron-list.ts";
 import { SCHEDULE_FIELDS } from "../model/schedules/schedule-fields.ts";
 import { ACCEPT_SCHEMA } from "./accept-field.ts";
 import { jobFileSchema, NUMBER_SCHEMAS } from "./jobs/job-file-schema.ts";

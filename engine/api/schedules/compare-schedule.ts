@@ -1,8 +1,8 @@
 import type { PutScheduleResponse } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { isMapping } from "../../lib/collections/is-mapping.ts";
+import { joinCron } from "../../lib/time/cron-list.ts";
 import { withoutRestriction } from "../../model/jobs/restricted.ts";
-import { joinCron } from "../../model/schedules/cron-list.ts";
 import { changedOptions } from "../../model/schedules/schedule-options.ts";
 import { changedTriggers } from "../../model/triggers/triggers.ts";
 import { definitionOf } from "../../records/definition.ts";

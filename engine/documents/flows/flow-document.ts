@@ -8,9 +8,9 @@ import { parseAccept } from "../accept-field.ts";
 import { parseDescription } from "../description.ts";
 import type { Written } from "../document-error.ts";
 import { parseDuration } from "../durations.ts";
+import { checkCarry } from "../jobs/carry-rules.ts";
 import { parseJobSpec } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
-import { checkCarry } from "../schedules/carry-rules.ts";
 import { mapping } from "./each-job.ts";
 
 /** Jobs by their names, which `after` uses; each is a job spec. */

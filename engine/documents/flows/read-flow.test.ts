@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { err, ok } from "../../lib/result.ts";
 import { nlError } from "../../model/error-code.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { runParameters } from "../../model/schedules/run-parameters.ts";
+import { runParameters } from "../../model/jobs/run-parameters.ts";
 import { parseSpecDocument } from "../jobs/spec-document.ts";
 import { readSchedule, renderSource } from "../schedules/read-schedule.ts";
 import { placedError, type TemplateTypeError, templatesBy } from "../templates/typed-jobs.ts";

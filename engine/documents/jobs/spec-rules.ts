@@ -5,7 +5,7 @@ import { COMMAND_BYTES_MAX, type JobSpec, SPEC_BYTES_MAX } from "../../model/job
 import { REDACTED } from "../../model/jobs/redacted.ts";
 import { withoutRestriction } from "../../model/jobs/restricted.ts";
 import { isVariableName } from "../../model/jobs/variable-name.ts";
-import { checkCarry } from "../schedules/carry-rules.ts";
+import { checkCarry } from "./carry-rules.ts";
 import { checkFields, tooMany } from "./field-rules.ts";
 import { checkHere } from "./here-rules.ts";
 import { imageError } from "./image-reference.ts";

@@ -2,6 +2,7 @@ import { cronError } from "../../calendar/cron-error.ts";
 import { nextCronTime } from "../../calendar/cron-times.ts";
 import { nextInstants } from "../../calendar/instants.ts";
 import { timezoneError } from "../../calendar/time-zones.ts";
+import { cronExpressions } from "../../lib/time/cron-list.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import {
   CATCH_UP_ALL,
@@ -9,9 +10,8 @@ import {
   SCHEDULE_JOBS_MAX,
   type ScheduleDefinition,
 } from "../../model/schedule.ts";
-import { cronExpressions } from "../../model/schedules/cron-list.ts";
+import { checkScheduleCarry } from "../jobs/carry-rules.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
-import { checkScheduleCarry } from "./carry-rules.ts";
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
 const SECOND = 1_000;

@@ -1,4 +1,4 @@
-import { PARAMETER_PREFIX } from "../../model/schedules/run-parameters.ts";
+import { PARAMETER_PREFIX } from "../../model/jobs/run-parameters.ts";
 
 /** `${name}` in a template. */
 export const PLACEHOLDER = /\$\{([A-Za-z][A-Za-z0-9_]*)\}/g;

@@ -1,6 +1,6 @@
 import type { BlobReport } from "../../model/blobs/blob-sync.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { CARRIED_BYTES_MAX } from "../../model/schedules/carried-result.ts";
+import { CARRIED_BYTES_MAX } from "../../model/jobs/carried-result.ts";
 import type { HostBeat } from "../../platform/host-link.ts";
 import type { TaskStatus } from "../../platform/task-host.ts";
 import type { Attempt, ClusterView } from "../../state/cluster-state.ts";

@@ -1,8 +1,8 @@
+import { orderByNeeds } from "../../lib/order-by-needs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
 import { renameItemsSource } from "../../model/job-fields/items-from.ts";
 import { type JobSpec, secretsOf } from "../../model/job-spec.ts";
-import { orderByNeeds } from "../../model/triggers/order-by-needs.ts";
 import { elementId } from "../jobs/element-id.ts";
 import type { RerunCause } from "../jobs/rerun-fields.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";

@@ -1,6 +1,6 @@
 import { clip } from "../../lib/text/clean-text.ts";
+import { runParameters } from "../../model/jobs/run-parameters.ts";
 import type { EndedJob } from "../../model/notifications/notification-subject.ts";
-import { runParameters } from "../../model/schedules/run-parameters.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { flowById } from "./flow.ts";

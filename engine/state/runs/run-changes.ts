@@ -3,8 +3,8 @@ import { renameItemsSource, withoutItems } from "../../model/job-fields/items-fr
 import type { Dependency, JobSpec } from "../../model/job-spec.ts";
 import { differsByCaller, FROM_CALLER_LABEL } from "../../model/jobs/here.ts";
 import { withoutRestriction } from "../../model/jobs/restricted.ts";
+import { PARAMETER_PREFIX } from "../../model/jobs/run-parameters.ts";
 import type { RunChanges } from "../../model/notes/run-changes.ts";
-import { PARAMETER_PREFIX } from "../../model/schedules/run-parameters.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import type { Flow } from "../flows/flow.ts";

@@ -1,6 +1,6 @@
+import { orderByNeeds } from "../../lib/order-by-needs.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { SCHEDULE_DEFAULTS, type Timing } from "../../model/schedule.ts";
-import { orderByNeeds } from "../../model/triggers/order-by-needs.ts";
 import { changedTriggers } from "../../model/triggers/triggers.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";

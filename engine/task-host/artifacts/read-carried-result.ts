@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { resultName } from "../../model/files/artifact-paths.ts";
 import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../../model/job-spec.ts";
-import { carriedProblem, TOO_LARGE_TO_CARRY } from "../../model/schedules/carried-result.ts";
+import { carriedProblem, TOO_LARGE_TO_CARRY } from "../../model/jobs/carried-result.ts";
 import { ArtifactContents } from "./artifact-contents.ts";
 import { readIndex } from "./artifact-index.ts";
 

@@ -1,6 +1,6 @@
+import { cronExpressions, runsEveryHour } from "../../../lib/time/cron-list.ts";
 import { localDate } from "../../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
-import { cronExpressions, runsEveryHour } from "../../../model/schedules/cron-list.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { runAt, runsBefore } from "../../../state/runs/read-runs.ts";
 import { zoneOfRun } from "../../../state/runs/recorded-time.ts";

@@ -1,6 +1,6 @@
 import { type NlError, nlError } from "../error-code.ts";
 import type { JobSpec } from "../job-spec.ts";
-import { TYPE_LABEL } from "../jobs/template-labels.ts";
+import { TYPE_LABEL } from "./template-labels.ts";
 
 export const PARAMETER_PREFIX = "NL_PARAM_";
 

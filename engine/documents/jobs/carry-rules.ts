@@ -1,6 +1,6 @@
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
-import { type SpecError, specError } from "../jobs/spec-error.ts";
+import { type SpecError, specError } from "./spec-error.ts";
 
 type Ruled = Pick<ScheduleDefinition, "name" | "jobs" | "overlap" | "webhook">;
 

@@ -1,4 +1,4 @@
-import { err, ok, type Result } from "../../lib/result.ts";
+import { err, ok, type Result } from "./result.ts";
 
 /** The names and all that they need, each after what it needs. The error is a cycle. */
 export function orderByNeeds(
