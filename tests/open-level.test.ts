@@ -4,7 +4,7 @@ import { join } from "node:path";
 import * as levels from "../engine/model/feature-level.ts";
 import { ALL_FIELDS } from "../engine/model/job-fields/field-list.ts";
 import * as hosts from "../engine/model/node/host-directories.ts";
-import { OPTION_ROWS } from "../engine/model/schedules/schedule-options.ts";
+import { OPTION_ROWS } from "../engine/schedules/model/schedule-options.ts";
 import { COMMANDS } from "../engine/state/command-table.ts";
 import { RECORD_KINDS } from "../engine/state/record-kinds.ts";
 import { LAST_RELEASE, RELEASES } from "./cluster/harness/old-build.ts";

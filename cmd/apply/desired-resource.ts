@@ -6,8 +6,8 @@ import type {
 } from "../../engine/documents/templates/typed-jobs.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
-import type { ScheduleDefinition, When } from "../../engine/model/schedule.ts";
 import type { RunEffect } from "../../engine/records/schedule-record.ts";
+import type { ScheduleDefinition, When } from "../../engine/schedules/model/schedule.ts";
 import type { Failover } from "./check-machines.ts";
 
 export type Change = {

@@ -1,8 +1,8 @@
 import { hasOtherTimes, type Unzoned } from "../../engine/documents/schedules/omitted-zone.ts";
-import { SCHEDULE_DEFAULTS } from "../../engine/model/schedule.ts";
-import { keptZone } from "../../engine/model/schedules/schedule-zone.ts";
-import { zonedFromWire } from "../../engine/model/wire/schedule-message.ts";
 import { machineTimezone } from "../../engine/node/zones/machine-timezone.ts";
+import { SCHEDULE_DEFAULTS } from "../../engine/schedules/model/schedule.ts";
+import { zonedFromWire } from "../../engine/schedules/model/schedule-message.ts";
+import { keptZone } from "../../engine/schedules/model/schedule-zone.ts";
 import { promptLine } from "../cli/input/prompt-line.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";

@@ -6,11 +6,14 @@ import { unexpandedArgument } from "../../engine/documents/unexpanded-text.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
-import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../engine/model/schedule.ts";
+import {
+  SCHEDULE_DEFAULTS,
+  type ScheduleDefinition,
+} from "../../engine/schedules/model/schedule.ts";
 import {
   SCHEDULE_FIELDS,
   type ScheduleField,
-} from "../../engine/model/schedules/schedule-fields.ts";
+} from "../../engine/schedules/model/schedule-fields.ts";
 import { rejectReplacedLine } from "../apply/crontab-check.ts";
 import { effectLines } from "../apply/run-effects.ts";
 import { willBePaused } from "../apply/schedules.ts";

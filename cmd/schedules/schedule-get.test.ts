@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { value } from "../../engine/api/testing/live-cluster.ts";
-import { SCHEDULE_FIELDS } from "../../engine/model/schedules/schedule-fields.ts";
-import { OPTION_ROWS } from "../../engine/model/schedules/schedule-options.ts";
+import { SCHEDULE_FIELDS } from "../../engine/schedules/model/schedule-fields.ts";
+import { OPTION_ROWS } from "../../engine/schedules/model/schedule-options.ts";
 import { Repository } from "../apply/testing/repository.ts";
 
 const FILE = `schedules:

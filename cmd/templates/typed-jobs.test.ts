@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import type { Client } from "../../engine/client/client.ts";
 import { parseSpecDocument } from "../../engine/documents/jobs/spec-document.ts";
 import { ok } from "../../engine/lib/result.ts";
-import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
+import type { ScheduleDefinition } from "../../engine/schedules/model/schedule.ts";
 import { resourcesIn, templatesIn } from "../apply/read-resources.ts";
 
 const TEMPLATES = `

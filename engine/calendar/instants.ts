@@ -1,7 +1,7 @@
 import { localDate } from "../lib/time/local-time.ts";
 import type { UnixMillis } from "../model/ids.ts";
-import type { Timing, When } from "../model/schedule.ts";
-import type { Triggers } from "../model/triggers/triggers.ts";
+import type { Timing, When } from "../schedules/model/schedule.ts";
+import type { Triggers } from "../schedules/model/triggers.ts";
 import { lastCronTimes, nextCronTime } from "./cron-times.ts";
 import { reachedAt } from "./wall-clock.ts";
 

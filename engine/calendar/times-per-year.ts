@@ -1,6 +1,6 @@
 import { CronPattern } from "croner";
 import { cronExpressions } from "../lib/time/cron-list.ts";
-import type { When } from "../model/schedule.ts";
+import type { When } from "../schedules/model/schedule.ts";
 import { nextCronTime } from "./cron-times.ts";
 
 const DAY_MILLIS = 86_400_000;

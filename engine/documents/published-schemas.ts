@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { CRON_EXPRESSIONS_MAX } from "../lib/time/cron-list.ts";
-import { SCHEDULE_FIELDS } from "../model/schedules/schedule-fields.ts";
+import { SCHEDULE_FIELDS } from "../schedules/model/schedule-fields.ts";
 import { ACCEPT_SCHEMA } from "./accept-field.ts";
 import { jobFileSchema, NUMBER_SCHEMAS } from "./jobs/job-file-schema.ts";
 import { OPTION_SCHEMAS } from "./schedules/option-syntax.ts";

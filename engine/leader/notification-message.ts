@@ -3,7 +3,6 @@ import { clip } from "../lib/text/clean-text.ts";
 import { localDate } from "../lib/time/local-time.ts";
 import type { JobId } from "../model/ids.ts";
 import { withoutFileNames } from "../model/legacy/without-file-names.ts";
-import { remarkText } from "../model/notes/run-remarks.ts";
 import type { EndedJob, Subject } from "../model/notifications/notification-subject.ts";
 import { TO_COMMAND, urlSecretOf } from "../model/notifications/receiver.ts";
 import type {
@@ -14,6 +13,7 @@ import type {
   TargetSecrets,
 } from "../platform/notifier.ts";
 import { detailWithWorker } from "../scheduler/awaited-worker.ts";
+import { remarkText } from "../schedules/model/run-remarks.ts";
 import { mayStillUse } from "../state/access/owner-rights.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { flowById } from "../state/flows/flow.ts";

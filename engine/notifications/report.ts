@@ -3,8 +3,8 @@ import { type Change, changeText } from "../model/notes/change-text.ts";
 import { rejectionText } from "../model/notes/rejection-text.ts";
 import { REPLACED_TEXT, withVersions } from "../model/notes/run-changes.ts";
 import { topicOfAlert, topicOfJob } from "../model/notifications/topic.ts";
-import { qualifier } from "../model/schedules/schedule-state.ts";
 import type { FailedElement, Message, ReportedAlert, ReportedJob } from "../platform/notifier.ts";
+import { qualifier } from "../schedules/model/schedule-state.ts";
 
 /** A message with what only the sending node can add. */
 export type Report = Message & {

@@ -1,12 +1,12 @@
 import type { Notify } from "../model/job-spec.ts";
 import type { RunChanges } from "../model/notes/run-changes.ts";
-import type { WordedRemark } from "../model/notes/run-remarks.ts";
 import type { Mask } from "../model/notifications/mask-values.ts";
 import type {
   EndedJob,
   NodeAlert,
   ScheduleAlert,
 } from "../model/notifications/notification-subject.ts";
+import type { WordedRemark } from "../schedules/model/run-remarks.ts";
 
 /** One request to a receiver. */
 export type Message = Pick<Notify, "to" | "format" | "stderr" | "output"> & {

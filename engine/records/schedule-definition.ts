@@ -3,11 +3,11 @@ import { isMapping } from "../lib/collections/is-mapping.ts";
 import type { Values } from "../model/job-fields/field.ts";
 import { formatNumber } from "../model/job-fields/format-value.ts";
 import { REDACTED } from "../model/jobs/redacted.ts";
-import { SCHEDULE_DEFAULTS } from "../model/schedule.ts";
-import { optionFields } from "../model/schedules/schedule-options.ts";
-import { namesLocalTimes } from "../model/schedules/schedule-zone.ts";
-import { pickTriggers } from "../model/triggers/triggers.ts";
-import { whenFromWire } from "../model/wire/schedule-message.ts";
+import { SCHEDULE_DEFAULTS } from "../schedules/model/schedule.ts";
+import { whenFromWire } from "../schedules/model/schedule-message.ts";
+import { optionFields } from "../schedules/model/schedule-options.ts";
+import { namesLocalTimes } from "../schedules/model/schedule-zone.ts";
+import { pickTriggers } from "../schedules/model/triggers.ts";
 import { definitionOf, withoutEmpty } from "./definition.ts";
 import type { ScheduleSettings, SourceRecord } from "./schedule-schema.ts";
 

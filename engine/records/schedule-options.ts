@@ -1,5 +1,5 @@
-import type { ScheduleOptions } from "../model/schedule.ts";
-import { OPTION_ROWS, pickOptions } from "../model/schedules/schedule-options.ts";
+import type { ScheduleOptions } from "../schedules/model/schedule.ts";
+import { OPTION_ROWS, pickOptions } from "../schedules/model/schedule-options.ts";
 
 type Nullable = "noSuccessForMillis" | "runningForMillis";
 

@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 import type { Index, PeerId, UnixMillis } from "../model/ids.ts";
 import { attemptId } from "../model/ids.ts";
 import { NETWORKS, OVERLAPS, PLACEMENTS, PULLS, WHENS } from "../model/job-spec.ts";
-import type { When } from "../model/schedule.ts";
+import type { When } from "../schedules/model/schedule.ts";
 import type { CommandBody } from "./command.ts";
 import { decodeCommand, encodeCommand } from "./command-codec.ts";
 import { describeCommand } from "./describe-command.ts";

@@ -34,8 +34,8 @@ import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { runsTier } from "../../../tests/support/tier.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
-import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
+import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../schedules/model/schedule.ts";
+import { scheduleToMessage } from "../../schedules/model/schedule-message.ts";
 import {
   type Authority,
   createAuthority,

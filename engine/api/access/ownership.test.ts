@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
+import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../schedules/model/schedule.ts";
 import { elementId } from "../../state/jobs/element-id.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 

@@ -7,8 +7,8 @@ import {
   ANY_STATE,
   isScheduleState,
   SCHEDULE_STATES,
-} from "../../model/schedules/schedule-state.ts";
-import { SCHEDULE_STATUSES } from "../../model/schedules/schedule-status.ts";
+} from "../../schedules/model/schedule-state.ts";
+import { SCHEDULE_STATUSES } from "../../schedules/model/schedule-status.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { unknownSchedule } from "../../state/schedules/rejection.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";

@@ -1,6 +1,6 @@
 import { formatDuration } from "../../lib/time/format-duration.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
-import { isAboutTime, type ScheduleStatus } from "../../model/schedules/schedule-status.ts";
+import { isAboutTime, type ScheduleStatus } from "../../schedules/model/schedule-status.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { lastSuccess } from "../../state/runs/read-runs.ts";
 import { jobsOfRun } from "../../state/runs/run-jobs.ts";

@@ -7,8 +7,8 @@ import type {
 import { nextInstant } from "../../calendar/instants.ts";
 import { undecidedInstant } from "../../calendar/planned-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { ANY_STATE, SCHEDULE_STATES } from "../../model/schedules/schedule-state.ts";
-import { isLateOrAlerting, SCHEDULE_STATUSES } from "../../model/schedules/schedule-status.ts";
+import { ANY_STATE, SCHEDULE_STATES } from "../../schedules/model/schedule-state.ts";
+import { isLateOrAlerting, SCHEDULE_STATUSES } from "../../schedules/model/schedule-status.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { heldCursor } from "../../state/runs/held-cursor.ts";
 import { runsBefore } from "../../state/runs/read-runs.ts";

@@ -1,7 +1,7 @@
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { tryParseJson } from "../../lib/text/try-parse-json.ts";
-import type { WEBHOOK_SCHEMES } from "../../model/triggers/triggers.ts";
+import type { WEBHOOK_SCHEMES } from "../../schedules/model/triggers.ts";
 
 export const DELIVERY_HEADERS = [
   ...["x-hub-signature-256", "x-github-event"],

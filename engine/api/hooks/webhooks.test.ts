@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { sign } from "@octokit/webhooks-methods";
 import { Webhook } from "standardwebhooks";
 import type { GrpcClient } from "../../client/grpc-client.ts";
-import type { ScheduleDefinition } from "../../model/schedule.ts";
+import type { ScheduleDefinition } from "../../schedules/model/schedule.ts";
 import { LiveCluster, newJobId, value } from "../testing/live-cluster.ts";
 import { PRIVATE_SPEC, scheduleOf } from "../testing/user-objects.ts";
 

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { connect, type Socket } from "node:net";
 import type { GrpcClient } from "../../client/grpc-client.ts";
-import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
 import { USER_LIMITS } from "../../model/users/user-limits.ts";
+import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../schedules/model/schedule.ts";
 import { LiveCluster, specOf, value } from "../testing/live-cluster.ts";
 
 let cluster: LiveCluster;

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { localTime } from "../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import type { When } from "../../model/schedule.ts";
 import { bunTimers } from "../../node/bun-platform.ts";
+import type { When } from "../../schedules/model/schedule.ts";
 import { backfillTimes } from "./backfill-times.ts";
 
 const now = Date.parse("2026-12-25T12:00:00Z") as UnixMillis;

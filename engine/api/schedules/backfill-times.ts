@@ -4,8 +4,8 @@ import { parseTime, type TimeContext } from "../../documents/parse-time.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import type { Timing } from "../../model/schedule.ts";
 import type { Timers } from "../../platform/timers.ts";
+import type { Timing } from "../../schedules/model/schedule.ts";
 
 /** Leaves space for the longest interval after the start of Unix time. */
 const EARLIEST = Date.UTC(1972, 0, 1);

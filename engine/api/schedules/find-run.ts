@@ -7,7 +7,7 @@ import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
 import { OTHER_RUN_TEXT } from "../../model/notes/run-changes.ts";
-import { newerFilesText } from "../../model/notes/run-remarks.ts";
+import { newerFilesText } from "../../schedules/model/run-remarks.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import {

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { UnixMillis } from "../../model/ids.ts";
-import type { Timing } from "../../model/schedule.ts";
+import type { Timing } from "../../schedules/model/schedule.ts";
 import { intervalStart } from "./interval-start.ts";
 
 const every = (everyMillis: number, startsAt: number): Timing => ({

@@ -1,5 +1,5 @@
 import type { UnixMillis } from "../../model/ids.ts";
-import type { Timing } from "../../model/schedule.ts";
+import type { Timing } from "../../schedules/model/schedule.ts";
 
 /**
  * The instant from which a new interval counts. It is in step with a schedule that is applied

@@ -5,9 +5,9 @@ import { lacksZone } from "../../documents/schedules/omitted-zone.ts";
 import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { err, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
-import { keptZone } from "../../model/schedules/schedule-zone.ts";
-import { zonedFromWire } from "../../model/wire/schedule-message.ts";
+import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../schedules/model/schedule.ts";
+import { zonedFromWire } from "../../schedules/model/schedule-message.ts";
+import { keptZone } from "../../schedules/model/schedule-zone.ts";
 import { type Call, callApi } from "../http/route.ts";
 import { documentError } from "../templates/typed-document.ts";
 

@@ -6,7 +6,7 @@ import {
 import { nextInstants } from "../../calendar/instants.ts";
 import { err, ok } from "../../lib/result.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { HISTORY_PAGE_MAX } from "../../model/schedule.ts";
+import { HISTORY_PAGE_MAX } from "../../schedules/model/schedule.ts";
 import { failureReceivers } from "../../state/alerts/named-receivers.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { valueText } from "../../state/runs/carried-value.ts";

@@ -1,6 +1,6 @@
 import type { FlowInfo } from "../../../proto/gen/nl/v1/flows.ts";
 import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
-import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
+import { type Remark, remarkText } from "../../schedules/model/run-remarks.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { filesOfRemark } from "../../state/deprecated/leftover-remarks.ts";
 import type { Flow } from "../../state/flows/flow.ts";

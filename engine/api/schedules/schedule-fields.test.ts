@@ -5,9 +5,9 @@ import { parseSpecDocument } from "../../documents/jobs/spec-document.ts";
 import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { assert } from "../../lib/assert.ts";
 import { toYaml } from "../../lib/text/to-yaml.ts";
-import type { SCHEDULE_FIELDS } from "../../model/schedules/schedule-fields.ts";
-import { changedOptions, OPTION_ROWS } from "../../model/schedules/schedule-options.ts";
 import { scheduleRecord } from "../../records/schedule-record.ts";
+import type { SCHEDULE_FIELDS } from "../../schedules/model/schedule-fields.ts";
+import { changedOptions, OPTION_ROWS } from "../../schedules/model/schedule-options.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 
 const BASE = { cron: "@yearly", jobs: { a: { run: "true", driver: "process" } } };

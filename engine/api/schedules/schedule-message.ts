@@ -6,11 +6,11 @@ import {
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { undecidedInstant } from "../../calendar/planned-time.ts";
 import { withoutRestriction } from "../../model/jobs/restricted.ts";
-import { type AlertRules, SCHEDULE_DEFAULTS } from "../../model/schedule.ts";
-import { optionsToWire } from "../../model/schedules/schedule-options.ts";
-import { keptZone, takesZone } from "../../model/schedules/schedule-zone.ts";
-import { hasTriggers, triggersToWire } from "../../model/triggers/triggers.ts";
-import { whenToWire, zonedFromWire } from "../../model/wire/schedule-message.ts";
+import { type AlertRules, SCHEDULE_DEFAULTS } from "../../schedules/model/schedule.ts";
+import { whenToWire, zonedFromWire } from "../../schedules/model/schedule-message.ts";
+import { optionsToWire } from "../../schedules/model/schedule-options.ts";
+import { keptZone, takesZone } from "../../schedules/model/schedule-zone.ts";
+import { hasTriggers, triggersToWire } from "../../schedules/model/triggers.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { BACKFILL } from "../../state/schedules/backfill.ts";

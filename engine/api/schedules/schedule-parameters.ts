@@ -3,7 +3,7 @@ import type { TemplateParameter } from "../../../proto/gen/nl/v1/templates.ts";
 import { placedError } from "../../documents/templates/typed-jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
-import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
+import { scheduleToMessage } from "../../schedules/model/schedule-message.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { parameterMessage } from "../templates/template-values.ts";
 

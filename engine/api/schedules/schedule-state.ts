@@ -1,7 +1,7 @@
 import { localTime } from "../../lib/time/local-time.ts";
 import { awaitsApproval } from "../../model/jobs/approval.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
-import { qualifier, type ScheduleState } from "../../model/schedules/schedule-state.ts";
+import { qualifier, type ScheduleState } from "../../schedules/model/schedule-state.ts";
 import { healthOf } from "../../state/alerts/schedule-health.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";

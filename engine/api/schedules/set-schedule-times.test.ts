@@ -7,7 +7,7 @@ import {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
-import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
+import { scheduleToMessage } from "../../schedules/model/schedule-message.ts";
 import type { Role } from "../../security/identity.ts";
 import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";

@@ -3,7 +3,7 @@ import { PutScheduleRequest, SchedulesService } from "../../../proto/gen/nl/v1/s
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import { labelsOfNode } from "../../model/jobs/constraints.ts";
 import { NO_PERMISSIONS } from "../../model/node/permissions.ts";
-import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
+import { scheduleToMessage } from "../../schedules/model/schedule-message.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { nodeInfo, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
 import { LiveCluster, newJobId, value } from "../testing/live-cluster.ts";

@@ -1,7 +1,7 @@
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { z } from "zod";
 import { ScheduleDefinition } from "../../../proto/gen/nl/v1/schedules.ts";
-import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
+import { scheduleToMessage } from "../../schedules/model/schedule-message.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import type { Route } from "../http/route.ts";
 import { newJobId } from "./live-cluster.ts";

@@ -5,7 +5,7 @@ import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { RunFacts } from "../../model/jobs/run-facts.ts";
-import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
+import { scheduleToMessage } from "../../schedules/model/schedule-message.ts";
 import type { Role } from "../../security/identity.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { isArray } from "../../state/jobs/job-kinds.ts";

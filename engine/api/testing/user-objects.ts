@@ -1,6 +1,6 @@
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
+import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../schedules/model/schedule.ts";
 import { newJobId, specOf, value } from "./live-cluster.ts";
 
 /** Set in the environment of every job, schedule and template created here. */

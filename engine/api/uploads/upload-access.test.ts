@@ -9,7 +9,7 @@ import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { REDACTED } from "../../model/jobs/redacted.ts";
 import { UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
-import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
+import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../schedules/model/schedule.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";

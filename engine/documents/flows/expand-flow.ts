@@ -1,7 +1,7 @@
 import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { FLOW_JOBS_MAX } from "../../model/job-spec.ts";
-import { SCHEDULE_JOBS_MAX } from "../../model/schedule.ts";
+import { SCHEDULE_JOBS_MAX } from "../../schedules/model/schedule.ts";
 import type { Fields, Written } from "../document-error.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { fixedFieldError } from "../templates/fixed-fields.ts";

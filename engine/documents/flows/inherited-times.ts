@@ -1,7 +1,7 @@
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
-import { whenFromWire } from "../../model/wire/schedule-message.ts";
+import { whenFromWire } from "../../schedules/model/schedule-message.ts";
 import { parseSchedule } from "../schedules/schedule-document.ts";
 import { mapping } from "./each-job.ts";
 import { pick } from "./expand-flow.ts";

@@ -4,7 +4,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { localDate } from "../../lib/time/local-time.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import type { ScheduleDefinition } from "../../model/schedule.ts";
+import type { ScheduleDefinition } from "../../schedules/model/schedule.ts";
 import type { Fields, Written } from "../document-error.ts";
 import { specError } from "../jobs/spec-error.ts";
 import { parseTime } from "../parse-time.ts";

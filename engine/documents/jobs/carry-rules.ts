@@ -1,5 +1,5 @@
 import type { JobSpec } from "../../model/job-spec.ts";
-import type { ScheduleDefinition } from "../../model/schedule.ts";
+import type { ScheduleDefinition } from "../../schedules/model/schedule.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
 type Ruled = Pick<ScheduleDefinition, "name" | "jobs" | "overlap" | "webhook">;

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
-import { NO_ALERT_RULES, type ScheduleOptions } from "../../model/schedule.ts";
+import { NO_ALERT_RULES, type ScheduleOptions } from "../../schedules/model/schedule.ts";
 import { parseDuration } from "../durations.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 

@@ -2,8 +2,8 @@ import { nextInstants } from "../../calendar/instants.ts";
 import { instantOf } from "../../calendar/periods.ts";
 import { offsetName } from "../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
-import { namesLocalTimes, takesZone } from "../../model/schedules/schedule-zone.ts";
+import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../schedules/model/schedule.ts";
+import { namesLocalTimes, takesZone } from "../../schedules/model/schedule-zone.ts";
 import { mapping } from "../flows/each-job.ts";
 
 /** A schedule that names no zone, as read in UTC. */

@@ -1,13 +1,13 @@
 import { z } from "zod";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { OVERLAPS, type ScheduleOptions } from "../../model/schedule.ts";
-import { CATCH_UPS, type SCHEDULE_FIELDS } from "../../model/schedules/schedule-fields.ts";
+import { isTeamName } from "../../model/users/team-name.ts";
+import { OVERLAPS, type ScheduleOptions } from "../../schedules/model/schedule.ts";
+import { CATCH_UPS, type SCHEDULE_FIELDS } from "../../schedules/model/schedule-fields.ts";
 import {
   changedOptions,
   optionFields,
   pickOptions,
-} from "../../model/schedules/schedule-options.ts";
-import { isTeamName } from "../../model/users/team-name.ts";
+} from "../../schedules/model/schedule-options.ts";
 import { ACCEPT_SCHEMA, parseAccept } from "../accept-field.ts";
 import { parseDescription } from "../description.ts";
 import { PERIOD_TEXT, parseDuration, parsePeriod } from "../durations.ts";

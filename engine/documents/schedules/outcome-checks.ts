@@ -1,8 +1,8 @@
 import { keepsFiles } from "../../model/files/outputs.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import { hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
-import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
-import type { When } from "../../model/schedule.ts";
+import { type Remark, remarkText } from "../../schedules/model/run-remarks.ts";
+import type { When } from "../../schedules/model/schedule.ts";
 import type { FailedCheck } from "../checks.ts";
 import { type NamedStep, StepGraph } from "../flows/step-graph.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
+import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../schedules/model/schedule.ts";
 import { parseFlow } from "../flows/flow-document.ts";
 import { parseSchedule } from "./schedule-document.ts";
 

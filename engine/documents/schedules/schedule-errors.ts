@@ -1,6 +1,6 @@
 import { timesPerYear } from "../../calendar/times-per-year.ts";
 import { hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
-import type { When } from "../../model/schedule.ts";
+import type { When } from "../../schedules/model/schedule.ts";
 import { errorsAmong, type FailedCheck } from "../checks.ts";
 import { specChecks } from "../flows/step-checks.ts";
 import {

@@ -9,7 +9,7 @@ import {
   SCHEDULE_DEFAULTS,
   SCHEDULE_JOBS_MAX,
   type ScheduleDefinition,
-} from "../../model/schedule.ts";
+} from "../../schedules/model/schedule.ts";
 import { checkScheduleCarry } from "../jobs/carry-rules.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 

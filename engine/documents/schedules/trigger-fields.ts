@@ -6,7 +6,7 @@ import {
   pickTriggers,
   type Triggers,
   WEBHOOK_SCHEMES,
-} from "../../model/triggers/triggers.ts";
+} from "../../schedules/model/triggers.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 
 const NEEDS_MAX = 20;

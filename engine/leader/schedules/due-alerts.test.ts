@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { JobId } from "../../model/ids.ts";
-import { type AlertRules, OVERLAPS } from "../../model/schedule.ts";
+import { type AlertRules, OVERLAPS } from "../../schedules/model/schedule.ts";
 import { healthOf } from "../../state/alerts/schedule-health.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { elementId } from "../../state/jobs/element-id.ts";

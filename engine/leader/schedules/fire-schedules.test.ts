@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import type { When } from "../../model/schedule.ts";
 import { FakeCluster, type FakeNode } from "../../replica/testing/fake-cluster.ts";
+import type { When } from "../../schedules/model/schedule.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import { LIMITS } from "../../model/limits.ts";
-import { CATCH_UP_ALL } from "../../model/schedule.ts";
+import { CATCH_UP_ALL } from "../../schedules/model/schedule.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";
 import { nextFiring } from "./next-firing.ts";
 

@@ -2,7 +2,7 @@ import { countInstants, lastInstants, nextInstant } from "../../calendar/instant
 import { afterLast, plannedInstant, plannedWall } from "../../calendar/planned-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
-import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../model/schedule.ts";
+import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../schedules/model/schedule.ts";
 import { fractionOf } from "../../state/hash/record-hash.ts";
 import { isAway } from "../../state/schedules/absence.ts";
 import { deferredTimes } from "../../state/schedules/deferred-times.ts";

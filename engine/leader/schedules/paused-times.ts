@@ -1,5 +1,5 @@
 import type { UnixMillis } from "../../model/ids.ts";
-import { LATE_MILLIS_MAX } from "../../model/schedule.ts";
+import { LATE_MILLIS_MAX } from "../../schedules/model/schedule.ts";
 import { dueSince, healthOf } from "../../state/alerts/schedule-health.ts";
 import { CLUSTER, PAUSES } from "../../state/cluster/pause.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

@@ -1,6 +1,6 @@
 import { utcTime } from "../../lib/time/local-time.ts";
 import { EACH_TIME_LEVEL } from "../../model/feature-level.ts";
-import type { Alert } from "../../model/schedule.ts";
+import type { Alert } from "../../schedules/model/schedule.ts";
 import { firstDropSinceEnd, lastResult } from "../../state/alerts/dropped-times.ts";
 import { newestCause, overdueTimes } from "../../state/alerts/overdue-times.ts";
 import type { OwedTime } from "../../state/alerts/owed-times.ts";

@@ -1,5 +1,5 @@
 import type { UnixMillis } from "../../model/ids.ts";
-import { LATE_MILLIS_MAX } from "../../model/schedule.ts";
+import { LATE_MILLIS_MAX } from "../../schedules/model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { runAt, runsBefore } from "../../state/runs/read-runs.ts";
 import { isByCalendar } from "../../state/runs/run-state.ts";

@@ -1,5 +1,5 @@
 import { utcTime } from "../../lib/time/local-time.ts";
-import type { AlertEvent } from "../../model/schedule.ts";
+import type { AlertEvent } from "../../schedules/model/schedule.ts";
 import { activeMillis } from "../cluster/pause.ts";
 import type { Watched } from "./schedule-health.ts";
 

@@ -12,7 +12,7 @@ import {
   REMINDERS_LEVEL,
 } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
-import type { Alert, AlertKind } from "../../model/schedule.ts";
+import type { Alert, AlertKind } from "../../schedules/model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { FORMER_HEALTH } from "../legacy/former-health.ts";

@@ -1,6 +1,6 @@
 import { EACH_TIME_LEVEL, OUTCOMES_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
-import { ALERT_KINDS, type AlertKind } from "../../model/schedule.ts";
+import { ALERT_KINDS, type AlertKind } from "../../schedules/model/schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { type LogCommand, summarize } from "../log-command.ts";

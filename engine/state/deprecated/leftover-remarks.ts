@@ -2,7 +2,7 @@ import { hasHerePatterns } from "../../model/deprecated/has-here-patterns.ts";
 import { type GroupKind, listedNames } from "../../model/files/file-report.ts";
 import type { JobId } from "../../model/ids.ts";
 import { namesInNote } from "../../model/legacy/names-in-note.ts";
-import { type Remark, type RemarkKind, remark } from "../../model/notes/run-remarks.ts";
+import { type Remark, type RemarkKind, remark } from "../../schedules/model/run-remarks.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { lineageOf } from "../lineage/find-lineage.ts";

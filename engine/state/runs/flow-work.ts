@@ -1,4 +1,4 @@
-import { type Remark, remark } from "../../model/notes/run-remarks.ts";
+import { type Remark, remark } from "../../schedules/model/run-remarks.ts";
 import { stepDependencies } from "../flows/flow-progress.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import type { StepOutcome } from "../lineage/flow-outcome.ts";

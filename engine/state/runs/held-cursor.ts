@@ -1,4 +1,4 @@
-import type { Remark } from "../../model/notes/run-remarks.ts";
+import type { Remark } from "../../schedules/model/run-remarks.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { valueId, valueText } from "./carried-value.ts";

@@ -4,7 +4,7 @@ import { isListedAtStart } from "../../model/job-fields/items-from.ts";
 import { fieldChanges } from "../../model/job-fields/same-work.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { withoutRestriction } from "../../model/jobs/restricted.ts";
-import { withFormerFields } from "../../model/schedules/former-defaults.ts";
+import { withFormerFields } from "../../schedules/model/former-defaults.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import { type Flow, flowById } from "../flows/flow.ts";
 import { stepsOf } from "../flows/flow-state.ts";

@@ -1,7 +1,7 @@
 import { DELIVERY_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import { newestWithin } from "../../model/limits.ts";
-import { isAboutKilled, type Remark, remark } from "../../model/notes/run-remarks.ts";
+import { isAboutKilled, type Remark, remark } from "../../schedules/model/run-remarks.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { isVisibleFrom } from "../lineage/latest-runs.ts";

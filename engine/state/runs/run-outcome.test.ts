@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { Index, UnixMillis } from "../../model/ids.ts";
-import { remark } from "../../model/notes/run-remarks.ts";
+import { remark } from "../../schedules/model/run-remarks.ts";
 import { outcomeOf, reasonOf } from "./run-outcome.ts";
 import { blankRun, type ScheduledRun } from "./scheduled-run.ts";
 

@@ -1,6 +1,6 @@
 import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
-import { type Remark, remarkText } from "../../model/notes/run-remarks.ts";
-import type { OutcomeReason, RunOutcome } from "../../model/schedules/run-outcome.ts";
+import type { OutcomeReason, RunOutcome } from "../../schedules/model/run-outcome.ts";
+import { type Remark, remarkText } from "../../schedules/model/run-remarks.ts";
 import type { ScheduledRun } from "./scheduled-run.ts";
 
 /**

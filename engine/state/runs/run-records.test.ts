@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { assert } from "../../lib/assert.ts";
 import { FEATURE_LEVEL, LINEAGE_LEVEL } from "../../model/feature-level.ts";
 import { LIMITS, overrideLimits } from "../../model/limits.ts";
-import { NO_ALERT_RULES } from "../../model/schedule.ts";
+import { NO_ALERT_RULES } from "../../schedules/model/schedule.ts";
 import { healthOf } from "../alerts/schedule-health.ts";
 import { frozenMachine } from "../frozen/frozen-machine.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";

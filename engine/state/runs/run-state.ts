@@ -1,5 +1,5 @@
-import type { RemarkKind } from "../../model/notes/run-remarks.ts";
-import { isSuccessful } from "../../model/schedules/run-outcome.ts";
+import { isSuccessful } from "../../schedules/model/run-outcome.ts";
+import type { RemarkKind } from "../../schedules/model/run-remarks.ts";
 import type { FiringOutcome, Schedule } from "../schedules/schedule.ts";
 import { outcomeOf } from "./run-outcome.ts";
 import type { Drop, ScheduledRun } from "./scheduled-run.ts";

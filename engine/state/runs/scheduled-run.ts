@@ -11,10 +11,10 @@ import {
   ZONE_RULES_LEVEL,
 } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
-import type { Remark } from "../../model/notes/run-remarks.ts";
-import type { Timing } from "../../model/schedule.ts";
-import type { RunOutcome } from "../../model/schedules/run-outcome.ts";
-import type { RunCause } from "../../model/triggers/triggers.ts";
+import type { RunOutcome } from "../../schedules/model/run-outcome.ts";
+import type { Remark } from "../../schedules/model/run-remarks.ts";
+import type { Timing } from "../../schedules/model/schedule.ts";
+import type { RunCause } from "../../schedules/model/triggers.ts";
 import type { FlowState } from "../flows/flow-state.ts";
 import {
   type FiringOutcome,

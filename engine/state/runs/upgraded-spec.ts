@@ -1,6 +1,6 @@
 import { FORMER_DEFAULTS_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { withFormerFields } from "../../model/schedules/former-defaults.ts";
+import { withFormerFields } from "../../schedules/model/former-defaults.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { memberOf } from "../lineage/find-lineage.ts";

@@ -5,7 +5,7 @@ import {
   V1_LEVEL,
 } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import type { Timing } from "../../model/schedule.ts";
+import type { Timing } from "../../schedules/model/schedule.ts";
 import {
   choice,
   flag,

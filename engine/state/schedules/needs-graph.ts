@@ -1,7 +1,7 @@
 import { orderByNeeds } from "../../lib/order-by-needs.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { SCHEDULE_DEFAULTS, type Timing } from "../../model/schedule.ts";
-import { changedTriggers } from "../../model/triggers/triggers.ts";
+import { SCHEDULE_DEFAULTS, type Timing } from "../../schedules/model/schedule.ts";
+import { changedTriggers } from "../../schedules/model/triggers.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Rejection } from "../command.ts";

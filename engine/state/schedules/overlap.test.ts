@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { CATCH_UP_ALL, type Overlap } from "../../model/schedule.ts";
+import { CATCH_UP_ALL, type Overlap } from "../../schedules/model/schedule.ts";
 import { elementId } from "../jobs/element-id.ts";
 import { job } from "../testing/test-cluster.ts";
 import {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
-import type { Overlap } from "../../model/schedule.ts";
+import type { Overlap } from "../../schedules/model/schedule.ts";
 import { FLOW } from "../flows/flow.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { encodeState } from "../snapshot/state-walk.ts";

@@ -17,8 +17,8 @@ import {
   ZONE_RULES_LEVEL,
 } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
-import type { AlertRules, RunOptions, Timing, When } from "../../model/schedule.ts";
-import type { Triggers, Webhook } from "../../model/triggers/triggers.ts";
+import type { AlertRules, RunOptions, Timing, When } from "../../schedules/model/schedule.ts";
+import type { Triggers, Webhook } from "../../schedules/model/triggers.ts";
 import { FIRING_FIELD } from "../legacy/firing-field.ts";
 import {
   bytes,

@@ -2,7 +2,7 @@ import { parseJobSpec } from "../../documents/jobs/parse-job-spec.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { type AlertRules, NO_ALERT_RULES } from "../../model/schedule.ts";
+import { type AlertRules, NO_ALERT_RULES } from "../../schedules/model/schedule.ts";
 import { healthOf } from "../alerts/schedule-health.ts";
 import { NOTIFICATION, storedContent } from "../notifications/notification.ts";
 import type { ScheduleSpec } from "../schedules/schedule.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { Backfill, Schedule, ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
-import { SCHEDULE_STATES } from "../../model/schedules/schedule-state.ts";
+import { SCHEDULE_STATES } from "../../schedules/model/schedule-state.ts";
 import { runTone } from "./runs/run-text.ts";
 import { listedSchedules, nameOfSchedule } from "./schedule-selection.ts";
 import {

@@ -1,6 +1,6 @@
 import { parseSlurmId } from "../../../engine/model/ids.ts";
 import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
-import type { RemarkKind } from "../../../engine/model/notes/run-remarks.ts";
+import type { RemarkKind } from "../../../engine/schedules/model/run-remarks.ts";
 import type { Change } from "../../../engine/state/apply.ts";
 import type { Attempt, ClusterView, Job } from "../../../engine/state/cluster-state.ts";
 import { COMMANDS } from "../../../engine/state/command-table.ts";

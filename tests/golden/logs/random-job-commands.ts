@@ -8,7 +8,7 @@ import { type JobId, mintJobId, type UnixMillis } from "../../../engine/model/id
 import { CONDITIONS, secretsOf, WHENS } from "../../../engine/model/job-spec.ts";
 import type { AttemptEnd } from "../../../engine/model/jobs/run-facts.ts";
 import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
-import { OVERLAPS } from "../../../engine/model/schedule.ts";
+import { OVERLAPS } from "../../../engine/schedules/model/schedule.ts";
 import type { AttemptReport, CommandBody, SubmittedJob } from "../../../engine/state/command.ts";
 import { bindFlow, type NamedSpec } from "../../../engine/state/flows/bind-flow.ts";
 import { grownMemoryOf } from "../../../engine/state/jobs/attempts/grow-memory.ts";

@@ -9,7 +9,7 @@ import { parseSchedule } from "../../../engine/documents/schedules/schedule-docu
 import { assert } from "../../../engine/lib/assert.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
-import { scheduleToMessage } from "../../../engine/model/wire/schedule-message.ts";
+import { scheduleToMessage } from "../../../engine/schedules/model/schedule-message.ts";
 import { currentPause } from "../../../engine/state/cluster/pause.ts";
 import { runsBefore } from "../../../engine/state/runs/read-runs.ts";
 import { SCHEDULE, type Schedule } from "../../../engine/state/schedules/schedule.ts";

@@ -7,7 +7,7 @@ import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
-import { scheduleToMessage } from "../../../engine/model/wire/schedule-message.ts";
+import { scheduleToMessage } from "../../../engine/schedules/model/schedule-message.ts";
 import type { CommandBody } from "../../../engine/state/command.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
 import { BACKFILL } from "../../../engine/state/schedules/backfill.ts";

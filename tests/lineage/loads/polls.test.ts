@@ -9,7 +9,7 @@ import { assert } from "../../../engine/lib/assert.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { CARRIED_BYTES_MAX } from "../../../engine/model/jobs/carried-result.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
-import { scheduleToMessage } from "../../../engine/model/wire/schedule-message.ts";
+import { scheduleToMessage } from "../../../engine/schedules/model/schedule-message.ts";
 import type { Role } from "../../../engine/security/identity.ts";
 import { CARRIED_VALUE } from "../../../engine/state/runs/carried-value.ts";
 import { encodeState } from "../../../engine/state/snapshot/state-walk.ts";

@@ -1,5 +1,5 @@
 import type { JobId, UnixMillis } from "../../../engine/model/ids.ts";
-import { CATCH_UP_ALL } from "../../../engine/model/schedule.ts";
+import { CATCH_UP_ALL } from "../../../engine/schedules/model/schedule.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import { NODE_HEALTH } from "../../../engine/state/events/node-health.ts";
 import type { Fact } from "../../../engine/state/fact.ts";

@@ -1,5 +1,5 @@
 import type { UnixMillis } from "../../../engine/model/ids.ts";
-import { OVERLAPS } from "../../../engine/model/schedule.ts";
+import { OVERLAPS } from "../../../engine/schedules/model/schedule.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { WHOLE_RUNS } from "../../../engine/state/schedules/backfill.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";

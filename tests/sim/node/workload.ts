@@ -1,7 +1,7 @@
 import { type JobId, mintJobId, type UnixMillis } from "../../../engine/model/ids.ts";
 import { SPEC_DEFAULTS } from "../../../engine/model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
-import { OVERLAPS } from "../../../engine/model/schedule.ts";
+import { OVERLAPS } from "../../../engine/schedules/model/schedule.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { PropertyViolated } from "../checker.ts";

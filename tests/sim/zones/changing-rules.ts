@@ -1,7 +1,7 @@
 import { fixedRules, TEST_ZONE } from "../../../engine/calendar/testing/fixed-rules.ts";
 import { setZoneRules } from "../../../engine/lib/time/zone-rules.ts";
 import type { JobId, PeerId, UnixMillis } from "../../../engine/model/ids.ts";
-import { CATCH_UP_ALL } from "../../../engine/model/schedule.ts";
+import { CATCH_UP_ALL } from "../../../engine/schedules/model/schedule.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";

@@ -1,9 +1,9 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { warningTexts } from "../../../documents/checks.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
-import { pickTriggers } from "../../../model/triggers/triggers.ts";
 import { withdrawnTimes } from "../../../scheduler/stranded-jobs.ts";
 import { unenforcedMemory } from "../../../scheduler/unenforced-memory.ts";
+import { pickTriggers } from "../../../schedules/model/triggers.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { unfinishedTimes } from "../../../state/retention/last-runs.ts";
 import { definitionVersion } from "../../../state/runs/definition-version.ts";

@@ -2,7 +2,7 @@ import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { lastInstants } from "../../../calendar/instants.ts";
 import { undecidedInstant } from "../../../calendar/planned-time.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
-import { SCHEDULE_DEFAULTS } from "../../../model/schedule.ts";
+import { SCHEDULE_DEFAULTS } from "../../../schedules/model/schedule.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { deferredTimes, surplusTimes } from "../../../state/schedules/deferred-times.ts";
 import { missedBefore } from "../../../state/schedules/pause-schedule.ts";

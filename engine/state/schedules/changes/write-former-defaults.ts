@@ -7,7 +7,7 @@ import {
   formerOptions,
   leavesDriverOpen,
   type StepFields,
-} from "../../../model/schedules/former-defaults.ts";
+} from "../../../schedules/model/former-defaults.ts";
 import type { Applying } from "../../applying.ts";
 import type { ClusterView } from "../../cluster-state.ts";
 import { decodeSpec, encodeSpec } from "../../jobs/spec-codec.ts";

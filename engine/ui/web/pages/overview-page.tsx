@@ -1,10 +1,10 @@
 import { awaitsApproval } from "../../../model/jobs/approval.ts";
-import { ANY_STATE } from "../../../model/schedules/schedule-state.ts";
 import type {
   AttentionRecord,
   OverviewRecord,
   ScheduleSummariesRecord,
 } from "../../../records/history-schema.ts";
+import { ANY_STATE } from "../../../schedules/model/schedule-state.ts";
 import { approvalsText } from "../../view/attention.ts";
 import { formatCount } from "../../view/format.ts";
 import type { Model } from "../../view/model.ts";

@@ -1,12 +1,12 @@
 import { memo, useCallback, useContext, useState } from "react";
 import { rejectionText } from "../../../model/notes/rejection-text.ts";
-import { ANY_STATE, isScheduleState } from "../../../model/schedules/schedule-state.ts";
 import { mayOffer, type Viewer } from "../../../model/users/may-offer.ts";
 import type {
   ScheduleSummariesRecord,
   ScheduleSummaryRecord,
 } from "../../../records/history-schema.ts";
 import type { FiringRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
+import { ANY_STATE, isScheduleState } from "../../../schedules/model/schedule-state.ts";
 import { formatCount } from "../../view/format.ts";
 import { runDate } from "../../view/runs/run-text.ts";
 import {

@@ -1,8 +1,8 @@
-import { qualifier } from "../../../model/schedules/schedule-state.ts";
 import type {
   ScheduleSummariesRecord,
   ScheduleSummaryRecord,
 } from "../../../records/history-schema.ts";
+import { qualifier } from "../../../schedules/model/schedule-state.ts";
 import { statusMark } from "../../view/schedule-text.ts";
 import { dayAndTime } from "../times.ts";
 import { Link } from "./link.tsx";

@@ -1,6 +1,6 @@
-import type { UnixMillis } from "./ids.ts";
-import type { JobSpec } from "./job-spec.ts";
-import type { Triggers } from "./triggers/triggers.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import type { Triggers } from "./triggers.ts";
 
 /** When a schedule is due. */
 export type When =

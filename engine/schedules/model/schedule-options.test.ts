@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { DEFAULT_CLIENT_LEVEL, KEEP_LEVEL } from "../feature-level.ts";
+import { DEFAULT_CLIENT_LEVEL, KEEP_LEVEL } from "../../model/feature-level.ts";
 import { preservedOptions } from "./schedule-options.ts";
 
 const STORED = { keepRuns: 30, jitterMillis: 5_000 };

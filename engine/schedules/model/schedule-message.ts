@@ -1,9 +1,9 @@
-import type { UnixMillis } from "../ids.ts";
-import type { ScheduleDefinition, When } from "../schedule.ts";
-import { optionsToWire } from "../schedules/schedule-options.ts";
-import type { ZonedFields } from "../schedules/schedule-zone.ts";
-import { hasTriggers, triggersToWire } from "../triggers/triggers.ts";
-import { specToMessage } from "./spec-message.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { specToMessage } from "../../model/wire/spec-message.ts";
+import type { ScheduleDefinition, When } from "./schedule.ts";
+import { optionsToWire } from "./schedule-options.ts";
+import type { ZonedFields } from "./schedule-zone.ts";
+import { hasTriggers, triggersToWire } from "./triggers.ts";
 
 /**
  * The wire form of a definition. It mirrors the generated message, which this layer cannot import.

@@ -1,5 +1,5 @@
-import type { JobSpec } from "../job-spec.ts";
-import type { RunOptions } from "../schedule.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import type { RunOptions } from "./schedule.ts";
 
 /**
  * The defaults of 1.6.0 that stored schedules keep until their next apply, as ordinary fields

@@ -1,5 +1,5 @@
 import { cronExpressions } from "../../lib/time/cron-list.ts";
-import { SCHEDULE_DEFAULTS, type When } from "../schedule.ts";
+import { SCHEDULE_DEFAULTS, type When } from "./schedule.ts";
 
 /** The fields of a schedule that a time zone can apply to. */
 export type ZonedFields = {

@@ -1,4 +1,4 @@
-import type { RemarkKind } from "../notes/run-remarks.ts";
+import type { RemarkKind } from "./run-remarks.ts";
 
 /**
  * What became of a scheduled time (ADR-0131).

@@ -1,5 +1,5 @@
-import { BACKGROUND_REMEDY } from "../jobs/background-work.ts";
-import { TEXTS_BEFORE_12 } from "../legacy/remark-texts.ts";
+import { BACKGROUND_REMEDY } from "../../model/jobs/background-work.ts";
+import { TEXTS_BEFORE_12 } from "./remark-texts.ts";
 
 /**
  * What the state of a scheduled run does not show. Its record stores these facts, and the API words

@@ -1,5 +1,5 @@
-import { formatNumber } from "../job-fields/format-value.ts";
-import { hasAlertRules, type ScheduleOptions } from "../schedule.ts";
+import { formatNumber } from "../../model/job-fields/format-value.ts";
+import { hasAlertRules, type ScheduleOptions } from "./schedule.ts";
 import { SCHEDULE_FIELDS, type ScheduleField, type ScheduleOption } from "./schedule-fields.ts";
 
 export type OptionRow = ScheduleOption & {

@@ -1,4 +1,4 @@
-import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleOptions } from "../schedule.ts";
+import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleOptions } from "./schedule.ts";
 
 export const CATCH_UPS: ReadonlyMap<string, number> = new Map([
   ["latest", 1],
