@@ -1,11 +1,11 @@
 import { afterAll, describe, expect, test } from "bun:test";
 import * as fc from "fast-check";
 import { cronError } from "../calendar/cron-error.ts";
-import { nextInstants } from "../calendar/instants.ts";
 import { timezoneError } from "../calendar/time-zones.ts";
 import { RUNTIME_RULES, setZoneRules } from "../lib/time/zone-rules.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { shippedRules } from "../node/zones/shipped-rules.ts";
+import { nextInstants } from "../schedules/calendar/instants.ts";
 import { parseDuration, parsePeriod } from "./durations.ts";
 
 /** Each input is generated from what its author means. A correction must mean the same. */

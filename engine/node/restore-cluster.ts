@@ -1,5 +1,4 @@
 import { join } from "node:path";
-import { undecidedInstant } from "../calendar/planned-time.ts";
 import { ok, type Result } from "../lib/result.ts";
 import { blobHash } from "../model/blobs/blob-id.ts";
 import { failWith, type NlError } from "../model/error-code.ts";
@@ -8,6 +7,7 @@ import { UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
 import type { Backup } from "../offline/backup-file.ts";
 import type { SavedSnapshot } from "../offline/snapshot-file.ts";
 import type { UploadStore } from "../platform/upload-store.ts";
+import { undecidedInstant } from "../schedules/calendar/planned-time.ts";
 import { certificatesIn, isPair, keysIn } from "../security/certificates/certificate-files.ts";
 import { type Authority, madeAt } from "../security/certificates/certificates.ts";
 import { ownerRights } from "../state/access/owner-rights.ts";

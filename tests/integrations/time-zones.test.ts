@@ -3,13 +3,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { $ } from "bun";
-import { nextInstants } from "../../engine/calendar/instants.ts";
 import { timezoneError } from "../../engine/calendar/time-zones.ts";
 import { RUNTIME_RULES, setZoneRules, type ZoneRules } from "../../engine/lib/time/zone-rules.ts";
 import { tableRules, zoneTable } from "../../engine/lib/time/zone-table.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import { isOlder, newerRules } from "../../engine/node/zones/installed-rules.ts";
 import { shippedRules } from "../../engine/node/zones/shipped-rules.ts";
+import { nextInstants } from "../../engine/schedules/calendar/instants.ts";
 import { isMissing, toolPath } from "../support/requirements.ts";
 
 /** Compares daily runs with `zdump`. Debian's tzdata must be current: `apt-get install tzdata`. */

@@ -44,7 +44,7 @@ export const TRIGGER_MUTANTS: readonly Mutant[] = [
       "if (isDelivered(state, schedule, runId) || schedule.running.some((id) => isLive(state, id)))",
   }),
   zone("ZN1", "a leader keeps the instant that other time zone rules have planned", {
-    file: "engine/calendar/planned-time.ts",
+    file: "engine/schedules/calendar/planned-time.ts",
     find: "if (nextAt > lastAt) return movedInstant(schedule, nextAt);",
     replace: "if (nextAt > lastAt) return nextAt;",
   }),

@@ -1,4 +1,4 @@
-import { undecidedInstant } from "../../calendar/planned-time.ts";
+import { undecidedInstant } from "../../schedules/calendar/planned-time.ts";
 import { activeMillis } from "../../state/cluster/pause.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Schedule } from "../../state/schedules/schedule.ts";

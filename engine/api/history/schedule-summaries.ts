@@ -4,9 +4,9 @@ import type {
   RunMark,
   ScheduleSummary,
 } from "../../../proto/gen/nl/v1/history.ts";
-import { nextInstant } from "../../calendar/instants.ts";
-import { undecidedInstant } from "../../calendar/planned-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { nextInstant } from "../../schedules/calendar/instants.ts";
+import { undecidedInstant } from "../../schedules/calendar/planned-time.ts";
 import { ANY_STATE, SCHEDULE_STATES } from "../../schedules/model/schedule-state.ts";
 import { isLateOrAlerting, SCHEDULE_STATUSES } from "../../schedules/model/schedule-status.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

@@ -1,10 +1,10 @@
-import { type Calendar, extendedTo, nextInstant } from "../../calendar/instants.ts";
 import { reachedAt } from "../../calendar/wall-clock.ts";
 import { parseTime, type TimeContext } from "../../documents/parse-time.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Timers } from "../../platform/timers.ts";
+import { type Calendar, extendedTo, nextInstant } from "../../schedules/calendar/instants.ts";
 import type { Timing } from "../../schedules/model/schedule.ts";
 
 /** Leaves space for the longest interval after the start of Unix time. */

@@ -1,5 +1,5 @@
 import type { NextRun } from "../../../proto/gen/nl/v1/schedules.ts";
-import { undecidedInstant } from "../../calendar/planned-time.ts";
+import { undecidedInstant } from "../../schedules/calendar/planned-time.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { TopList } from "../history/top-list.ts";

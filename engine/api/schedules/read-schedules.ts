@@ -3,9 +3,9 @@ import {
   type GetScheduleRequest,
   GetScheduleResponse,
 } from "../../../proto/gen/nl/v1/schedules.ts";
-import { nextInstants } from "../../calendar/instants.ts";
 import { err, ok } from "../../lib/result.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { nextInstants } from "../../schedules/calendar/instants.ts";
 import { HISTORY_PAGE_MAX } from "../../schedules/model/schedule.ts";
 import { failureReceivers } from "../../state/alerts/named-receivers.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

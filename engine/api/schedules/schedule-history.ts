@@ -1,6 +1,6 @@
 import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
-import { nextInstant } from "../../calendar/instants.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
+import { nextInstant } from "../../schedules/calendar/instants.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { idleMillis, retriesOf, runTimes } from "../../state/jobs/run-times.ts";
 import { ownRuns } from "../../state/lineage/latest-runs.ts";

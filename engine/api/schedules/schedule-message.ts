@@ -4,8 +4,8 @@ import {
   Schedule as ScheduleMessage,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
-import { undecidedInstant } from "../../calendar/planned-time.ts";
 import { withoutRestriction } from "../../model/jobs/restricted.ts";
+import { undecidedInstant } from "../../schedules/calendar/planned-time.ts";
 import { type AlertRules, SCHEDULE_DEFAULTS } from "../../schedules/model/schedule.ts";
 import { whenToWire, zonedFromWire } from "../../schedules/model/schedule-message.ts";
 import { optionsToWire } from "../../schedules/model/schedule-options.ts";

@@ -1,9 +1,9 @@
-import { nextInstant } from "../../calendar/instants.ts";
 import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { localDate } from "../../lib/time/local-time.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { nextInstant } from "../../schedules/calendar/instants.ts";
 import type { ScheduleDefinition } from "../../schedules/model/schedule.ts";
 import type { Fields, Written } from "../document-error.ts";
 import { specError } from "../jobs/spec-error.ts";

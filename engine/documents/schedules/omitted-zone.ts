@@ -1,7 +1,7 @@
-import { nextInstants } from "../../calendar/instants.ts";
 import { instantOf } from "../../calendar/periods.ts";
 import { offsetName } from "../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { nextInstants } from "../../schedules/calendar/instants.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../schedules/model/schedule.ts";
 import { namesLocalTimes, takesZone } from "../../schedules/model/schedule-zone.ts";
 import { mapping } from "../flows/each-job.ts";

@@ -1,5 +1,5 @@
-import { timesPerYear } from "../../calendar/times-per-year.ts";
 import { hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
+import { timesPerYear } from "../../schedules/calendar/times-per-year.ts";
 import type { When } from "../../schedules/model/schedule.ts";
 import { errorsAmong, type FailedCheck } from "../checks.ts";
 import { specChecks } from "../flows/step-checks.ts";

@@ -1,9 +1,9 @@
 import { cronError } from "../../calendar/cron-error.ts";
 import { nextCronTime } from "../../calendar/cron-times.ts";
-import { nextInstants } from "../../calendar/instants.ts";
 import { timezoneError } from "../../calendar/time-zones.ts";
 import { cronExpressions } from "../../lib/time/cron-list.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { nextInstants } from "../../schedules/calendar/instants.ts";
 import {
   CATCH_UP_ALL,
   SCHEDULE_DEFAULTS,

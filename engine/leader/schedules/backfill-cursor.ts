@@ -1,7 +1,7 @@
-import { nearestInstant, nextInstant } from "../../calendar/instants.ts";
-import { plannedWall } from "../../calendar/planned-time.ts";
 import { reachedAt } from "../../calendar/wall-clock.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { nearestInstant, nextInstant } from "../../schedules/calendar/instants.ts";
+import { plannedWall } from "../../schedules/calendar/planned-time.ts";
 import type { Timing } from "../../schedules/model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { movedWall, recordedTime } from "../../state/runs/recorded-time.ts";

@@ -1,7 +1,7 @@
-import { countInstants, lastInstants, nextInstant } from "../../calendar/instants.ts";
-import { afterLast, plannedInstant, plannedWall } from "../../calendar/planned-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
+import { countInstants, lastInstants, nextInstant } from "../../schedules/calendar/instants.ts";
+import { afterLast, plannedInstant, plannedWall } from "../../schedules/calendar/planned-time.ts";
 import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../schedules/model/schedule.ts";
 import { fractionOf } from "../../state/hash/record-hash.ts";
 import { isAway } from "../../state/schedules/absence.ts";

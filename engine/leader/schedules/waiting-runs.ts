@@ -1,6 +1,6 @@
-import { PRESENT_TIMES } from "../../calendar/moved-times.ts";
 import { addToSet, removeFromSet } from "../../lib/collections/set-map.ts";
 import { isFull } from "../../model/limits.ts";
+import { PRESENT_TIMES } from "../../schedules/calendar/moved-times.ts";
 import { TEAM } from "../../state/access/team.ts";
 import { USER } from "../../state/access/user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

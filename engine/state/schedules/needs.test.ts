@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { undecidedInstant } from "../../calendar/planned-time.ts";
 import { LIMITS } from "../../model/limits.ts";
+import { undecidedInstant } from "../../schedules/calendar/planned-time.ts";
 import type { Outcome } from "../command.ts";
 import { job } from "../testing/test-cluster.ts";
 import { firingsOf, minute, putNightly, TestSchedule } from "../testing/test-schedule.ts";

@@ -1,8 +1,8 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
-import { type Calendar, nextInstant, nextInstants } from "../../../calendar/instants.ts";
-import { unitOf } from "../../../calendar/moved-times.ts";
 import { periodOfText } from "../../../calendar/periods.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
+import { type Calendar, nextInstant, nextInstants } from "../../../schedules/calendar/instants.ts";
+import { unitOf } from "../../../schedules/calendar/moved-times.ts";
 import { isSameTiming } from "../../../state/schedules/needs-graph.ts";
 import type { Schedule } from "../../../state/schedules/schedule.ts";
 import { effectOn } from "./run-effect.ts";

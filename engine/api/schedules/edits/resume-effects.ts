@@ -1,7 +1,7 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
-import { lastInstants } from "../../../calendar/instants.ts";
-import { undecidedInstant } from "../../../calendar/planned-time.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
+import { lastInstants } from "../../../schedules/calendar/instants.ts";
+import { undecidedInstant } from "../../../schedules/calendar/planned-time.ts";
 import { SCHEDULE_DEFAULTS } from "../../../schedules/model/schedule.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { deferredTimes, surplusTimes } from "../../../state/schedules/deferred-times.ts";

@@ -1,7 +1,7 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
-import { latestTime } from "../../../calendar/moved-times.ts";
 import { localDate } from "../../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
+import { latestTime } from "../../../schedules/calendar/moved-times.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { followedTime, runAt } from "../../../state/runs/read-runs.ts";
 import { isAway } from "../../../state/schedules/absence.ts";

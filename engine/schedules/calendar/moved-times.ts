@@ -1,5 +1,7 @@
-import { localDate } from "../lib/time/local-time.ts";
-import type { UnixMillis } from "../model/ids.ts";
+import type { Period } from "../../calendar/periods.ts";
+import { reachedAt } from "../../calendar/wall-clock.ts";
+import { localDate } from "../../lib/time/local-time.ts";
+import type { UnixMillis } from "../../model/ids.ts";
 import {
   type Calendar,
   extendedTo,
@@ -8,8 +10,6 @@ import {
   nextInstant,
   nextInstants,
 } from "./instants.ts";
-import type { Period } from "./periods.ts";
-import { reachedAt } from "./wall-clock.ts";
 
 /** Relates the times of a schedule before and after an edit, by the dates that its jobs see. */
 

@@ -1,7 +1,7 @@
 import { CronPattern } from "croner";
-import { cronExpressions } from "../lib/time/cron-list.ts";
-import type { When } from "../schedules/model/schedule.ts";
-import { nextCronTime } from "./cron-times.ts";
+import { nextCronTime } from "../../calendar/cron-times.ts";
+import { cronExpressions } from "../../lib/time/cron-list.ts";
+import type { When } from "../model/schedule.ts";
 
 const DAY_MILLIS = 86_400_000;
 /** A fixed year, so that the answer for a definition never changes. */

@@ -1,9 +1,9 @@
-import { localDate } from "../lib/time/local-time.ts";
-import type { UnixMillis } from "../model/ids.ts";
-import type { Timing, When } from "../schedules/model/schedule.ts";
-import type { Triggers } from "../schedules/model/triggers.ts";
-import { lastCronTimes, nextCronTime } from "./cron-times.ts";
-import { reachedAt } from "./wall-clock.ts";
+import { lastCronTimes, nextCronTime } from "../../calendar/cron-times.ts";
+import { reachedAt } from "../../calendar/wall-clock.ts";
+import { localDate } from "../../lib/time/local-time.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Timing, When } from "../model/schedule.ts";
+import type { Triggers } from "../model/triggers.ts";
 
 export type Calendar = Timing & Pick<Triggers, "except">;
 

@@ -1,8 +1,8 @@
-import { runtimeOffset, zoneRules } from "../lib/time/zone-rules.ts";
-import type { UnixMillis } from "../model/ids.ts";
-import { followsElapsedTime } from "./cron-times.ts";
+import { followsElapsedTime } from "../../calendar/cron-times.ts";
+import { reachedAt, wallTime } from "../../calendar/wall-clock.ts";
+import { runtimeOffset, zoneRules } from "../../lib/time/zone-rules.ts";
+import type { UnixMillis } from "../../model/ids.ts";
 import { type Calendar, nextInstant } from "./instants.ts";
-import { reachedAt, wallTime } from "./wall-clock.ts";
 
 /**
  * The leader that planned a schedule's next run may have had other time zone rules than this node.

@@ -1,4 +1,4 @@
-import type { UnixMillis } from "../model/ids.ts";
+import type { UnixMillis } from "../../model/ids.ts";
 import { type Calendar, countInstants, isExcepted, lastInstants, nextInstant } from "./instants.ts";
 import { latestTime, periodOf, type Unit, unitOf } from "./moved-times.ts";
 

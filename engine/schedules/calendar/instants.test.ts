@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from "bun:test";
-import { RUNTIME_RULES, setZoneRules } from "../lib/time/zone-rules.ts";
-import type { UnixMillis } from "../model/ids.ts";
-import type { Timing, When } from "../schedules/model/schedule.ts";
+import { RUNTIME_RULES, setZoneRules } from "../../lib/time/zone-rules.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Timing, When } from "../model/schedule.ts";
 import { lastInstants, nextInstants } from "./instants.ts";
 
 const MINUTE = 60_000;

@@ -1,7 +1,7 @@
 import { expect, spyOn, test } from "bun:test";
-import { RUNTIME_RULES, setZoneRules } from "../lib/time/zone-rules.ts";
-import type { UnixMillis } from "../model/ids.ts";
-import type { When } from "../schedules/model/schedule.ts";
+import { RUNTIME_RULES, setZoneRules } from "../../lib/time/zone-rules.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { When } from "../model/schedule.ts";
 import { lastInstants, nextInstant, nextInstants } from "./instants.ts";
 import { undecidedInstant } from "./planned-time.ts";
 
