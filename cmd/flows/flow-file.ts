@@ -1,8 +1,8 @@
 import { statSync } from "node:fs";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { JOB_PARTS } from "../../engine/documents/flows/each-job.ts";
-import type { RunDocument } from "../../engine/documents/flows/read-run.ts";
 import { orNull } from "../../engine/lib/result.ts";
+import type { RunDocument } from "../../engine/schedules/documents/read-run.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
@@ -56,7 +56,7 @@ async function readSource(
   context: CommandContext,
   values: { readonly given: Earlier["parameters"]; readonly kept?: Earlier["parameters"] },
 ): Promise<FlowFile> {
-  const { readRun } = await import("../../engine/documents/flows/read-run.ts");
+  const { readRun } = await import("../../engine/schedules/documents/read-run.ts");
   const { value, written } = document;
   const options = { ...values, written, find: clusterTemplates(context) };
   const run = await withAllErrors(value, async (one) =>
@@ -78,7 +78,9 @@ function templateSource(context: CommandContext): Source {
 
 /** Of several schedules, the one that `--schedule` names is read, or else the one named `flow`. */
 async function fileSource(file: string, context: CommandContext, flow: string): Promise<Source> {
-  const { hasSchedules, selectSchedule } = await import("../../engine/documents/flows/read-run.ts");
+  const { hasSchedules, selectSchedule } = await import(
+    "../../engine/schedules/documents/read-run.ts"
+  );
   const where = inputName(file);
   if (orNull(() => statSync(file).isDirectory())) {
     const hint = "name the flow's own file; to rerun with what nl apply has stored, use --current";

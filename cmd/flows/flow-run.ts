@@ -47,8 +47,10 @@ export const flowRun = command({
     const [onlyStep] = stepFlag(invocation, "only");
     const file = await readFlowFile(context);
     const { name, description, jobs, uploads } = file;
-    const { scheduledTime } = await import("../../engine/documents/flows/read-run.ts");
-    const { withInheritedTimes } = await import("../../engine/documents/flows/inherited-times.ts");
+    const { scheduledTime } = await import("../../engine/schedules/documents/read-run.ts");
+    const { withInheritedTimes } = await import(
+      "../../engine/schedules/documents/inherited-times.ts"
+    );
     const timed = await withInheritedTimes(file, file.whole, (needed) =>
       withClient(context, (client) => client.getSchedule(needed)),
     );

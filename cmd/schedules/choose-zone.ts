@@ -1,5 +1,5 @@
-import { hasOtherTimes, type Unzoned } from "../../engine/documents/schedules/omitted-zone.ts";
 import { machineTimezone } from "../../engine/node/zones/machine-timezone.ts";
+import { hasOtherTimes, type Unzoned } from "../../engine/schedules/documents/omitted-zone.ts";
 import { SCHEDULE_DEFAULTS } from "../../engine/schedules/model/schedule.ts";
 import { zonedFromWire } from "../../engine/schedules/model/schedule-message.ts";
 import { keptZone } from "../../engine/schedules/model/schedule-zone.ts";

@@ -196,7 +196,7 @@ async function readTiming(
     return [[field, options && /^\d+$/.test(text) ? Number(text) : text]];
   });
   const document = { ...Object.fromEntries(fields), timezone: zone, run: "true" };
-  const { parseSchedule } = await import("../../engine/documents/schedules/schedule-document.ts");
+  const { parseSchedule } = await import("../../engine/schedules/documents/schedule-document.ts");
   return orReject(parseSchedule(invocation.first(), document));
 }
 

@@ -1,10 +1,10 @@
 import type { Client } from "../../engine/client/client.ts";
 import type { NamedStep } from "../../engine/documents/flows/step-graph.ts";
-import type { ReviewedSchedule } from "../../engine/documents/schedules/outcome-checks.ts";
 import { ok, type Result } from "../../engine/lib/result.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
 import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
+import type { ReviewedSchedule } from "../../engine/schedules/documents/outcome-checks.ts";
 import { SCHEDULE_DEFAULTS } from "../../engine/schedules/model/schedule.ts";
 import { whenFromWire } from "../../engine/schedules/model/schedule-message.ts";
 

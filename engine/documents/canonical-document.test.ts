@@ -2,11 +2,11 @@ import { expect, test } from "bun:test";
 import { z } from "zod";
 import { runsTier } from "../../tests/support/tier.ts";
 import { isMapping } from "../lib/collections/is-mapping.ts";
+import { readSchedule } from "../schedules/documents/read-schedule.ts";
 import { canonicalDocument } from "./canonical-document.ts";
 import { mapping } from "./flows/each-job.ts";
 import { parseSpecDocument } from "./jobs/spec-document.ts";
 import { scheduleDocument } from "./published-schemas.ts";
-import { readSchedule } from "./schedules/read-schedule.ts";
 
 /** The fields come from the tables, by way of the schema. The parsers decide what is accepted. */
 

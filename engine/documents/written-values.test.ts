@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { specToMessage } from "../model/wire/spec-message.ts";
 import { definitionOf } from "../records/definition.ts";
+import { parseSchedule } from "../schedules/documents/schedule-document.ts";
 import { parseFlow } from "./flows/flow-document.ts";
 import { parseJobSpec } from "./jobs/parse-job-spec.ts";
-import { parseSchedule } from "./schedules/schedule-document.ts";
 
 /** No default or conversion undoes a value that the user wrote. */
 

@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import type { Client } from "../../engine/client/client.ts";
-import { parseSchedule } from "../../engine/documents/schedules/schedule-document.ts";
 import { mintJobId } from "../../engine/model/ids.ts";
+import { parseSchedule } from "../../engine/schedules/documents/schedule-document.ts";
 import { watchIdle } from "./idle.ts";
 import type { Lab } from "./lab/lab.ts";
 import { need } from "./lab/running-cluster.ts";

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
-import { parseSchedule } from "../../engine/documents/schedules/schedule-document.ts";
+import { parseSchedule } from "../../engine/schedules/documents/schedule-document.ts";
 import { processCpuMillis } from "./lab/cpu-meter.ts";
 import type { Lab } from "./lab/lab.ts";
 import { need } from "./lab/running-cluster.ts";

@@ -4,7 +4,6 @@ import { putSchedule } from "../../engine/api/schedules/put-schedule.ts";
 import { recordedChanges } from "../../engine/api/schedules/recorded-changes.ts";
 import { renderJobs } from "../../engine/api/schedules/schedule-parameters.ts";
 import { value } from "../../engine/api/testing/live-cluster.ts";
-import { readSchedule } from "../../engine/documents/schedules/read-schedule.ts";
 import { taskRequest } from "../../engine/executor/task-request.ts";
 import { failStoppedWork } from "../../engine/leader/fail-stopped-work.ts";
 import { assert } from "../../engine/lib/assert.ts";
@@ -12,6 +11,7 @@ import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../engine/model/feature-level.ts
 import type { JobId } from "../../engine/model/ids.ts";
 import { specToMessage } from "../../engine/model/wire/spec-message.ts";
 import { definitionOf } from "../../engine/records/definition.ts";
+import { readSchedule } from "../../engine/schedules/documents/read-schedule.ts";
 import { scheduleToMessage } from "../../engine/schedules/model/schedule-message.ts";
 import type { Attempt, Job } from "../../engine/state/cluster-state.ts";
 import { specOf } from "../../engine/state/jobs/spec-of.ts";

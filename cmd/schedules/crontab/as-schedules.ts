@@ -1,5 +1,4 @@
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
-import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { checkTokens } from "../../../engine/documents/yaml/yaml-tokens.ts";
 import { cleanLine, escapeControls } from "../../../engine/lib/text/clean-text.ts";
 import { isOwnLine } from "../../up/at-boot/cron-line.ts";

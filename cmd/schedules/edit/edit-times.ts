@@ -90,7 +90,7 @@ async function readTimes(
     throw reject(specError(other, message, `remove it: you can set ${LISTED}`));
   }
   const { parseSchedule } = await import(
-    "../../../engine/documents/schedules/schedule-document.ts"
+    "../../../engine/schedules/documents/schedule-document.ts"
   );
   const stored = schedule.definition;
   const { needs, webhook } = pickTriggers(stored?.triggers);

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { ReadArtifactsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { Client } from "../../client/client.ts";
-import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
 import { assert } from "../../lib/assert.ts";
 import type { JobSpec, NotifyWhen } from "../../model/job-spec.ts";
+import { parseSchedule } from "../../schedules/documents/schedule-document.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 let cluster: LiveCluster;

@@ -1,6 +1,5 @@
 import type { RerunOptions } from "../../../proto/gen/nl/v1/flows.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
-import { keptValues, readRun } from "../../documents/flows/read-run.ts";
 import { isFlowTemplate } from "../../documents/templates/template.ts";
 import { templatesBy } from "../../documents/templates/typed-jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
@@ -11,6 +10,7 @@ import { flowParameters, parametersUnknown } from "../../model/jobs/run-paramete
 import { TYPE_LABEL } from "../../model/jobs/template-labels.ts";
 import { currentCommand } from "../../model/notes/run-changes.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
+import { keptValues, readRun } from "../../schedules/documents/read-run.ts";
 import { mayAccess, type Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { NamedSpec } from "../../state/flows/bind-flow.ts";

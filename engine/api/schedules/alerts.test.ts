@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "bun:test";
 import type { GrpcClient } from "../../client/grpc-client.ts";
-import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
+import { parseSchedule } from "../../schedules/documents/schedule-document.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 
 let cluster: LiveCluster;

@@ -1,11 +1,11 @@
 import { afterEach, expect, mock, spyOn, test } from "bun:test";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { UnaryCalls } from "../../client/unary-calls.ts";
-import { readSchedule } from "../../documents/schedules/read-schedule.ts";
-import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
 import { assert } from "../../lib/assert.ts";
 import { OLDEST_LEVEL } from "../../model/feature-level.ts";
 import * as removedFields from "../../model/jobs/removed-fields.ts";
+import { readSchedule } from "../../schedules/documents/read-schedule.ts";
+import { parseSchedule } from "../../schedules/documents/schedule-document.ts";
 import { NeedsIndex } from "../../state/schedules/needs-index.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 

@@ -1,10 +1,10 @@
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
 import { mapping } from "../../documents/flows/each-job.ts";
-import { lacksZone } from "../../documents/schedules/omitted-zone.ts";
-import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { err, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { lacksZone } from "../../schedules/documents/omitted-zone.ts";
+import { readSchedule } from "../../schedules/documents/read-schedule.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../schedules/model/schedule.ts";
 import { zonedFromWire } from "../../schedules/model/schedule-message.ts";
 import { keptZone } from "../../schedules/model/schedule-zone.ts";

@@ -1,14 +1,14 @@
 import type { PutScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { checkError, errorsAmong } from "../../documents/checks.ts";
-import { emptySandbox } from "../../documents/schedules/empty-sandbox.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
+import { emptySandbox } from "../../schedules/documents/empty-sandbox.ts";
 import {
   type FindNeed,
   needErrors,
   scheduleErrors,
   stepFacts,
-} from "../../documents/schedules/schedule-errors.ts";
-import { type NlError, nlError } from "../../model/error-code.ts";
-import { hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
+} from "../../schedules/documents/schedule-errors.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { declaredTiming, ownDependents } from "../../state/schedules/needs-graph.ts";
 import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { parseOptions } from "../../documents/schedules/option-syntax.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
+import { parseOptions } from "../../schedules/documents/option-syntax.ts";
 import { putNightly, TestSchedule } from "../../state/testing/test-schedule.ts";
 import { rejectKeep } from "./reject-keep.ts";
 

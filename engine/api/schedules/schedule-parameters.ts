@@ -14,7 +14,7 @@ export async function renderJobs(
   schedule: Pick<DefinitionMessage, "name" | "source">,
   given: Readonly<Record<string, string>>,
 ): Promise<Result<Rendered, NlError>> {
-  const { renderSource } = await import("../../documents/schedules/read-schedule.ts");
+  const { renderSource } = await import("../../schedules/documents/read-schedule.ts");
   const rendered = await renderSource(schedule, given);
   if (rendered.ok) {
     const { jobs } = scheduleToMessage(rendered.value.schedule);

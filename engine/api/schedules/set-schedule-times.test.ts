@@ -5,8 +5,8 @@ import {
   SchedulesService,
   type SetScheduleTimesRequest,
 } from "../../../proto/gen/nl/v1/schedules.ts";
-import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
+import { readSchedule } from "../../schedules/documents/read-schedule.ts";
 import { scheduleToMessage } from "../../schedules/model/schedule-message.ts";
 import type { Role } from "../../security/identity.ts";
 import type { PutSchedule } from "../../state/schedules/put-schedule.ts";

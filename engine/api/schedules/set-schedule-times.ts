@@ -3,11 +3,11 @@ import {
   type SetScheduleTimesRequest,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { specError } from "../../documents/jobs/spec-error.ts";
-import { rejectSchedule } from "../../documents/schedules/schedule-rules.ts";
-import { parseTriggers } from "../../documents/schedules/trigger-fields.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { SHARED_TIMES_LEVEL } from "../../model/feature-level.ts";
+import { rejectSchedule } from "../../schedules/documents/schedule-rules.ts";
+import { parseTriggers } from "../../schedules/documents/trigger-fields.ts";
 import { whenFromWire } from "../../schedules/model/schedule-message.ts";
 import { groupOptions, pickOptions } from "../../schedules/model/schedule-options.ts";
 import { pickTriggers } from "../../schedules/model/triggers.ts";

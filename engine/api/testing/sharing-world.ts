@@ -1,10 +1,10 @@
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { PutScheduleRequest, SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { type Draw, seeded } from "../../../tests/support/seeded.ts";
-import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { RunFacts } from "../../model/jobs/run-facts.ts";
+import { readSchedule } from "../../schedules/documents/read-schedule.ts";
 import { scheduleToMessage } from "../../schedules/model/schedule-message.ts";
 import type { Role } from "../../security/identity.ts";
 import type { Job } from "../../state/cluster-state.ts";

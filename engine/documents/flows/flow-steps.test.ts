@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { parseSchedule } from "../schedules/schedule-document.ts";
+import { parseSchedule } from "../../schedules/documents/schedule-document.ts";
 import { parseFlow } from "./flow-document.ts";
 
 const JOB = { run: "true" };

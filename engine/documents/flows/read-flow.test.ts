@@ -3,8 +3,8 @@ import { err, ok } from "../../lib/result.ts";
 import { nlError } from "../../model/error-code.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { runParameters } from "../../model/jobs/run-parameters.ts";
+import { readSchedule, renderSource } from "../../schedules/documents/read-schedule.ts";
 import { parseSpecDocument } from "../jobs/spec-document.ts";
-import { readSchedule, renderSource } from "../schedules/read-schedule.ts";
 import { placedError, type TemplateTypeError, templatesBy } from "../templates/typed-jobs.ts";
 import { readFlow, readSampleFlow } from "./read-flow.ts";
 

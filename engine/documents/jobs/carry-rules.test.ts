@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { parseSchedule } from "../schedules/schedule-document.ts";
+import { parseSchedule } from "../../schedules/documents/schedule-document.ts";
 
 const STEP = { run: "true", result: "n.json", carry: true };
 const DAILY = { cron: "@daily" };

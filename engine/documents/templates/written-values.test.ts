@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { ok } from "../../lib/result.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { readSchedule, renderSource } from "../../schedules/documents/read-schedule.ts";
 import { readFlow } from "../flows/read-flow.ts";
-import { readSchedule, renderSource } from "../schedules/read-schedule.ts";
 import { readYaml } from "../yaml/yaml-document.ts";
 import { templatesBy } from "./typed-jobs.ts";
 import { withWrittenValues } from "./written-values.ts";

@@ -1,5 +1,5 @@
-import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
+import { parseSchedule } from "../../../engine/schedules/documents/schedule-document.ts";
 import { need } from "../lab/running-cluster.ts";
 import type { HollowCluster } from "./hollow-cluster.ts";
 import type { Figure, Scenario } from "./scenario.ts";

@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import { newJobId, value } from "../../../engine/api/testing/live-cluster.ts";
 import type { Job } from "../../../engine/client/client.ts";
 import type { GrpcClient } from "../../../engine/client/grpc-client.ts";
-import { readSchedule } from "../../../engine/documents/schedules/read-schedule.ts";
+import { readSchedule } from "../../../engine/schedules/documents/read-schedule.ts";
 import { until } from "../../cluster/harness/until.ts";
 import type { Action, History, Site, Step } from "./history.ts";
 import type { OutputsCluster } from "./outputs-cluster.ts";

@@ -5,10 +5,10 @@ import { removeSchedule } from "../../../engine/api/schedules/change-schedule.ts
 import { removalEffects } from "../../../engine/api/schedules/edits/edit-effects.ts";
 import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
 import { waitingRun } from "../../../engine/api/schedules/waiting-run.ts";
-import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { parseSchedule } from "../../../engine/schedules/documents/schedule-document.ts";
 import { scheduleToMessage } from "../../../engine/schedules/model/schedule-message.ts";
 import { currentPause } from "../../../engine/state/cluster/pause.ts";
 import { runsBefore } from "../../../engine/state/runs/read-runs.ts";

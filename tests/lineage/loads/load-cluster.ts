@@ -3,7 +3,6 @@ import { healthMessage } from "../../../engine/api/schedules/alerts.ts";
 import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
 import { carriedMessage, getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
 import { scheduleHistory } from "../../../engine/api/schedules/schedule-history.ts";
-import { readSchedule } from "../../../engine/documents/schedules/read-schedule.ts";
 import type { LeaderSettings } from "../../../engine/leader/settings.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import type { Result } from "../../../engine/lib/result.ts";
@@ -14,6 +13,7 @@ import type { Subject } from "../../../engine/model/notifications/notification-s
 import { jobInputs } from "../../../engine/scheduler/inputs/job-inputs.ts";
 import { lostWork } from "../../../engine/scheduler/inputs/lost-work.ts";
 import { undecidedInstant } from "../../../engine/schedules/calendar/planned-time.ts";
+import { readSchedule } from "../../../engine/schedules/documents/read-schedule.ts";
 import { scheduleToMessage } from "../../../engine/schedules/model/schedule-message.ts";
 import type { Job } from "../../../engine/state/cluster-state.ts";
 import type { AttemptReport } from "../../../engine/state/command.ts";

@@ -4,11 +4,11 @@ import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedul
 import { removeSchedule, runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
 import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
 import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
-import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { CARRIED_BYTES_MAX } from "../../../engine/model/jobs/carried-result.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
+import { parseSchedule } from "../../../engine/schedules/documents/schedule-document.ts";
 import { scheduleToMessage } from "../../../engine/schedules/model/schedule-message.ts";
 import type { Role } from "../../../engine/security/identity.ts";
 import { CARRIED_VALUE } from "../../../engine/state/runs/carried-value.ts";

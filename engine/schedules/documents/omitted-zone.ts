@@ -1,10 +1,10 @@
 import { instantOf } from "../../calendar/periods.ts";
+import { mapping } from "../../documents/flows/each-job.ts";
 import { offsetName } from "../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { nextInstants } from "../../schedules/calendar/instants.ts";
-import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../schedules/model/schedule.ts";
-import { namesLocalTimes, takesZone } from "../../schedules/model/schedule-zone.ts";
-import { mapping } from "../flows/each-job.ts";
+import { nextInstants } from "../calendar/instants.ts";
+import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../model/schedule.ts";
+import { namesLocalTimes, takesZone } from "../model/schedule-zone.ts";
 
 /** A schedule that names no zone, as read in UTC. */
 export type Unzoned = {

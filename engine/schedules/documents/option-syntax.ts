@@ -1,18 +1,14 @@
 import { z } from "zod";
+import { ACCEPT_SCHEMA, parseAccept } from "../../documents/accept-field.ts";
+import { parseDescription } from "../../documents/description.ts";
+import { PERIOD_TEXT, parseDuration, parsePeriod } from "../../documents/durations.ts";
+import { NUMBER_SCHEMAS } from "../../documents/jobs/job-file-schema.ts";
+import { notOneOf, type SpecError, specError } from "../../documents/jobs/spec-error.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isTeamName } from "../../model/users/team-name.ts";
-import { OVERLAPS, type ScheduleOptions } from "../../schedules/model/schedule.ts";
-import { CATCH_UPS, type SCHEDULE_FIELDS } from "../../schedules/model/schedule-fields.ts";
-import {
-  changedOptions,
-  optionFields,
-  pickOptions,
-} from "../../schedules/model/schedule-options.ts";
-import { ACCEPT_SCHEMA, parseAccept } from "../accept-field.ts";
-import { parseDescription } from "../description.ts";
-import { PERIOD_TEXT, parseDuration, parsePeriod } from "../durations.ts";
-import { NUMBER_SCHEMAS } from "../jobs/job-file-schema.ts";
-import { notOneOf, type SpecError, specError } from "../jobs/spec-error.ts";
+import { OVERLAPS, type ScheduleOptions } from "../model/schedule.ts";
+import { CATCH_UPS, type SCHEDULE_FIELDS } from "../model/schedule-fields.ts";
+import { changedOptions, optionFields, pickOptions } from "../model/schedule-options.ts";
 import { FAILING_RUNS_MAX, parseAlertRules } from "./alert-rules.ts";
 
 type Fields = typeof SCHEDULE_FIELDS;

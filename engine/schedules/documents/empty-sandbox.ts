@@ -1,7 +1,7 @@
+import { acceptedNames, type FailedCheck } from "../../documents/checks.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { TYPE_LABEL } from "../../model/jobs/template-labels.ts";
-import { acceptedNames, type FailedCheck } from "../checks.ts";
 
 type Lists = Readonly<Record<"volumes" | "devices" | "artifacts" | "explicit", readonly unknown[]>>;
 type Texts = "here" | "image" | "upload" | "driver" | "network" | "gpus" | "approve" | "result";

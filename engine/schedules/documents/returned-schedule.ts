@@ -1,3 +1,8 @@
+import type { Written } from "../../documents/document-error.ts";
+import { mapping } from "../../documents/flows/each-job.ts";
+import { firstIssue } from "../../documents/jobs/parse-job-spec.ts";
+import { definitionDiffers, parseReturnedSpec } from "../../documents/jobs/returned-spec.ts";
+import { type SpecError, specError } from "../../documents/jobs/spec-error.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { Values } from "../../model/job-fields/field.ts";
 import {
@@ -13,11 +18,6 @@ import {
   scheduleSettings,
   scheduleWithNextRuns,
 } from "../../records/schedule-schema.ts";
-import type { Written } from "../document-error.ts";
-import { mapping } from "../flows/each-job.ts";
-import { firstIssue } from "../jobs/parse-job-spec.ts";
-import { definitionDiffers, parseReturnedSpec } from "../jobs/returned-spec.ts";
-import { type SpecError, specError } from "../jobs/spec-error.ts";
 
 type ScheduleFile = {
   readonly fields: Values;

@@ -1,11 +1,11 @@
+import { mapping } from "../../documents/flows/each-job.ts";
+import { pick } from "../../documents/flows/expand-flow.ts";
 import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
-import { whenFromWire } from "../../schedules/model/schedule-message.ts";
-import { parseSchedule } from "../schedules/schedule-document.ts";
-import { mapping } from "./each-job.ts";
-import { pick } from "./expand-flow.ts";
+import { whenFromWire } from "../model/schedule-message.ts";
 import type { RunDocument } from "./read-run.ts";
+import { parseSchedule } from "./schedule-document.ts";
 
 type Found = Result<RunDocument["timing"], NlError>;
 type Definition = Parameters<typeof whenFromWire>[0] & {

@@ -1,7 +1,7 @@
+import { parseDuration } from "../../documents/durations.ts";
+import { type SpecError, specError } from "../../documents/jobs/spec-error.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { NO_ALERT_RULES, type ScheduleOptions } from "../../schedules/model/schedule.ts";
-import { parseDuration } from "../durations.ts";
-import { type SpecError, specError } from "../jobs/spec-error.ts";
+import { NO_ALERT_RULES, type ScheduleOptions } from "../model/schedule.ts";
 
 const DURATIONS = new Map<string, "noSuccessForMillis" | "runningForMillis">([
   ["no_success_for", "noSuccessForMillis"],

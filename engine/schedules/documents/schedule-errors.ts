@@ -1,8 +1,8 @@
+import { errorsAmong, type FailedCheck } from "../../documents/checks.ts";
+import { specChecks } from "../../documents/flows/step-checks.ts";
 import { hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
-import { timesPerYear } from "../../schedules/calendar/times-per-year.ts";
-import type { When } from "../../schedules/model/schedule.ts";
-import { errorsAmong, type FailedCheck } from "../checks.ts";
-import { specChecks } from "../flows/step-checks.ts";
+import { timesPerYear } from "../calendar/times-per-year.ts";
+import type { When } from "../model/schedule.ts";
 import {
   hasCursor,
   isPoll,

@@ -1,6 +1,6 @@
+import { type FailedCheck, warningTexts } from "../../documents/checks.ts";
+import { type NamedStep, StepGraph } from "../../documents/flows/step-graph.ts";
 import { hasSeveralMachines } from "../../model/jobs/machine-list.ts";
-import { type FailedCheck, warningTexts } from "../checks.ts";
-import { type NamedStep, StepGraph } from "../flows/step-graph.ts";
 import { hasCursor, outcomeChecks, type ReviewedSchedule } from "./outcome-checks.ts";
 
 /** The checks of a schedule that only `nl validate --lint` runs. */

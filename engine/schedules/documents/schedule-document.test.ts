@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../schedules/model/schedule.ts";
-import { parseFlow } from "../flows/flow-document.ts";
+import { parseFlow } from "../../documents/flows/flow-document.ts";
+import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../model/schedule.ts";
 import { parseSchedule } from "./schedule-document.ts";
 
 const parsed = (input: unknown): ScheduleDefinition => {

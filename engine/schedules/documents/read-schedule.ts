@@ -1,23 +1,27 @@
 import type { z } from "zod";
-import { isMapping } from "../../lib/collections/is-mapping.ts";
-import { err, ok, type Result } from "../../lib/result.ts";
-import { tryParseJson } from "../../lib/text/try-parse-json.ts";
-import { scheduleSource } from "../../records/schedule-schema.ts";
-import type { ScheduleDefinition } from "../../schedules/model/schedule.ts";
-import type { Fields, Written } from "../document-error.ts";
-import { STEP_PARTS } from "../flows/each-job.ts";
-import { expandFlow, type FlowReading, invalid, pick } from "../flows/expand-flow.ts";
-import { withFlowTemplate } from "../flows/flow-template.ts";
-import { withoutResumes } from "../flows/without-resumes.ts";
-import { specError } from "../jobs/spec-error.ts";
-import { isScheduleRecord } from "../returned-records.ts";
+import type { Fields, Written } from "../../documents/document-error.ts";
+import { STEP_PARTS } from "../../documents/flows/each-job.ts";
+import { expandFlow, type FlowReading, invalid, pick } from "../../documents/flows/expand-flow.ts";
+import { withFlowTemplate } from "../../documents/flows/flow-template.ts";
+import { withoutResumes } from "../../documents/flows/without-resumes.ts";
+import { specError } from "../../documents/jobs/spec-error.ts";
+import { isScheduleRecord } from "../../documents/returned-records.ts";
 import {
   definitionOfTemplate,
   type Parameter,
   parseParameters,
   parseTemplate,
-} from "../templates/template.ts";
-import { type FindTemplate, type TemplateTypeError, typedJob } from "../templates/typed-jobs.ts";
+} from "../../documents/templates/template.ts";
+import {
+  type FindTemplate,
+  type TemplateTypeError,
+  typedJob,
+} from "../../documents/templates/typed-jobs.ts";
+import { isMapping } from "../../lib/collections/is-mapping.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { tryParseJson } from "../../lib/text/try-parse-json.ts";
+import { scheduleSource } from "../../records/schedule-schema.ts";
+import type { ScheduleDefinition } from "../model/schedule.ts";
 import { returnedScheduleFile } from "./returned-schedule.ts";
 import { parseSchedule } from "./schedule-document.ts";
 

@@ -1,5 +1,5 @@
 import type { UnixMillis } from "../../model/ids.ts";
-import { nextInstant } from "../../schedules/calendar/instants.ts";
+import { nextInstant } from "../calendar/instants.ts";
 
 /** Whether a valid cron expression has a time after `afterMillis`, up to and including `untilMillis`. */
 export function isDueBetween(

@@ -1,10 +1,10 @@
+import type { FailedCheck } from "../../documents/checks.ts";
+import { type NamedStep, StepGraph } from "../../documents/flows/step-graph.ts";
 import { keepsFiles } from "../../model/files/outputs.ts";
 import type { Dependency } from "../../model/job-spec.ts";
 import { hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
-import { type Remark, remarkText } from "../../schedules/model/run-remarks.ts";
-import type { When } from "../../schedules/model/schedule.ts";
-import type { FailedCheck } from "../checks.ts";
-import { type NamedStep, StepGraph } from "../flows/step-graph.ts";
+import { type Remark, remarkText } from "../model/run-remarks.ts";
+import type { When } from "../model/schedule.ts";
 
 /**
  * Checks for valid schedules whose runs can end without the work that their author expects.

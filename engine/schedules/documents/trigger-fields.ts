@@ -1,13 +1,8 @@
 import { z } from "zod";
 import { instantOf } from "../../calendar/periods.ts";
+import { type SpecError, specError } from "../../documents/jobs/spec-error.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import {
-  hasTriggers,
-  pickTriggers,
-  type Triggers,
-  WEBHOOK_SCHEMES,
-} from "../../schedules/model/triggers.ts";
-import { type SpecError, specError } from "../jobs/spec-error.ts";
+import { hasTriggers, pickTriggers, type Triggers, WEBHOOK_SCHEMES } from "../model/triggers.ts";
 
 const NEEDS_MAX = 20;
 const EXCEPT_MAX = 400;
