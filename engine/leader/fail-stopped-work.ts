@@ -1,9 +1,9 @@
 import { BACKGROUND_LEVEL } from "../model/feature-level.ts";
 import { parseAttemptId } from "../model/ids.ts";
 import { BACKGROUND_REMEDY, needsBackgroundWork } from "../model/jobs/background-work.ts";
+import { upgradedSpec } from "../schedules/state/runs/upgraded-spec.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";
-import { upgradedSpec } from "../state/runs/upgraded-spec.ts";
 
 /**
  * Turns a success into a failure if the node had to stop background work (ADR-0184). The leader

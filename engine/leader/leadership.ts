@@ -11,9 +11,9 @@ import type { ResultReader } from "../platform/result-reader.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Plan } from "../scheduler/plan.ts";
+import type { FindAwaitedNeed } from "../schedules/state/advance-backfill.ts";
+import type { PlanBackfillRun } from "../schedules/state/backfill-steps.ts";
 import type { CommandBody } from "../state/command.ts";
-import type { FindAwaitedNeed } from "../state/schedules/advance-backfill.ts";
-import type { PlanBackfillRun } from "../state/schedules/backfill-steps.ts";
 import type { LeaderSettings } from "./settings.ts";
 
 export type LeaderDutiesOptions = {

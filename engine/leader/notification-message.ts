@@ -14,6 +14,10 @@ import type {
 } from "../platform/notifier.ts";
 import { detailWithWorker } from "../scheduler/awaited-worker.ts";
 import { remarkText } from "../schedules/model/run-remarks.ts";
+import { isRunReplaced, runForJob } from "../schedules/state/runs/read-runs.ts";
+import { zoneOfJob } from "../schedules/state/runs/recorded-time.ts";
+import { changesOfJob } from "../schedules/state/runs/run-changes.ts";
+import { SCHEDULE } from "../schedules/state/schedule.ts";
 import { mayStillUse } from "../state/access/owner-rights.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { flowById } from "../state/flows/flow.ts";
@@ -21,10 +25,6 @@ import { itemOf } from "../state/jobs/element-id.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { flowState } from "../state/lineage/flow-outcome.ts";
 import type { NotificationContent } from "../state/notifications/notification.ts";
-import { isRunReplaced, runForJob } from "../state/runs/read-runs.ts";
-import { zoneOfJob } from "../state/runs/recorded-time.ts";
-import { changesOfJob } from "../state/runs/run-changes.ts";
-import { SCHEDULE } from "../state/schedules/schedule.ts";
 import { SECRET } from "../state/secrets/secret.ts";
 import { receivedSecrets } from "../state/tasks/received-secrets.ts";
 

@@ -1,13 +1,13 @@
 import { expect, test } from "bun:test";
 import { FEATURE_LEVEL, OLDEST_LEVEL } from "../model/feature-level.ts";
 import { following, type Index } from "../model/ids.ts";
+import { awaitedWork } from "../schedules/state/legacy/awaited-work.ts";
+import { SCHEDULE } from "../schedules/state/schedule.ts";
 import type { CommandBody } from "../state/command.ts";
 import { encodeCommand } from "../state/command-codec.ts";
 import { createState } from "../state/create-state.ts";
 import { OlderState } from "../state/frozen/older-levels.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
-import { awaitedWork } from "../state/legacy/awaited-work.ts";
-import { SCHEDULE } from "../state/schedules/schedule.ts";
 import { job, nodeInfo, START, specWith, TestCluster } from "../state/testing/test-cluster.ts";
 import { minute, putNightly, TestSchedule } from "../state/testing/test-schedule.ts";
 import type { Leadership } from "./leadership.ts";

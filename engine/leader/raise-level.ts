@@ -1,7 +1,7 @@
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
+import { awaitedWork } from "../schedules/state/legacy/awaited-work.ts";
 import { isLevelHeld } from "../state/cluster/level-hold.ts";
 import type { Fact } from "../state/fact.ts";
-import { awaitedWork } from "../state/legacy/awaited-work.ts";
 import type { Leadership } from "./leadership.ts";
 
 /**

@@ -5,12 +5,12 @@ import { type JobId, NOBODY, type PeerId, type UnixMillis } from "../model/ids.t
 import type { JobSpec } from "../model/job-spec.ts";
 import type { Backup } from "../offline/backup-file.ts";
 import type { SavedSnapshot } from "../offline/snapshot-file.ts";
+import { SCHEDULE } from "../schedules/state/schedule.ts";
 import { createAuthority } from "../security/certificates/certificates.ts";
 import { CREDENTIAL } from "../state/access/credential.ts";
 import { USER, type UserRecord } from "../state/access/user.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
 import { NODE } from "../state/nodes/node.ts";
-import { SCHEDULE } from "../state/schedules/schedule.ts";
 import { uploadsToBackUp } from "../state/snapshot/lost-outputs.ts";
 import { decodeState } from "../state/snapshot/state-loader.ts";
 import { encodeState } from "../state/snapshot/state-walk.ts";

@@ -8,6 +8,7 @@ import type { Backup } from "../offline/backup-file.ts";
 import type { SavedSnapshot } from "../offline/snapshot-file.ts";
 import type { UploadStore } from "../platform/upload-store.ts";
 import { undecidedInstant } from "../schedules/calendar/planned-time.ts";
+import { SCHEDULE } from "../schedules/state/schedule.ts";
 import { certificatesIn, isPair, keysIn } from "../security/certificates/certificate-files.ts";
 import { type Authority, madeAt } from "../security/certificates/certificates.ts";
 import { ownerRights } from "../state/access/owner-rights.ts";
@@ -19,7 +20,6 @@ import type { Bootstrap } from "../state/command.ts";
 import type { ClusterState } from "../state/create-state.ts";
 import { decodeSpec } from "../state/jobs/spec-codec.ts";
 import { NOTIFICATION } from "../state/notifications/notification.ts";
-import { SCHEDULE } from "../state/schedules/schedule.ts";
 import { readNextToBackup } from "../state/snapshot/restore-objects.ts";
 import { restoreState } from "../state/snapshot/restore-state.ts";
 import {

@@ -1,11 +1,11 @@
 import type { JobId } from "../model/ids.ts";
 import { awaitsApproval } from "../model/jobs/approval.ts";
+import { jobAhead } from "../schedules/state/delivery-turns.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { runningStep } from "../state/flows/advance-flow.ts";
 import { isStepFinished, type Step, stepDependencies } from "../state/flows/flow-progress.ts";
 import { isJobFinished } from "../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
-import { jobAhead } from "../state/schedules/delivery-turns.ts";
 
 /** What a blocked job waits for: its dependencies, then approval, then the job that holds its key. */
 export function blockedBy(view: ClusterView, job: Job): string {

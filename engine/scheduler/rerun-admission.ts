@@ -1,9 +1,9 @@
 import { secretsOf } from "../model/job-spec.ts";
+import { rejectOverlap } from "../schedules/state/overlap.ts";
 import { mayStillUse, ownerRights } from "../state/access/owner-rights.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { rejectExcess } from "../state/jobs/submit-jobs.ts";
-import { rejectOverlap } from "../state/schedules/overlap.ts";
 import { SECRET } from "../state/secrets/secret.ts";
 import { removedInput, uncertainDependency } from "./inputs/removed-input.ts";
 

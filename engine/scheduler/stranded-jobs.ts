@@ -1,9 +1,9 @@
 import type { UnixMillis } from "../model/ids.ts";
+import { activeJobs } from "../schedules/state/overlap.ts";
+import { tasksOf } from "../schedules/state/runs/run-attempts.ts";
+import type { Schedule } from "../schedules/state/schedule.ts";
+import { mayWithdraw } from "../schedules/state/withdraw-run.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
-import { tasksOf } from "../state/runs/run-attempts.ts";
-import { activeJobs } from "../state/schedules/overlap.ts";
-import type { Schedule } from "../state/schedules/schedule.ts";
-import { mayWithdraw } from "../state/schedules/withdraw-run.ts";
 import { type Demand, readDemand } from "../state/store/demand.ts";
 import { awayNodes, namesMissingNode } from "./away.ts";
 import { demandOf } from "./capacity.ts";

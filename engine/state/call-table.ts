@@ -1,3 +1,4 @@
+import { SCHEDULE_CALLS } from "../schedules/state/schedule-calls.ts";
 import { isGated } from "./approvals/is-gated.ts";
 import { cancelArray } from "./arrays/arrays.ts";
 import { freeParallel } from "./arrays/max-parallel.ts";
@@ -10,7 +11,6 @@ import { neededBy } from "./lineage/retention.ts";
 import { lineageToRecord, withFollowed } from "./lineage/run-record.ts";
 import { replacedFailures } from "./lineage/standing-failures.ts";
 import { rejectUnlinked } from "./lineage/unlinked-rerun.ts";
-import { SCHEDULE_CALLS } from "./schedules/schedule-calls.ts";
 import type { UpwardCalls } from "./upward-calls.ts";
 
 /** Every state is created with this record. */

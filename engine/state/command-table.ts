@@ -1,3 +1,4 @@
+import { SCHEDULE_COMMANDS } from "../schedules/state/schedule-commands.ts";
 import { ADD_CREDENTIAL } from "./access/add-credential.ts";
 import { REMOVE_TEAM } from "./access/remove-team.ts";
 import { REMOVE_USER } from "./access/remove-user.ts";
@@ -52,7 +53,6 @@ import { DROP_NOTIFICATIONS } from "./notifications/drop-notifications.ts";
 import { RECORD_DELIVERY } from "./notifications/record-delivery.ts";
 import { SET_QUOTA } from "./quotas/set-quota.ts";
 import { SET_RESOURCE } from "./resources/set-resource.ts";
-import { SCHEDULE_COMMANDS } from "./schedules/schedule-commands.ts";
 import { REMOVE_SECRET } from "./secrets/remove-secret.ts";
 import { RESEAL_SECRET } from "./secrets/reseal-secret.ts";
 import { RETIRE_KEY } from "./secrets/retired-key.ts";

@@ -1,4 +1,5 @@
 import type { NlError } from "../model/error-code.ts";
+import { SCHEDULE_REJECTIONS } from "../schedules/state/rejection.ts";
 import { ACCESS_REJECTIONS } from "./access/rejection.ts";
 import { APPROVAL_REJECTIONS } from "./approvals/rejection.ts";
 import { CLUSTER_REJECTIONS } from "./cluster/rejection.ts";
@@ -7,7 +8,6 @@ import { JOB_REJECTIONS } from "./jobs/rejection.ts";
 import { NODE_REJECTIONS } from "./nodes/rejection.ts";
 import { QUOTA_REJECTIONS } from "./quotas/rejection.ts";
 import { RESOURCE_REJECTIONS } from "./resources/rejection.ts";
-import { SCHEDULE_REJECTIONS } from "./schedules/rejection.ts";
 import { SECRET_REJECTIONS } from "./secrets/rejection.ts";
 import { TEMPLATE_REJECTIONS } from "./templates/rejection.ts";
 

@@ -2,14 +2,14 @@ import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import type { UnixMillis } from "../model/ids.ts";
 import { firstLack } from "../model/jobs/constraints.ts";
 import { TYPE_LABEL } from "../model/jobs/template-labels.ts";
+import { isAway } from "../schedules/state/absence.ts";
+import { SCHEDULE } from "../schedules/state/schedule.ts";
 import { currentPause } from "../state/cluster/pause.ts";
 import type { Attempt, AttemptState, ClusterView, Job } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
 import { DEAD_LETTER } from "../state/jobs/dead-letter.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { mayReceive } from "../state/nodes/personal-workers.ts";
-import { isAway } from "../state/schedules/absence.ts";
-import { SCHEDULE } from "../state/schedules/schedule.ts";
 import { type Demand, readDemand } from "../state/store/demand.ts";
 import { scalarGauge } from "./gauges.ts";
 

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
 import { NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
-import { healthOf } from "../state/alerts/schedule-health.ts";
+import { healthOf } from "../schedules/state/alerts/schedule-health.ts";
 import type { Command } from "../state/command.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
 import { AT_DESK, addPersonalWorker } from "../state/testing/personal-worker.ts";

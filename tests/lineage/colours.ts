@@ -3,7 +3,7 @@ import { scheduleStatus } from "../../engine/api/history/schedule-status.ts";
 import { getJob } from "../../engine/api/jobs/get-job.ts";
 import { jobSummaryMessage } from "../../engine/api/jobs/job-message.ts";
 import { scheduleState } from "../../engine/api/schedules/schedule-state.ts";
-import { SCHEDULE } from "../../engine/state/schedules/schedule.ts";
+import { SCHEDULE } from "../../engine/schedules/state/schedule.ts";
 import { ALICE } from "./api-cluster.ts";
 import type { Subject, World } from "./world.ts";
 

@@ -2,6 +2,7 @@ import { uploadBlob } from "../../engine/model/blobs/blob-id.ts";
 import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import type { LimitName } from "../../engine/model/limits.ts";
+import { SCHEDULE } from "../../engine/schedules/state/schedule.ts";
 import { CREDENTIAL } from "../../engine/state/access/credential.ts";
 import { REMOVED_USER } from "../../engine/state/access/removed-user.ts";
 import { TEAM } from "../../engine/state/access/team.ts";
@@ -16,7 +17,6 @@ import { FAILING_RECEIVER } from "../../engine/state/notifications/failing-recei
 import { NOTIFICATION } from "../../engine/state/notifications/notification.ts";
 import { QUOTA } from "../../engine/state/quotas/quota.ts";
 import { RESOURCE } from "../../engine/state/resources/resource.ts";
-import { SCHEDULE } from "../../engine/state/schedules/schedule.ts";
 import { SECRET } from "../../engine/state/secrets/secret.ts";
 import { SLURM_RESERVATION } from "../../engine/state/slurm/slurm-reservation.ts";
 import type { RecordKind } from "../../engine/state/store/record-kind.ts";

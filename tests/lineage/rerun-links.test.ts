@@ -9,7 +9,7 @@ const LINK =
 /** A destructured link can be passed on unseen, so no lookup may take one. */
 const LOOKUP = /\b(get|has|expired|flowById)\([^)]*\brerunOf\b/;
 
-const MODEL = /^engine\/state\/(lineage|legacy)\//;
+const MODEL = /^engine\/(state\/lineage|schedules\/state\/legacy)\//;
 const NOT_SOURCE = /\.test\.tsx?$|\/testing\//;
 
 /** The lines that submit, store or print a link, or test for one, without deciding what counts. */
@@ -26,8 +26,8 @@ const HANDLES_LINKS: Readonly<Record<string, number>> = {
   "engine/state/hash/record-hash.ts": 1,
   "engine/state/jobs/job-fields.ts": 2,
   "engine/state/jobs/submit-jobs.ts": 3,
-  "engine/state/schedules/join-run.ts": 2,
-  "engine/state/schedules/overlap.ts": 1,
+  "engine/schedules/state/join-run.ts": 2,
+  "engine/schedules/state/overlap.ts": 1,
   "engine/state/snapshot/snapshot-records.ts": 1,
   "engine/state/store/expired-jobs.ts": 6,
   "engine/state/store/rerun-index.ts": 7,

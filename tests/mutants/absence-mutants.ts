@@ -3,7 +3,7 @@ import type { Edit, Mutant } from "./mutant.ts";
 const EXAMPLES = "tests/lineage/absences/examples.test.ts";
 const HISTORIES = "tests/lineage/absences/histories.test.ts";
 const ABSENCES = "engine/leader/schedules/absences.ts";
-const DEFERRED = "engine/state/schedules/deferred-times.ts";
+const DEFERRED = "engine/schedules/state/deferred-times.ts";
 
 const mutant = (
   id: string,
@@ -26,7 +26,7 @@ export const ABSENCE_MUTANTS: readonly Mutant[] = [
   }),
   mutant("AB2", "a deferred time is never stuck", {
     tests: EXAMPLES,
-    file: "engine/state/alerts/waiting-times.ts",
+    file: "engine/schedules/state/alerts/waiting-times.ts",
     find: "if (at === undefined) return;",
     replace: "return;",
   }),
@@ -38,7 +38,7 @@ export const ABSENCE_MUTANTS: readonly Mutant[] = [
   }),
   mutant("AB4", "a manual run passes a deferred time", {
     tests: EXAMPLES,
-    file: "engine/state/schedules/overlap-policy.ts",
+    file: "engine/schedules/state/overlap-policy.ts",
     find: "isBehindDeferred && !schedule.paused",
     replace: "false",
   }),

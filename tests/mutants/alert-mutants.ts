@@ -28,17 +28,17 @@ export const ALERT_MUTANTS: readonly Mutant[] = [
     replace: "if (false && isDeadlineMet(",
   }),
   mutant("AL4", "the cursor never advances", {
-    file: "engine/state/runs/conclude-run.ts",
+    file: "engine/schedules/state/runs/conclude-run.ts",
     find: "heldBy ? run : finishCarrying",
     replace: "true ? run : finishCarrying",
   }),
   mutant("AL5", "NL_PREVIOUS_AT never advances", {
-    file: "engine/state/runs/carry.ts",
+    file: "engine/schedules/state/runs/carry.ts",
     find: "if (!carries(definition)) return { previousAt };",
     replace: "if (!carries(definition)) return {};",
   }),
   mutant("AL6", "a held cursor raises no alert", {
-    file: "engine/state/alerts/owed-times.ts",
+    file: "engine/schedules/state/alerts/owed-times.ts",
     find: "heldCursor(view, schedule)",
     replace: "undefined",
   }),

@@ -1,11 +1,11 @@
 import type { Edit, Mutant } from "./mutant.ts";
 
-const CARRY = "engine/state/runs/carry.ts";
-const RUN_RESULT = "engine/state/runs/run-result.ts";
-const CONCLUDE = "engine/state/runs/conclude-run.ts";
-const NOTES = "engine/state/runs/run-notes.ts";
-const EMPTY_FLOW = "engine/state/runs/empty-flow.ts";
-const LAST_RUNS = "engine/state/retention/last-runs.ts";
+const CARRY = "engine/schedules/state/runs/carry.ts";
+const RUN_RESULT = "engine/schedules/state/runs/run-result.ts";
+const CONCLUDE = "engine/schedules/state/runs/conclude-run.ts";
+const NOTES = "engine/schedules/state/runs/run-notes.ts";
+const EMPTY_FLOW = "engine/schedules/state/runs/empty-flow.ts";
+const LAST_RUNS = "engine/schedules/state/retention/last-runs.ts";
 const DEADLINE = "engine/leader/schedules/deadline.ts";
 
 /** The tests for what the random histories cannot see, or seldom reach. */
@@ -93,32 +93,32 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
     replace: "if (outOfDate.length >= 0) return false;",
   }),
   mutant("C10", "a value is deleted while a run refers to it", {
-    file: "engine/state/runs/carried-value.ts",
+    file: "engine/schedules/state/runs/carried-value.ts",
     find: "state.index(SCHEDULED_RUN).refersTo(value.id) ||",
     replace: "",
   }),
   mutant("C11", "a value outlives the records of its runs", {
-    file: "engine/state/runs/put-run.ts",
+    file: "engine/schedules/state/runs/put-run.ts",
     find: "releaseValues(applying, historyKey(run), valueIdsOf(run));",
     replace: "",
   }),
   mutant("C12", "an empty run releases its dependent", {
-    file: "engine/state/schedules/needs-status.ts",
+    file: "engine/schedules/state/needs-status.ts",
     find: "if (isEmpty)",
     replace: "if (false)",
   }),
   mutant("C13", "an empty run hides the useful poll before it", {
-    file: "engine/state/schedules/needed-run.ts",
+    file: "engine/schedules/state/needed-run.ts",
     find: "last.at > followedAt",
     replace: "false",
   }),
   mutant("C14", "a useful poll releases its dependent again", {
-    file: "engine/state/schedules/needed-run.ts",
+    file: "engine/schedules/state/needed-run.ts",
     find: " && last.at > followedAt",
     replace: "",
   }),
   mutant("C15", "a run with other parameter values is a success", {
-    file: "engine/state/runs/run-state.ts",
+    file: "engine/schedules/state/runs/run-state.ts",
     find: "hasDoneWork(run) && run.hasOwnValues !== true",
     replace: "hasDoneWork(run)",
   }),
@@ -159,7 +159,7 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
     replace: "undefined",
   }),
   mutant("C28", "a backfill receives a cursor from after its time", {
-    file: "engine/state/runs/backfill-cursor.ts",
+    file: "engine/schedules/state/runs/backfill-cursor.ts",
     find: "precedingCursor(view, key, at) :",
     replace: "earlier(view, present.valueId) :",
   }),
@@ -189,7 +189,7 @@ export const CARRY_MUTANTS: readonly Mutant[] = [
     replace: "isSuccessful(outcome)",
   }),
   mutant("C35", "a dependent stays stuck after later polls have caught up", {
-    file: "engine/state/schedules/needed-run.ts",
+    file: "engine/schedules/state/needed-run.ts",
     find: "lastPolledAt(view, needed) <= run.at",
     replace: "true",
   }),

@@ -95,7 +95,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     detectedBy: "keep",
     edits: [
       {
-        file: "engine/state/alerts/keep-alert.ts",
+        file: "engine/schedules/state/alerts/keep-alert.ts",
         find: "active === undefined || reportsLoss",
         replace: "active === undefined",
       },

@@ -1,6 +1,6 @@
 import type { Edit, Mutant } from "./mutant.ts";
 
-const RUNS = "engine/state/runs";
+const RUNS = "engine/schedules/state/runs";
 
 const mutant = (id: string, what: string, edit: Edit): Mutant => ({
   id,
@@ -44,7 +44,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
     replace: "periods.getOrInsertComputed(schedule.timezone, periodIn)",
   }),
   mutant("H7", "renaming a needed schedule starts the runs that wait for it", {
-    file: "engine/state/schedules/needs-status.ts",
+    file: "engine/schedules/state/needs-status.ts",
     find: ".concat(addedNeeds(view, schedule, run))",
     replace: "",
   }),
@@ -54,7 +54,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
     replace: "",
   }),
   mutant("H9", "the last runs of a schedule expire like other jobs", {
-    file: "engine/state/retention/retention-rule.ts",
+    file: "engine/schedules/state/retention/retention-rule.ts",
     find: "settings.keepsLastRuns ? schedule : undefined",
     replace: "undefined",
   }),

@@ -94,7 +94,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   {
     id: "N14",
     what: "an instant of a schedule is proposed until it is decided, and each proposal starts it",
-    detectedBy: { tests: "engine/state/schedules/schedule-commands.test.ts" },
+    detectedBy: { tests: "engine/schedules/state/schedule-commands.test.ts" },
     edits: [
       {
         file: "engine/leader/schedules/fire-schedules.ts",
@@ -102,7 +102,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
         replace: "else",
       },
       {
-        file: "engine/state/schedules/fire-schedule.ts",
+        file: "engine/schedules/state/fire-schedule.ts",
         find: "? instant > schedule.lastAt",
         replace: "? true",
       },
@@ -119,7 +119,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
         replace: "",
       },
       {
-        file: "engine/state/schedules/advance-backfill.ts",
+        file: "engine/schedules/state/advance-backfill.ts",
         find: " && instant === backfill.nextAt",
         replace: "",
       },
@@ -168,7 +168,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     replace: "this.#plan()",
   }),
   node("N51", "the alerts of a removed schedule never end", {
-    file: "engine/state/alerts/watch-schedule.ts",
+    file: "engine/schedules/state/alerts/watch-schedule.ts",
     find: "of healthOf(state, name, at).alerts)",
     replace: "of healthOf(state, name, at).alerts.slice(0, 0))",
   }),

@@ -1,12 +1,12 @@
 import type { Mutant } from "./mutant.ts";
 
 const DUE_ALERTS = "engine/leader/schedules/due-alerts.ts";
-const WAITING = "engine/state/alerts/waiting-times.ts";
-const JOBS = "engine/state/alerts/overdue-jobs.ts";
-const GRACES = "engine/state/alerts/graces.ts";
-const DROPPED = "engine/state/alerts/dropped-times.ts";
+const WAITING = "engine/schedules/state/alerts/waiting-times.ts";
+const JOBS = "engine/schedules/state/alerts/overdue-jobs.ts";
+const GRACES = "engine/schedules/state/alerts/graces.ts";
+const DROPPED = "engine/schedules/state/alerts/dropped-times.ts";
 const STUCK = "engine/leader/schedules/stuck-alert.ts";
-const OVERDUE = "engine/state/alerts/overdue-times.ts";
+const OVERDUE = "engine/schedules/state/alerts/overdue-times.ts";
 
 const mutant = (
   id: string,

@@ -1,7 +1,7 @@
 import type { Edit, Mutant } from "./mutant.ts";
 
-const STATUS = "engine/state/schedules/needs-status.ts";
-const DELIVERY = "engine/state/schedules/start-delivery.ts";
+const STATUS = "engine/schedules/state/needs-status.ts";
+const DELIVERY = "engine/schedules/state/start-delivery.ts";
 
 const trigger = (id: string, what: string, edit: Edit): Mutant => ({
   id,
@@ -28,7 +28,7 @@ export const TRIGGER_MUTANTS: readonly Mutant[] = [
     replace: 'if (state === "failed") return { kind: "skipped"',
   }),
   trigger("TR3", "a needed time that is not decided yet counts as missed", {
-    file: "engine/state/schedules/needed-run.ts",
+    file: "engine/schedules/state/needed-run.ts",
     find: 'if (at > needed.lastAt) return "waiting";',
     replace: "",
   }),
@@ -54,7 +54,7 @@ export const TRIGGER_MUTANTS: readonly Mutant[] = [
     replace: "0;",
   }),
   zone("ZN3", "a firing does not store the next wall time", {
-    file: "engine/state/schedules/fire-schedule.ts",
+    file: "engine/schedules/state/fire-schedule.ts",
     find: "nextAt, nextWall: command.nextWall };",
     replace: "nextAt };",
   }),

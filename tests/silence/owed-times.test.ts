@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { pauseSchedule } from "../../engine/api/schedules/pause-schedule.ts";
 import { LIMITS } from "../../engine/model/limits.ts";
-import { SCHEDULE } from "../../engine/state/schedules/schedule.ts";
+import { SCHEDULE } from "../../engine/schedules/state/schedule.ts";
 import { job } from "../../engine/state/testing/test-cluster.ts";
 import { EVERY_INTERVAL, Laptop, time } from "../lineage/absences/laptop.ts";
 import { ALICE } from "../lineage/api-cluster.ts";

@@ -3,6 +3,7 @@ import type { JobSpec } from "../../engine/model/job-spec.ts";
 import type { ConfState, Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
 import type { Applied } from "../../engine/replica/replica.ts";
 import type { Plan } from "../../engine/scheduler/plan.ts";
+import type { Schedule } from "../../engine/schedules/state/schedule.ts";
 import type {
   AttemptState,
   ClusterView,
@@ -10,7 +11,6 @@ import type {
   JobState,
   NodeRecord,
 } from "../../engine/state/cluster-state.ts";
-import type { Schedule } from "../../engine/state/schedules/schedule.ts";
 import type { SimDisk } from "./world/disk.ts";
 import type { ChainedJob } from "./world/log-image.ts";
 

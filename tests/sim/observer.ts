@@ -3,6 +3,7 @@ import { LIMITS } from "../../engine/model/limits.ts";
 import type { Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
 import type { Applied } from "../../engine/replica/replica.ts";
 import type { Plan } from "../../engine/scheduler/plan.ts";
+import { SCHEDULE } from "../../engine/schedules/state/schedule.ts";
 import type {
   Attempt,
   AttemptState,
@@ -14,7 +15,6 @@ import type {
 import type { Fact } from "../../engine/state/fact.ts";
 import { isElement } from "../../engine/state/jobs/job-kinds.ts";
 import { specOf } from "../../engine/state/jobs/spec-of.ts";
-import { SCHEDULE } from "../../engine/state/schedules/schedule.ts";
 import { firingsOf } from "../../engine/state/testing/test-schedule.ts";
 import {
   type Acked,

@@ -1,10 +1,10 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
+import { sharingTeam } from "../../schedules/state/shared-schedule.ts";
 import type { Owned } from "../../security/ownership.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
-import { sharingTeam } from "../../state/schedules/shared-schedule.ts";
 import { authorOf, type Caller, mayUseByRole, sharedFor } from "../pipeline/caller.ts";
 import { permissionDenied } from "../pipeline/permission-denied.ts";
 import { inNameOf, isOwner, ownerName, type Submitter, startAsOwner } from "./as-owner.ts";

@@ -1,6 +1,6 @@
 import { ok } from "../../lib/result.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
 import { withView } from "../operations/handler.ts";
 

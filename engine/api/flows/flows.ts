@@ -3,6 +3,15 @@ import { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
+import { isEmptyFlow } from "../../schedules/state/runs/empty-flow.ts";
+import {
+  hasEmptyRuns,
+  isOfEmptyRun,
+  lastStoredWork,
+} from "../../schedules/state/runs/read-runs.ts";
+import { zoneOfJob } from "../../schedules/state/runs/recorded-time.ts";
+import { changesOfFlow } from "../../schedules/state/runs/run-changes.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import {
   DELETED_FLOW,
@@ -21,11 +30,6 @@ import { specOf } from "../../state/jobs/spec-of.ts";
 import { isPartialRerun, lastFlow } from "../../state/lineage/flow-chain.ts";
 import { flowOutcome } from "../../state/lineage/flow-outcome.ts";
 import { stepRuns } from "../../state/lineage/latest-runs.ts";
-import { isEmptyFlow } from "../../state/runs/empty-flow.ts";
-import { hasEmptyRuns, isOfEmptyRun, lastStoredWork } from "../../state/runs/read-runs.ts";
-import { zoneOfJob } from "../../state/runs/recorded-time.ts";
-import { changesOfFlow } from "../../state/runs/run-changes.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { isOwner } from "../access/as-owner.ts";
 import { jobMessage } from "../jobs/job-message.ts";
 import { maySeeValues, redactJob } from "../jobs/redact-job.ts";

@@ -1,7 +1,7 @@
 import { undecidedInstant } from "../../schedules/calendar/planned-time.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
 import { activeMillis } from "../../state/cluster/pause.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
 
 const LONG_WAIT_MILLIS = 5 * 60_000;
 /** Shorter delays of a job or a schedule are not reported. */

@@ -7,9 +7,9 @@ import type {
 import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { ScheduleAlert } from "../../../proto/gen/nl/v1/schedules.ts";
 import { utcTime } from "../../lib/time/local-time.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/jobs/job-kinds.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { isCurrentFailure } from "../reruns/latest-row.ts";
 import { healthMessage } from "../schedules/alerts.ts";
 import { durationOf, isArray, spansOf, waitingSince, wasLeftOut } from "./job-times.ts";

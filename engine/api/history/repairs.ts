@@ -1,9 +1,9 @@
+import { isRunReplaced, runForJob } from "../../schedules/state/runs/read-runs.ts";
+import { allJobsOf } from "../../schedules/state/runs/run-jobs.ts";
+import type { ScheduledRun } from "../../schedules/state/runs/scheduled-run.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/jobs/job-kinds.ts";
 import { newerRun, ownRuns } from "../../state/lineage/latest-runs.ts";
-import { isRunReplaced, runForJob } from "../../state/runs/read-runs.ts";
-import { allJobsOf } from "../../state/runs/run-jobs.ts";
-import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
 import { wasStoppedByTimeout } from "../reruns/latest-row.ts";
 
 /** Whether a job or an element has failed, and a rerun or backfill of its work has completed. */

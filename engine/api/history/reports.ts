@@ -9,9 +9,9 @@ import {
   SCHEDULE_STATES,
 } from "../../schedules/model/schedule-state.ts";
 import { SCHEDULE_STATUSES } from "../../schedules/model/schedule-status.ts";
+import { unknownSchedule } from "../../schedules/state/rejection.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { unknownSchedule } from "../../state/schedules/rejection.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { findFlow } from "../flows/flows.ts";
 import { jobSummaryMessage } from "../jobs/job-message.ts";
 import { maySeeItems, redactJob, valuesSince } from "../jobs/redact-job.ts";

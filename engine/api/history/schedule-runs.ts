@@ -6,13 +6,13 @@ import type {
 import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
 import { keepsFiles } from "../../model/files/outputs.ts";
 import type { JobId } from "../../model/ids.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { retriesOf } from "../../state/jobs/run-times.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
 import { type HistoryPage, scheduleHistory } from "../schedules/schedule-history.ts";
 import { displayState, durationOf, isArray } from "./job-times.ts";
 import { mapInSlices, type Sliced } from "./slices.ts";

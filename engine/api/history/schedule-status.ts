@@ -1,11 +1,11 @@
 import { formatDuration } from "../../lib/time/format-duration.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
 import { isAboutTime, type ScheduleStatus } from "../../schedules/model/schedule-status.ts";
+import { lastSuccess } from "../../schedules/state/runs/read-runs.ts";
+import { jobsOfRun } from "../../schedules/state/runs/run-jobs.ts";
+import type { ScheduledRun } from "../../schedules/state/runs/scheduled-run.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { lastSuccess } from "../../state/runs/read-runs.ts";
-import { jobsOfRun } from "../../state/runs/run-jobs.ts";
-import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
 import { healthMessage } from "../schedules/alerts.ts";
 import { pastFailure } from "../schedules/past-failures.ts";
 import { awaitsResume } from "../schedules/queued-run.ts";

@@ -1,4 +1,6 @@
 import type { JobId } from "../../model/ids.ts";
+import { runForJob } from "../../schedules/state/runs/read-runs.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { type Flow, flowById } from "../../state/flows/flow.ts";
 import { isElement } from "../../state/jobs/job-kinds.ts";
@@ -9,8 +11,6 @@ import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { flowOutcome, flowState } from "../../state/lineage/flow-outcome.ts";
 import { currentFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
 import { isRerun } from "../../state/lineage/run.ts";
-import { runForJob } from "../../state/runs/read-runs.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { flowFailure } from "../reruns/failed-run.ts";
 import { jobOrigin } from "../reruns/latest-row.ts";
 import { outlastsLaterRuns } from "../schedules/past-failures.ts";

@@ -1,9 +1,9 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { SPEC_FILES_BYTES_MAX } from "../../model/job-spec.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
 
 /** Every job of a run stores a copy of the body, so a delivery can cost 100 times its size. */
 

@@ -4,6 +4,7 @@ import { type ErrorCode, type NlError, nlError } from "../../model/error-code.ts
 import type { NodeId } from "../../model/ids.ts";
 import { isSharedOperation } from "../../model/users/shared-operations.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
 import type { Principal } from "../../security/identity.ts";
 import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
 import { matchesRecord } from "../../security/personal-binding.ts";
@@ -13,7 +14,6 @@ import { wasRemoved } from "../../state/cluster/worker-names.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { outlastsDrain } from "../../state/jobs/attempts/restart-rules.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
 import { permissionDenied } from "./permission-denied.ts";
 
 /** The caller's identity and deadline. */

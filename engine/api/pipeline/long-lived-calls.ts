@@ -1,10 +1,10 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { formatPrincipal } from "../../security/identity.ts";
 import type { Owned } from "../../security/ownership.ts";
 import type { Fact } from "../../state/fact.ts";
 import { ACCESS_KINDS } from "../../state/record-kinds.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import type { WatchSink } from "../watch/subscriber.ts";
 import type { WatchSession } from "../watch/watch-hub.ts";
 import { admitAfterAll, auditDenial, authorize, reauthorize } from "./admit-caller.ts";

@@ -1,10 +1,10 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
+import { sharedSchedule } from "../../schedules/state/shared-schedule.ts";
 import { credentialOf } from "../../security/presented-credential.ts";
 import { CREDENTIAL, type TeamMember } from "../../state/access/credential.ts";
 import { teamOf, teamsWith } from "../../state/access/team.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { sharedSchedule } from "../../state/schedules/shared-schedule.ts";
 import type { Caller } from "./caller.ts";
 
 /** The member behind a team's credential, whether or not it is still valid. */

@@ -1,9 +1,9 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { USER_LIMITS } from "../../model/users/user-limits.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { CommandBody } from "../../state/command.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { SECRET } from "../../state/secrets/secret.ts";
 import type { Shared } from "../../state/stored-owner.ts";
 import { TEMPLATE } from "../../state/templates/template.ts";

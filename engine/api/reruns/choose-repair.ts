@@ -1,11 +1,11 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { keepsFiles, OLDER_FILES_REASON } from "../../model/files/outputs.ts";
+import { isOvertaken } from "../../schedules/state/runs/overtaken-run.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { currentFlow } from "../../state/lineage/latest-runs.ts";
-import { isOvertaken } from "../../state/runs/overtaken-run.ts";
 import { type Choice, chooseSteps, type StepSelection, type WantedStep } from "./choose-steps.ts";
 import { type EarlierStep, earlierSteps } from "./earlier-steps.ts";
 import { olderInputs, olderRows, unrepeatableStep } from "./rerun-errors.ts";

@@ -1,11 +1,11 @@
 import type { JobStanding, OutOfDate } from "../../../proto/gen/nl/v1/jobs.ts";
+import { changesOfJob } from "../../schedules/state/runs/run-changes.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { familyOf, memberOf } from "../../state/lineage/find-lineage.ts";
 import { isDue, type StepOutcome, stepOf } from "../../state/lineage/flow-outcome.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
 import { type Run, shapeOf } from "../../state/lineage/run.ts";
 import { perState } from "../../state/per-state.ts";
-import { changesOfJob } from "../../state/runs/run-changes.ts";
 
 /** A list needs it for each job of a flow. */
 const jobCounts = perState(() => new Map<string, number>());

@@ -1,4 +1,6 @@
 import type { Job as JobMessage, JobOrigin } from "../../../proto/gen/nl/v1/jobs.ts";
+import { isRunReplaced } from "../../schedules/state/runs/read-runs.ts";
+import { zoneOfJob } from "../../schedules/state/runs/recorded-time.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -7,8 +9,6 @@ import { firstFlowId } from "../../state/lineage/flow-chain.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
 import { newerRun, originalFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
 import { isRerun } from "../../state/lineage/run.ts";
-import { isRunReplaced } from "../../state/runs/read-runs.ts";
-import { zoneOfJob } from "../../state/runs/recorded-time.ts";
 
 /** What a table row needs in order to show only the latest run of each job, grouped by run. */
 export function latestRow(view: ClusterView, job: Job): Partial<JobMessage> {

@@ -1,10 +1,10 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { currentCommand } from "../../model/notes/run-changes.ts";
+import { changesOfFlow, hasPresentDefinition } from "../../schedules/state/runs/run-changes.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
+import { scheduledSpecs } from "../../schedules/state/start-run.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { stepOf } from "../../state/lineage/flow-outcome.ts";
-import { changesOfFlow, hasPresentDefinition } from "../../state/runs/run-changes.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
-import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { ownerName } from "../access/as-owner.ts";
 import { needsSuccess } from "../approvals/missing-approval.ts";
 import type { Caller } from "../pipeline/caller.ts";

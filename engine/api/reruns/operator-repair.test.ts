@@ -4,7 +4,7 @@ import type { GrpcClient } from "../../client/grpc-client.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { TYPE_LABEL } from "../../model/jobs/template-labels.ts";
 import { scheduleToMessage } from "../../schedules/model/schedule-message.ts";
-import { changesOfJob } from "../../state/runs/run-changes.ts";
+import { changesOfJob } from "../../schedules/state/runs/run-changes.ts";
 import { RecordedSchedule } from "../../state/testing/recorded-schedule.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 import { scheduleOf } from "../testing/user-objects.ts";

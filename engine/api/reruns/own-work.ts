@@ -1,18 +1,18 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import type { Flow } from "../../state/flows/flow.ts";
-import { decodeSpec, encodeSpec } from "../../state/jobs/spec-codec.ts";
-import { memberOf } from "../../state/lineage/find-lineage.ts";
 import {
   changedSteps,
   deletedRerun,
   isDefinedWork,
   isOwnWork,
-} from "../../state/runs/own-definition.ts";
-import { isRunReplaced, runForJob } from "../../state/runs/read-runs.ts";
-import type { ScheduledRun } from "../../state/runs/scheduled-run.ts";
+} from "../../schedules/state/runs/own-definition.ts";
+import { isRunReplaced, runForJob } from "../../schedules/state/runs/read-runs.ts";
+import type { ScheduledRun } from "../../schedules/state/runs/scheduled-run.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import type { Flow } from "../../state/flows/flow.ts";
+import { decodeSpec, encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { memberOf } from "../../state/lineage/find-lineage.ts";
 import type { Choice, WantedStep } from "./choose-steps.ts";
 
 /**

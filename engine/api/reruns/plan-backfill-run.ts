@@ -1,13 +1,13 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { localTime } from "../../lib/time/local-time.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
+import type { BackfillRun, PlanBackfillRun } from "../../schedules/state/backfill-steps.ts";
+import { runAt } from "../../schedules/state/runs/read-runs.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
+import { scheduledSpecs } from "../../schedules/state/start-run.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
-import { runAt } from "../../state/runs/read-runs.ts";
-import type { BackfillRun, PlanBackfillRun } from "../../state/schedules/backfill-steps.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
-import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 import { rejectEntrySize } from "../flows/propose-flow.ts";
 import { type Plan, planRerun } from "./plan-rerun.ts";
 

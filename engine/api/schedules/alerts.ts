@@ -9,12 +9,12 @@ import {
   healthOf,
   SCHEDULE_HEALTH,
   type ScheduleHealth,
-} from "../../state/alerts/schedule-health.ts";
+} from "../../schedules/state/alerts/schedule-health.ts";
+import { leftoversOf } from "../../schedules/state/deprecated/leftover-remarks.ts";
+import { runsBefore } from "../../schedules/state/runs/read-runs.ts";
+import { hasStarted } from "../../schedules/state/runs/run-state.ts";
+import { SCHEDULE, type Schedule } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { leftoversOf } from "../../state/deprecated/leftover-remarks.ts";
-import { runsBefore } from "../../state/runs/read-runs.ts";
-import { hasStarted } from "../../state/runs/run-state.ts";
-import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { dateOfRun } from "./find-run.ts";
 import { stuckDetail } from "./waiting-run.ts";
 

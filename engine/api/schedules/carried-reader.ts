@@ -1,8 +1,8 @@
 import type { JobId } from "../../model/ids.ts";
 import { REDACTED } from "../../model/jobs/redacted.ts";
+import { CARRIED_VALUE, valueId } from "../../schedules/state/runs/carried-value.ts";
+import { SCHEDULE, type Schedule } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { CARRIED_VALUE, valueId } from "../../state/runs/carried-value.ts";
-import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { SECRET, type Secret } from "../../state/secrets/secret.ts";
 import { isOwner } from "../access/as-owner.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";

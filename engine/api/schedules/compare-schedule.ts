@@ -8,12 +8,12 @@ import { sourceFields } from "../../records/schedule-definition.ts";
 import type { SourceRecord } from "../../records/schedule-schema.ts";
 import { changedOptions } from "../../schedules/model/schedule-options.ts";
 import { changedTriggers } from "../../schedules/model/triggers.ts";
+import { declaredTiming, hasOutdatedTimes } from "../../schedules/state/needs-graph.ts";
+import { optionsOf, type PutSchedule } from "../../schedules/state/put-schedule.ts";
+import { SCHEDULE, type Schedule, type ScheduledJob } from "../../schedules/state/schedule.ts";
 import { isSameWork } from "../../state/access/is-same-work.ts";
 import { type Mark, markOf, strongestMark } from "../../state/access/restricted-spec.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { declaredTiming, hasOutdatedTimes } from "../../state/schedules/needs-graph.ts";
-import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.ts";
-import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedules/schedule.ts";
 import { comparable, onlyLacksLabel } from "../legacy/caller-label.ts";
 
 /** What the command would change. `author` owns the schedule afterwards. */

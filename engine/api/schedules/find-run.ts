@@ -8,22 +8,22 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
 import { OTHER_RUN_TEXT } from "../../model/notes/run-changes.ts";
 import { newerFilesText } from "../../schedules/model/run-remarks.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
-import { flowById } from "../../state/flows/flow.ts";
 import {
   lastStoredWork,
   lastSuccess,
   runAt,
   runsBefore,
   timeBefore,
-} from "../../state/runs/read-runs.ts";
-import { zoneOfRun } from "../../state/runs/recorded-time.ts";
-import { historyOf, presentSchedule } from "../../state/runs/run-history.ts";
-import { allJobsOf, jobsOfRun } from "../../state/runs/run-jobs.ts";
-import { hasStarted } from "../../state/runs/run-state.ts";
-import { SCHEDULED_RUN, type ScheduledRun } from "../../state/runs/scheduled-run.ts";
-import { SHIFT_MILLIS_MAX } from "../../state/runs/wall-times.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
+} from "../../schedules/state/runs/read-runs.ts";
+import { zoneOfRun } from "../../schedules/state/runs/recorded-time.ts";
+import { historyOf, presentSchedule } from "../../schedules/state/runs/run-history.ts";
+import { allJobsOf, jobsOfRun } from "../../schedules/state/runs/run-jobs.ts";
+import { hasStarted } from "../../schedules/state/runs/run-state.ts";
+import { SCHEDULED_RUN, type ScheduledRun } from "../../schedules/state/runs/scheduled-run.ts";
+import { SHIFT_MILLIS_MAX } from "../../schedules/state/runs/wall-times.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { flowById } from "../../state/flows/flow.ts";
 
 /** What is needed to find the runs of a schedule, also of one that was removed. */
 export type RunSource = Pick<Schedule, "id" | "createdIndex" | "timezone">;

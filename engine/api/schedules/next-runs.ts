@@ -1,7 +1,7 @@
 import type { NextRun } from "../../../proto/gen/nl/v1/schedules.ts";
 import { undecidedInstant } from "../../schedules/calendar/planned-time.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { TopList } from "../history/top-list.ts";
 
 /** The schedules that start next, soonest first. A time that has passed is late instead. */

@@ -1,9 +1,9 @@
+import type { Backfill } from "../../schedules/state/backfill.ts";
+import { isBeforeRecords, runAt } from "../../schedules/state/runs/read-runs.ts";
+import { allJobsOf } from "../../schedules/state/runs/run-jobs.ts";
+import { SCHEDULED_RUN, type ScheduledRun } from "../../schedules/state/runs/scheduled-run.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { isBeforeRecords, runAt } from "../../state/runs/read-runs.ts";
-import { allJobsOf } from "../../state/runs/run-jobs.ts";
-import { SCHEDULED_RUN, type ScheduledRun } from "../../state/runs/scheduled-run.ts";
-import type { Backfill } from "../../state/schedules/backfill.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
 import { mayFailRun } from "../history/failed-jobs.ts";
 
 /** Limit on the records that are searched for a failure whose jobs are stored. */

@@ -2,8 +2,8 @@ import { expect, test } from "bun:test";
 import { ScheduleDefinition } from "../../../proto/gen/nl/v1/schedules.ts";
 import { plainSpec } from "../../documents/jobs/plain-spec.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
 import { preserveJobFields } from "./preserve-job-fields.ts";
 
 test.each([

@@ -5,8 +5,8 @@ import { OLDEST_LEVEL } from "../../model/feature-level.ts";
 import { NEWER_FIELDS, valueIn, withValue } from "../../model/job-fields/field-list.ts";
 import { isSet } from "../../model/job-fields/spec-defaults.ts";
 import { specFromMessage } from "../../model/wire/spec-message.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
-import { scheduledSpecs } from "../../state/schedules/start-run.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
+import { scheduledSpecs } from "../../schedules/state/start-run.ts";
 import { droppedOption } from "../jobs/reject-dropped-field.ts";
 
 /**

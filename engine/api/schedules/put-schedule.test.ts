@@ -6,7 +6,7 @@ import { OLDEST_LEVEL } from "../../model/feature-level.ts";
 import * as removedFields from "../../model/jobs/removed-fields.ts";
 import { readSchedule } from "../../schedules/documents/read-schedule.ts";
 import { parseSchedule } from "../../schedules/documents/schedule-document.ts";
-import { NeedsIndex } from "../../state/schedules/needs-index.ts";
+import { NeedsIndex } from "../../schedules/state/needs-index.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 
 let cluster: LiveCluster;

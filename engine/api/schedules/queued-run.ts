@@ -1,6 +1,6 @@
+import { isAway } from "../../schedules/state/absence.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { isAway } from "../../state/schedules/absence.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
 
 const AWAITED_RESUME = "the schedule to be resumed";
 

@@ -9,11 +9,11 @@ import {
   scheduleErrors,
   stepFacts,
 } from "../../schedules/documents/schedule-errors.ts";
+import { declaredTiming, ownDependents } from "../../schedules/state/needs-graph.ts";
+import { optionsOf, type PutSchedule } from "../../schedules/state/put-schedule.ts";
+import { SCHEDULE, type ScheduledJob } from "../../schedules/state/schedule.ts";
+import { scheduledSpecs } from "../../schedules/state/start-run.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { declaredTiming, ownDependents } from "../../state/schedules/needs-graph.ts";
-import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.ts";
-import { SCHEDULE, type ScheduledJob } from "../../state/schedules/schedule.ts";
-import { scheduledSpecs } from "../../state/schedules/start-run.ts";
 
 type Put = {
   readonly request: Pick<PutScheduleRequest, "restores" | "dryRun" | "planned" | "revised">;

@@ -1,8 +1,8 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { LIMITS } from "../../model/limits.ts";
+import type { PutSchedule } from "../../schedules/state/put-schedule.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 
 /** Rejects a new number of runs that could not be kept. */
 export function rejectKeep(view: ClusterView, { name, order }: PutSchedule): NlError | null {

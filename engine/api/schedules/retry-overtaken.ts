@@ -1,6 +1,6 @@
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { NlError } from "../../model/error-code.ts";
+import { SCHEDULE, type Schedule } from "../../schedules/state/schedule.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
-import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import { actorOf, type Caller, mayUse, sharedFor } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 

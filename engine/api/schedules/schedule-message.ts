@@ -11,17 +11,17 @@ import { whenToWire, zonedFromWire } from "../../schedules/model/schedule-messag
 import { optionsToWire } from "../../schedules/model/schedule-options.ts";
 import { keptZone, takesZone } from "../../schedules/model/schedule-zone.ts";
 import { hasTriggers, triggersToWire } from "../../schedules/model/triggers.ts";
-import { ownerRights } from "../../state/access/owner-rights.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
-import { BACKFILL } from "../../state/schedules/backfill.ts";
-import { declaredTiming } from "../../state/schedules/needs-graph.ts";
-import { optionsOf, type PutSchedule } from "../../state/schedules/put-schedule.ts";
+import { BACKFILL } from "../../schedules/state/backfill.ts";
+import { declaredTiming } from "../../schedules/state/needs-graph.ts";
+import { optionsOf, type PutSchedule } from "../../schedules/state/put-schedule.ts";
 import {
   SCHEDULE,
   type Schedule,
   type ScheduledJob,
   type ScheduleSpec,
-} from "../../state/schedules/schedule.ts";
+} from "../../schedules/state/schedule.ts";
+import { ownerRights } from "../../state/access/owner-rights.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
 import { defaultsFor } from "../defaults/fill-defaults.ts";
 import { specWithoutCommand, specWithoutSecrets } from "../jobs/job-message.ts";
 import { withoutDefault } from "../templates/template-values.ts";

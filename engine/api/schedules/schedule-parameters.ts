@@ -4,7 +4,7 @@ import { placedError } from "../../documents/templates/typed-jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { scheduleToMessage } from "../../schedules/model/schedule-message.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
 import { parameterMessage } from "../templates/template-values.ts";
 
 type Rendered = Pick<DefinitionMessage, "jobs"> & Pick<Schedule, "parameters">;

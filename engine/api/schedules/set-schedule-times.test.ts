@@ -8,9 +8,9 @@ import {
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { readSchedule } from "../../schedules/documents/read-schedule.ts";
 import { scheduleToMessage } from "../../schedules/model/schedule-message.ts";
+import type { PutSchedule } from "../../schedules/state/put-schedule.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { Role } from "../../security/identity.ts";
-import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { value } from "../testing/live-cluster.ts";
 import { SharingWorld } from "../testing/sharing-world.ts";
 

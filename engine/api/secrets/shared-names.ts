@@ -1,11 +1,11 @@
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { secretsOfTarget } from "../../model/job-spec.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { roleOfUser } from "../../state/access/role-of-user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { NODE_RECEIVER } from "../../state/events/node-receiver.ts";
 import { DEFAULT_RECEIVERS } from "../../state/notifications/default-receivers.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { SECRET, type Secret } from "../../state/secrets/secret.ts";
 import { isOwner, ownerName } from "../access/as-owner.ts";
 import { validityOf } from "../access/validity.ts";

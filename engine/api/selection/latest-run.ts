@@ -1,10 +1,10 @@
 import type { GetRunResponse } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
+import { notEmptyRunsBefore } from "../../schedules/state/runs/read-runs.ts";
+import { hasStarted } from "../../schedules/state/runs/run-state.ts";
+import { SCHEDULE, type Schedule } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { notEmptyRunsBefore } from "../../state/runs/read-runs.ts";
-import { hasStarted } from "../../state/runs/run-state.ts";
-import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
 import type { ViewCall } from "../operations/handler.ts";
 import { lastTime, waitingTimes } from "../schedules/find-run.ts";
 import { describeRun } from "../schedules/get-run.ts";

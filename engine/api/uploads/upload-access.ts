@@ -1,12 +1,12 @@
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { recentDefinitions } from "../../schedules/state/changes/schedule-change.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { CommandBody, SubmittedJob } from "../../state/command.ts";
 import { repeatedJob } from "../../state/lineage/find-lineage.ts";
-import { recentDefinitions } from "../../state/schedules/changes/schedule-change.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import {
   blobsOf,
   blobsOfRecord,

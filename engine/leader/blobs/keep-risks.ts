@@ -3,7 +3,7 @@ import { keptBytes, protectedBytes } from "../../model/disk/kept-order.ts";
 import { schedulesAtRisk } from "../../model/disk/plan-store.ts";
 import type { StoreLimit } from "../../model/disk/store-items.ts";
 import type { NodeId } from "../../model/ids.ts";
-import { healthOf } from "../../state/alerts/schedule-health.ts";
+import { healthOf } from "../../schedules/state/alerts/schedule-health.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import type { KeepNote } from "../../state/blobs/keep-note.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

@@ -1,8 +1,8 @@
 import type { BlobId, Holder } from "../../model/blobs/blob-id.ts";
+import { keptTest, type RetentionInput } from "../../schedules/state/retention/retention-rule.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { sourceName, sourceOf } from "../../state/jobs/job-source.ts";
-import { keptTest, type RetentionInput } from "../../state/retention/retention-rule.ts";
 import { jobOfBlob } from "./holdings.ts";
 
 /** Blobs of each tier that are examined for one report. */

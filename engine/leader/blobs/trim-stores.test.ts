@@ -4,14 +4,14 @@ import { blobHash, OBJECT_STORE, uploadBlob } from "../../model/blobs/blob-id.ts
 import { type BlobOrders, type BlobReport, noChanges } from "../../model/blobs/blob-sync.ts";
 import { attemptId, type Index, type UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { healthOf } from "../../state/alerts/schedule-health.ts";
+import { healthOf } from "../../schedules/state/alerts/schedule-health.ts";
+import { SCHEDULED_RUN } from "../../schedules/state/runs/scheduled-run.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
 import { storeShortage } from "../../state/blobs/store-shortage.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
-import { SCHEDULED_RUN } from "../../state/runs/scheduled-run.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { blobId, MIB } from "../../state/testing/stored-data.ts";
 import { job, node, reportOf, specWith } from "../../state/testing/test-cluster.ts";
 import { putNightly } from "../../state/testing/test-schedule.ts";

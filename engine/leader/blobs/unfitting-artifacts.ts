@@ -1,10 +1,10 @@
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { admits } from "../../model/disk/new-artifacts.ts";
 import type { StoreLimit } from "../../model/disk/store-items.ts";
+import { keptTest } from "../../schedules/state/retention/retention-rule.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
 import { sourceOf } from "../../state/jobs/job-source.ts";
-import { keptTest } from "../../state/retention/retention-rule.ts";
 import { jobOfBlob } from "./holdings.ts";
 import { readStore, type StoreInput } from "./read-store.ts";
 

@@ -9,7 +9,7 @@ import { ISSUER_DEFAULTS } from "../../model/node/issuer-settings.ts";
 import type { Losses, MachineLoss } from "../../model/node/losses.ts";
 import type { NodeConfig } from "../../model/node/node-config.ts";
 import { settingsLabels } from "../../model/node/server-settings.ts";
-import type { ScheduleSpec } from "../../state/schedules/schedule.ts";
+import type { ScheduleSpec } from "../../schedules/state/schedule.ts";
 import { addPersonalWorker } from "../../state/testing/personal-worker.ts";
 import { blobId } from "../../state/testing/stored-data.ts";
 import { joinCommands, workerInfo } from "../../state/testing/temporary-worker.ts";

@@ -9,8 +9,8 @@ import {
   settingDifferences,
 } from "../../model/node/server-settings.ts";
 import type { Service } from "../../model/node/shared-settings.ts";
+import type { RetentionInput } from "../../schedules/state/retention/retention-rule.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
-import type { RetentionInput } from "../../state/retention/retention-rule.ts";
 import { type Machine, Machines } from "./machines.ts";
 import { keptFilesWithOneCopy, type NamesByMachine, templatesWithOneCopy } from "./only-copies.ts";
 import { scheduleLosses } from "./schedule-losses.ts";

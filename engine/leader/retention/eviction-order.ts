@@ -1,13 +1,13 @@
-import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import type { JobSource } from "../../state/jobs/job-source.ts";
 import {
   emptyTest,
   hasKeep,
   keepingSchedule,
   lastRunsTest,
   unfinishedTimes,
-} from "../../state/retention/last-runs.ts";
-import { hasEmptyRuns, timeBefore } from "../../state/runs/read-runs.ts";
+} from "../../schedules/state/retention/last-runs.ts";
+import { hasEmptyRuns, timeBefore } from "../../schedules/state/runs/read-runs.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import type { JobSource } from "../../state/jobs/job-source.ts";
 
 /** Jobs or their data, grouped by source. All sizes have the same unit. */
 type Evictable<T> = {

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "bun:test";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { healthOf } from "../../state/alerts/schedule-health.ts";
+import { healthOf } from "../../schedules/state/alerts/schedule-health.ts";
+import { SCHEDULE, type Schedule, type ScheduleSpec } from "../../schedules/state/schedule.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { FLOW } from "../../state/flows/flow.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { NOTIFICATION } from "../../state/notifications/notification.ts";
-import { SCHEDULE, type Schedule, type ScheduleSpec } from "../../state/schedules/schedule.ts";
 import { blobId, MIB, StoredData } from "../../state/testing/stored-data.ts";
 import { job, node, specWith } from "../../state/testing/test-cluster.ts";
 import { submitSteps } from "../../state/testing/test-flow.ts";

@@ -3,10 +3,10 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { nearestInstant, nextInstant } from "../../schedules/calendar/instants.ts";
 import { plannedWall } from "../../schedules/calendar/planned-time.ts";
 import type { Timing } from "../../schedules/model/schedule.ts";
+import { withInheritedExcept } from "../../schedules/state/needs-graph.ts";
+import { movedWall, recordedTime } from "../../schedules/state/runs/recorded-time.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { movedWall, recordedTime } from "../../state/runs/recorded-time.ts";
-import { withInheritedExcept } from "../../state/schedules/needs-graph.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
 
 /** The times of a backfill are those of existing records, which other zone rules may have chosen. */
 

@@ -1,4 +1,4 @@
-import { needsMaintenance } from "../../state/runs/maintain-runs.ts";
+import { needsMaintenance } from "../../schedules/state/runs/maintain-runs.ts";
 import type { Leadership } from "../leadership.ts";
 
 const POLL_MILLIS = 10_000;

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../model/ids.ts";
-import type { Schedule } from "../../state/schedules/schedule.ts";
+import type { Schedule } from "../../schedules/state/schedule.ts";
 import { readDemand } from "../../state/store/demand.ts";
 import type { Capacity } from "../capacity.ts";
 import { closedTo, permanentObstacle } from "../feasibility.ts";

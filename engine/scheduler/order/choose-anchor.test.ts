@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { WHOLE_RUNS } from "../../state/schedules/backfill.ts";
-import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { WHOLE_RUNS } from "../../schedules/state/backfill.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { restoreState } from "../../state/snapshot/restore-state.ts";
 import { job, nodeInfo, specWith } from "../../state/testing/test-cluster.ts";
 import { minute, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";

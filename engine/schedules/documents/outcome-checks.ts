@@ -64,7 +64,7 @@ export const reportsEmptyRuns = (schedule: Omit<ReviewedSchedule, "jobs">): bool
 
 const isNeed = ({ when }: Dependency): boolean => when === "success" || when === "not_failed";
 
-/** As in `state/runs/flow-work.ts`, so that checks and outcomes agree. */
+/** As in `schedules/state/runs/flow-work.ts`, so that checks and outcomes agree. */
 function lastSteps(graph: StepGraph): readonly NamedStep[] {
   const usual = [...graph.completing(new Map())];
   const required = usual.filter(({ spec }) => !spec.isFinally && !spec.allowFailure);

@@ -3,7 +3,7 @@ import { reviewSchedule } from "../../leader/schedules/due-alerts.ts";
 import type { JobSpec, Notify } from "../../model/job-spec.ts";
 import { LIMITS, overrideLimits } from "../../model/limits.ts";
 import { NO_ALERT_RULES } from "../../schedules/model/schedule.ts";
-import { healthOf, SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
+import { healthOf, SCHEDULE_HEALTH } from "../../schedules/state/alerts/schedule-health.ts";
 import { putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
 import { DEFAULT_RECEIVERS } from "./default-receivers.ts";
 import { failingReceivers, receiverId } from "./failing-receiver.ts";

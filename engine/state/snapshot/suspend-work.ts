@@ -1,4 +1,5 @@
 import type { JobId } from "../../model/ids.ts";
+import { SCHEDULE, type Schedule } from "../../schedules/state/schedule.ts";
 import { ownerRights } from "../access/owner-rights.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import type { ClusterState } from "../create-state.ts";
@@ -6,7 +7,6 @@ import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { isElement } from "../jobs/job-kinds.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { lineageOf } from "../lineage/find-lineage.ts";
-import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
 import { producersOf, unfinishedJobs } from "./lost-outputs.ts";
 
 /** What a restore has paused and held. What users had paused or held before is not listed. */

@@ -1,10 +1,10 @@
 import { keepsAllByDefault } from "../../model/files/outputs.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isForeignJob } from "../../model/jobs/foreign-job.ts";
+import { isEmptyFlow } from "../../schedules/state/runs/empty-flow.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { flowOutcome } from "../lineage/flow-outcome.ts";
 import { currentFlow } from "../lineage/latest-runs.ts";
-import { isEmptyFlow } from "../runs/empty-flow.ts";
 
 /** Whether the job fails unless it writes one of the `artifacts` that its user has declared. */
 export function needsArtifacts(view: ClusterView, job: Job, spec: JobSpec): boolean {

@@ -1,7 +1,7 @@
 import type { JobId } from "../../model/ids.ts";
+import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { Attempt, ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
-import { SCHEDULE } from "../schedules/schedule.ts";
 import { SECRET, type Secret } from "../secrets/secret.ts";
 
 /** A secret whose value may have reached a job. */

@@ -4,13 +4,17 @@ import { hasLayout } from "../../model/job-fields/item-values.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { REDACTED } from "../../model/jobs/redacted.ts";
 import { isRestricted, restricted } from "../../model/jobs/restricted.ts";
+import {
+  lacksAdminMark,
+  withPreviousRun,
+  withSchedule,
+} from "../../schedules/state/runs/task-of-run.ts";
 import { ownerRights } from "../access/owner-rights.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { itemOf } from "../jobs/element-id.ts";
 import { stateBeforeFinally } from "../lineage/flow-outcome.ts";
 import { currentFlow } from "../lineage/latest-runs.ts";
 import { withUnitVariables } from "../resources/unit-variables.ts";
-import { lacksAdminMark, withPreviousRun, withSchedule } from "../runs/task-of-run.ts";
 
 /** Why the item of an element must not be put into its command, or null. */
 export function elementError(job: Job, spec: JobSpec): string | null {

@@ -1,7 +1,7 @@
-import { needsMaintenance } from "../runs/maintain-runs.ts";
-import { runAt, runsBefore } from "../runs/read-runs.ts";
-import type { ScheduledRun } from "../runs/scheduled-run.ts";
-import { WHOLE_RUNS } from "../schedules/backfill.ts";
+import { WHOLE_RUNS } from "../../schedules/state/backfill.ts";
+import { needsMaintenance } from "../../schedules/state/runs/maintain-runs.ts";
+import { runAt, runsBefore } from "../../schedules/state/runs/read-runs.ts";
+import type { ScheduledRun } from "../../schedules/state/runs/scheduled-run.ts";
 import { job, START } from "./test-cluster.ts";
 import { minute, TestSchedule } from "./test-schedule.ts";
 

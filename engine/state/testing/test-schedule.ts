@@ -2,15 +2,20 @@ import { assert } from "../../lib/assert.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import type { FireSchedule } from "../../schedules/state/fire-schedule.ts";
+import type { PutSchedule } from "../../schedules/state/put-schedule.ts";
+import { runsBefore } from "../../schedules/state/runs/read-runs.ts";
+import { firingOutcome } from "../../schedules/state/runs/run-state.ts";
+import {
+  type Firing,
+  SCHEDULE,
+  type Schedule,
+  type ScheduleSpec,
+} from "../../schedules/state/schedule.ts";
+import { firingIds } from "../../schedules/state/start-run.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Outcome } from "../command.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
-import { runsBefore } from "../runs/read-runs.ts";
-import { firingOutcome } from "../runs/run-state.ts";
-import type { FireSchedule } from "../schedules/fire-schedule.ts";
-import type { PutSchedule } from "../schedules/put-schedule.ts";
-import { type Firing, SCHEDULE, type Schedule, type ScheduleSpec } from "../schedules/schedule.ts";
-import { firingIds } from "../schedules/start-run.ts";
 import { job, START, specWith, TestCluster } from "./test-cluster.ts";
 
 const MINUTE = 60_000;

@@ -3,9 +3,9 @@ import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { type AlertRules, NO_ALERT_RULES } from "../../schedules/model/schedule.ts";
-import { healthOf } from "../alerts/schedule-health.ts";
+import { healthOf } from "../../schedules/state/alerts/schedule-health.ts";
+import type { ScheduleSpec } from "../../schedules/state/schedule.ts";
 import { NOTIFICATION, storedContent } from "../notifications/notification.ts";
-import type { ScheduleSpec } from "../schedules/schedule.ts";
 import { job, node } from "./test-cluster.ts";
 import { minute, putNightly, scheduledJob, TestSchedule } from "./test-schedule.ts";
 

@@ -9,13 +9,13 @@ import { CONDITIONS, secretsOf, WHENS } from "../../../engine/model/job-spec.ts"
 import type { AttemptEnd } from "../../../engine/model/jobs/run-facts.ts";
 import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
 import { OVERLAPS } from "../../../engine/schedules/model/schedule.ts";
+import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
+import { firingIds } from "../../../engine/schedules/state/start-run.ts";
 import type { AttemptReport, CommandBody, SubmittedJob } from "../../../engine/state/command.ts";
 import { bindFlow, type NamedSpec } from "../../../engine/state/flows/bind-flow.ts";
 import { grownMemoryOf } from "../../../engine/state/jobs/attempts/grow-memory.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { NOTIFICATION } from "../../../engine/state/notifications/notification.ts";
-import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
-import { firingIds } from "../../../engine/state/schedules/start-run.ts";
 import { node, reportOf, type TestCluster } from "../../../engine/state/testing/test-cluster.ts";
 import type { SimRandom } from "../../sim/world/sim-random.ts";
 import { pickOrOmit, randomSpec } from "./random-spec.ts";

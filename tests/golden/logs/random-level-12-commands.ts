@@ -1,4 +1,4 @@
-import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
+import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { initialMember } from "./random-cluster-commands.ts";
 import { type Generator, SCHEDULE_NAMES } from "./random-job-commands.ts";
 import { fire, putLoad } from "./random-level-10-commands.ts";

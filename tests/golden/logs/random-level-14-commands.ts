@@ -1,5 +1,5 @@
 import type { UnixMillis } from "../../../engine/model/ids.ts";
-import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
+import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { type Generator, SCHEDULE_NAMES } from "./random-job-commands.ts";
 import { pickOrOmit } from "./random-spec.ts";
 import { rewindOf } from "./scenarios/level-14-schedules.ts";

@@ -1,9 +1,9 @@
 import { type JobId, slurmJobId } from "../../../engine/model/ids.ts";
 import { formatReceived } from "../../../engine/model/wire/input-checksum.ts";
+import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { bindFlow } from "../../../engine/state/flows/bind-flow.ts";
 import { FLOW, RUNNING_FLOW } from "../../../engine/state/flows/flow.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
-import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { LATEST_RESERVATION, SLURM_IDS } from "../../../engine/state/slurm/slurm-ids.ts";
 import { reportOf, specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { initialMember } from "./random-cluster-commands.ts";

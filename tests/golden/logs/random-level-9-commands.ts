@@ -1,8 +1,8 @@
 import { LIMITS } from "../../../engine/model/limits.ts";
+import { lastSuccess } from "../../../engine/schedules/state/runs/read-runs.ts";
+import { historyKey, RUN_HISTORY } from "../../../engine/schedules/state/runs/run-history.ts";
+import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { REMOVED } from "../../../engine/state/events/cluster-event.ts";
-import { lastSuccess } from "../../../engine/state/runs/read-runs.ts";
-import { historyKey, RUN_HISTORY } from "../../../engine/state/runs/run-history.ts";
-import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { node } from "../../../engine/state/testing/test-cluster.ts";
 import { putNightly } from "../../../engine/state/testing/test-schedule.ts";
 import { initialMember } from "./random-cluster-commands.ts";

@@ -1,10 +1,10 @@
 import { PIPELINES_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { UnixMillis } from "../../../engine/model/ids.ts";
+import { BACKFILL, WHOLE_RUNS } from "../../../engine/schedules/state/backfill.ts";
+import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { bindFlow } from "../../../engine/state/flows/bind-flow.ts";
 import { FLOW, RUNNING_FLOW } from "../../../engine/state/flows/flow.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
-import { BACKFILL, WHOLE_RUNS } from "../../../engine/state/schedules/backfill.ts";
-import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { USERS } from "./random-cluster-commands.ts";
 import { type Generator, mint, recentJob, SCHEDULE_NAMES } from "./random-job-commands.ts";
 

@@ -1,16 +1,16 @@
 import { OBJECT_STORE } from "../../../engine/model/blobs/blob-id.ts";
 import { isInvitation } from "../../../engine/model/users/invitation.ts";
+import { SCHEDULE_HEALTH } from "../../../engine/schedules/state/alerts/schedule-health.ts";
+import { SCHEDULE_CHANGE } from "../../../engine/schedules/state/changes/schedule-change.ts";
+import { CARRIED_VALUE } from "../../../engine/schedules/state/runs/carried-value.ts";
+import { RUN_HISTORY } from "../../../engine/schedules/state/runs/run-history.ts";
+import { SCHEDULED_RUN } from "../../../engine/schedules/state/runs/scheduled-run.ts";
 import { CREDENTIAL } from "../../../engine/state/access/credential.ts";
-import { SCHEDULE_HEALTH } from "../../../engine/state/alerts/schedule-health.ts";
 import { BLOB } from "../../../engine/state/blobs/blob.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import { NODE_HEALTH } from "../../../engine/state/events/node-health.ts";
 import { FLOW } from "../../../engine/state/flows/flow.ts";
 import { LEASE_EXEMPTION } from "../../../engine/state/nodes/lease-exemption.ts";
-import { CARRIED_VALUE } from "../../../engine/state/runs/carried-value.ts";
-import { RUN_HISTORY } from "../../../engine/state/runs/run-history.ts";
-import { SCHEDULED_RUN } from "../../../engine/state/runs/scheduled-run.ts";
-import { SCHEDULE_CHANGE } from "../../../engine/state/schedules/changes/schedule-change.ts";
 import type { RecordKind } from "../../../engine/state/store/record-kind.ts";
 
 type Cases = Readonly<Record<string, boolean>>;

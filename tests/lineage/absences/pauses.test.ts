@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { pauseSchedule } from "../../../engine/api/schedules/pause-schedule.ts";
-import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
+import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { suspendAll } from "../../../engine/state/snapshot/suspend-work.ts";
 import type { PauseScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { ALICE } from "../api-cluster.ts";

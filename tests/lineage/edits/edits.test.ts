@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { stuckDetail } from "../../../engine/api/schedules/waiting-run.ts";
-import { SCHEDULE_HEALTH } from "../../../engine/state/alerts/schedule-health.ts";
-import { SCHEDULE, type Schedule } from "../../../engine/state/schedules/schedule.ts";
+import { SCHEDULE_HEALTH } from "../../../engine/schedules/state/alerts/schedule-health.ts";
+import { SCHEDULE, type Schedule } from "../../../engine/schedules/state/schedule.ts";
 import { EditedCluster } from "./edited-cluster.ts";
 
 const daily = (hours: number | string) => ({ cron: `0 ${hours} * * *` });

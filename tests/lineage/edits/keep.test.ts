@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { removalEffects } from "../../../engine/api/schedules/edits/edit-effects.ts";
-import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
+import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { EditedCluster } from "./edited-cluster.ts";
 
 const DAILY = { cron: "0 2 * * *" };

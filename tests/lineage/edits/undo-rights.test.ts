@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { recordedChanges } from "../../../engine/api/schedules/recorded-changes.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
-import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
+import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { nodeInfo } from "../../../engine/state/testing/test-cluster.ts";
 import { EditedCluster } from "./edited-cluster.ts";
 

@@ -10,8 +10,8 @@ import { CARRIED_BYTES_MAX } from "../../../engine/model/jobs/carried-result.ts"
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { parseSchedule } from "../../../engine/schedules/documents/schedule-document.ts";
 import { scheduleToMessage } from "../../../engine/schedules/model/schedule-message.ts";
+import { CARRIED_VALUE } from "../../../engine/schedules/state/runs/carried-value.ts";
 import type { Role } from "../../../engine/security/identity.ts";
-import { CARRIED_VALUE } from "../../../engine/state/runs/carried-value.ts";
 import { encodeState } from "../../../engine/state/snapshot/state-walk.ts";
 import { job, node, reportOf } from "../../../engine/state/testing/test-cluster.ts";
 import {

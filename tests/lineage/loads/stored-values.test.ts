@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { overrideLimits } from "../../../engine/model/limits.ts";
-import { CARRIED_VALUE } from "../../../engine/state/runs/carried-value.ts";
-import { RUN_HISTORY } from "../../../engine/state/runs/run-history.ts";
-import { SCHEDULED_RUN } from "../../../engine/state/runs/scheduled-run.ts";
+import { CARRIED_VALUE } from "../../../engine/schedules/state/runs/carried-value.ts";
+import { RUN_HISTORY } from "../../../engine/schedules/state/runs/run-history.ts";
+import { SCHEDULED_RUN } from "../../../engine/schedules/state/runs/scheduled-run.ts";
 import { runsTier } from "../../support/tier.ts";
 import { runHistory } from "./history.ts";
 import { noLoss } from "./invariants/no-loss.ts";

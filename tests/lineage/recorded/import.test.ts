@@ -1,13 +1,13 @@
 import { expect, test } from "bun:test";
 import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
+import { canImport } from "../../../engine/schedules/state/legacy/import-runs.ts";
+import { unknownUntilBefore9 } from "../../../engine/schedules/state/legacy/rebuilt-run.ts";
+import { runsBefore } from "../../../engine/schedules/state/runs/read-runs.ts";
+import { emptyHistory, RUN_HISTORY } from "../../../engine/schedules/state/runs/run-history.ts";
+import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import type { ClusterState } from "../../../engine/state/create-state.ts";
 import { frozenMachine } from "../../../engine/state/frozen/frozen-machine.ts";
-import { canImport } from "../../../engine/state/legacy/import-runs.ts";
-import { unknownUntilBefore9 } from "../../../engine/state/legacy/rebuilt-run.ts";
-import { runsBefore } from "../../../engine/state/runs/read-runs.ts";
-import { emptyHistory, RUN_HISTORY } from "../../../engine/state/runs/run-history.ts";
-import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { RecordedSchedule } from "../../../engine/state/testing/recorded-schedule.ts";
 import { job, TestCluster } from "../../../engine/state/testing/test-cluster.ts";
 import { SMALL_LIMITS } from "../small-limits.ts";

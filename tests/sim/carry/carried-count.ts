@@ -1,13 +1,13 @@
 import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { UnixMillis } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
+import { valueText } from "../../../engine/schedules/state/runs/carried-value.ts";
+import { carries } from "../../../engine/schedules/state/runs/carry.ts";
+import { historyOf } from "../../../engine/schedules/state/runs/run-history.ts";
+import { SCHEDULE, type ScheduleSpec } from "../../../engine/schedules/state/schedule.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
-import { valueText } from "../../../engine/state/runs/carried-value.ts";
-import { carries } from "../../../engine/state/runs/carry.ts";
-import { historyOf } from "../../../engine/state/runs/run-history.ts";
-import { SCHEDULE, type ScheduleSpec } from "../../../engine/state/schedules/schedule.ts";
 import { scheduledJob } from "../../../engine/state/testing/test-schedule.ts";
 import { must } from "../checker.ts";
 import type { SimCluster } from "../cluster.ts";

@@ -1,10 +1,10 @@
 import type { JobId, UnixMillis } from "../../../engine/model/ids.ts";
 import { CATCH_UP_ALL } from "../../../engine/schedules/model/schedule.ts";
+import { SCHEDULE, type ScheduleSpec } from "../../../engine/schedules/state/schedule.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import { NODE_HEALTH } from "../../../engine/state/events/node-health.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
-import { SCHEDULE, type ScheduleSpec } from "../../../engine/state/schedules/schedule.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { must } from "../checker.ts";
 import type { SimCluster } from "../cluster.ts";

@@ -6,10 +6,10 @@ import {
   type UnixMillis,
 } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
+import { SCHEDULE, type ScheduleSpec } from "../../../engine/schedules/state/schedule.ts";
 import { BLOB } from "../../../engine/state/blobs/blob.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
-import { SCHEDULE, type ScheduleSpec } from "../../../engine/state/schedules/schedule.ts";
 import { must } from "../checker.ts";
 import { scriptCommand } from "../node/sim-task.ts";
 import { dataSpec } from "../store/store-workload.ts";

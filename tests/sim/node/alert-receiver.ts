@@ -1,7 +1,7 @@
 import type { ScheduleAlert } from "../../../engine/model/notifications/notification-subject.ts";
 import { type Notifier, temporaryError } from "../../../engine/platform/notifier.ts";
 import type { Timers } from "../../../engine/platform/timers.ts";
-import { SCHEDULE_HEALTH } from "../../../engine/state/alerts/schedule-health.ts";
+import { SCHEDULE_HEALTH } from "../../../engine/schedules/state/alerts/schedule-health.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { NOTIFICATION } from "../../../engine/state/notifications/notification.ts";

@@ -1,7 +1,7 @@
 import type { UnixMillis } from "../../../engine/model/ids.ts";
 import { OVERLAPS } from "../../../engine/schedules/model/schedule.ts";
+import { WHOLE_RUNS } from "../../../engine/schedules/state/backfill.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
-import { WHOLE_RUNS } from "../../../engine/state/schedules/backfill.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { BACKFILLED } from "../checkers/jobs/backfills-run-once.ts";
 import type { SimRandom } from "../world/sim-random.ts";

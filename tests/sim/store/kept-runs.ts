@@ -1,11 +1,11 @@
 import type { BlobId } from "../../../engine/model/blobs/blob-id.ts";
 import { mintJobId, parseAttemptId, type UnixMillis } from "../../../engine/model/ids.ts";
+import { runForJob } from "../../../engine/schedules/state/runs/read-runs.ts";
+import type { ScheduleSpec } from "../../../engine/schedules/state/schedule.ts";
 import { BLOB } from "../../../engine/state/blobs/blob.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
-import { runForJob } from "../../../engine/state/runs/read-runs.ts";
-import type { ScheduleSpec } from "../../../engine/state/schedules/schedule.ts";
 import { must } from "../checker.ts";
 import type { SimCluster } from "../cluster.ts";
 import type { AlertReceiver } from "../node/alert-receiver.ts";

@@ -1,9 +1,9 @@
 import { type BlobId, type Holder, OBJECT_STORE } from "../../../engine/model/blobs/blob-id.ts";
 import { type NodeId, parseAttemptId } from "../../../engine/model/ids.ts";
+import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { BLOB, type BlobRecord } from "../../../engine/state/blobs/blob.ts";
 import { isObjectStoreWritable, objectStoreOf } from "../../../engine/state/blobs/object-store.ts";
 import type { ClusterView, NodeRecord } from "../../../engine/state/cluster-state.ts";
-import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import type { Disks } from "../checkers/store/copies-survive.ts";
 import { SITE_LABEL } from "../machines/site.ts";
 import { hasFinished, type JobHistory, type PastJob } from "./job-history.ts";

@@ -1,9 +1,9 @@
 import { type Index, type JobId, mintJobId, type UnixMillis } from "../../../engine/model/ids.ts";
+import { SCHEDULE, type ScheduleSpec } from "../../../engine/schedules/state/schedule.ts";
 import type { ClusterView, Job } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
-import { SCHEDULE, type ScheduleSpec } from "../../../engine/state/schedules/schedule.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { firingsOf } from "../../../engine/state/testing/test-schedule.ts";
 import { must } from "../checker.ts";

@@ -2,10 +2,10 @@ import { fixedRules, TEST_ZONE } from "../../../engine/calendar/testing/fixed-ru
 import { setZoneRules } from "../../../engine/lib/time/zone-rules.ts";
 import type { JobId, PeerId, UnixMillis } from "../../../engine/model/ids.ts";
 import { CATCH_UP_ALL } from "../../../engine/schedules/model/schedule.ts";
+import { SCHEDULE, type ScheduleSpec } from "../../../engine/schedules/state/schedule.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
-import { SCHEDULE, type ScheduleSpec } from "../../../engine/state/schedules/schedule.ts";
 import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import { must } from "../checker.ts";
 import type { SimCluster } from "../cluster.ts";

@@ -1,12 +1,12 @@
 import { cronExpressions, runsEveryHour } from "../../../lib/time/cron-list.ts";
 import { localDate } from "../../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
+import { runAt, runsBefore } from "../../../schedules/state/runs/read-runs.ts";
+import { zoneOfRun } from "../../../schedules/state/runs/recorded-time.ts";
+import { hasDoneWork } from "../../../schedules/state/runs/run-state.ts";
+import type { ScheduledRun } from "../../../schedules/state/runs/scheduled-run.ts";
+import type { Schedule } from "../../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
-import { runAt, runsBefore } from "../../../state/runs/read-runs.ts";
-import { zoneOfRun } from "../../../state/runs/recorded-time.ts";
-import { hasDoneWork } from "../../../state/runs/run-state.ts";
-import type { ScheduledRun } from "../../../state/runs/scheduled-run.ts";
-import type { Schedule } from "../../../state/schedules/schedule.ts";
 import { mapInSlices, type Sliced } from "../../history/slices.ts";
 import { awaitedTimes } from "../edits/waiting-effects.ts";
 

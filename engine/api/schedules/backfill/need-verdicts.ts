@@ -1,16 +1,16 @@
 import { localDate } from "../../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { latestTime } from "../../../schedules/calendar/moved-times.ts";
+import { type FindAwaitedNeed, skipsTime } from "../../../schedules/state/advance-backfill.ts";
+import { BACKFILL, type LackingNeed, rerunsSteps } from "../../../schedules/state/backfill.ts";
+import { validNeed } from "../../../schedules/state/may-need.ts";
+import { isCaughtUp, neededRun, pastEmptyRuns } from "../../../schedules/state/needed-run.ts";
+import { followedTime, runAt } from "../../../schedules/state/runs/read-runs.ts";
+import { recordedTime } from "../../../schedules/state/runs/recorded-time.ts";
+import { hasDoneWork } from "../../../schedules/state/runs/run-state.ts";
+import type { ScheduledRun } from "../../../schedules/state/runs/scheduled-run.ts";
+import { SCHEDULE, type Schedule } from "../../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
-import { followedTime, runAt } from "../../../state/runs/read-runs.ts";
-import { recordedTime } from "../../../state/runs/recorded-time.ts";
-import { hasDoneWork } from "../../../state/runs/run-state.ts";
-import type { ScheduledRun } from "../../../state/runs/scheduled-run.ts";
-import { type FindAwaitedNeed, skipsTime } from "../../../state/schedules/advance-backfill.ts";
-import { BACKFILL, type LackingNeed, rerunsSteps } from "../../../state/schedules/backfill.ts";
-import { validNeed } from "../../../state/schedules/may-need.ts";
-import { isCaughtUp, neededRun, pastEmptyRuns } from "../../../state/schedules/needed-run.ts";
-import { SCHEDULE, type Schedule } from "../../../state/schedules/schedule.ts";
 import { presentStatus } from "../waiting-run.ts";
 import { workDate } from "./date-verdicts.ts";
 

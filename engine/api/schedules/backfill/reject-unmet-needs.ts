@@ -2,9 +2,9 @@ import { localTime } from "../../../lib/time/local-time.ts";
 import { type NlError, nlError } from "../../../model/error-code.ts";
 import { BACKFILL_NEEDS_LEVEL } from "../../../model/feature-level.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
+import type { LackingNeed } from "../../../schedules/state/backfill.ts";
+import type { Schedule } from "../../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
-import type { LackingNeed } from "../../../state/schedules/backfill.ts";
-import type { Schedule } from "../../../state/schedules/schedule.ts";
 
 export type LackingTime = LackingNeed & { readonly at: UnixMillis };
 

@@ -3,8 +3,8 @@ import { periodOfText } from "../../../calendar/periods.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { type Calendar, nextInstant, nextInstants } from "../../../schedules/calendar/instants.ts";
 import { unitOf } from "../../../schedules/calendar/moved-times.ts";
-import { isSameTiming } from "../../../state/schedules/needs-graph.ts";
-import type { Schedule } from "../../../state/schedules/schedule.ts";
+import { isSameTiming } from "../../../schedules/state/needs-graph.ts";
+import type { Schedule } from "../../../schedules/state/schedule.ts";
 import { effectOn } from "./run-effect.ts";
 
 type Defined = Calendar & Pick<Schedule, "id" | "keepMillis">;

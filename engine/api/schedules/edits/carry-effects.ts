@@ -1,14 +1,18 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { utcTime } from "../../../lib/time/local-time.ts";
+import { hasSameJobs } from "../../../schedules/state/changes/record-change.ts";
+import { SCHEDULE_CHANGE } from "../../../schedules/state/changes/schedule-change.ts";
+import { valueText } from "../../../schedules/state/runs/carried-value.ts";
+import { carries } from "../../../schedules/state/runs/carry.ts";
+import { definitionVersion } from "../../../schedules/state/runs/definition-version.ts";
+import { runsBefore } from "../../../schedules/state/runs/read-runs.ts";
+import {
+  historyOf,
+  RUN_HISTORY,
+  removedHistory,
+} from "../../../schedules/state/runs/run-history.ts";
+import type { Schedule } from "../../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
-import { valueText } from "../../../state/runs/carried-value.ts";
-import { carries } from "../../../state/runs/carry.ts";
-import { definitionVersion } from "../../../state/runs/definition-version.ts";
-import { runsBefore } from "../../../state/runs/read-runs.ts";
-import { historyOf, RUN_HISTORY, removedHistory } from "../../../state/runs/run-history.ts";
-import { hasSameJobs } from "../../../state/schedules/changes/record-change.ts";
-import { SCHEDULE_CHANGE } from "../../../state/schedules/changes/schedule-change.ts";
-import type { Schedule } from "../../../state/schedules/schedule.ts";
 import { ownerName } from "../../access/as-owner.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 

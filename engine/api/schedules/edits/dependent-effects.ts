@@ -1,8 +1,8 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
+import { needObstacle } from "../../../schedules/state/may-need.ts";
+import { dependents, heirs, isSameTiming } from "../../../schedules/state/needs-graph.ts";
+import type { Schedule } from "../../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
-import { needObstacle } from "../../../state/schedules/may-need.ts";
-import { dependents, heirs, isSameTiming } from "../../../state/schedules/needs-graph.ts";
-import type { Schedule } from "../../../state/schedules/schedule.ts";
 import { ownerName } from "../../access/as-owner.ts";
 import type { Edit } from "./run-effect.ts";
 

@@ -4,18 +4,18 @@ import { keptPatterns } from "../../../model/files/outputs.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
 import { LIMITS } from "../../../model/limits.ts";
 import { longestKeepMillis } from "../../../model/node/server-settings.ts";
-import type { ClusterView, Job } from "../../../state/cluster-state.ts";
-import { summarize } from "../../../state/log-command.ts";
-import { hasKeep, unfinishedTimes } from "../../../state/retention/last-runs.ts";
-import { newestMembers } from "../../../state/retention/newest-members.ts";
+import { hasKeep, unfinishedTimes } from "../../../schedules/state/retention/last-runs.ts";
+import { newestMembers } from "../../../schedules/state/retention/newest-members.ts";
 import {
   keptTest,
   type RetentionInput,
   retentionRule,
   retentionSettings,
-} from "../../../state/retention/retention-rule.ts";
-import type { Schedule } from "../../../state/schedules/schedule.ts";
-import { scheduledSpecs } from "../../../state/schedules/start-run.ts";
+} from "../../../schedules/state/retention/retention-rule.ts";
+import type { Schedule } from "../../../schedules/state/schedule.ts";
+import { scheduledSpecs } from "../../../schedules/state/start-run.ts";
+import type { ClusterView, Job } from "../../../state/cluster-state.ts";
+import { summarize } from "../../../state/log-command.ts";
 import type { SeriesName } from "../../../state/store/series-index.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 

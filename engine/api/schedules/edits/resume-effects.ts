@@ -3,10 +3,10 @@ import type { UnixMillis } from "../../../model/ids.ts";
 import { lastInstants } from "../../../schedules/calendar/instants.ts";
 import { undecidedInstant } from "../../../schedules/calendar/planned-time.ts";
 import { SCHEDULE_DEFAULTS } from "../../../schedules/model/schedule.ts";
+import { deferredTimes, surplusTimes } from "../../../schedules/state/deferred-times.ts";
+import { missedBefore } from "../../../schedules/state/pause-schedule.ts";
+import type { Schedule } from "../../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
-import { deferredTimes, surplusTimes } from "../../../state/schedules/deferred-times.ts";
-import { missedBefore } from "../../../state/schedules/pause-schedule.ts";
-import type { Schedule } from "../../../state/schedules/schedule.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 import { catchUp } from "./time-effects.ts";
 

@@ -5,12 +5,12 @@ import { missingWorker } from "../../../scheduler/missing-worker.ts";
 import { strandedJobs, strandedText, withdrawnTimes } from "../../../scheduler/stranded-jobs.ts";
 import type { IdleNodes } from "../../../scheduler/unmet-demands.ts";
 import { idleNodes } from "../../../scheduler/unmet-demands.ts";
+import { SCHEDULE_CHANGE } from "../../../schedules/state/changes/schedule-change.ts";
+import type { PutSchedule } from "../../../schedules/state/put-schedule.ts";
+import { removedHistory } from "../../../schedules/state/runs/run-history.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { workersOf } from "../../../state/nodes/personal-workers.ts";
 import { type Claim, GPU } from "../../../state/resources/claims.ts";
-import { removedHistory } from "../../../state/runs/run-history.ts";
-import { SCHEDULE_CHANGE } from "../../../state/schedules/changes/schedule-change.ts";
-import type { PutSchedule } from "../../../state/schedules/put-schedule.ts";
 import { type Demand, readDemand } from "../../../state/store/demand.ts";
 import { type Edit, effectOn } from "./run-effect.ts";
 

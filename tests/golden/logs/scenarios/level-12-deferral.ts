@@ -1,6 +1,6 @@
 import { assert } from "../../../../engine/lib/assert.ts";
 import { LIMITS } from "../../../../engine/model/limits.ts";
-import { deferredTimes } from "../../../../engine/state/schedules/deferred-times.ts";
+import { deferredTimes } from "../../../../engine/schedules/state/deferred-times.ts";
 import { NOTIFY, RecordedSchedule, step } from "./recorded-schedule.ts";
 import { DAY, HOUR, type Recorder, type Scenario } from "./scenario.ts";
 

@@ -1,6 +1,6 @@
 import { assert } from "../../../../engine/lib/assert.ts";
 import { hereNote } from "../../../../engine/model/legacy/names-in-note.ts";
-import { outcomeOf } from "../../../../engine/state/runs/run-outcome.ts";
+import { outcomeOf } from "../../../../engine/schedules/state/runs/run-outcome.ts";
 import { node } from "../../../../engine/state/testing/test-cluster.ts";
 import {
   ALERT_FAILING,

@@ -7,7 +7,7 @@ import {
 import type { UnixMillis } from "../../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import { LIMITS } from "../../../../engine/model/limits.ts";
-import { runAt } from "../../../../engine/state/runs/read-runs.ts";
+import { runAt } from "../../../../engine/schedules/state/runs/read-runs.ts";
 import { specWith } from "../../../../engine/state/testing/test-cluster.ts";
 import {
   after,

@@ -1,8 +1,8 @@
 import { assert } from "../../../../engine/lib/assert.ts";
 import type { UnixMillis } from "../../../../engine/model/ids.ts";
+import type { RewindSchedule } from "../../../../engine/schedules/state/rewind-schedule.ts";
+import type { Schedule } from "../../../../engine/schedules/state/schedule.ts";
 import { receiverId } from "../../../../engine/state/notifications/failing-receiver.ts";
-import type { RewindSchedule } from "../../../../engine/state/schedules/rewind-schedule.ts";
-import type { Schedule } from "../../../../engine/state/schedules/schedule.ts";
 import { putNightly } from "../../../../engine/state/testing/test-schedule.ts";
 import {
   ALERT_FAILING,

@@ -5,18 +5,21 @@ import { OUTCOMES_LEVEL } from "../../../../engine/model/feature-level.ts";
 import type { UnixMillis } from "../../../../engine/model/ids.ts";
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../../../engine/model/job-spec.ts";
-import type { Observations } from "../../../../engine/state/alerts/review.ts";
-import { healthOf, type ScheduleHealth } from "../../../../engine/state/alerts/schedule-health.ts";
+import type { Observations } from "../../../../engine/schedules/state/alerts/review.ts";
+import {
+  healthOf,
+  type ScheduleHealth,
+} from "../../../../engine/schedules/state/alerts/schedule-health.ts";
+import { type BackfillPlan, WHOLE_RUNS } from "../../../../engine/schedules/state/backfill.ts";
+import type { FireSchedule } from "../../../../engine/schedules/state/fire-schedule.ts";
+import type { PutSchedule } from "../../../../engine/schedules/state/put-schedule.ts";
+import { runAt } from "../../../../engine/schedules/state/runs/read-runs.ts";
+import type { ScheduledRun } from "../../../../engine/schedules/state/runs/scheduled-run.ts";
+import { SCHEDULE, type Schedule } from "../../../../engine/schedules/state/schedule.ts";
 import type { Job } from "../../../../engine/state/cluster-state.ts";
 import type { AttemptReport, CommandBody } from "../../../../engine/state/command.ts";
 import { FLOW } from "../../../../engine/state/flows/flow.ts";
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
-import { runAt } from "../../../../engine/state/runs/read-runs.ts";
-import type { ScheduledRun } from "../../../../engine/state/runs/scheduled-run.ts";
-import { type BackfillPlan, WHOLE_RUNS } from "../../../../engine/state/schedules/backfill.ts";
-import type { FireSchedule } from "../../../../engine/state/schedules/fire-schedule.ts";
-import type { PutSchedule } from "../../../../engine/state/schedules/put-schedule.ts";
-import { SCHEDULE, type Schedule } from "../../../../engine/state/schedules/schedule.ts";
 import type { TestCluster } from "../../../../engine/state/testing/test-cluster.ts";
 import { putNightly, scheduledJob } from "../../../../engine/state/testing/test-schedule.ts";
 import { mint } from "../random-job-commands.ts";

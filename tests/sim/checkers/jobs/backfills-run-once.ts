@@ -1,5 +1,5 @@
+import { BACKFILL } from "../../../../engine/schedules/state/backfill.ts";
 import type { ClusterView } from "../../../../engine/state/cluster-state.ts";
-import { BACKFILL } from "../../../../engine/state/schedules/backfill.ts";
 import { type Checker, must } from "../../checker.ts";
 
 const NAME = "backfills run once";

@@ -1,0 +1,70 @@
+import { FORMER_DEFAULTS_LEVEL } from "../../model/feature-level.ts";
+import { repeatedJob } from "../../state/lineage/find-lineage.ts";
+import type { ScheduleCalls } from "../../state/upward-calls.ts";
+import { claimAccountMail } from "./alerts/account-mail.ts";
+import { forwardUndelivered } from "./alerts/forward-undelivered.ts";
+import { applyKeepNotes } from "./alerts/keep-alert.ts";
+import { receiversOfSchedules } from "./alerts/named-receivers.ts";
+import { noteJobEnd } from "./alerts/watch-schedule.ts";
+import { recentDefinitions } from "./changes/schedule-change.ts";
+import { writeFormerDefaults } from "./changes/write-former-defaults.ts";
+import { jobAhead, passTurnOn, setFlowDeadline } from "./delivery-turns.ts";
+import { joinRun } from "./join-run.ts";
+import { rejectOverlap } from "./overlap.ts";
+import { recordResult } from "./runs/carry.ts";
+import {
+  recordBeforeRemoval,
+  recordJobEnd,
+  recordLostFiles,
+  recordRerun,
+  trimAfterRemoval,
+} from "./runs/follow-run.ts";
+import { isRunReplaced } from "./runs/read-runs.ts";
+import type { Schedule } from "./schedule.ts";
+import { SCHEDULE } from "./schedule.ts";
+import { dropAdminRights, scheduleOwnedBy } from "./schedule-owners.ts";
+import { wasWithdrawn } from "./withdraw-run.ts";
+
+/** Every point at which the lower floors reach schedules. `upward-calls.ts` has the contracts. */
+export const SCHEDULE_CALLS: ScheduleCalls = {
+  rejectOverlap: (view, { rerunOf }) => rejectOverlap(view, repeatedJob(view, rerunOf)),
+  joinRun,
+  onRerun: recordRerun,
+  awaitsTurn: (view, job) => jobAhead(view, job) !== undefined,
+  onRelease(applying, { id, runCause }) {
+    if (runCause === "webhook") setFlowDeadline(applying, id);
+  },
+
+  onResult: recordResult,
+  onJobEnd(applying, job) {
+    recordJobEnd(applying, job);
+    return noteJobEnd(applying, job);
+  },
+  isRunReplaced,
+  wasWithdrawn,
+  claimAccountMail,
+  afterDependents(applying, { scheduled }) {
+    if (scheduled === null) return;
+    passTurnOn(applying, { id: scheduled.schedule, createdIndex: scheduled.createdIndex });
+  },
+
+  beforeRemoval: recordBeforeRemoval,
+  afterRemoval: trimAfterRemoval,
+  onFilesLost: recordLostFiles,
+  applyKeepNotes,
+  scheduledSpecs: (view) => specsOf([...view.records(SCHEDULE).values()]),
+  recentSpecs: (view, now) => specsOf(recentDefinitions(view, now)),
+
+  receiversOfSchedules,
+  onDeadReceiver: forwardUndelivered,
+  scheduleOwnedBy,
+  onAdminRightsEnd: dropAdminRights,
+  onLevelRaised(applying, before) {
+    const hasFormerDefaults = before < FORMER_DEFAULTS_LEVEL;
+    if (hasFormerDefaults && applying.state.featureLevel >= FORMER_DEFAULTS_LEVEL)
+      writeFormerDefaults(applying);
+  },
+};
+
+const specsOf = (definitions: readonly Pick<Schedule, "jobs">[]): readonly Uint8Array[] =>
+  definitions.flatMap(({ jobs }) => jobs.map(({ spec }) => spec));
