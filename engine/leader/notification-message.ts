@@ -12,8 +12,8 @@ import type {
   SealedSecret,
   TargetSecrets,
 } from "../platform/notifier.ts";
-import { detailWithWorker } from "../scheduler/awaited-worker.ts";
 import { remarkText } from "../schedules/model/run-remarks.ts";
+import { detailWithWorker } from "../schedules/scheduler/awaited-worker.ts";
 import { isRunReplaced, runForJob } from "../schedules/state/runs/read-runs.ts";
 import { zoneOfJob } from "../schedules/state/runs/recorded-time.ts";
 import { changesOfJob } from "../schedules/state/runs/run-changes.ts";

@@ -1,6 +1,7 @@
 import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
 import type { NodeChange } from "../model/node/node-change.ts";
 import { pauseText } from "../model/notes/pause-text.ts";
+import { workerCause } from "../schedules/scheduler/awaited-worker.ts";
 import { freeParallel } from "../state/arrays/max-parallel.ts";
 import { currentPause } from "../state/cluster/pause.ts";
 import type { ClusterView, Job, SpecRecord } from "../state/cluster-state.ts";
@@ -10,7 +11,6 @@ import { summarize } from "../state/log-command.ts";
 import { mayReceive } from "../state/nodes/personal-workers.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../state/quotas/quota.ts";
 import type { Demand, NodeRequirements } from "../state/store/demand.ts";
-import { workerCause } from "./awaited-worker.ts";
 import { blockedBy, named } from "./blocked-by.ts";
 import { type Capacity, capacitiesOf, demandOf } from "./capacity.ts";
 import {

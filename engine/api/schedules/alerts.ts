@@ -4,7 +4,7 @@ import type {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { isAboutRemovedField } from "../../model/jobs/removed-fields.ts";
 import { withoutFileNames } from "../../model/legacy/without-file-names.ts";
-import { detailWithWorker } from "../../scheduler/awaited-worker.ts";
+import { detailWithWorker } from "../../schedules/scheduler/awaited-worker.ts";
 import {
   healthOf,
   SCHEDULE_HEALTH,

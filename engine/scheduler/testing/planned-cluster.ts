@@ -2,6 +2,7 @@ import { assert } from "../../lib/assert.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId, NodeId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { chooseAnchor } from "../../schedules/scheduler/choose-anchor.ts";
 import type { FireSchedule } from "../../schedules/state/fire-schedule.ts";
 import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { firingIds } from "../../schedules/state/start-run.ts";
@@ -9,7 +10,6 @@ import type { RegisterNode } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { job, nodeInfo, specWith, TestCluster } from "../../state/testing/test-cluster.ts";
 import { minute } from "../../state/testing/test-schedule.ts";
-import { chooseAnchor } from "../order/choose-anchor.ts";
 import { PLAN_LIMITS, type PlanInput, plan } from "../plan.ts";
 
 /** A state with the real scheduler, in which jobs end in the order of their starts. */

@@ -1,9 +1,9 @@
 import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { warningTexts } from "../../../documents/checks.ts";
 import type { UnixMillis } from "../../../model/ids.ts";
-import { withdrawnTimes } from "../../../scheduler/stranded-jobs.ts";
 import { unenforcedMemory } from "../../../scheduler/unenforced-memory.ts";
 import { pickTriggers } from "../../../schedules/model/triggers.ts";
+import { withdrawnTimes } from "../../../schedules/scheduler/stranded-jobs.ts";
 import { BACKFILL } from "../../../schedules/state/backfill.ts";
 import { allHeirs, outdatedHeirs } from "../../../schedules/state/needs-graph.ts";
 import type { PutSchedule } from "../../../schedules/state/put-schedule.ts";

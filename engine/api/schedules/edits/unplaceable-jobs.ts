@@ -2,9 +2,13 @@ import type { RunEffect } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { warningTexts } from "../../../documents/checks.ts";
 import { machineName } from "../../../model/jobs/here.ts";
 import { missingWorker } from "../../../scheduler/missing-worker.ts";
-import { strandedJobs, strandedText, withdrawnTimes } from "../../../scheduler/stranded-jobs.ts";
 import type { IdleNodes } from "../../../scheduler/unmet-demands.ts";
 import { idleNodes } from "../../../scheduler/unmet-demands.ts";
+import {
+  strandedJobs,
+  strandedText,
+  withdrawnTimes,
+} from "../../../schedules/scheduler/stranded-jobs.ts";
 import { SCHEDULE_CHANGE } from "../../../schedules/state/changes/schedule-change.ts";
 import type { PutSchedule } from "../../../schedules/state/put-schedule.ts";
 import { removedHistory } from "../../../schedules/state/runs/run-history.ts";

@@ -1,13 +1,13 @@
 import { expect, test } from "bun:test";
-import type { NodeId } from "../model/ids.ts";
-import type { JobSpec } from "../model/job-spec.ts";
-import { AT_DESK, addPersonalWorker } from "../state/testing/personal-worker.ts";
-import { job, node, nodeInfo, TestCluster } from "../state/testing/test-cluster.ts";
-import { scheduledJob, TestSchedule } from "../state/testing/test-schedule.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { matchingNodes } from "../../scheduler/matching-nodes.ts";
+import { PLAN_LIMITS, plan } from "../../scheduler/plan.ts";
+import { WhyWaiting } from "../../scheduler/why-waiting.ts";
+import { AT_DESK, addPersonalWorker } from "../../state/testing/personal-worker.ts";
+import { job, node, nodeInfo, TestCluster } from "../../state/testing/test-cluster.ts";
+import { scheduledJob, TestSchedule } from "../../state/testing/test-schedule.ts";
 import { detailWithWorker } from "./awaited-worker.ts";
-import { matchingNodes } from "./matching-nodes.ts";
-import { PLAN_LIMITS, plan } from "./plan.ts";
-import { WhyWaiting } from "./why-waiting.ts";
 
 const NONE = new Set<NodeId>();
 const inputOf = ({ state, now }: TestCluster) => ({

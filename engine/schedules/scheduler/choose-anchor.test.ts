@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { WHOLE_RUNS } from "../../schedules/state/backfill.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
+import { PlannedCluster } from "../../scheduler/testing/planned-cluster.ts";
 import { restoreState } from "../../state/snapshot/restore-state.ts";
 import { job, nodeInfo, specWith } from "../../state/testing/test-cluster.ts";
 import { minute, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
-import { PlannedCluster } from "../testing/planned-cluster.ts";
+import { WHOLE_RUNS } from "../state/backfill.ts";
+import { SCHEDULE } from "../state/schedule.ts";
 
 const RUN = 1_000;
 const ARRAY = { count: 3, items: [], only: [], maxParallel: 0 };

@@ -1,11 +1,11 @@
 import type { JobId, NodeId, UnixMillis } from "../../model/ids.ts";
-import type { Schedule } from "../../schedules/state/schedule.ts";
-import { scheduledSpecs } from "../../schedules/state/start-run.ts";
+import { JobsInOrder } from "../../scheduler/jobs-in-order.ts";
+import { type IdleNodes, idleNodes } from "../../scheduler/unmet-demands.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { type Demand, readDemand } from "../../state/store/demand.ts";
 import { queuePriority } from "../../state/store/pending-queue.ts";
-import { JobsInOrder } from "../jobs-in-order.ts";
-import { type IdleNodes, idleNodes } from "../unmet-demands.ts";
+import type { Schedule } from "../state/schedule.ts";
+import { scheduledSpecs } from "../state/start-run.ts";
 
 /** Beyond this many jobs, a run gets no anchor. Equal jobs for other nodes count as one. */
 const EXAMINED_MAX = 1_024;

@@ -1,15 +1,15 @@
-import { firstLack } from "../model/jobs/constraints.ts";
-import { hostNameOf } from "../model/node/node-labels.ts";
-import { teamNameOf } from "../model/users/team-name.ts";
-import { isAway } from "../schedules/state/absence.ts";
-import { scheduleJobs } from "../schedules/state/alerts/schedule-jobs.ts";
-import { SCHEDULE, type Schedule } from "../schedules/state/schedule.ts";
-import type { ClusterView, Job, NodeRecord } from "../state/cluster-state.ts";
-import { workersOf } from "../state/nodes/personal-workers.ts";
-import { type Demand, type NodeRequirements, readDemand } from "../state/store/demand.ts";
-import { namesMissingNode } from "./away.ts";
-import { demandOf } from "./capacity.ts";
-import { isOutdated } from "./feasibility.ts";
+import { firstLack } from "../../model/jobs/constraints.ts";
+import { hostNameOf } from "../../model/node/node-labels.ts";
+import { teamNameOf } from "../../model/users/team-name.ts";
+import { namesMissingNode } from "../../scheduler/away.ts";
+import { demandOf } from "../../scheduler/capacity.ts";
+import { isOutdated } from "../../scheduler/feasibility.ts";
+import type { ClusterView, Job, NodeRecord } from "../../state/cluster-state.ts";
+import { workersOf } from "../../state/nodes/personal-workers.ts";
+import { type Demand, type NodeRequirements, readDemand } from "../../state/store/demand.ts";
+import { isAway } from "../state/absence.ts";
+import { scheduleJobs } from "../state/alerts/schedule-jobs.ts";
+import { SCHEDULE, type Schedule } from "../state/schedule.ts";
 
 type Cause = { readonly words: string; readonly remedy: string };
 

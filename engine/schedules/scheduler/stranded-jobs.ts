@@ -1,13 +1,13 @@
-import type { UnixMillis } from "../model/ids.ts";
-import { activeJobs } from "../schedules/state/overlap.ts";
-import { tasksOf } from "../schedules/state/runs/run-attempts.ts";
-import type { Schedule } from "../schedules/state/schedule.ts";
-import { mayWithdraw } from "../schedules/state/withdraw-run.ts";
-import type { ClusterView, Job } from "../state/cluster-state.ts";
-import { type Demand, readDemand } from "../state/store/demand.ts";
-import { awayNodes, namesMissingNode } from "./away.ts";
-import { demandOf } from "./capacity.ts";
-import type { IdleNodes } from "./unmet-demands.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { awayNodes, namesMissingNode } from "../../scheduler/away.ts";
+import { demandOf } from "../../scheduler/capacity.ts";
+import type { IdleNodes } from "../../scheduler/unmet-demands.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { type Demand, readDemand } from "../../state/store/demand.ts";
+import { activeJobs } from "../state/overlap.ts";
+import { tasksOf } from "../state/runs/run-attempts.ts";
+import type { Schedule } from "../state/schedule.ts";
+import { mayWithdraw } from "../state/withdraw-run.ts";
 
 /**
  * The jobs that block the later runs of a schedule, because they wait for a node that its definition
