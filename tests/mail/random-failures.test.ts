@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
-import { reviewSchedule } from "../../engine/leader/schedules/due-alerts.ts";
 import { localDate } from "../../engine/lib/time/local-time.ts";
 import type { JobId, NodeId, UnixMillis } from "../../engine/model/ids.ts";
 import { temporaryError } from "../../engine/platform/notifier.ts";
+import { reviewSchedule } from "../../engine/schedules/leader/due-alerts.ts";
 import { NO_ALERT_RULES } from "../../engine/schedules/model/schedule.ts";
 import { healthOf, SCHEDULE_HEALTH } from "../../engine/schedules/state/alerts/schedule-health.ts";
 import { SCHEDULE } from "../../engine/schedules/state/schedule.ts";

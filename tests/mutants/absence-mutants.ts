@@ -2,7 +2,7 @@ import type { Edit, Mutant } from "./mutant.ts";
 
 const EXAMPLES = "tests/lineage/absences/examples.test.ts";
 const HISTORIES = "tests/lineage/absences/histories.test.ts";
-const ABSENCES = "engine/leader/schedules/absences.ts";
+const ABSENCES = "engine/schedules/leader/absences.ts";
 const DEFERRED = "engine/schedules/state/deferred-times.ts";
 
 const mutant = (
@@ -32,7 +32,7 @@ export const ABSENCE_MUTANTS: readonly Mutant[] = [
   }),
   mutant("AB3", "a deferred time starts although a newer one is due", {
     tests: EXAMPLES,
-    file: "engine/leader/schedules/next-firing.ts",
+    file: "engine/schedules/leader/next-firing.ts",
     find: "deferredTimes(schedule).length > 0",
     replace: "false",
   }),
@@ -55,7 +55,7 @@ export const ABSENCE_MUTANTS: readonly Mutant[] = [
     replace: "",
   }),
   mutant("AB7", "a new leader assumes a return", {
-    tests: "engine/leader/schedules/absences.test.ts",
+    tests: "engine/schedules/leader/absences.test.ts",
     file: ABSENCES,
     find: "? survey.silentOrUnheard",
     replace: "? survey.silent",

@@ -1,7 +1,7 @@
 import type { Edit, Mutant } from "./mutant.ts";
 
-const DUE_ALERTS = "engine/leader/schedules/due-alerts.ts";
-const DEADLINE = "engine/leader/schedules/deadline.ts";
+const DUE_ALERTS = "engine/schedules/leader/due-alerts.ts";
+const DEADLINE = "engine/schedules/leader/deadline.ts";
 
 const mutant = (id: string, what: string, edit: Edit): Mutant => ({
   id,

@@ -6,7 +6,7 @@ const CONCLUDE = "engine/schedules/state/runs/conclude-run.ts";
 const NOTES = "engine/schedules/state/runs/run-notes.ts";
 const EMPTY_FLOW = "engine/schedules/state/runs/empty-flow.ts";
 const LAST_RUNS = "engine/schedules/state/retention/last-runs.ts";
-const DEADLINE = "engine/leader/schedules/deadline.ts";
+const DEADLINE = "engine/schedules/leader/deadline.ts";
 
 /** The tests for what the random histories cannot see, or seldom reach. */
 const DETECTORS: Readonly<Record<string, string>> = {

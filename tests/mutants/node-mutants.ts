@@ -97,7 +97,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     detectedBy: { tests: "engine/schedules/state/schedule-commands.test.ts" },
     edits: [
       {
-        file: "engine/leader/schedules/fire-schedules.ts",
+        file: "engine/schedules/leader/fire-schedules.ts",
         find: "else if (!this.#proposed.has(name))",
         replace: "else",
       },
@@ -114,7 +114,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     detectedBy: "node",
     edits: [
       {
-        file: "engine/leader/schedules/run-backfills.ts",
+        file: "engine/schedules/leader/run-backfills.ts",
         find: "this.#busy.add(name);",
         replace: "",
       },

@@ -1,11 +1,11 @@
 import type { Mutant } from "./mutant.ts";
 
-const DUE_ALERTS = "engine/leader/schedules/due-alerts.ts";
+const DUE_ALERTS = "engine/schedules/leader/due-alerts.ts";
 const WAITING = "engine/schedules/state/alerts/waiting-times.ts";
 const JOBS = "engine/schedules/state/alerts/overdue-jobs.ts";
 const GRACES = "engine/schedules/state/alerts/graces.ts";
 const DROPPED = "engine/schedules/state/alerts/dropped-times.ts";
-const STUCK = "engine/leader/schedules/stuck-alert.ts";
+const STUCK = "engine/schedules/leader/stuck-alert.ts";
 const OVERDUE = "engine/schedules/state/alerts/overdue-times.ts";
 
 const mutant = (

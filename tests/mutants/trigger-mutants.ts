@@ -49,7 +49,7 @@ export const TRIGGER_MUTANTS: readonly Mutant[] = [
     replace: "if (nextAt > lastAt) return nextAt;",
   }),
   zone("ZN2", "a run that new time zone rules move into the past counts as late", {
-    file: "engine/leader/schedules/next-firing.ts",
+    file: "engine/schedules/leader/next-firing.ts",
     find: "Math.max(0, (schedule.nextAt ?? 0) - nextAt);",
     replace: "0;",
   }),

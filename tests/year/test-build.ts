@@ -45,10 +45,10 @@ const EDITS: readonly Edit[] = [
   ["engine/node/bun-platform.ts", /new Date\(\)/, "new Date(shiftedNow())"],
 
   // Housekeeping.
-  constant("leader/schedules/fire-schedules.ts", "POLL_MILLIS_MAX", 50),
-  constant("leader/schedules/fire-schedules.ts", "RETRY_MILLIS", 50),
-  constant("leader/schedules/maintain-run-records.ts", "POLL_MILLIS", 1_000),
-  constant("leader/watch-schedules.ts", "POLL_MILLIS", 100),
+  constant("schedules/leader/fire-schedules.ts", "POLL_MILLIS_MAX", 50),
+  constant("schedules/leader/fire-schedules.ts", "RETRY_MILLIS", 50),
+  constant("schedules/leader/maintain-run-records.ts", "POLL_MILLIS", 1_000),
+  constant("schedules/leader/watch-schedules.ts", "POLL_MILLIS", 100),
   constant("leader/notify.ts", "GATHER_MILLIS", 50),
   constant("leader/blobs/trim-stores.ts", "LOW_DISK_DELAY", 0.05),
   constant("storage/disk/disk-watch.ts", "POLL_MILLIS", 200),

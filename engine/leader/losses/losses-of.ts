@@ -9,11 +9,11 @@ import {
   settingDifferences,
 } from "../../model/node/server-settings.ts";
 import type { Service } from "../../model/node/shared-settings.ts";
+import { scheduleLosses } from "../../schedules/leader/schedule-losses.ts";
 import type { RetentionInput } from "../../schedules/state/retention/retention-rule.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
 import { type Machine, Machines } from "./machines.ts";
 import { keptFilesWithOneCopy, type NamesByMachine, templatesWithOneCopy } from "./only-copies.ts";
-import { scheduleLosses } from "./schedule-losses.ts";
 
 type Members = Impairments & {
   readonly voters: readonly PeerId[];

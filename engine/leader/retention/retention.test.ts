@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { notesOnTrimming } from "../../schedules/leader/keep-risks.ts";
 import { healthOf } from "../../schedules/state/alerts/schedule-health.ts";
 import { SCHEDULE, type Schedule, type ScheduleSpec } from "../../schedules/state/schedule.ts";
 import type { CommandBody } from "../../state/command.ts";
@@ -13,7 +14,6 @@ import { submitSteps } from "../../state/testing/test-flow.ts";
 import { putNightly } from "../../state/testing/test-schedule.ts";
 import { chooseTrimmed } from "../blobs/choose-trimmed.ts";
 import { Holdings, jobOfBlob } from "../blobs/holdings.ts";
-import { notesOnTrimming } from "../blobs/keep-risks.ts";
 import { CollectJobs } from "../collect-jobs.ts";
 import type { Leadership } from "../leadership.ts";
 import { LEADER_DEFAULTS, type LeaderSettings } from "../settings.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { reviewSchedule } from "../../leader/schedules/due-alerts.ts";
 import type { JobSpec, Notify } from "../../model/job-spec.ts";
 import { LIMITS, overrideLimits } from "../../model/limits.ts";
+import { reviewSchedule } from "../../schedules/leader/due-alerts.ts";
 import { NO_ALERT_RULES } from "../../schedules/model/schedule.ts";
 import { healthOf, SCHEDULE_HEALTH } from "../../schedules/state/alerts/schedule-health.ts";
 import { putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";

@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
 import { parseJobSpec } from "../../../documents/jobs/parse-job-spec.ts";
-import { reviewSchedule } from "../../../leader/schedules/due-alerts.ts";
 import type { BlobId } from "../../../model/blobs/blob-id.ts";
 import { noChanges } from "../../../model/blobs/blob-sync.ts";
 import { NOTIFICATION, storedContent } from "../../../state/notifications/notification.ts";
 import { blobId } from "../../../state/testing/stored-data.ts";
 import { node } from "../../../state/testing/test-cluster.ts";
 import { minute, scheduledJob, TestSchedule } from "../../../state/testing/test-schedule.ts";
+import { reviewSchedule } from "../../leader/due-alerts.ts";
 import { SCHEDULE } from "../schedule.ts";
 import { healthOf } from "./schedule-health.ts";
 

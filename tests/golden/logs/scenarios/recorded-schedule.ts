@@ -1,10 +1,10 @@
 import { planRerun } from "../../../../engine/api/reruns/plan-rerun.ts";
-import { reviewSchedule } from "../../../../engine/leader/schedules/due-alerts.ts";
 import { assert } from "../../../../engine/lib/assert.ts";
 import { OUTCOMES_LEVEL } from "../../../../engine/model/feature-level.ts";
 import type { UnixMillis } from "../../../../engine/model/ids.ts";
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../../../engine/model/job-spec.ts";
+import { reviewSchedule } from "../../../../engine/schedules/leader/due-alerts.ts";
 import type { Observations } from "../../../../engine/schedules/state/alerts/review.ts";
 import {
   healthOf,

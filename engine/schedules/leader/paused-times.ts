@@ -1,11 +1,11 @@
 import type { UnixMillis } from "../../model/ids.ts";
-import { LATE_MILLIS_MAX } from "../../schedules/model/schedule.ts";
-import { dueSince, healthOf } from "../../schedules/state/alerts/schedule-health.ts";
-import type { MissCause } from "../../schedules/state/fire-schedule.ts";
-import { missedPauses } from "../../schedules/state/pause-schedule.ts";
-import type { EndedPause, Schedule } from "../../schedules/state/schedule.ts";
 import { CLUSTER, PAUSES } from "../../state/cluster/pause.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { LATE_MILLIS_MAX } from "../model/schedule.ts";
+import { dueSince, healthOf } from "../state/alerts/schedule-health.ts";
+import type { MissCause } from "../state/fire-schedule.ts";
+import { missedPauses } from "../state/pause-schedule.ts";
+import type { EndedPause, Schedule } from "../state/schedule.ts";
 
 /** Which scheduled times a pause covers. Every time here is one of the servers' clocks. */
 

@@ -1,19 +1,14 @@
 import { utcTime } from "../../lib/time/local-time.ts";
 import { EACH_TIME_LEVEL } from "../../model/feature-level.ts";
-import type { Alert } from "../../schedules/model/schedule.ts";
-import { firstDropSinceEnd, lastResult } from "../../schedules/state/alerts/dropped-times.ts";
-import { newestCause, overdueTimes } from "../../schedules/state/alerts/overdue-times.ts";
-import type { OwedTime } from "../../schedules/state/alerts/owed-times.ts";
-import {
-  DAY_MILLIS,
-  isFrequent,
-  onClocks,
-  type Review,
-} from "../../schedules/state/alerts/review.ts";
-import type { NamedTimes } from "../../schedules/state/alerts/schedule-health.ts";
-import { lastStartAmong, scheduleJobs } from "../../schedules/state/alerts/schedule-jobs.ts";
-import type { StuckReview } from "../../schedules/state/alerts/set-alerts.ts";
 import { summarize } from "../../state/log-command.ts";
+import type { Alert } from "../model/schedule.ts";
+import { firstDropSinceEnd, lastResult } from "../state/alerts/dropped-times.ts";
+import { newestCause, overdueTimes } from "../state/alerts/overdue-times.ts";
+import type { OwedTime } from "../state/alerts/owed-times.ts";
+import { DAY_MILLIS, isFrequent, onClocks, type Review } from "../state/alerts/review.ts";
+import type { NamedTimes } from "../state/alerts/schedule-health.ts";
+import { lastStartAmong, scheduleJobs } from "../state/alerts/schedule-jobs.ts";
+import type { StuckReview } from "../state/alerts/set-alerts.ts";
 
 /**
  * A message of `stuck` stands for its time and the later ones, until a run starts. Any other overdue

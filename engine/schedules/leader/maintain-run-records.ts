@@ -1,5 +1,5 @@
-import { needsMaintenance } from "../../schedules/state/runs/maintain-runs.ts";
-import type { Leadership } from "../leadership.ts";
+import type { Leadership } from "../../leader/leadership.ts";
+import { needsMaintenance } from "../state/runs/maintain-runs.ts";
 
 const POLL_MILLIS = 10_000;
 /** Between two entries, so that a follower need not apply several in one turn. */

@@ -1,13 +1,13 @@
 import { expect, test } from "bun:test";
+import { LedCluster } from "../../leader/testing/led-cluster.ts";
 import { assert } from "../../lib/assert.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
-import { WHOLE_RUNS } from "../../schedules/state/backfill.ts";
-import { runsBefore } from "../../schedules/state/runs/read-runs.ts";
-import { scheduledTimeText } from "../../schedules/state/runs/recorded-time.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { minute, putNightly } from "../../state/testing/test-schedule.ts";
-import { LedCluster } from "../testing/led-cluster.ts";
+import { WHOLE_RUNS } from "../state/backfill.ts";
+import { runsBefore } from "../state/runs/read-runs.ts";
+import { scheduledTimeText } from "../state/runs/recorded-time.ts";
+import { SCHEDULE } from "../state/schedule.ts";
 
 const inZone = (timezone: string): CommandBody => ({ ...putNightly({ timezone }), paused: true });
 

@@ -1,7 +1,7 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import type { UpcomingRun } from "../../scheduler/ahead/awaited-nodes.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { SCHEDULE } from "../state/schedule.ts";
 import { delayOf } from "./next-firing.ts";
 
 /** Bounds the work of a plan when many schedules share a time. */

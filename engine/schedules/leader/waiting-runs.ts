@@ -1,14 +1,14 @@
 import { addToSet, removeFromSet } from "../../lib/collections/set-map.ts";
 import { isFull } from "../../model/limits.ts";
-import { PRESENT_TIMES } from "../../schedules/calendar/moved-times.ts";
-import { needsReview, needsStatus } from "../../schedules/state/needs-status.ts";
-import { type BlockedRun, SCHEDULE, type Schedule } from "../../schedules/state/schedule.ts";
-import { substitutesFor } from "../../schedules/state/substitutes.ts";
 import { TEAM } from "../../state/access/team.ts";
 import { USER } from "../../state/access/user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { PRESENT_TIMES } from "../calendar/moved-times.ts";
+import { needsReview, needsStatus } from "../state/needs-status.ts";
+import { type BlockedRun, SCHEDULE, type Schedule } from "../state/schedule.ts";
+import { substitutesFor } from "../state/substitutes.ts";
 import type { NextFiring } from "./next-firing.ts";
 import { isSurplusRun } from "./surplus-run.ts";
 

@@ -1,15 +1,11 @@
 import { wallTime } from "../../calendar/wall-clock.ts";
+import type { Leadership } from "../../leader/leadership.ts";
 import { mintJobId } from "../../model/ids.ts";
-import {
-  canAdvance,
-  countFinishedRuns,
-  mayTakeNext,
-} from "../../schedules/state/advance-backfill.ts";
-import { BACKFILL, type Backfill, rerunsSteps } from "../../schedules/state/backfill.ts";
-import { SCHEDULE, type Schedule } from "../../schedules/state/schedule.ts";
 import type { CommandBody } from "../../state/command.ts";
 import type { Fact } from "../../state/fact.ts";
-import type { Leadership } from "../leadership.ts";
+import { canAdvance, countFinishedRuns, mayTakeNext } from "../state/advance-backfill.ts";
+import { BACKFILL, type Backfill, rerunsSteps } from "../state/backfill.ts";
+import { SCHEDULE, type Schedule } from "../state/schedule.ts";
 import { advanceCursor } from "./backfill-cursor.ts";
 
 const RETRY_MILLIS = 500;

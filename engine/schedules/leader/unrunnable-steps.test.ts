@@ -4,14 +4,14 @@ import { taskRequest } from "../../executor/task-request.ts";
 import { assert } from "../../lib/assert.ts";
 import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { runAt } from "../../schedules/state/runs/read-runs.ts";
-import type { ScheduledJob } from "../../schedules/state/schedule.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { NOTIFICATION, storedContent } from "../../state/notifications/notification.ts";
 import { node } from "../../state/testing/test-cluster.ts";
 import { minute, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
 import { specOfFile, Watched } from "../../state/testing/watched.ts";
+import { runAt } from "../state/runs/read-runs.ts";
+import type { ScheduledJob } from "../state/schedule.ts";
 import { reviewSchedule } from "./due-alerts.ts";
 
 const PATTERN = { here: "/srv", artifacts: ["*.csv"] };

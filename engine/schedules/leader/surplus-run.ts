@@ -1,12 +1,12 @@
 import type { UnixMillis } from "../../model/ids.ts";
-import { LATE_MILLIS_MAX } from "../../schedules/model/schedule.ts";
-import { isAwaited, keepsAll } from "../../schedules/state/deferred-times.ts";
-import { statusOfEachNeed } from "../../schedules/state/needs-status.ts";
-import { followsRepair } from "../../schedules/state/overlap-policy.ts";
-import { runAt, runsBefore } from "../../schedules/state/runs/read-runs.ts";
-import { isByCalendar } from "../../schedules/state/runs/run-state.ts";
-import type { Schedule } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { LATE_MILLIS_MAX } from "../model/schedule.ts";
+import { isAwaited, keepsAll } from "../state/deferred-times.ts";
+import { statusOfEachNeed } from "../state/needs-status.ts";
+import { followsRepair } from "../state/overlap-policy.ts";
+import { runAt, runsBefore } from "../state/runs/read-runs.ts";
+import { isByCalendar } from "../state/runs/run-state.ts";
+import type { Schedule } from "../state/schedule.ts";
 
 /**
  * Whether `catch_up` drops a run whose needs have now succeeded, as `surplusTimes` does for the queue.

@@ -1,12 +1,12 @@
-import { MINUTE_MILLIS } from "../schedules/state/alerts/review.ts";
-import { healthOf, SCHEDULE_HEALTH } from "../schedules/state/alerts/schedule-health.ts";
-import type { AlertReview } from "../schedules/state/alerts/set-alerts.ts";
-import { SCHEDULE } from "../schedules/state/schedule.ts";
-import type { CommandBody } from "../state/command.ts";
-import type { Fact } from "../state/fact.ts";
-import type { Leadership } from "./leadership.ts";
-import type { SleepLog } from "./leases/sleep-log.ts";
-import { nextReviewAt, reviewSchedule } from "./schedules/due-alerts.ts";
+import type { Leadership } from "../../leader/leadership.ts";
+import type { SleepLog } from "../../leader/leases/sleep-log.ts";
+import type { CommandBody } from "../../state/command.ts";
+import type { Fact } from "../../state/fact.ts";
+import { MINUTE_MILLIS } from "../state/alerts/review.ts";
+import { healthOf, SCHEDULE_HEALTH } from "../state/alerts/schedule-health.ts";
+import type { AlertReview } from "../state/alerts/set-alerts.ts";
+import { SCHEDULE } from "../state/schedule.ts";
+import { nextReviewAt, reviewSchedule } from "./due-alerts.ts";
 
 const POLL_MILLIS = 1_000;
 /** The other schedules are reviewed by the next poll. */

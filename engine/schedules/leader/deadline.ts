@@ -1,17 +1,17 @@
 import { utcTime } from "../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { lastInstants, nextInstant } from "../../schedules/calendar/instants.ts";
-import { isSuccessful, type RunOutcome } from "../../schedules/model/run-outcome.ts";
-import type { Timing } from "../../schedules/model/schedule.ts";
-import type { ExaminedDeadline, Watched } from "../../schedules/state/alerts/schedule-health.ts";
-import { isPolling, runsWithWork } from "../../schedules/state/runs/polling.ts";
-import { runAt, runsBefore } from "../../schedules/state/runs/read-runs.ts";
-import { recordedTime } from "../../schedules/state/runs/recorded-time.ts";
-import { historyOf } from "../../schedules/state/runs/run-history.ts";
-import { obstacleText, outcomeOf, reasonOf } from "../../schedules/state/runs/run-outcome.ts";
-import { hasStarted, isEarly } from "../../schedules/state/runs/run-state.ts";
-import { SCHEDULED_RUN, type ScheduledRun } from "../../schedules/state/runs/scheduled-run.ts";
-import type { Schedule } from "../../schedules/state/schedule.ts";
+import { lastInstants, nextInstant } from "../calendar/instants.ts";
+import { isSuccessful, type RunOutcome } from "../model/run-outcome.ts";
+import type { Timing } from "../model/schedule.ts";
+import type { ExaminedDeadline, Watched } from "../state/alerts/schedule-health.ts";
+import { isPolling, runsWithWork } from "../state/runs/polling.ts";
+import { runAt, runsBefore } from "../state/runs/read-runs.ts";
+import { recordedTime } from "../state/runs/recorded-time.ts";
+import { historyOf } from "../state/runs/run-history.ts";
+import { obstacleText, outcomeOf, reasonOf } from "../state/runs/run-outcome.ts";
+import { hasStarted, isEarly } from "../state/runs/run-state.ts";
+import { SCHEDULED_RUN, type ScheduledRun } from "../state/runs/scheduled-run.ts";
+import type { Schedule } from "../state/schedule.ts";
 
 /**
  * `done_by` needs a success in its window. The latest due run, or a later one, must also have ended

@@ -1,18 +1,18 @@
+import type { Leadership } from "../../leader/leadership.ts";
+import type { WatchNodes } from "../../leader/watch-nodes.ts";
 import type { NodeId } from "../../model/ids.ts";
 import { awayNodes, namesMissingNode } from "../../scheduler/away.ts";
 import { type IdleNodes, idleNodes } from "../../scheduler/unmet-demands.ts";
-import { withdrawnTimes } from "../../schedules/scheduler/stranded-jobs.ts";
-import type { NoteAbsence } from "../../schedules/state/absence.ts";
-import { SCHEDULE_HEALTH } from "../../schedules/state/alerts/schedule-health.ts";
-import type { Schedule } from "../../schedules/state/schedule.ts";
-import type { WithdrawRun } from "../../schedules/state/withdraw-run.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { summarize } from "../../state/log-command.ts";
 import { type AwayNode, awayAmong } from "../../state/nodes/away.ts";
 import { type Demand, readDemand } from "../../state/store/demand.ts";
-import type { Leadership } from "../leadership.ts";
-import type { WatchNodes } from "../watch-nodes.ts";
+import { withdrawnTimes } from "../scheduler/stranded-jobs.ts";
+import type { NoteAbsence } from "../state/absence.ts";
+import { SCHEDULE_HEALTH } from "../state/alerts/schedule-health.ts";
+import type { Schedule } from "../state/schedule.ts";
+import type { WithdrawRun } from "../state/withdraw-run.ts";
 
 export type Contacts = Pick<WatchNodes, "heard"> & {
   readonly suspects: () => ReadonlySet<NodeId>;

@@ -1,12 +1,12 @@
 import { reachedAt } from "../../calendar/wall-clock.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { nearestInstant, nextInstant } from "../../schedules/calendar/instants.ts";
-import { plannedWall } from "../../schedules/calendar/planned-time.ts";
-import type { Timing } from "../../schedules/model/schedule.ts";
-import { withInheritedExcept } from "../../schedules/state/needs-graph.ts";
-import { movedWall, recordedTime } from "../../schedules/state/runs/recorded-time.ts";
-import type { Schedule } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { nearestInstant, nextInstant } from "../calendar/instants.ts";
+import { plannedWall } from "../calendar/planned-time.ts";
+import type { Timing } from "../model/schedule.ts";
+import { withInheritedExcept } from "../state/needs-graph.ts";
+import { movedWall, recordedTime } from "../state/runs/recorded-time.ts";
+import type { Schedule } from "../state/schedule.ts";
 
 /** The times of a backfill are those of existing records, which other zone rules may have chosen. */
 

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import type { Index, UnixMillis } from "../../model/ids.ts";
 import { LIMITS } from "../../model/limits.ts";
-import { CATCH_UP_ALL } from "../../schedules/model/schedule.ts";
-import type { Schedule } from "../../schedules/state/schedule.ts";
+import { CATCH_UP_ALL } from "../model/schedule.ts";
+import type { Schedule } from "../state/schedule.ts";
 import { nextFiring } from "./next-firing.ts";
 
 const at = (millis: number): UnixMillis => millis as UnixMillis;

@@ -1,12 +1,16 @@
+import type { Machine, Machines } from "../../leader/losses/machines.ts";
+import {
+  isAvailable,
+  type NamesByMachine,
+  onlyHolder,
+  uploadRecords,
+} from "../../leader/losses/only-copies.ts";
 import { addToSet } from "../../lib/collections/set-map.ts";
 import { offersAccount } from "../../model/jobs/here.ts";
 import type { StoppedSchedule } from "../../model/node/losses.ts";
 import { awayNodes } from "../../scheduler/away.ts";
 import { missingWorker } from "../../scheduler/missing-worker.ts";
 import { type IdleNodes, idleNodes } from "../../scheduler/unmet-demands.ts";
-import { strandedJobs, strandedText } from "../../schedules/scheduler/stranded-jobs.ts";
-import { needObstacle } from "../../schedules/state/may-need.ts";
-import { SCHEDULE, type Schedule } from "../../schedules/state/schedule.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
@@ -16,8 +20,9 @@ import type { AwayCause, AwayNode } from "../../state/nodes/away.ts";
 import { workersOf } from "../../state/nodes/personal-workers.ts";
 import { type Demand, readDemand } from "../../state/store/demand.ts";
 import { blobsOf } from "../../state/uploads/pinned-uploads.ts";
-import type { Machine, Machines } from "./machines.ts";
-import { isAvailable, type NamesByMachine, onlyHolder, uploadRecords } from "./only-copies.ts";
+import { strandedJobs, strandedText } from "../scheduler/stranded-jobs.ts";
+import { needObstacle } from "../state/may-need.ts";
+import { SCHEDULE, type Schedule } from "../state/schedule.ts";
 
 type ScheduleLosses = {
   readonly stopped: StoppedSchedule[];

@@ -1,14 +1,14 @@
 import { EARLY_RUNS_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { countInstants, extendedTo, nextInstant } from "../../schedules/calendar/instants.ts";
-import { plannedWall } from "../../schedules/calendar/planned-time.ts";
-import { LATE_MILLIS_MAX } from "../../schedules/model/schedule.ts";
-import { dueSince, SCHEDULE_HEALTH } from "../../schedules/state/alerts/schedule-health.ts";
-import type { RewindSchedule } from "../../schedules/state/rewind-schedule.ts";
-import { runsBefore } from "../../schedules/state/runs/read-runs.ts";
-import { historyOf } from "../../schedules/state/runs/run-history.ts";
-import type { Schedule } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { countInstants, extendedTo, nextInstant } from "../calendar/instants.ts";
+import { plannedWall } from "../calendar/planned-time.ts";
+import { LATE_MILLIS_MAX } from "../model/schedule.ts";
+import { dueSince, SCHEDULE_HEALTH } from "../state/alerts/schedule-health.ts";
+import type { RewindSchedule } from "../state/rewind-schedule.ts";
+import { runsBefore } from "../state/runs/read-runs.ts";
+import { historyOf } from "../state/runs/run-history.ts";
+import type { Schedule } from "../state/schedule.ts";
 
 /** A clock that takes local time for UTC is wrong by less than this. */
 const ZONE_ERROR_MILLIS = 26 * 3_600_000;

@@ -2,16 +2,19 @@ import { formatDuration } from "../../lib/time/format-duration.ts";
 import { utcTime } from "../../lib/time/local-time.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { isAboutRemovedField } from "../../model/jobs/removed-fields.ts";
-import { PRESENT_TIMES } from "../../schedules/calendar/moved-times.ts";
-import type { Alert, AlertKind } from "../../schedules/model/schedule.ts";
+import { activeMillis } from "../../state/cluster/pause.ts";
+import type { Job } from "../../state/cluster-state.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { PRESENT_TIMES } from "../calendar/moved-times.ts";
+import type { Alert, AlertKind } from "../model/schedule.ts";
 import {
   DAILY_MILLIS,
   firstDropSinceEnd,
   leavesGap,
   sharesHoliday,
-} from "../../schedules/state/alerts/dropped-times.ts";
-import { dueReminders } from "../../schedules/state/alerts/due-reminders.ts";
-import { isBackInStep } from "../../schedules/state/alerts/overdue-times.ts";
+} from "../state/alerts/dropped-times.ts";
+import { dueReminders } from "../state/alerts/due-reminders.ts";
+import { isBackInStep } from "../state/alerts/overdue-times.ts";
 import {
   DAY_MILLIS,
   inLogTime,
@@ -20,26 +23,19 @@ import {
   onClocks,
   type Review,
   UNOBSERVED,
-} from "../../schedules/state/alerts/review.ts";
+} from "../state/alerts/review.ts";
 import {
   type Incident,
   SCHEDULE_HEALTH,
   unreportedIncidents,
   unreviewedDrops,
   type Watched,
-} from "../../schedules/state/alerts/schedule-health.ts";
-import {
-  firstStartOf,
-  scheduleJobs,
-  submittedWith,
-} from "../../schedules/state/alerts/schedule-jobs.ts";
-import type { AlertChange, AlertReview } from "../../schedules/state/alerts/set-alerts.ts";
-import { countsForNoAlert } from "../../schedules/state/alerts/watch-schedule.ts";
-import { runAt, runsBefore } from "../../schedules/state/runs/read-runs.ts";
-import { SCHEDULED_RUN } from "../../schedules/state/runs/scheduled-run.ts";
-import { activeMillis } from "../../state/cluster/pause.ts";
-import type { Job } from "../../state/cluster-state.ts";
-import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+} from "../state/alerts/schedule-health.ts";
+import { firstStartOf, scheduleJobs, submittedWith } from "../state/alerts/schedule-jobs.ts";
+import type { AlertChange, AlertReview } from "../state/alerts/set-alerts.ts";
+import { countsForNoAlert } from "../state/alerts/watch-schedule.ts";
+import { runAt, runsBefore } from "../state/runs/read-runs.ts";
+import { SCHEDULED_RUN } from "../state/runs/scheduled-run.ts";
 import { examineDeadline, isDeadlineMet, nextDeadline } from "./deadline.ts";
 import { reviewStuck } from "./stuck-alert.ts";
 import { unrunnableDetail } from "./unrunnable-steps.ts";

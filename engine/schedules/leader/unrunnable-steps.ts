@@ -1,6 +1,6 @@
 import { removedFieldText } from "../../model/jobs/removed-fields.ts";
-import type { Schedule } from "../../schedules/state/schedule.ts";
-import { scheduledSpecs } from "../../schedules/state/start-run.ts";
+import type { Schedule } from "../state/schedule.ts";
+import { scheduledSpecs } from "../state/start-run.ts";
 
 const NAMED_STEPS_MAX = 5;
 

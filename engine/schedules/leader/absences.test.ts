@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
+import { LedCluster, registration } from "../../leader/testing/led-cluster.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { node } from "../../state/testing/test-cluster.ts";
 import { firingsOf, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
-import { LedCluster, registration } from "../testing/led-cluster.ts";
 
 test("a time waits for a silent node across a change of leader, and starts at its return", () => {
   const cluster = new LedCluster(3);

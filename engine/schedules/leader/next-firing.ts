@@ -1,14 +1,14 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import { isFull } from "../../model/limits.ts";
-import { countInstants, lastInstants, nextInstant } from "../../schedules/calendar/instants.ts";
-import { afterLast, plannedInstant, plannedWall } from "../../schedules/calendar/planned-time.ts";
-import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../../schedules/model/schedule.ts";
-import { isAway } from "../../schedules/state/absence.ts";
-import { deferredTimes } from "../../schedules/state/deferred-times.ts";
-import type { FireSchedule } from "../../schedules/state/fire-schedule.ts";
-import { GRACE_MILLIS } from "../../schedules/state/put-schedule.ts";
-import type { EndedPause, Schedule } from "../../schedules/state/schedule.ts";
 import { fractionOf } from "../../state/hash/record-hash.ts";
+import { countInstants, lastInstants, nextInstant } from "../calendar/instants.ts";
+import { afterLast, plannedInstant, plannedWall } from "../calendar/planned-time.ts";
+import { CATCH_UP_ALL, LATE_MILLIS_MAX } from "../model/schedule.ts";
+import { isAway } from "../state/absence.ts";
+import { deferredTimes } from "../state/deferred-times.ts";
+import type { FireSchedule } from "../state/fire-schedule.ts";
+import { GRACE_MILLIS } from "../state/put-schedule.ts";
+import type { EndedPause, Schedule } from "../state/schedule.ts";
 import { nextMissedPause } from "./paused-times.ts";
 
 /** `watchedSince` is when the schedule was created, or it or the cluster last resumed, if that is recorded. */

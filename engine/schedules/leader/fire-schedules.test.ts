@@ -1,15 +1,15 @@
 import { describe, expect, test } from "bun:test";
+import { createLeaderDuties } from "../../leader/leader-duties.ts";
+import { LEADER_DEFAULTS } from "../../leader/settings.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { FakeCluster, type FakeNode } from "../../replica/testing/fake-cluster.ts";
-import type { When } from "../../schedules/model/schedule.ts";
-import { SCHEDULE, type Schedule } from "../../schedules/state/schedule.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { nodeInfo, specWith } from "../../state/testing/test-cluster.ts";
 import { firingsOf } from "../../state/testing/test-schedule.ts";
-import { createLeaderDuties } from "../leader-duties.ts";
-import { LEADER_DEFAULTS } from "../settings.ts";
+import type { When } from "../model/schedule.ts";
+import { SCHEDULE, type Schedule } from "../state/schedule.ts";
 import { AT_ONCE_MAX } from "./fire-schedules.ts";
 import { nextFiring } from "./next-firing.ts";
 

@@ -1,11 +1,11 @@
 import type { UnixMillis } from "../../model/ids.ts";
-import { isExcepted } from "../../schedules/calendar/instants.ts";
-import { latestTime, periodOf, unitOf } from "../../schedules/calendar/moved-times.ts";
-import { followedTime } from "../../schedules/state/runs/read-runs.ts";
-import { recordedTime } from "../../schedules/state/runs/recorded-time.ts";
-import { historyOf } from "../../schedules/state/runs/run-history.ts";
-import { type NeededTime, SCHEDULE, type Schedule } from "../../schedules/state/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { isExcepted } from "../calendar/instants.ts";
+import { latestTime, periodOf, unitOf } from "../calendar/moved-times.ts";
+import { followedTime } from "../state/runs/read-runs.ts";
+import { recordedTime } from "../state/runs/recorded-time.ts";
+import { historyOf } from "../state/runs/run-history.ts";
+import { type NeededTime, SCHEDULE, type Schedule } from "../state/schedule.ts";
 
 /** The latest time of each needed schedule at or before `instant`. */
 export const neededTimes = (

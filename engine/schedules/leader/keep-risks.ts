@@ -1,15 +1,15 @@
+import { jobOfBlob } from "../../leader/blobs/holdings.ts";
+import { readStore, type StoreInput } from "../../leader/blobs/read-store.ts";
 import { formatBytes } from "../../lib/text/format-bytes.ts";
 import { keptBytes, protectedBytes } from "../../model/disk/kept-order.ts";
 import { schedulesAtRisk } from "../../model/disk/plan-store.ts";
 import type { StoreLimit } from "../../model/disk/store-items.ts";
 import type { NodeId } from "../../model/ids.ts";
-import { healthOf } from "../../schedules/state/alerts/schedule-health.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import type { KeepNote } from "../../state/blobs/keep-note.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { newestFiles, runDates } from "../retention/keep-notes.ts";
-import { jobOfBlob } from "./holdings.ts";
-import { readStore, type StoreInput } from "./read-store.ts";
+import { healthOf } from "../state/alerts/schedule-health.ts";
+import { newestFiles, runDates } from "./keep-notes.ts";
 
 /** A risk that continues is recorded again after this time, so that its alert does not end. */
 const RENEWAL_MILLIS = 6 * 3_600_000;

@@ -1,8 +1,5 @@
 import { describe, expect, test } from "bun:test";
 import type { JobId } from "../../model/ids.ts";
-import { type AlertRules, OVERLAPS } from "../../schedules/model/schedule.ts";
-import { healthOf } from "../../schedules/state/alerts/schedule-health.ts";
-import { SCHEDULE, type ScheduleSpec } from "../../schedules/state/schedule.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { elementId } from "../../state/jobs/element-id.ts";
 import { NOTIFICATION, storedContent } from "../../state/notifications/notification.ts";
@@ -10,6 +7,9 @@ import { restoreState } from "../../state/snapshot/restore-state.ts";
 import { job, nodeInfo } from "../../state/testing/test-cluster.ts";
 import { minute, putNightly } from "../../state/testing/test-schedule.ts";
 import { step, Watched } from "../../state/testing/watched.ts";
+import { type AlertRules, OVERLAPS } from "../model/schedule.ts";
+import { healthOf } from "../state/alerts/schedule-health.ts";
+import { SCHEDULE, type ScheduleSpec } from "../state/schedule.ts";
 import { nextReviewAt, reviewSchedule } from "./due-alerts.ts";
 
 const [MINUTE, HOUR, DAY] = [60_000, 60, 24 * 60];
