@@ -1,10 +1,10 @@
 import { heapStats } from "bun:jsc";
 import { listFlows } from "../../engine/api/flows/list-flows.ts";
-import { getSchedule, listSchedules } from "../../engine/api/schedules/read-schedules.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import { LIMITS } from "../../engine/model/limits.ts";
 import { bunClock, bunRandom, bunTimers } from "../../engine/node/bun-platform.ts";
+import { getSchedule, listSchedules } from "../../engine/schedules/api/read-schedules.ts";
 import { SCHEDULED_RUN } from "../../engine/schedules/state/runs/scheduled-run.ts";
 import { SCHEDULE } from "../../engine/schedules/state/schedule.ts";
 import { bindFlow } from "../../engine/state/flows/bind-flow.ts";

@@ -1,8 +1,8 @@
 import { attention } from "../../engine/api/history/attention.ts";
-import { scheduleStatus } from "../../engine/api/history/schedule-status.ts";
 import { getJob } from "../../engine/api/jobs/get-job.ts";
 import { jobSummaryMessage } from "../../engine/api/jobs/job-message.ts";
-import { scheduleState } from "../../engine/api/schedules/schedule-state.ts";
+import { scheduleStatus } from "../../engine/schedules/api/history/schedule-status.ts";
+import { scheduleState } from "../../engine/schedules/api/schedule-state.ts";
 import { SCHEDULE } from "../../engine/schedules/state/schedule.ts";
 import { ALICE } from "./api-cluster.ts";
 import type { Subject, World } from "./world.ts";

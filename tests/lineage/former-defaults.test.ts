@@ -1,8 +1,5 @@
 import { expect, test } from "bun:test";
 import { rerunJob } from "../../engine/api/jobs/rerun-job.ts";
-import { putSchedule } from "../../engine/api/schedules/put-schedule.ts";
-import { recordedChanges } from "../../engine/api/schedules/recorded-changes.ts";
-import { renderJobs } from "../../engine/api/schedules/schedule-parameters.ts";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import { taskRequest } from "../../engine/executor/task-request.ts";
 import { failStoppedWork } from "../../engine/leader/fail-stopped-work.ts";
@@ -11,6 +8,9 @@ import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../engine/model/feature-level.ts
 import type { JobId } from "../../engine/model/ids.ts";
 import { specToMessage } from "../../engine/model/wire/spec-message.ts";
 import { definitionOf } from "../../engine/records/definition.ts";
+import { putSchedule } from "../../engine/schedules/api/put-schedule.ts";
+import { recordedChanges } from "../../engine/schedules/api/recorded-changes.ts";
+import { renderJobs } from "../../engine/schedules/api/schedule-parameters.ts";
 import { readSchedule } from "../../engine/schedules/documents/read-schedule.ts";
 import { scheduleToMessage } from "../../engine/schedules/model/schedule-message.ts";
 import { SCHEDULE_CHANGE } from "../../engine/schedules/state/changes/schedule-change.ts";

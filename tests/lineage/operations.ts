@@ -1,11 +1,11 @@
 import { rerunFlow } from "../../engine/api/flows/rerun-flow.ts";
 import { removeJob } from "../../engine/api/jobs/remove-job.ts";
 import { rerunJob } from "../../engine/api/jobs/rerun-job.ts";
-import { planBackfillRun } from "../../engine/api/reruns/plan-backfill-run.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import type { JobId } from "../../engine/model/ids.ts";
 import { awaitsApproval } from "../../engine/model/jobs/approval.ts";
 import { inputObstacle } from "../../engine/scheduler/inputs/input-obstacle.ts";
+import { planBackfillRun } from "../../engine/schedules/api/reruns/plan-backfill-run.ts";
 import { WHOLE_RUNS } from "../../engine/schedules/state/backfill.ts";
 import { firingIds } from "../../engine/schedules/state/start-run.ts";
 import type { Job } from "../../engine/state/cluster-state.ts";

@@ -1,12 +1,12 @@
 import { getFlow } from "../../engine/api/flows/flows.ts";
 import { rerunFlow } from "../../engine/api/flows/rerun-flow.ts";
 import { listJobs } from "../../engine/api/jobs/list-jobs.ts";
-import { scheduleHistory } from "../../engine/api/schedules/schedule-history.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import type { Index } from "../../engine/model/ids.ts";
 import { jobInputs } from "../../engine/scheduler/inputs/job-inputs.ts";
+import { scheduleHistory } from "../../engine/schedules/api/schedule-history.ts";
 import { SCHEDULE_HEALTH } from "../../engine/schedules/state/alerts/schedule-health.ts";
 import { needsStatus } from "../../engine/schedules/state/needs-status.ts";
 import { runAt } from "../../engine/schedules/state/runs/read-runs.ts";

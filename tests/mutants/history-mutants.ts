@@ -39,7 +39,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
     replace: ".at(0)",
   }),
   mutant("H6", "a date is read in the present time zone", {
-    file: "engine/api/schedules/find-run.ts",
+    file: "engine/schedules/api/find-run.ts",
     find: "periods.getOrInsertComputed(zoneOfRun(run) || zone, periodIn)",
     replace: "periods.getOrInsertComputed(schedule.timezone, periodIn)",
   }),

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { pauseCluster, resumeCluster } from "../../engine/api/cluster/pause.ts";
-import { pauseSchedule } from "../../engine/api/schedules/pause-schedule.ts";
 import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
+import { pauseSchedule } from "../../engine/schedules/api/pause-schedule.ts";
 import { ALICE } from "../lineage/api-cluster.ts";
 import { LoadCluster, successOf } from "../lineage/loads/load-cluster.ts";
 import { CARRY } from "../lineage/remarks/scripted-load.ts";

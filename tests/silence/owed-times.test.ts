@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { pauseSchedule } from "../../engine/api/schedules/pause-schedule.ts";
 import { LIMITS } from "../../engine/model/limits.ts";
+import { pauseSchedule } from "../../engine/schedules/api/pause-schedule.ts";
 import { SCHEDULE } from "../../engine/schedules/state/schedule.ts";
 import { job } from "../../engine/state/testing/test-cluster.ts";
 import { EVERY_INTERVAL, Laptop, time } from "../lineage/absences/laptop.ts";

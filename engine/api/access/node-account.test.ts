@@ -5,6 +5,8 @@ import type { JobId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isRestricted } from "../../model/jobs/restricted.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
+import { runSchedule } from "../../schedules/api/change-schedule.ts";
+import { putSchedule } from "../../schedules/api/put-schedule.ts";
 import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { Role } from "../../security/identity.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
@@ -18,8 +20,6 @@ import { rerunJob } from "../jobs/rerun-job.ts";
 import { submitJob } from "../jobs/submit/submit-job.ts";
 import { writeInput } from "../jobs/write-input.ts";
 import type { Caller } from "../pipeline/caller.ts";
-import { runSchedule } from "../schedules/change-schedule.ts";
-import { putSchedule } from "../schedules/put-schedule.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 
 const id = (number: number) => `${number}`.padStart(12, "0") as JobId;

@@ -3,6 +3,7 @@ import { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
+import { remarksOfFlow } from "../../schedules/api/remark-messages.ts";
 import { isEmptyFlow } from "../../schedules/state/runs/empty-flow.ts";
 import {
   hasEmptyRuns,
@@ -39,7 +40,6 @@ import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { outOfDateOf } from "../reruns/job-standing.ts";
 import { mergedProgress } from "../reruns/latest-row.ts";
-import { remarksOfFlow } from "../schedules/remark-messages.ts";
 
 export const getFlow = withView<"getFlow">(({ context, caller, view, request }) => {
   const found = findFlowOrTombstone(view, caller, request.flow);

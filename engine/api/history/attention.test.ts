@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { scheduleMessage } from "../../schedules/api/schedule-message.ts";
 import { RecordedSchedule } from "../../state/testing/recorded-schedule.ts";
 import { job, specWith } from "../../state/testing/test-cluster.ts";
 import { minute } from "../../state/testing/test-schedule.ts";
 import { jobSummaryMessage } from "../jobs/job-message.ts";
 import { RerunCluster } from "../reruns/testing/rerun-cluster.ts";
-import { scheduleMessage } from "../schedules/schedule-message.ts";
 import { attention } from "./attention.ts";
 import { DAY_MILLIS } from "./period.ts";
 

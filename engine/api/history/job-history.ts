@@ -5,6 +5,12 @@ import {
   type PastRun,
 } from "../../../proto/gen/nl/v1/history.ts";
 import { patternTest } from "../../lib/text/text-pattern.ts";
+import {
+  isCountedElsewhere,
+  isRecorded,
+  type NamedRun,
+  recordedRuns,
+} from "../../schedules/api/history/recorded-runs.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { allFlows, type Flow } from "../../state/flows/flow.ts";
 import { isPartialRerun, lastFlow } from "../../state/lineage/flow-chain.ts";
@@ -12,7 +18,6 @@ import { flowOutcome } from "../../state/lineage/flow-outcome.ts";
 import { originalFlow } from "../../state/lineage/latest-runs.ts";
 import { isArray, wasLeftOut } from "./job-times.ts";
 import type { Period } from "./period.ts";
-import { isCountedElsewhere, isRecorded, type NamedRun, recordedRuns } from "./recorded-runs.ts";
 import { jobHistory, RunGroup } from "./run-group.ts";
 import { filterInSlices, mapInSlices, type Sliced, scanJobs } from "./slices.ts";
 import { jobName } from "./spec-texts.ts";

@@ -19,6 +19,7 @@ import {
   scheduleSummaries,
   timeline,
 } from "../../records/history-schema.ts";
+import { SCHEDULE_RUNS_MAX } from "../../schedules/api/history/schedule-runs.ts";
 import { getChanges } from "../changes/get-changes.ts";
 import { count, flag, since } from "../http/input.ts";
 import { type Operation, read } from "../operations/declare.ts";
@@ -35,7 +36,6 @@ import {
   listScheduleRuns,
   listScheduleSummaries,
 } from "./reports.ts";
-import { SCHEDULE_RUNS_MAX } from "./schedule-runs.ts";
 import { TIMELINE_ROWS_MAX } from "./timeline.ts";
 
 const text = z.string().default("");

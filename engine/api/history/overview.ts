@@ -7,13 +7,19 @@ import type {
 import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { ScheduleAlert } from "../../../proto/gen/nl/v1/schedules.ts";
 import { utcTime } from "../../lib/time/local-time.ts";
+import { healthMessage } from "../../schedules/api/alerts.ts";
+import {
+  isLongRun,
+  isLongWait,
+  OVERDUE_MILLIS,
+  overdueTime,
+  USUAL_RUNS,
+} from "../../schedules/api/history/lateness.ts";
 import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/jobs/job-kinds.ts";
 import { isCurrentFailure } from "../reruns/latest-row.ts";
-import { healthMessage } from "../schedules/alerts.ts";
 import { durationOf, isArray, spansOf, waitingSince, wasLeftOut } from "./job-times.ts";
-import { isLongRun, isLongWait, OVERDUE_MILLIS, overdueTime, USUAL_RUNS } from "./lateness.ts";
 import { median } from "./median.ts";
 import { Buckets, type Period } from "./period.ts";
 import { isRepairedFailure } from "./repairs.ts";

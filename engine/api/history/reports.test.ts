@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { scheduleRuns } from "../../schedules/api/history/schedule-runs.ts";
 import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { AttemptReport } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
@@ -12,7 +13,6 @@ import { jobMatcher } from "../jobs/job-matcher.ts";
 import { jobSummaryMessage } from "../jobs/job-message.ts";
 import { history } from "./job-history.ts";
 import { overview } from "./overview.ts";
-import { scheduleRuns } from "./schedule-runs.ts";
 import type { Sliced } from "./slices.ts";
 import { flowTimeline, periodTimeline } from "./timeline.ts";
 

@@ -3,6 +3,10 @@ import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
+import { type CarriedReader, carriedReader } from "../../schedules/api/carried-reader.ts";
+import { scheduleRuns } from "../../schedules/api/history/schedule-runs.ts";
+import { scheduleSummaries } from "../../schedules/api/history/schedule-summaries.ts";
+import { mayListFiles } from "../../schedules/api/remark-messages.ts";
 import {
   ANY_STATE,
   isScheduleState,
@@ -22,14 +26,10 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { failedRunOf } from "../reruns/failed-run.ts";
 import { latestRow, wasStoppedByTimeout } from "../reruns/latest-row.ts";
-import { type CarriedReader, carriedReader } from "../schedules/carried-reader.ts";
-import { mayListFiles } from "../schedules/remark-messages.ts";
 import { attention } from "./attention.ts";
 import { history } from "./job-history.ts";
 import { overview } from "./overview.ts";
 import { DAY_MILLIS, periodOf } from "./period.ts";
-import { scheduleRuns } from "./schedule-runs.ts";
-import { scheduleSummaries } from "./schedule-summaries.ts";
 import { runInSlices, type Sliced } from "./slices.ts";
 import { flowTimeline, periodTimeline } from "./timeline.ts";
 

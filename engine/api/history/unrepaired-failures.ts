@@ -1,4 +1,6 @@
 import type { JobId } from "../../model/ids.ts";
+import { outlastsLaterRuns } from "../../schedules/api/past-failures.ts";
+import { standingFailure } from "../../schedules/api/schedule-state.ts";
 import { runForJob } from "../../schedules/state/runs/read-runs.ts";
 import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
@@ -13,8 +15,6 @@ import { currentFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
 import { isRerun } from "../../state/lineage/run.ts";
 import { flowFailure } from "../reruns/failed-run.ts";
 import { jobOrigin } from "../reruns/latest-row.ts";
-import { outlastsLaterRuns } from "../schedules/past-failures.ts";
-import { standingFailure } from "../schedules/schedule-state.ts";
 import {
   isOwnFailure,
   lineagesSince,

@@ -3,6 +3,7 @@ import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { jobInputs } from "../../scheduler/inputs/job-inputs.ts";
 import { lostWork } from "../../scheduler/inputs/lost-work.ts";
+import { planBackfillRun } from "../../schedules/api/reruns/plan-backfill-run.ts";
 import { BACKFILL } from "../../schedules/state/backfill.ts";
 import { storedRunsAt } from "../../schedules/state/legacy/stored-runs.ts";
 import { SCHEDULE } from "../../schedules/state/schedule.ts";
@@ -17,7 +18,6 @@ import { job, specWith } from "../../state/testing/test-cluster.ts";
 import { minute, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
 import { value } from "../testing/live-cluster.ts";
 import { rejectMissingFiles } from "./kept-files.ts";
-import { planBackfillRun } from "./plan-backfill-run.ts";
 import { RerunCluster } from "./testing/rerun-cluster.ts";
 
 const step = (name: string, after = "", change: Partial<JobSpec> = {}): JobSpec =>

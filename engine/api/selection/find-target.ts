@@ -4,6 +4,8 @@ import { cleanLine, clip } from "../../lib/text/clean-text.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId } from "../../model/ids.ts";
 import { mayBeId } from "../../model/jobs/id-words.ts";
+import { describeRun } from "../../schedules/api/get-run.ts";
+import { describeLatestRun } from "../../schedules/api/latest-run.ts";
 import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
@@ -15,8 +17,6 @@ import { describeFlow, findFlowOrTombstone, namedFlow } from "../flows/flows.ts"
 import { resolveJob } from "../jobs/resolve-job.ts";
 import type { ViewCall } from "../operations/handler.ts";
 import { latestRunFilter } from "../reruns/latest-run-filter.ts";
-import { describeRun } from "../schedules/get-run.ts";
-import { describeLatestRun } from "./latest-run.ts";
 
 export type Selecting = ViewCall & {
   /** The jobs that have one of the request's words as their name, newest first. */

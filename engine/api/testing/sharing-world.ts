@@ -4,6 +4,7 @@ import { type Draw, seeded } from "../../../tests/support/seeded.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { RunFacts } from "../../model/jobs/run-facts.ts";
+import { planBackfillRun } from "../../schedules/api/reruns/plan-backfill-run.ts";
 import { readSchedule } from "../../schedules/documents/read-schedule.ts";
 import { scheduleToMessage } from "../../schedules/model/schedule-message.ts";
 import { BACKFILL, rerunsSteps } from "../../schedules/state/backfill.ts";
@@ -12,7 +13,6 @@ import type { Role } from "../../security/identity.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { isArray } from "../../state/jobs/job-kinds.ts";
 import { job, nodeInfo, reportOf } from "../../state/testing/test-cluster.ts";
-import { planBackfillRun } from "../reruns/plan-backfill-run.ts";
 import { AccessCluster, type Holder } from "./access-cluster.ts";
 import { value } from "./live-cluster.ts";
 

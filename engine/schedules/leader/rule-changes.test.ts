@@ -1,9 +1,6 @@
 import { expect, test } from "bun:test";
 import { jobMessage } from "../../api/jobs/job-message.ts";
 import { jobOrigin } from "../../api/reruns/latest-row.ts";
-import { backfillTimes } from "../../api/schedules/backfill-times.ts";
-import { findRun } from "../../api/schedules/find-run.ts";
-import { scheduleMessage } from "../../api/schedules/schedule-message.ts";
 import { fixedRules, TEST_ZONE } from "../../calendar/testing/fixed-rules.ts";
 import { wallTime } from "../../calendar/wall-clock.ts";
 import { buildMessage } from "../../leader/notification-message.ts";
@@ -19,6 +16,9 @@ import type { NotificationContent } from "../../state/notifications/notification
 import { taskSpec } from "../../state/tasks/task-spec.ts";
 import { job, START, TestCluster } from "../../state/testing/test-cluster.ts";
 import { putNightly } from "../../state/testing/test-schedule.ts";
+import { backfillTimes } from "../api/backfill-times.ts";
+import { findRun } from "../api/find-run.ts";
+import { scheduleMessage } from "../api/schedule-message.ts";
 import { nextInstant } from "../calendar/instants.ts";
 import { plannedWall, undecidedInstant } from "../calendar/planned-time.ts";
 import type { FireSchedule } from "../state/fire-schedule.ts";

@@ -1,5 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { healthMessage } from "../../api/schedules/alerts.ts";
 import { taskRequest } from "../../executor/task-request.ts";
 import { assert } from "../../lib/assert.ts";
 import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../model/feature-level.ts";
@@ -10,6 +9,7 @@ import { NOTIFICATION, storedContent } from "../../state/notifications/notificat
 import { node } from "../../state/testing/test-cluster.ts";
 import { minute, putNightly, scheduledJob } from "../../state/testing/test-schedule.ts";
 import { specOfFile, Watched } from "../../state/testing/watched.ts";
+import { healthMessage } from "../api/alerts.ts";
 import { runAt } from "../state/runs/read-runs.ts";
 import type { ScheduledJob } from "../state/schedule.ts";
 import { reviewSchedule } from "./due-alerts.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
+import { backfillSchedule } from "../../../engine/schedules/api/backfill-schedule.ts";
 import { AT_DESK } from "../../../engine/state/testing/personal-worker.ts";
 import { joinCommands, workerInfo } from "../../../engine/state/testing/temporary-worker.ts";
 import { nodeInfo } from "../../../engine/state/testing/test-cluster.ts";

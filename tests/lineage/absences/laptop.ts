@@ -1,6 +1,6 @@
-import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
 import { HOST_LABEL } from "../../../engine/model/jobs/constraints.ts";
 import { SHUTDOWN_DETAIL } from "../../../engine/model/node/shutdown.ts";
+import { runSchedule } from "../../../engine/schedules/api/change-schedule.ts";
 import { node, nodeInfo } from "../../../engine/state/testing/test-cluster.ts";
 import { ALICE } from "../api-cluster.ts";
 import { type Exit, LoadCluster, type Task } from "../loads/load-cluster.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { pauseSchedule } from "../../../engine/api/schedules/pause-schedule.ts";
+import { pauseSchedule } from "../../../engine/schedules/api/pause-schedule.ts";
 import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { suspendAll } from "../../../engine/state/snapshot/suspend-work.ts";
 import type { PauseScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";

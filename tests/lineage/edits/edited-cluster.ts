@@ -1,13 +1,13 @@
 import { expect } from "bun:test";
 import type { Caller } from "../../../engine/api/pipeline/caller.ts";
-import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
-import { removeSchedule } from "../../../engine/api/schedules/change-schedule.ts";
-import { removalEffects } from "../../../engine/api/schedules/edits/edit-effects.ts";
-import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
-import { waitingRun } from "../../../engine/api/schedules/waiting-run.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { backfillSchedule } from "../../../engine/schedules/api/backfill-schedule.ts";
+import { removeSchedule } from "../../../engine/schedules/api/change-schedule.ts";
+import { removalEffects } from "../../../engine/schedules/api/edits/edit-effects.ts";
+import { putSchedule } from "../../../engine/schedules/api/put-schedule.ts";
+import { waitingRun } from "../../../engine/schedules/api/waiting-run.ts";
 import { parseSchedule } from "../../../engine/schedules/documents/schedule-document.ts";
 import { scheduleToMessage } from "../../../engine/schedules/model/schedule-message.ts";
 import { runsBefore } from "../../../engine/schedules/state/runs/read-runs.ts";

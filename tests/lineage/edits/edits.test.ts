@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { stuckDetail } from "../../../engine/api/schedules/waiting-run.ts";
+import { stuckDetail } from "../../../engine/schedules/api/waiting-run.ts";
 import { SCHEDULE_HEALTH } from "../../../engine/schedules/state/alerts/schedule-health.ts";
 import { SCHEDULE, type Schedule } from "../../../engine/schedules/state/schedule.ts";
 import { EditedCluster } from "./edited-cluster.ts";

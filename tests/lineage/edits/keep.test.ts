@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { removalEffects } from "../../../engine/api/schedules/edits/edit-effects.ts";
+import { removalEffects } from "../../../engine/schedules/api/edits/edit-effects.ts";
 import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { EditedCluster } from "./edited-cluster.ts";
 

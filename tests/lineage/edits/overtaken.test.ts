@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
 import type { Caller } from "../../../engine/api/pipeline/caller.ts";
 import { withSharing } from "../../../engine/api/pipeline/team-member.ts";
-import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
-import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
-import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { backfillSchedule } from "../../../engine/schedules/api/backfill-schedule.ts";
+import { runSchedule } from "../../../engine/schedules/api/change-schedule.ts";
+import { putSchedule } from "../../../engine/schedules/api/put-schedule.ts";
 import { parseSchedule } from "../../../engine/schedules/documents/schedule-document.ts";
 import { scheduleToMessage } from "../../../engine/schedules/model/schedule-message.ts";
 import { BACKFILL } from "../../../engine/schedules/state/backfill.ts";

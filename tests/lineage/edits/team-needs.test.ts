@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { healthMessage } from "../../../engine/api/schedules/alerts.ts";
+import { healthMessage } from "../../../engine/schedules/api/alerts.ts";
 import { nodeInfo } from "../../../engine/state/testing/test-cluster.ts";
 import { EditedCluster } from "./edited-cluster.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { recordedChanges } from "../../../engine/api/schedules/recorded-changes.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { recordedChanges } from "../../../engine/schedules/api/recorded-changes.ts";
 import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { nodeInfo } from "../../../engine/state/testing/test-cluster.ts";
 import { EditedCluster } from "./edited-cluster.ts";

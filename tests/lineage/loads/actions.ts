@@ -1,5 +1,5 @@
-import { removeSchedule, runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
-import { pauseSchedule } from "../../../engine/api/schedules/pause-schedule.ts";
+import { removeSchedule, runSchedule } from "../../../engine/schedules/api/change-schedule.ts";
+import { pauseSchedule } from "../../../engine/schedules/api/pause-schedule.ts";
 import type { RunScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { HOUR } from "../weeks/definition.ts";
 import type { Definition } from "./definition.ts";

@@ -1,5 +1,5 @@
-import { cancelWaitingRun } from "../../../engine/api/schedules/get-run.ts";
 import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
+import { cancelWaitingRun } from "../../../engine/schedules/api/get-run.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
 import { actionsOf, duringRun, passTime } from "./actions.ts";
 import { describeGraph } from "./graph.ts";

@@ -1,13 +1,13 @@
 import { heapStats } from "bun:jsc";
 import { expect, test } from "bun:test";
-import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
-import { removeSchedule, runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
-import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
-import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { CARRIED_BYTES_MAX } from "../../../engine/model/jobs/carried-result.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
+import { backfillSchedule } from "../../../engine/schedules/api/backfill-schedule.ts";
+import { removeSchedule, runSchedule } from "../../../engine/schedules/api/change-schedule.ts";
+import { putSchedule } from "../../../engine/schedules/api/put-schedule.ts";
+import { getSchedule } from "../../../engine/schedules/api/read-schedules.ts";
 import { parseSchedule } from "../../../engine/schedules/documents/schedule-document.ts";
 import { scheduleToMessage } from "../../../engine/schedules/model/schedule-message.ts";
 import { CARRIED_VALUE } from "../../../engine/schedules/state/runs/carried-value.ts";

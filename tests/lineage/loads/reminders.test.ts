@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { removeSchedule, runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
-import { pauseSchedule } from "../../../engine/api/schedules/pause-schedule.ts";
 import type { ScheduleAlert } from "../../../engine/model/notifications/notification-subject.ts";
+import { removeSchedule, runSchedule } from "../../../engine/schedules/api/change-schedule.ts";
+import { pauseSchedule } from "../../../engine/schedules/api/pause-schedule.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
 import { runsTier } from "../../support/tier.ts";
 import { ALICE } from "../api-cluster.ts";

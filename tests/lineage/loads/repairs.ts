@@ -5,9 +5,9 @@ import { removeJob } from "../../../engine/api/jobs/remove-job.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
 import type { Caller } from "../../../engine/api/pipeline/caller.ts";
 import { withSharing } from "../../../engine/api/pipeline/team-member.ts";
-import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
+import { backfillSchedule } from "../../../engine/schedules/api/backfill-schedule.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { type Job, RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import {

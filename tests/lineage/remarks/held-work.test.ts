@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
-import { scheduleSummaries } from "../../../engine/api/history/schedule-summaries.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
-import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
-import { removeSchedule } from "../../../engine/api/schedules/change-schedule.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
+import { backfillSchedule } from "../../../engine/schedules/api/backfill-schedule.ts";
+import { removeSchedule } from "../../../engine/schedules/api/change-schedule.ts";
+import { scheduleSummaries } from "../../../engine/schedules/api/history/schedule-summaries.ts";
 import { backfillText } from "../../../engine/ui/view/schedule-text.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { BackfillScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";

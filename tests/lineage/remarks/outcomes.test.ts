@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
 import { history } from "../../../engine/api/history/job-history.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
-import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
 import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
+import { getSchedule } from "../../../engine/schedules/api/read-schedules.ts";
 import { GetHistoryRequest } from "../../../proto/gen/nl/v1/history.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { GetScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";

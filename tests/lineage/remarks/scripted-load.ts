@@ -1,10 +1,10 @@
-import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
-import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
-import { getRun } from "../../../engine/api/schedules/get-run.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import type { Subject } from "../../../engine/model/notifications/notification-subject.ts";
+import { backfillSchedule } from "../../../engine/schedules/api/backfill-schedule.ts";
+import { runSchedule } from "../../../engine/schedules/api/change-schedule.ts";
+import { getRun } from "../../../engine/schedules/api/get-run.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";
 import { firingText } from "../../../engine/ui/view/schedule-text.ts";

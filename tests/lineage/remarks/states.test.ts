@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { scheduleMessage } from "../../../engine/api/schedules/schedule-message.ts";
 import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
+import { scheduleMessage } from "../../../engine/schedules/api/schedule-message.ts";
 import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { scheduleStateText } from "../../../engine/ui/view/schedule-text.ts";
 import { CARRY, ScriptedLoad, STEP } from "./scripted-load.ts";

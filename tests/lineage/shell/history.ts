@@ -1,5 +1,5 @@
-import { runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
 import type { Subject } from "../../../engine/model/notifications/notification-subject.ts";
+import { runSchedule } from "../../../engine/schedules/api/change-schedule.ts";
 import { node } from "../../../engine/state/testing/test-cluster.ts";
 import { SimRandom } from "../../sim/world/sim-random.ts";
 import { ALICE } from "../api-cluster.ts";

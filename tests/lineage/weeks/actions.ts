@@ -1,10 +1,10 @@
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { removeJob } from "../../../engine/api/jobs/remove-job.ts";
 import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
-import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
-import { removeSchedule, runSchedule } from "../../../engine/api/schedules/change-schedule.ts";
-import { getRun } from "../../../engine/api/schedules/get-run.ts";
-import { pauseSchedule } from "../../../engine/api/schedules/pause-schedule.ts";
+import { backfillSchedule } from "../../../engine/schedules/api/backfill-schedule.ts";
+import { removeSchedule, runSchedule } from "../../../engine/schedules/api/change-schedule.ts";
+import { getRun } from "../../../engine/schedules/api/get-run.ts";
+import { pauseSchedule } from "../../../engine/schedules/api/pause-schedule.ts";
 import { putNightly } from "../../../engine/state/testing/test-schedule.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";

@@ -1,5 +1,3 @@
-import { planBackfillRun } from "../../../engine/api/reruns/plan-backfill-run.ts";
-import { awaitedNeed } from "../../../engine/api/schedules/backfill/need-verdicts.ts";
 import { CollectJobs } from "../../../engine/leader/collect-jobs.ts";
 import { type LeaderDutiesOptions, Leadership } from "../../../engine/leader/leadership.ts";
 import { LEADER_DEFAULTS, type LeaderSettings } from "../../../engine/leader/settings.ts";
@@ -7,6 +5,8 @@ import { assert } from "../../../engine/lib/assert.ts";
 import type { NodeId, Term } from "../../../engine/model/ids.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
 import type { Random } from "../../../engine/platform/random.ts";
+import { awaitedNeed } from "../../../engine/schedules/api/backfill/need-verdicts.ts";
+import { planBackfillRun } from "../../../engine/schedules/api/reruns/plan-backfill-run.ts";
 import { FireSchedules } from "../../../engine/schedules/leader/fire-schedules.ts";
 import { maintainRunRecords } from "../../../engine/schedules/leader/maintain-run-records.ts";
 import { RunBackfills } from "../../../engine/schedules/leader/run-backfills.ts";

@@ -1,8 +1,8 @@
-import { backfillSchedule } from "../../../engine/api/schedules/backfill-schedule.ts";
-import { getRun } from "../../../engine/api/schedules/get-run.ts";
-import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
+import { backfillSchedule } from "../../../engine/schedules/api/backfill-schedule.ts";
+import { getRun } from "../../../engine/schedules/api/get-run.ts";
+import { getSchedule } from "../../../engine/schedules/api/read-schedules.ts";
 import { allFlows } from "../../../engine/state/flows/flow.ts";
 import { DEAD_LETTER } from "../../../engine/state/jobs/dead-letter.ts";
 import {

@@ -1,8 +1,8 @@
 import { planUndo } from "../../../cmd/schedules/changes/earlier-definition.ts";
-import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
-import { getSchedule } from "../../../engine/api/schedules/read-schedules.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
+import { putSchedule } from "../../../engine/schedules/api/put-schedule.ts";
+import { getSchedule } from "../../../engine/schedules/api/read-schedules.ts";
 import { GetScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import type { SimRandom } from "../../sim/world/sim-random.ts";
 import type { Action, Choice } from "./actions.ts";

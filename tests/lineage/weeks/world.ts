@@ -1,5 +1,4 @@
 import type { Caller } from "../../../engine/api/pipeline/caller.ts";
-import { putSchedule } from "../../../engine/api/schedules/put-schedule.ts";
 import type { LeaderSettings } from "../../../engine/leader/settings.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import type { Result } from "../../../engine/lib/result.ts";
@@ -7,6 +6,7 @@ import type { NlError } from "../../../engine/model/error-code.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
+import { putSchedule } from "../../../engine/schedules/api/put-schedule.ts";
 import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import type { Job } from "../../../engine/state/cluster-state.ts";
 import type { CommandBody } from "../../../engine/state/command.ts";

@@ -1,5 +1,3 @@
-import { planBackfillRun } from "../../../engine/api/reruns/plan-backfill-run.ts";
-import { awaitedNeed } from "../../../engine/api/schedules/backfill/need-verdicts.ts";
 import type { BlobKeeper } from "../../../engine/blobs/blob-keeper.ts";
 import { Executor } from "../../../engine/executor/executor.ts";
 import { EXECUTOR_DEFAULTS } from "../../../engine/executor/settings.ts";
@@ -22,6 +20,8 @@ import { createReplica } from "../../../engine/replica/create-replica.ts";
 import type { Applied, Replica, SnapshotPolicy } from "../../../engine/replica/replica.ts";
 import type { FakeSnapshotNetwork } from "../../../engine/replica/testing/fake-snapshot-network.ts";
 import type { Plan } from "../../../engine/scheduler/plan.ts";
+import { awaitedNeed } from "../../../engine/schedules/api/backfill/need-verdicts.ts";
+import { planBackfillRun } from "../../../engine/schedules/api/reruns/plan-backfill-run.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { specOf } from "../../../engine/state/jobs/spec-of.ts";

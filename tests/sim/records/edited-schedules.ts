@@ -1,8 +1,8 @@
-import { scheduleHistory } from "../../../engine/api/schedules/schedule-history.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { type JobId, mintJobId, type UnixMillis } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { LIMITS } from "../../../engine/model/limits.ts";
+import { scheduleHistory } from "../../../engine/schedules/api/schedule-history.ts";
 import { BACKFILL, type Backfill, WHOLE_RUNS } from "../../../engine/schedules/state/backfill.ts";
 import { SCHEDULE, type Schedule } from "../../../engine/schedules/state/schedule.ts";
 import type { ClusterView, Job } from "../../../engine/state/cluster-state.ts";

@@ -1,0 +1,53 @@
+import type { ScheduleDefinition as DefinitionMessage } from "../../../proto/gen/nl/v1/schedules.ts";
+import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { defaultsFor } from "../../api/defaults/fill-defaults.ts";
+import { flowRejection } from "../../api/flows/flow-rejection.ts";
+import { admitSpec } from "../../api/jobs/submit/admit-spec.ts";
+import { rejectNotified } from "../../api/jobs/submit/submit-job.ts";
+import type { ApiContext } from "../../api/pipeline/context.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { failWith, type NlError } from "../../model/error-code.ts";
+import { secretsOf } from "../../model/job-spec.ts";
+import { removedField } from "../../model/jobs/removed-fields.ts";
+import { withoutNone } from "../../model/notifications/receiver.ts";
+import type { DefaultValues } from "../../state/defaults/job-defaults.ts";
+import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
+import { decodeSpec, encodeSpec } from "../../state/jobs/spec-codec.ts";
+import type { ScheduledJob } from "../state/schedule.ts";
+
+/** Validates the jobs of a schedule. With `undoesRemoval`, they must come from its recorded changes. */
+export function admitJobs(
+  { replica, notifications }: ApiContext,
+  { name: flowId, jobs }: Pick<DefinitionMessage, "name" | "jobs">,
+  { defaults = defaultsFor(replica.view), undoesRemoval = false } = {},
+): Result<readonly ScheduledJob[], NlError> {
+  const admit = undoesRemoval ? admitRestored : admitSpec;
+  const admitted: ScheduledJob[] = [];
+  const specs: NamedSpec[] = [];
+  for (const { name, spec } of jobs) {
+    const bytes = spec === undefined ? new Uint8Array() : SpecMessage.encode(spec).finish();
+    const one = admit(bytes, replica.view.featureLevel, defaults);
+    if (!one.ok) return err({ ...one.error, message: `job ${name}: ${one.error.message}` });
+    const { canonical, secrets, notified } = one.value;
+    const rejection = rejectNotified(notified, notifications);
+    if (rejection !== null) return err(rejection);
+    const decoded = decodeSpec(canonical);
+    if (!decoded.ok) return failWith("invalid_spec", decoded.error);
+    admitted.push({ name, spec: canonical, secrets });
+    specs.push({ name, spec: decoded.value });
+  }
+  const bound = bindFlow({ flowId, name: flowId, jobs: specs });
+  return bound.ok ? ok(admitted) : err(flowRejection(bound.error));
+}
+
+/** A spec with a removed field was validated when it was first stored. */
+function admitRestored(bytes: Uint8Array, featureLevel: number, defaults: DefaultValues) {
+  const spec = decodeSpec(bytes);
+  if (!spec.ok || removedField(spec.value) === null)
+    return admitSpec(bytes, featureLevel, defaults);
+  return ok({
+    canonical: encodeSpec(spec.value),
+    secrets: secretsOf(spec.value),
+    notified: withoutNone(spec.value.notify).map(({ to }) => to),
+  });
+}
