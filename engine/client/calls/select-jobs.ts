@@ -16,14 +16,21 @@ import { mayBeId } from "../../model/jobs/id-words.ts";
 import type { CallResult, Selector } from "../client.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
-/** A server either has this call or rejects it, so the feature level is not read first. */
+/**
+ * A server either has this call or rejects it, so the feature level is not read first. During a
+ * rolling upgrade, another server may look up what this one cannot.
+ */
 export async function selectJobs(
   calls: UnaryCalls,
   selector: Selector,
 ): CallResult<SelectJobsResponse> {
   const request = SelectJobsRequest.fromPartial({ filter: {}, ...selector });
   const selected = await calls.call(SelectionService.selectJobs, request, { level: 0 });
-  return !selected.ok && selected.error.code === "refused" ? byIds(calls, request) : selected;
+  if (selected.ok || selected.error.code !== "refused") return selected;
+  const found = await byIds(calls, request);
+  const failures = found.ok ? found.value.targets.map(({ failure }) => failure) : [found.error];
+  if (!failures.some((failure) => failure?.code === "refused")) return found;
+  return (await calls.readElsewhere(SelectionService.selectJobs, request)) ?? found;
 }
 
 const needsUpgrade = (what: string) =>

@@ -19,6 +19,7 @@ import {
   type SubmitStreamResponse,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
+import { SelectionService } from "../../../proto/gen/nl/v1/selection.ts";
 import {
   type WatchFrame,
   type WatchRequest,
@@ -50,6 +51,8 @@ export type FakeBehaviour = {
   /** The response to a client's check of the level, which `unary` does not see. */
   readonly featureLevel?: number;
   readonly unary?: Unary;
+  /** Without it, the server lacks the call, as one of 1.6.0 does. */
+  readonly selectJobs?: Unary;
   readonly readOutput?: (call: ServerWritableStream<ReadOutputRequest, OutputChunk>) => void;
   readonly readArtifacts?: (call: ServerWritableStream<unknown, ArtifactPiece>) => void;
   readonly watch?: (call: ServerWritableStream<WatchRequest, WatchFrame>) => void;
@@ -97,6 +100,10 @@ export class FakeServers {
       ClusterService,
       Object.fromEntries(Object.keys(ClusterService).map((name) => [name, answer])),
     );
+    if (behaviour.selectJobs !== undefined)
+      server.server.addService(SelectionService, {
+        selectJobs: unaryHandler(behaviour.selectJobs),
+      });
     server.server.addService(NodesService, { listNodes: answer });
     server.server.addService(WatchService, { watch: handler(behaviour.watch ?? reject) });
     const port = must(await server.listen({ host: "127.0.0.1", port: 0 }));

@@ -68,9 +68,7 @@ export class OldTeamWork {
     const env = { NL_ADDR: [...new Set([now.addressOf(serverId), ...now.addresses])].join() };
     // An alert is sent after 15 s, which pass during the other steps.
     if (this.#failedIds.length === 0) await this.#cluster.addWorkerWithLowDisk(FULL_NODE);
-    // Only an upgraded server finds the run of a date for this version's CLI.
-    const upgraded = { NL_ADDR: now.addressOf(serverId) };
-    const { schedule = "", ...others } = await this.#read(now, upgraded);
+    const { schedule = "", ...others } = await this.#read(now, env);
     const { schedule: stored = "", ...storedOthers } = this.#stored;
     expect(others).toEqual(storedOthers);
     // A later release may add fields to a job's spec, and level 15 writes out the former kill_mode.
