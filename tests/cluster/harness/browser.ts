@@ -27,7 +27,8 @@ export async function accessibilityViolations(
   if (await page.evaluate("window.axe === undefined")) await page.evaluate(AXE);
   const found: string[] = [];
   for (const colorScheme of ["light", "dark"] as const) {
-    await page.emulateMedia({ colorScheme });
+    // A message that is still fading in would be measured with too little contrast.
+    await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
     const rules = colorScheme === "light" ? {} : { runOnly: ["color-contrast"] };
     // Describing the elements that pass takes longer than checking them.
     const options = JSON.stringify({ ...rules, resultTypes: ["violations"] });
