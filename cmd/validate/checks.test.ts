@@ -41,7 +41,10 @@ const flow = (jobs: object): object => ({ defaults: JOB, jobs });
 
 /** The warnings need other nodes, and are in `cmd/apply`. */
 const EXAMPLES: Record<
-  Exclude<CheckName, "no-failover" | "no-node" | "unenforced-memory">,
+  Exclude<
+    CheckName,
+    "empty-retry" | "null-cursor" | "no-failover" | "no-node" | "unenforced-memory"
+  >,
   object
 > = {
   "approval-result": { jobs: { a: { approve: "Go?", result: "r.json" } } },
@@ -67,7 +70,6 @@ const EXAMPLES: Record<
   "unexpanded-text": { ...JOB, env: { OUT: "~/out" } },
   "detached-command": { ...JOB, run: "setsid ./load.sh" },
   "docker-timeout": { ...JOB, run: "docker exec app clean", timeout: "1m" },
-  "empty-retry": { ...JOB, ...POLL, retries: 1 },
   "ignored-data": { ...UPLOAD, run: "true" },
   "machine-copy": { here: "/srv", machine: ["desk", "spare"], needs: ["daily"], run: "true" },
   "undated-upload": { ...UPLOAD, run: "make" },

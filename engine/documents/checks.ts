@@ -3,10 +3,11 @@ import { mapping, STEP_PARTS } from "./flows/each-job.ts";
 
 /**
  * - `error`: two intents look alike, and one of them gives a wrong result with exit code 0.
+ * - `failure`: the same, but only a run shows it. The leader fails the step.
  * - `lint`: a guess about a program. Only `nl validate --lint` prints it.
  * - `warning`: a fact about the cluster, which the next node can change.
  */
-export type CheckKind = "error" | "lint" | "warning";
+export type CheckKind = "error" | "failure" | "lint" | "warning";
 
 type Row = { readonly kind: CheckKind; readonly summary: string };
 
@@ -36,9 +37,10 @@ export const CHECKS = {
   "skipped-range": { kind: "error", summary: "`NL_PREVIOUS_AT` can pass a skipped step" },
   "stale-artifact": { kind: "error", summary: "The upload already contains an artifact" },
   "unexpanded-text": { kind: "error", summary: "`$NAME`, `~` or a placeholder stays text" },
+  "empty-retry": { kind: "failure", summary: "A poll has nothing to do after a failed attempt" },
+  "null-cursor": { kind: "failure", summary: 'The result of a `carry` step is `null` or `""`' },
   "detached-command": { kind: "lint", summary: "`setsid` hides an exit code" },
   "docker-timeout": { kind: "lint", summary: "`timeout` stops only Docker's client" },
-  "empty-retry": { kind: "lint", summary: "A poll's retry can find its input consumed" },
   "ignored-data": { kind: "lint", summary: "The upload lacks ignored data" },
   "machine-copy": { kind: "lint", summary: "Listed machines can have different files" },
   "undated-upload": { kind: "lint", summary: "`make` sees no file times in an upload" },

@@ -24,6 +24,7 @@ import { ALICE, ApiCluster } from "./api-cluster.ts";
 
 const STEP = { command: ["report"], network: "host" };
 const REPORT = { every: "1h", ...STEP };
+const CURSOR = { carry: true, result: { from: "stdout" } };
 
 test.each([
   [["plain"], "", "plain"],
@@ -119,6 +120,19 @@ test.each([
 
   const request = taskRequest(nl.state, attempt, { clusterId: "c1", specOf });
   expect(request?.mayBeUnconfined === true).toBe(expected);
+});
+
+test.each([
+  [{}, undefined],
+  [CURSOR, "null-cursor"],
+  [{ ...CURSOR, accept: ["quiet-need"] }, "null-cursor,quiet-need"],
+])("after the rise, a schedule with %j accepts %s", async (fields, accept) => {
+  const nl = oldCluster(["plain"]);
+  await put(nl, { ...REPORT, ...fields });
+
+  nl.upgrade();
+
+  expect(stored(nl).accept).toBe(accept);
 });
 
 test("a job that began before the rise may still leave a background process", async () => {

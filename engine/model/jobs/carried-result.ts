@@ -16,3 +16,6 @@ export function carriedProblem(value: string, format: ResultFormat): string | nu
   if (value.includes("\0") || !value.isWellFormed()) return "has a NUL byte or invalid Unicode";
   return format === "text" || isJson(value) ? null : "is not valid JSON";
 }
+
+/** What `max()` of no rows gives, in JSON or as the text of `jq -r`. */
+export const isNullCursor = (value: string): boolean => ["null", '""'].includes(value.trim());

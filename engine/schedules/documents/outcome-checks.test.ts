@@ -52,7 +52,6 @@ test.each<[string, object]>([
   ],
   ["the run succeeds without b", { a: POLL, b: { ...POLL, after: "a" }, c: { after: "b" } }],
   ["c is skipped and the run is empty", { a: POLL, b: POLL, c: { after: ["a", "b"] } }],
-  ["its retry finds nothing", { a: { ...POLL, retries: 2 } }],
   ["if b has no items, c is skipped", { a: CARRY, b: ARRAY, c: { after: "b" } }],
   ["if b fails, c is skipped", { a: CARRY, b: { allow_failure: true }, c: { after: "b" } }],
   [
@@ -97,7 +96,7 @@ test.each<[string, object]>([
   ["a cursor with the files of a last step", { a: CARRY, b: { ...OUTPUTS, after: "a" } }],
   ["a cursor after a step without files", { a: { here: "/data" }, b: { ...CARRY, after: "a" } }],
   ["a cursor after a step in a sandbox", { a: { artifacts: ["x"] }, b: { ...CARRY, after: "a" } }],
-  ["retries with a cursor", { a: { ...POLL, ...CARRY, retries: 2 } }],
+  ["a poll with retries", { a: { ...POLL, retries: 2 } }],
   ["polls with a load each", { a: POLL, b: POLL, c: { after: "a" }, d: { after: "b" } }],
   ["polls of which either is enough", { a: POLL, b: POLL, c: { after: ["a", "b"].map(optional) } }],
   ["an array as the last step", { a: CARRY, b: ARRAY }],

@@ -53,7 +53,7 @@ export function outcomeChecks(schedule: ReviewedSchedule): readonly FailedCheck[
     : [...emptyDespiteWork(graph, last), ...partialInput(skips, graph)];
   const ofRanges = hasCursor(schedule)
     ? skips.flatMap((skip) => heldCursor(skip, graph))
-    : [...polls.flatMap(emptyRetry), ...skippedRanges(skips, graph)];
+    : skippedRanges(skips, graph);
   return [...polls.flatMap((poll) => pollAfterPoll(poll, graph)), ...ofEmptyRuns, ...ofRanges];
 }
 
@@ -185,13 +185,4 @@ function skippedUpTo(last: NamedStep, { skipped }: Skip, graph: StepGraph): read
 function skipEvent({ cause, completing }: Skip): string | null {
   if (!isPoll(cause)) return cause.spec.array?.itemsFrom ? "has no items" : "fails";
   return completing.values().some(isPoll) ? "has nothing to do" : null;
-}
-
-/** With `carry`, a retry is shown the same work as the attempt that failed. */
-function emptyRetry({ name, spec }: NamedStep): readonly FailedCheck[] {
-  if (spec.retries.count === 0) return [];
-  const sentence =
-    `if ${name} fails after it has consumed its input, its retry finds nothing and the run is ` +
-    "empty; move or delete the input only in the last step, or remove retries";
-  return [{ name: "empty-retry", sentence }];
 }

@@ -28,6 +28,7 @@ type StepDefault = {
 
 type ScheduleFacts = {
   readonly overlap: string;
+  readonly accept?: string | undefined;
   readonly hasWebhook: boolean;
   /** It has times of its own, or needs other schedules. */
   readonly hasTimes: boolean;
@@ -36,7 +37,7 @@ type ScheduleFacts = {
 
 type ScheduleDefault = {
   readonly summary: string;
-  readonly options: Partial<RunOptions>;
+  readonly options: (schedule: ScheduleFacts) => Partial<RunOptions>;
   readonly appliesTo: (schedule: ScheduleFacts) => boolean;
 };
 
@@ -76,9 +77,16 @@ export const FORMER_STEP_DEFAULTS: readonly StepDefault[] = [
 export const FORMER_SCHEDULE_DEFAULTS: readonly ScheduleDefault[] = [
   {
     summary: "overlap: allow is added, so that deliveries still start at once",
-    options: { overlap: "allow" },
+    options: () => ({ overlap: "allow" }),
     // The field would also let the schedule's own times overlap.
     appliesTo: (schedule) => queuesDeliveries(schedule) && !schedule.hasTimes,
+  },
+  {
+    summary: "accept: [null-cursor] is added, so that null may still replace the cursor",
+    options: ({ accept }) => ({
+      accept: [...new Set(accept ? accept.split(",") : []).add("null-cursor")].sort().join(),
+    }),
+    appliesTo: ({ jobs }) => jobs.some(({ spec }) => spec.carry),
   },
 ];
 
@@ -100,7 +108,9 @@ export const formerFields = (spec: JobSpec, facts: StepFacts): StepFields =>
 export const formerOptions = (schedule: ScheduleFacts): Partial<RunOptions> =>
   Object.assign(
     {},
-    ...FORMER_SCHEDULE_DEFAULTS.filter((row) => row.appliesTo(schedule)).map((row) => row.options),
+    ...FORMER_SCHEDULE_DEFAULTS.filter((row) => row.appliesTo(schedule)).map((row) =>
+      row.options(schedule),
+    ),
   );
 
 /**

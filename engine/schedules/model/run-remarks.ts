@@ -104,7 +104,7 @@ const TEXTS = {
     message: `the cursor advanced although ${step} failed`,
     remedy: `if ${step} needs every row, remove its allow_failure`,
   }),
-  /** Only below `DELIVERY_LEVEL`, from which such a step fails. */
+  /** This and the next only below `DELIVERY_LEVEL`, from which such a step fails. */
   "multi-line-cursor": ({ step, schedule }: Facts) => ({
     message: `the cursor from ${step} has several lines`,
     remedy: `send other output to standard error (>&2), and correct it: nl schedule run ${schedule} --previous-result VALUE`,

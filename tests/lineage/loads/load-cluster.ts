@@ -14,6 +14,7 @@ import { carriedMessage, getSchedule } from "../../../engine/schedules/api/read-
 import { scheduleHistory } from "../../../engine/schedules/api/schedule-history.ts";
 import { undecidedInstant } from "../../../engine/schedules/calendar/planned-time.ts";
 import { readSchedule } from "../../../engine/schedules/documents/read-schedule.ts";
+import { failDoubtfulWork } from "../../../engine/schedules/leader/fail-doubtful-work.ts";
 import { scheduleToMessage } from "../../../engine/schedules/model/schedule-message.ts";
 import { SCHEDULE, type Schedule } from "../../../engine/schedules/state/schedule.ts";
 import type { Job } from "../../../engine/state/cluster-state.ts";
@@ -80,7 +81,9 @@ export async function applySchedule(
   const find = () => Promise.reject(new Error("no schedule uses a template"));
   const read = successOf(await readSchedule(name, document, { written: () => null, find }));
   const request = PutScheduleRequest.fromPartial({ takeOver: true, clientLevel: FEATURE_LEVEL });
-  const schedule = scheduleToMessage({ ...read, accept: ACCEPTED_ERRORS });
+  const schedule = scheduleToMessage(
+    "accept" in document ? read : { ...read, accept: ACCEPTED_ERRORS },
+  );
   const put = await putSchedule(context, callerNamed(owner), { ...request, schedule });
   return successOf(put).effects;
 }
@@ -257,7 +260,9 @@ export class LoadCluster {
       typeof exit === "string"
         ? ({ phase: "running" } as const)
         : ({ end: "exited", finishedAt: nl.now, ...exit } as const);
-    const reports = [reportOf(attempt, { startedAt: nl.now, ...facts })];
+    const reports = [
+      failDoubtfulWork(nl.state, reportOf(attempt, { startedAt: nl.now, ...facts })),
+    ];
     nl.apply({ kind: "report-attempts", reports });
     if (exit !== "lost") return;
     nl.apply({ kind: "mark-node", nodeId, liveness: "lost" });

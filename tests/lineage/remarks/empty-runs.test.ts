@@ -194,8 +194,7 @@ test("a step that stays skipped after the rerun of its source is named until it 
 
 test("a dependent gets the id of the run that has released it, and its rerun that of a correction", async () => {
   const load = await ScriptedLoad.create(POLL);
-  const accept = ["partial-period"];
-  await load.cluster.apply("report", { ...STEP, cron: "0 3 * * *", needs: ["load"], accept });
+  await load.cluster.apply("report", { ...STEP, cron: "0 3 * * *", needs: ["load"] });
   const report = () => load.tasks.find(({ schedule }) => schedule === "report");
   const rerun = async (jobId = "") => {
     const request = RerunJobRequest.fromPartial({ jobId, newJobId: load.cluster.newId() });

@@ -219,23 +219,18 @@ test("a cursor can be unset, but not by an empty value", async () => {
   expect([...load.received, load.cursor]).toEqual([undefined, undefined]);
 });
 
-test("a doubtful cursor is stored, with a remark when it first appears", async () => {
+test("a cursor that passes an allowed failure is stored, with a remark", async () => {
   const load = await ScriptedLoad.create({
     jobs: { write: CARRY, mirror: { ...STEP, allow_failure: true } },
   });
-  const scripts = [
-    { write: "a" },
-    { write: "null" },
-    { write: '""' },
-    { write: "c", mirror: FAILED },
-  ];
+  const scripts = [{ write: "a" }, { write: "c", mirror: FAILED }];
 
   const kinds = scripts.map((script) => {
     load.passHours(1, script);
     return load.run().remarks?.items[0]?.kind;
   });
 
-  expect(kinds).toEqual([undefined, "blank-cursor", undefined, "allowed-failure"]);
+  expect(kinds).toEqual([undefined, "allowed-failure"]);
   expect(load.cursor).toBe("c");
 });
 

@@ -23,7 +23,7 @@ export const POLL = { ...STEP, empty_on_exit: EMPTY };
 export const CARRY = { ...STEP, result: { from: "stdout", format: "text" }, carry: true };
 export const HOURLY = { cron: "0 * * * *" };
 
-/** A result, an exit code, or the whole report. */
+/** A result, an exit code, the whole report, or `lost`. */
 type End = string | number | Exclude<Exit, string>;
 
 /** By step: its end, or one for each attempt. Any other step completes. */
@@ -162,7 +162,7 @@ export class ScriptedLoad {
     const end =
       ends[this.tasks.filter(({ name }) => name === task.name).length] ?? ends.at(-1) ?? 0;
     this.tasks.push(task);
-    if (typeof end === "object") return end;
+    if (typeof end === "object" || end === "lost") return end;
     return typeof end === "string" ? { exitCode: 0, carriedResult: end } : { exitCode: end };
   }
 }

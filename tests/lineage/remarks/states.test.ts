@@ -3,7 +3,7 @@ import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import { scheduleMessage } from "../../../engine/schedules/api/schedule-message.ts";
 import { SCHEDULE } from "../../../engine/schedules/state/schedule.ts";
 import { scheduleStateText } from "../../../engine/ui/view/schedule-text.ts";
-import { CARRY, ScriptedLoad, STEP } from "./scripted-load.ts";
+import { CARRY, FAILED, ScriptedLoad, STEP } from "./scripted-load.ts";
 
 function stateOf({ cluster: { nl } }: ScriptedLoad): string {
   const schedules = [...nl.state.records(SCHEDULE).values()];
@@ -23,11 +23,12 @@ test.each([
 });
 
 test("a note is not part of the state", async () => {
-  const load = await ScriptedLoad.create(CARRY);
-  load.passHours(1, { load: "1" });
+  const load = await ScriptedLoad.create({
+    jobs: { write: CARRY, mirror: { ...STEP, allow_failure: true } },
+  });
 
-  load.passHours(1, { load: "null" });
+  load.passHours(1, { write: "1", mirror: FAILED });
 
-  expect(load.text()).toContain("replaced the cursor");
+  expect(load.text()).toContain("the cursor advanced although");
   expect(stateOf(load)).toBe("completed");
 });

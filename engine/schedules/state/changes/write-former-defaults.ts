@@ -44,11 +44,11 @@ function withFormerDefaults(view: ClusterView, schedule: Schedule): Schedule {
       return Object.keys(fields).length === 0 ? [] : [[name, { spec, fields }] as const];
     }),
   );
-  const { overlap, webhook, when, needs = [] } = schedule;
+  const { overlap, accept, webhook, when, needs = [] } = schedule;
   const hasTimes = when.kind !== "none" || needs.length > 0;
   return {
     ...schedule,
-    ...formerOptions({ overlap, hasWebhook: webhook !== undefined, hasTimes, jobs: steps }),
+    ...formerOptions({ overlap, accept, hasWebhook: webhook !== undefined, hasTimes, jobs: steps }),
     jobs: schedule.jobs.map((job) => {
       const step = added.get(job.name);
       return step ? { ...job, spec: encodeSpec({ ...step.spec, ...step.fields }) } : job;

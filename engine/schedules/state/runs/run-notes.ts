@@ -1,5 +1,6 @@
 import { DELIVERY_LEVEL } from "../../../model/feature-level.ts";
 import type { JobId } from "../../../model/ids.ts";
+import { isNullCursor } from "../../../model/jobs/carried-result.ts";
 import { newestWithin } from "../../../model/limits.ts";
 import type { ClusterView, Job } from "../../../state/cluster-state.ts";
 import { specOf } from "../../../state/jobs/spec-of.ts";
@@ -54,8 +55,8 @@ export function storedRemarks(
   const [before = "", now = ""] = [run.receivedId, run.storedId].map((id) =>
     valueText(view, id)?.trim(),
   );
-  const notesLines =
-    view.featureLevel < DELIVERY_LEVEL && specOf(carrier.spec).resultFormat === "text";
+  const isUnchecked = view.featureLevel < DELIVERY_LEVEL;
+  const notesLines = isUnchecked && specOf(carrier.spec).resultFormat === "text";
   const hasGainedLines = notesLines && now.includes("\n") && !before.includes("\n");
   // A failed step that is the condition of another has served its purpose.
   const conditions = new Set(steps.flatMap(({ after }) => [...after.success, ...after.failure]));
@@ -64,12 +65,12 @@ export function storedRemarks(
   );
   return [
     ...(hasGainedLines ? [remark("multi-line-cursor", step)] : []),
-    ...(isBlank(now) && !isBlank(before) ? [remark("blank-cursor", step)] : []),
+    ...(isUnchecked && isBlank(now) && !isBlank(before) ? [remark("blank-cursor", step)] : []),
     ...ignored.map(({ name }) => remark("allowed-failure", name)),
   ];
 }
 
-const isBlank = (value: string): boolean => ["", "null", '""'].includes(value);
+const isBlank = (value: string): boolean => value === "" || isNullCursor(value);
 
 export function restored(
   success: ScheduledRun,
