@@ -102,12 +102,12 @@ test("warns about a Docker that cuts off background processes", () => {
 });
 
 test("a check that found its program passes only if the test job does", () => {
-  const findings = [fine("pasta", "found"), fine("perl", "found"), fine("jobs", "run in unshare")];
+  const findings = [fine("pasta", "found"), fine("starter", ""), fine("jobs", "run in unshare")];
   const states = (errors: Parameters<typeof withTrials>[1]) =>
     withTrials(findings, errors).map(({ state }) => state);
 
   expect(states({ limits: "", bridge: "no route", reuse: "" })).toEqual(["warning", "ok", "ok"]);
-  expect(states({ limits: "", bridge: "", reuse: "no module" })).toEqual(["ok", "warning", "ok"]);
+  expect(states({ limits: "", bridge: "", reuse: "EPERM" })).toEqual(["ok", "warning", "ok"]);
   expect(states({ limits: "EINVAL", bridge: "", reuse: "" })).toEqual(["ok", "ok", "warning"]);
   expect(states(null)).toEqual(["warning", "warning", "ok"]);
 });

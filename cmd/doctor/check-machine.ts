@@ -1,7 +1,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { orNull } from "../../engine/lib/result.ts";
-import { hasPerl } from "../../engine/task-host/server/run-task-host.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import { nearestExisting } from "../data-root/data-root.ts";
 import { describePortHolder, findFreePorts, firstTaken } from "../data-root/ports.ts";
@@ -16,7 +15,7 @@ import { isRestrictedByAppArmor } from "./sandbox-fix.ts";
 export async function findMachine(root: string, hasCluster: boolean): Promise<readonly Finding[]> {
   return [
     gitFinding(),
-    perlFinding(),
+    fine("starter", "lets the elements of an array reuse a sandbox"),
     directoryFinding(root),
     diskFinding(root),
     ...findSpace(root),
@@ -49,12 +48,6 @@ function gitFinding(): Finding {
   if (ran === null) return warning("git", `not found: ${effect}`, installCommand("git"));
   const cause = ran.stderr.toString().split("\n")[0] || `exit code ${ran.exitCode}`;
   return warning("git", `fails (${cause}): ${effect}`);
-}
-
-function perlFinding(): Finding {
-  if (hasPerl()) return fine("perl", "lets the elements of an array reuse a sandbox");
-  const lacks = "not found: arrays and nl map work, but start each element more slowly";
-  return warning("perl", lacks, installCommand("perl"));
 }
 
 function tryWriting(parent: string): void {

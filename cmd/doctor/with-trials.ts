@@ -12,13 +12,14 @@ export function withTrials(
 ): readonly Finding[] {
   const problems: Readonly<Record<string, string | undefined>> =
     errors === null
-      ? { pasta: UNTRIED, perl: UNTRIED }
+      ? { pasta: UNTRIED, starter: UNTRIED }
       : {
           jobs: errors.limits && `a job with limits fails outside Docker: ${errors.limits}`,
           pasta:
             errors.bridge &&
             `\`--network bridge\` fails in a process sandbox: ${errors.bridge.replace(SYSLOG_ERROR, "")}`,
-          perl: errors.reuse && `arrays and nl map start each element more slowly: ${errors.reuse}`,
+          starter:
+            errors.reuse && `arrays and nl map start each element more slowly: ${errors.reuse}`,
         };
   return findings.map((finding) => {
     const problem = finding.state === "ok" && problems[finding.check];

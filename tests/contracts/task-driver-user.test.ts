@@ -26,6 +26,11 @@ import { ownWorkContract, warmSandboxContract } from "./warm-sandbox.ts";
 /** Tests the process drivers without root, so without cgroups or user switching. */
 
 const USER = "12345";
+const MEMFD_SETTING = "/proc/sys/vm/memfd_noexec";
+/** The mounts and that setting belong to the new namespaces. */
+const after = (setup: string): readonly string[] => [
+  ...["unshare", "--pid", "--fork", "--mount-proc", "sh", "-ec", `${setup}; "$@"`, "sh"],
+];
 
 describe.skipIf(isMissing("root"))("the plain driver for an ordinary user", () =>
   runsTasks("plain"),
@@ -56,12 +61,7 @@ describe.skipIf(isMissing("root", "unshare", "perl"))("the backlog of an ordinar
 });
 
 describe.skipIf(isMissing("root", "unshare"))("the launcher of an ordinary user", () => {
-  const MEMFD_SETTING = "/proc/sys/vm/memfd_noexec";
   const TAMPER = ["echo x >>/proc/1/exe || echo kept; chmod 0 /proc/1/exe", "echo next"];
-  /** The mounts and that setting belong to the new namespaces. */
-  const after = (setup: string): readonly string[] => [
-    ...["unshare", "--pid", "--fork", "--mount-proc", "sh", "-ec", `${setup}; "$@"`, "sh"],
-  ];
 
   test("is not changed for the next job through /proc/1/exe", async () => {
     const { results } = await asUser("unshare", TAMPER);
@@ -241,17 +241,16 @@ function reuses(sandbox: string): void {
   warmSandboxContract(async (scripts) => (await asUser(`${sandbox} warm`, scripts)).results);
   ownWorkContract(async (scripts) => (await asUser(`${sandbox} warm-work`, scripts)).results);
 
-  test("is not needed: without Perl, each element gets a new sandbox", async () => {
-    const hide = 'mount --bind /dev/null "$(command -v perl)" && exec "$@"';
-    const withoutPerl = ["unshare", "--mount", "sh", "-c", hide, "sh"];
+  test.if(existsSync(MEMFD_SETTING))("needs neither Perl nor programs in memory", async () => {
+    const setup = `echo 2 >${MEMFD_SETTING}; mount --bind /dev/null "$(command -v perl)"`;
 
     const { results } = await asUser(
       `${sandbox} warm`,
       ["cat /proc/1/comm", "exit 7"],
-      withoutPerl,
+      after(setup),
     );
 
-    expect(results).toMatchObject([{ stdout: "nl-launcher\n" }, { exit: { exitCode: 7 } }]);
+    expect(results).toMatchObject([{ stdout: "nl-starter\n" }, { exit: { exitCode: 7 } }]);
   });
 }
 

@@ -84,7 +84,7 @@ function testEveryDriver(): void {
     describe.skipIf(isMissing(name))("in a new sandbox", () => {
       taskDriverContract(name, processDriver(sandbox), sandboxed);
     });
-    describe.skipIf(isMissing(name, "perl"))("in an array", () => {
+    describe.skipIf(isMissing(name))("in an array", () => {
       taskDriverContract(`warm ${name}`, processDriver(sandbox), { ...sandboxed, array: "a" });
     });
   }

@@ -256,7 +256,7 @@ describe.skipIf(isMissing("unshare", "perl"))("an array in a sandbox", () => {
   });
 });
 
-describe.skipIf(isMissing("perl"))("an array with here, without cgroups", () => {
+describe("an array with here, without cgroups", () => {
   const lab = labOf(plainSandbox(), null);
   const { username: name, uid, gid } = userInfo();
   const account = { principal: "user/a", name, uid, gid, home: "/h", needsAdmin: true };

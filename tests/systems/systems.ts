@@ -15,7 +15,7 @@ export type System = {
   readonly path?: string;
   /** Exactly these must work. They are stated, because a probe would skip a driver that broke. */
   readonly drivers: Readonly<Record<AccountName, readonly DriverStatus["name"][]>>;
-  /** Warm sandboxes need Perl. */
+  /** Some contracts run Perl programs as jobs. */
   readonly lacksPerl?: true;
 };
 

@@ -7,6 +7,7 @@ import type { Logger } from "../../platform/logger.ts";
 import type { Lease, TaskStatus } from "../../platform/task-host.ts";
 import { tryReadFile } from "../../storage/small-files/try-read-file.ts";
 import { descendantsOf, processName, sendSignal } from "../drivers/process/process-table.ts";
+import { STARTER_NAME } from "../drivers/warm/become-starter.ts";
 import { isBacklogName, isWarmName } from "../drivers/warm/warm-sandboxes.ts";
 import { servingHostPid } from "../server/task-host-file.ts";
 import { JOURNAL_FILE, Journal, type JournalledTask } from "../tasks/journal.ts";
@@ -29,8 +30,6 @@ type Moment = { readonly lease: Lease | null; readonly atMillis: number };
 type Unfinished = Extract<JournalledTask, { kind: "unfinished" }>;
 
 const POLL_MILLIS = 1_000;
-/** As set in `starter.pl`. */
-const STARTER_NAME = "nl-starter";
 
 /**
  * The agent's enforcement of the lease, for a task host that is frozen or stalled (ADR-0067). It

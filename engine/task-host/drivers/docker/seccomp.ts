@@ -59,6 +59,9 @@ function allowances(rule: ArgumentRule): readonly Allowance[] {
     }
     case "no-bits":
       return [allow([{ index, value: rule.test.mask, valueTwo: 0, op: "SCMP_CMP_MASKED_EQ" }])];
+    // Any process with access to the daemon can read a profile, so it holds no key.
+    case "keyed":
+      return [];
     default:
       return unreachable(rule.test);
   }

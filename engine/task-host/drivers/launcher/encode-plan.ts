@@ -13,6 +13,8 @@ const STEP_BYTES = 96;
 const NUMBERS = new Map([
   ["wait", -1],
   ["report", -2],
+  ["starter", -3],
+  ["end", -4],
   ...[...ALLOWED_CALLS, ...PRIVILEGED_CALLS].flatMap(({ name, x64, arm64 }) =>
     x64 === null || arm64 === null ? [] : [[name, { x64, arm64 }[MACHINE]] as const],
   ),

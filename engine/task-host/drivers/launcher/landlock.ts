@@ -5,6 +5,8 @@ import { LAUNCHER_FD, PLAN_FD, Plan } from "./plan.ts";
 /** What a process may do at a real path and below it. `rights` are bits of `LANDLOCK_ACCESS_FS`. */
 export type PathRule = { readonly path: string; readonly rights: number };
 
+type Ruleset = { readonly version: number; readonly hasTerminal: boolean };
+
 /** Version 1 forbids moving a file to another directory. */
 export const LANDLOCK_VERSION_MIN = 2;
 export const TRUNCATE_VERSION = 3;
@@ -30,7 +32,7 @@ const RULE_PATH_BENEATH = 1;
 const STDIN_FD = 0;
 
 /** A rule contains its descriptor, so that must be known. These are the lowest free ones. */
-const [RULESET_FD, PATH_FD] = [PLAN_FD, LAUNCHER_FD];
+export const [RULESET_FD, PATH_FD] = [PLAN_FD, LAUNCHER_FD];
 
 let kernelVersion: number | null = null;
 
@@ -45,20 +47,30 @@ export function landlockVersion(): number {
 }
 
 /** The rights that this version can deny. */
-export const handledRights = (version: number): number =>
+const handledRights = (version: number): number =>
   ALL & ~(version < TRUNCATE_VERSION ? TRUNCATE : 0) & ~(version < DEVICE_VERSION ? IOCTL_DEV : 0);
 
-export const scopesOf = (version: number): number =>
+const scopesOf = (version: number): number =>
   version < SCOPE_VERSION ? 0 : ABSTRACT_SOCKETS_AND_SIGNALS;
 
 /**
  * Denies every path that has no rule. Call it after `closeLauncherFiles` and `setFilter`. With
  * `hasTerminal`, the process may open its standard input again.
  */
-export function restrictPaths(
+export function restrictPaths(plan: Plan, rules: readonly PathRule[], options: Ruleset): void {
+  createRuleset(plan, rules, options);
+  plan.call("landlock_restrict_self", RULESET_FD, 0);
+  plan.close(RULESET_FD);
+}
+
+/** The rights of a process in its own directories. */
+export const ownRights = (version: number): number => RIGHTS.own & handledRights(version);
+
+/** Leaves the ruleset open as `RULESET_FD`, and restricts nothing yet. */
+export function createRuleset(
   plan: Plan,
   rules: readonly PathRule[],
-  { version, hasTerminal }: { readonly version: number; readonly hasTerminal: boolean },
+  { version, hasTerminal }: Ruleset,
 ): void {
   const handled = handledRights(version);
   const allow = (fd: number, rights: number): void =>
@@ -75,6 +87,4 @@ export function restrictPaths(
     });
   }
   if (hasTerminal) allow(STDIN_FD, RIGHTS.device);
-  plan.call("landlock_restrict_self", RULESET_FD, 0);
-  plan.close(RULESET_FD);
 }

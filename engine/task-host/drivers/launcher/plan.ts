@@ -18,7 +18,10 @@ export type Variable =
 
 export type Argument = Value | Variable;
 
-/** A system call, `wait` for a child's exit code, or `report` to send a number to the host. */
+/**
+ * A system call, `wait` for a child's exit code, or `report` to send a number to the host. After
+ * `starter`, each element makes the calls up to `end`.
+ */
 type Call = readonly [name: string, ...parameters: Argument[]];
 
 /** Error numbers, where 0 stands for the result 0. */
@@ -40,7 +43,7 @@ const NONE: Handled = [];
 
 /**
  * The system calls that the launcher makes, in order. A call that fails ends its process, unless
- * the plan handles that error. Every process of a plan must end in `execve` or `exit`.
+ * the plan handles that error. Every process of a plan must end in `execve`, `exit` or `starter`.
  */
 export class Plan {
   /** The error log of a program that leaves stderr to the job. Empty if there is none. */

@@ -3,7 +3,7 @@ import { ERRNO, O, PR, SIG } from "./linux.ts";
 import { type Argument, LAUNCHER_FD, PLAN_FD, type Plan, STATUS_FD } from "./plan.ts";
 
 const HANDLERS = { default: 0, ignore: 1 } as const;
-const SIGNAL_SET_BYTES = 8;
+export const SIGNAL_SET_BYTES = 8;
 const PARENT_EXITED = "the parent process has exited";
 
 /** A change of the user or group cancels this, so it must come after one. */

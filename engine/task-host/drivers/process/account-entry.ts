@@ -1,4 +1,5 @@
 import type { Account } from "../../../model/node/permissions.ts";
+import type { Plan } from "../launcher/plan.ts";
 import { becomeUser } from "../launcher/privileges.ts";
 import { closeLauncherFiles, dieWithParent } from "../launcher/processes.ts";
 import type { TaskLaunch } from "../task-driver.ts";
@@ -7,13 +8,11 @@ import type { SandboxEntry, WarmPlan } from "./sandbox.ts";
 
 /** Runs a job with `here` as its owner's account, with whose rights it enters the directory. */
 export function accountEntry(launch: TaskLaunch, account: Account): SandboxEntry {
-  const { uid, gid, home } = account;
+  const { uid, home } = account;
   const request = elementRequest(withUser(launch, account), home, launch.spec.here);
   const { directory } = request;
   return (plan) => {
-    closeLauncherFiles(plan);
-    if (uid !== process.getuid?.()) becomeUser(plan, account, launch.groups ?? [gid]);
-    dieWithParent(plan, process.pid);
+    becomeAccount(plan, launch, account);
     setUmask(plan, launch);
     // Unlike a workdir, the directory is never created: that would hide an unmounted file system.
     plan.onFailure(
@@ -26,10 +25,16 @@ export function accountEntry(launch: TaskLaunch, account: Account): SandboxEntry
 
 /** The starter runs as the account, too, so root never enters the directory. */
 export const accountPlan = (launch: TaskLaunch, account: Account): WarmPlan => ({
-  enter: (starter) => accountEntry(starter, account),
+  enter: (starter) => (plan) => becomeAccount(plan, starter, account),
   isolation: null,
   element: elementRequest(withUser(launch, account), account.home, launch.spec.here),
 });
+
+function becomeAccount(plan: Plan, { groups }: TaskLaunch, account: Account): void {
+  closeLauncherFiles(plan);
+  if (account.uid !== process.getuid?.()) becomeUser(plan, account, groups ?? [account.gid]);
+  dieWithParent(plan, process.pid);
+}
 
 const withUser = (launch: TaskLaunch, { name }: Account): TaskLaunch => ({
   ...launch,

@@ -32,9 +32,14 @@ export function becomeTaskUser(plan: Plan, launch: TaskLaunch): void {
 }
 
 export function runInSandbox(plan: Plan, launch: TaskLaunch): void {
+  settleInSandbox(plan, launch);
+  runMainProgram(plan, launch, SANDBOX_HOME);
+}
+
+/** The last settings of a task or a starter. */
+export function settleInSandbox(plan: Plan, launch: TaskLaunch): void {
   // Root's sandboxes have no user namespace, so their processes would be counted together.
   // With a cgroup this limit would come first, and nothing would count the rejected forks.
   if (!isRoot() && launch.cgroup === undefined) limitProcesses(plan, launch.spec.resources.pids);
   handleStopSignals(plan, "default");
-  runMainProgram(plan, launch, SANDBOX_HOME);
 }

@@ -1,4 +1,3 @@
-import { posix } from "node:path";
 import { err, ok } from "../../../lib/result.ts";
 import { WORK_DIRECTORY } from "../../../model/files/artifact-paths.ts";
 import { sharedMountRules } from "../allowed-ids.ts";
@@ -6,14 +5,19 @@ import type { Plan } from "../launcher/plan.ts";
 import { type Capability, kernelHasFilters } from "../launcher/privileges.ts";
 import { continueBelowInit, dieWithParent, handleStopSignals } from "../launcher/processes.ts";
 import type { Mount, TaskLaunch } from "../task-driver.ts";
-import { becomeTaskUser, confine, runInSandbox, SANDBOX_HOME } from "./confinement.ts";
+import {
+  becomeTaskUser,
+  confine,
+  runInSandbox,
+  SANDBOX_HOME,
+  settleInSandbox,
+} from "./confinement.ts";
 import { joinSandbox } from "./join-sandbox.ts";
 import { elementRequest } from "./main-program.ts";
 import { isWithin } from "./node-files.ts";
 import { enterBridgeNetwork, pastaError } from "./pasta.ts";
 import { countsProcessesPerSandbox } from "./process-limits.ts";
 import { isRoot, type Sandbox, shmBytesOf, tmpBytesOf, type WarmPlan } from "./sandbox.ts";
-import { ADDED_PATH, PACKAGE_STORES } from "./system-path.ts";
 import { unsupportedOption } from "./unsupported-options.ts";
 
 /** What process 1 of a sandbox becomes: the parent of one task, or a starter. */
@@ -25,7 +29,7 @@ export type Role = "task" | "starter";
  */
 type CreateSandbox = (plan: Plan, launch: TaskLaunch, role: Role) => void;
 
-/** The starter switches user, drops these capabilities and sets the filter for each element. */
+/** The starter mounts for each element, which switches user and drops these capabilities. */
 export const starterCapabilities = (): readonly Capability[] =>
   isRoot()
     ? ["SYS_ADMIN", "SETPCAP", "SETUID", "SETGID", "KILL", "CHOWN"]
@@ -44,11 +48,10 @@ export function namespaceSandbox(
     handleStopSignals(plan, "ignore");
     if (launch.spec.network === "bridge") enterBridgeNetwork(plan, launch);
     create(plan, launch, role);
-    if (role === "task") {
-      confine(plan, launch);
-      continueBelowInit(plan);
-      becomeTaskUser(plan, launch);
-    }
+    if (role === "starter") return settleInSandbox(plan, launch);
+    confine(plan, launch);
+    continueBelowInit(plan);
+    becomeTaskUser(plan, launch);
     runInSandbox(plan, launch);
   };
   return {
@@ -77,7 +80,7 @@ function warmPlan(launch: TaskLaunch, enter: WarmPlan["enter"]): WarmPlan | null
   const hasOwnMounts = mounts.some(
     (one) => one !== work && (isOwn(one) || replaced.some((path) => isWithin(one.target, path))),
   );
-  if (hasOwnMounts || mounts.some(mayReplaceStarter) || !kernelHasFilters()) return null;
+  if (hasOwnMounts || !kernelHasFilters()) return null;
   if (spec.network === "bridge" || unsupportedOption(launch) !== null) return null;
   return {
     enter,
@@ -93,10 +96,3 @@ function warmPlan(launch: TaskLaunch, enter: WarmPlan["enter"]): WarmPlan | null
     element: elementRequest(launch, SANDBOX_HOME),
   };
 }
-
-/** The starter is privileged. `unsupportedOption` protects only the standard directories. */
-const mayReplaceStarter = (mount: Mount): boolean =>
-  [...ADDED_PATH, ...PACKAGE_STORES].some((path) => {
-    const target = posix.resolve("/", mount.target);
-    return isWithin(path, target) || isWithin(target, path);
-  });

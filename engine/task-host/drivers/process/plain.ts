@@ -58,7 +58,8 @@ export function plainSandbox(
       if (isGivenUp()) becomeUser(plan, launch);
       dieWithParent(plan, process.pid);
       confinement?.restrictCalls(plan, launch);
-      if (reach !== undefined) confinement?.restrictPaths(plan, launch, reach);
+      if (reach === undefined) return;
+      confinement?.restrictPaths(plan, launch, reach);
       runMainProgram(plan, launch, homeOf(launch));
     };
   const entryAsOwner = (launch: TaskLaunch, hasTerminal = false): SandboxEntry =>

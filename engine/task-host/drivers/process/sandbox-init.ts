@@ -33,11 +33,14 @@ export function readStatus(fd: number): SandboxStatus {
     mainPid.resolve(null);
     exitCode.resolve(null);
   });
-  const failure = (): StepFailure | null => {
-    const [, step, errno] = /^(\d+) (\d+)\n/.exec(text) ?? [];
-    return step === undefined ? null : { step: Number(step), errno: Number(errno) };
-  };
+  const failure = (): StepFailure | null => parseFailure(text);
   return { mainPid: mainPid.promise, exitCode: exitCode.promise, failure, close: reader.cancel };
+}
+
+/** Null unless the text begins with the launcher's report of a failed step. */
+export function parseFailure(text: string): StepFailure | null {
+  const [, step, errno] = /^(\d+) (\d+)\n/.exec(text) ?? [];
+  return step === undefined ? null : { step: Number(step), errno: Number(errno) };
 }
 
 /** The processes of the sandbox below `rootPid`, except its process 1. */

@@ -37,7 +37,7 @@ export interface Sandbox {
 }
 
 export type WarmPlan = {
-  /** Enters the sandbox with a starter as its command. */
+  /** Enters the sandbox, and runs no command. The plan continues with `becomeStarter`. */
   readonly enter: (starter: TaskLaunch) => SandboxEntry;
   /** Null if the starter already runs as its elements do. */
   readonly isolation: Isolation | null;

@@ -8,7 +8,7 @@ const STANDARD_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/
 const isStandard = Bun.which("cat", { PATH: STANDARD_PATH }) !== null;
 
 /** Real paths, because a sandbox has the store, but not the profiles that link to it. */
-export const ADDED_PATH: readonly string[] = (isStandard ? "" : (process.env["PATH"] ?? ""))
+const ADDED_PATH: readonly string[] = (isStandard ? "" : (process.env["PATH"] ?? ""))
   .split(":")
   .filter(isAbsolute)
   .flatMap((directory) => orNull(() => realpathSync(directory)) ?? []);

@@ -1,19 +1,24 @@
 import { expect, test } from "bun:test";
 import { dockerSeccompProfile } from "../docker/seccomp.ts";
+import { starterRules } from "../warm/starter-rules.ts";
 import { type FilterMachine, seccompFilter } from "./seccomp-filter.ts";
 import { type ArgumentRule, SET_UID_RULES } from "./seccomp-rules.ts";
 
 /** Runs the filter as the kernel does: classic BPF over `struct seccomp_data`. */
 function verdict(
   machine: FilterMachine,
-  call: { readonly number: number; readonly arch?: number; readonly args?: readonly number[] },
+  call: {
+    readonly number: number;
+    readonly arch?: number;
+    readonly args?: readonly (number | bigint)[];
+  },
   moreRules: readonly ArgumentRule[] = [],
 ): string {
   const data = new DataView(new ArrayBuffer(64));
   data.setUint32(0, call.number, true);
   data.setUint32(4, call.arch ?? (machine === "x64" ? 0xc000003e : 0xc00000b7), true);
   (call.args ?? []).forEach((value, at) => {
-    data.setUint32(16 + 8 * at, value >>> 0, true);
+    data.setBigUint64(16 + 8 * at, typeof value === "bigint" ? value : BigInt(value >>> 0), true);
   });
   return nameOf(execute(new DataView(seccompFilter(machine, moreRules).buffer), data));
 }
@@ -162,4 +167,19 @@ test("Docker's profile denies by default and names none of the dangerous calls",
   for (const name of ["setns", "keyctl", "bpf", "io_uring_setup", "userfaultfd", "mount"]) {
     expect(allowed).not.toContain(name);
   }
+});
+
+test.each([
+  ["x64", [165, 166, 272]],
+  ["arm64", [40, 39, 97]],
+] as const)("allows a starter's calls on %s only with its whole key", (machine, numbers) => {
+  const [key, newIpc, newUser] = [0xfedcba98_87654321n, 0x8000000, 0x10000000];
+  const rules = starterRules({ isBacklog: false, user: null, moreRules: SET_UID_RULES }, key);
+  const verdicts = (first: number, last: bigint): readonly string[] =>
+    numbers.map((number) => verdict(machine, { number, args: [first, 0, 0, 0, 0, last] }, rules));
+
+  expect(verdicts(newIpc, key)).toEqual(["allow", "allow", "allow"]);
+  expect(verdicts(newIpc | newUser, key)).toEqual(["allow", "allow", "errno 1"]);
+  for (const wrong of [0n, key ^ 1n, key ^ (1n << 63n)])
+    expect(verdicts(newIpc, wrong)).toEqual(["errno 1", "errno 1", "errno 1"]);
 });

@@ -96,9 +96,24 @@ function argumentTest({ test, errno }: ArgumentRule): readonly Instruction[] {
       ];
     case "no-bits":
       return [ifAnyBit(test.mask, 0, 1), answer(reject(errno)), answer(ALLOW)];
+    case "keyed":
+      return keyTest(test, reject(errno));
     default:
       return unreachable(test);
   }
+}
+
+function keyTest(
+  { key, value }: Extract<ArgumentRule["test"], { kind: "keyed" }>,
+  denial: number,
+): readonly Instruction[] {
+  const demand = (word: number): readonly Instruction[] => [ifEqual(word, 1, 0), answer(denial)];
+  return [
+    ...(value === undefined ? [] : demand(value)),
+    ...[load(KEY_OFFSET), ...demand(Number(key & 0xffffffffn))],
+    ...[load(KEY_OFFSET + 4), ...demand(Number(key >> 32n))],
+    answer(ALLOW),
+  ];
 }
 
 function combinationTest(combination: Combination | undefined): readonly Instruction[] {
@@ -115,6 +130,7 @@ const valueTests = (values: readonly number[], action: number): readonly Instruc
 const NUMBER_OFFSET = 0;
 const ARCH_OFFSET = 4;
 const ARGUMENTS_OFFSET = 16;
+const KEY_OFFSET = ARGUMENTS_OFFSET + 8 * 5;
 
 const AUDIT_ARCH = { x64: 0xc000003e, arm64: 0xc00000b7 } as const;
 

@@ -10,7 +10,9 @@ export type ArgumentRule = {
   readonly test:
     | { readonly kind: "one-of"; readonly values: readonly number[]; readonly also?: Combination }
     | { readonly kind: "none-of"; readonly values: readonly number[]; readonly mask?: number }
-    | { readonly kind: "no-bits"; readonly mask: number };
+    | { readonly kind: "no-bits"; readonly mask: number }
+    /** The last of the six arguments is `key`, and the rule's argument is `value` if that is set. */
+    | { readonly kind: "keyed"; readonly key: bigint; readonly value?: number };
   readonly errno: number;
 };
 

@@ -42,6 +42,9 @@ const KINDS = ["started", "stdout", "stderr", "ended", "background", "mounted", 
 /** An empty request: the starter stops waiting, for the host or for background processes. */
 export const RELEASE: Uint8Array = new Uint8Array(4);
 
+/** As in `starter.h`. A larger element gets a sandbox of its own. */
+const [REQUEST_BYTES_MAX, WORDS_MAX] = [1 << 17, 1 << 13];
+
 const SIGNAL_REQUEST = 1 << 30;
 const TO_ALL = 1 << 8;
 
@@ -52,14 +55,15 @@ export function encodeSignal(number: number, toAll: boolean): Uint8Array {
   return bytes;
 }
 
-/** A length, then words separated by NUL. Null if a word contains that byte. */
+/** A length, then words separated by NUL. Null if a word contains that byte, or they are too many. */
 export function encodeElement(element: ElementRequest): Uint8Array | null {
   const { directory, env, command, ownDirectories } = element;
   const own = ownDirectories ? [`${ownDirectories.length}`, ...ownDirectories] : [];
   const variables = Object.entries(env).flat();
   const words = [...own, directory, `${variables.length}`, ...variables, ...command];
-  if (words.some((word) => word.includes("\0"))) return null;
+  if (words.length > WORDS_MAX || words.some((word) => word.includes("\0"))) return null;
   const bytes = encodeLossless(`size${words.join("\0")}`);
+  if (bytes.length > REQUEST_BYTES_MAX) return null;
   bytes.writeUInt32LE(bytes.length - 4);
   return bytes;
 }

@@ -3,18 +3,18 @@ import { Changes } from "../../tasks/changes.ts";
 import { ElementMeters } from "../../usage/element-meters.ts";
 import { OpenKernelFiles } from "../../usage/kernel-files.ts";
 import { signalName, signalOf } from "../exit-signal.ts";
-import { MACHINE } from "../launcher/linux.ts";
+import type { Plan } from "../launcher/plan.ts";
 import type { TaskCgroup } from "../process/cgroups.ts";
 import { execInTask } from "../process/exec.ts";
 import { type LaunchedProcess, launchProcess } from "../process/launch-process.ts";
 import { descendantsOf, sendSignal } from "../process/process-table.ts";
 import { ProcessTree } from "../process/process-tree.ts";
 import type { Sandbox, WarmPlan } from "../process/sandbox.ts";
-import { processesBelow, sandboxProcesses } from "../process/sandbox-init.ts";
+import { parseFailure, processesBelow, sandboxProcesses } from "../process/sandbox-init.ts";
 import type { OutputStream, RunningTask, TaskExit, TaskLaunch } from "../task-driver.ts";
 import { OVERHEAD_BYTES_MAX } from "./backlogs.ts";
+import { becomeStarter } from "./become-starter.ts";
 import { ElementBackground } from "./element-background.ts";
-import { starterCommand } from "./starter-command.ts";
 import { type ElementEnd, NO_LISTENER, RELEASE, StarterDecoder } from "./starter-protocol.ts";
 import type { WorkHandover } from "./work-handover.ts";
 
@@ -59,6 +59,7 @@ export class WarmSandbox {
   #listener = NO_LISTENER;
   /** Receives the starter's exit, if that comes before the end of the current element. */
   #onDeath: (exit: TaskExit) => void = () => undefined;
+  #steps: Plan | null = null;
   #error = "";
   #isSpent = false;
   #discarded: Promise<void> | null = null;
@@ -75,10 +76,10 @@ export class WarmSandbox {
 
   /** Starts the starter. An error describes why that is not possible. */
   async open(signal: AbortSignal): Promise<Result<void, string>> {
-    const { sandbox, plan, cgroup, handover } = this.#options;
+    const { sandbox, cgroup, handover } = this.#options;
     handover?.create();
     const started = await launchProcess({
-      sandbox: { ...sandbox, enter: (starter) => ok(plan.enter(starter)) },
+      sandbox: { ...sandbox, enter: (starter) => ok((steps) => this.#enter(steps, starter)) },
       launch: this.#starterLaunch(),
       // The last element's counters are read after the starter has exited.
       cgroup: cgroup && { ...cgroup, remove: async () => undefined },
@@ -103,7 +104,8 @@ export class WarmSandbox {
     signal: AbortSignal,
   ): Promise<Result<RunningTask, string>> {
     const starter = this.#starter;
-    if (starter === null || this.#isSpent) return err(this.#error || "the starter has exited");
+    if (starter === null || this.#isSpent)
+      return err(this.#explainError() || "the starter has exited");
     const { handover } = this.#options;
     const { work } = request;
     if (work !== null && !succeeds(() => handover?.offer(work))) {
@@ -147,7 +149,7 @@ export class WarmSandbox {
       return ok(this.#element({ launch, rootPid, mainPid, background }, ended.promise));
     }
     await this.discard();
-    return err(this.#error);
+    return err(this.#explainError());
   }
 
   /** Kills all its processes and removes its cgroup. Idempotent. */
@@ -157,13 +159,25 @@ export class WarmSandbox {
     return this.#discarded;
   }
 
+  #enter(steps: Plan, starter: TaskLaunch): void {
+    const { plan } = this.#options;
+    plan.enter(starter)(steps);
+    becomeStarter(steps, starter, plan);
+    this.#steps = steps;
+  }
+
+  /** Why the starter has failed, or could not set up an element. */
+  #explainError(): string {
+    const failure = parseFailure(this.#error);
+    return (failure && this.#steps?.explain(failure)) ?? this.#error.trim();
+  }
+
   /** The starter gets nothing that the job supplied, except its mounts. */
   #starterLaunch(): TaskLaunch {
     const { name, plan, launch, handover } = this.#options;
-    const command = starterCommand(MACHINE, plan.isolation, plan.landlock);
     return {
       ...launch,
-      spec: { ...launch.spec, entrypoint: [], command, workdir: "/", killGraceMillis: 0 },
+      spec: { ...launch.spec, killGraceMillis: 0 },
       env: { NL_JOB_ID: name, NL_ATTEMPT: "0", NL_FENCE: "0" },
       mounts: launch.mounts.map((one) => (one === plan.isolation?.work && handover?.mount) || one),
       stdin: this.#input(),
@@ -186,7 +200,7 @@ export class WarmSandbox {
 
   #onOutput(stream: OutputStream, bytes: Uint8Array): void | Promise<void> {
     if (stream === "stdout") return this.#decoder.decode(bytes, this.#listener);
-    this.#error = `${this.#error}${Buffer.from(bytes)}`.slice(0, ERROR_CHARACTERS_MAX).trim();
+    this.#error = `${this.#error}${Buffer.from(bytes)}`.slice(0, ERROR_CHARACTERS_MAX);
   }
 
   #element(

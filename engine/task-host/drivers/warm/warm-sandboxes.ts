@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { err, ok, orNull, type Result } from "../../../lib/result.ts";
 import type { TaskCgroup } from "../process/cgroups.ts";
 import type { Sandbox, WarmPlan } from "../process/sandbox.ts";
-import { isInstalled } from "../process/system-path.ts";
 import type { RunningTask, StartFailure, StartGate, TaskLaunch } from "../task-driver.ts";
 import { Backlogs, type ReuseSettings, withOverhead } from "./backlogs.ts";
 import { encodeElement } from "./starter-protocol.ts";
@@ -27,7 +26,7 @@ type Element = {
   readonly request: Request;
 };
 
-/** The starter takes 2 MiB of the limit, which would matter below this. */
+/** The starter and its sandbox take a part of the limit, which would matter below this. */
 const MEMORY_BYTES_MIN = 32 * 1024 * 1024;
 
 const NAME_PREFIX = "warm-";
@@ -48,7 +47,6 @@ export class WarmSandboxes {
   readonly #options: Options;
   readonly #pool = new WarmPool<WarmSandbox>("sandbox");
   readonly backlogs: Backlogs;
-  readonly #isPossible = isInstalled("perl");
 
   constructor(options: Options) {
     this.#options = options;
@@ -99,7 +97,7 @@ export class WarmSandboxes {
     // It gives each an empty input.
     if (spec.lacksInput) return null;
     const isSuited = mayShare && stdin === null && spec.resources.memoryBytes >= MEMORY_BYTES_MIN;
-    return isSuited && this.#isPossible ? (sandbox.warm?.(launch) ?? null) : null;
+    return isSuited ? (sandbox.warm?.(launch) ?? null) : null;
   }
 
   /** Null if such tasks get new sandboxes at present. */

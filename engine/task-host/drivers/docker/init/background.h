@@ -5,6 +5,7 @@
  */
 
 enum { SEPARATOR = 0x1e, NAME_BYTES_MAX = 16, EXIT_MILLIS = 250, PAUSE_MILLIS = 20 };
+enum { PAUSE_NANOS = PAUSE_MILLIS * 1'000'000 };
 enum { STATUS_BYTES = 4 * NAME_BYTES_MAX, ANCESTORS_MAX = 32, DAEMON_PIPES_MAX = 64 };
 /* A pipe delivers a write of this size in one part. */
 enum { REPORT_BYTES_MAX = 4096 };
@@ -51,12 +52,7 @@ static long pipe_of(long directory, const char *name) {
   enum { TYPE_MASK = 0170000, FIFO = 0010000 };
   long status[18];
   if (CALL(NEWFSTATAT, directory, (long)name, (long)status) != 0) return 0;
-#ifdef __aarch64__
-  long mode = status[2];
-#else
-  long mode = status[3];
-#endif
-  return (mode & TYPE_MASK) == FIFO ? status[1] : 0;
+  return (mode_of(status) & TYPE_MASK) == FIFO ? status[1] : 0;
 }
 
 static bool is_daemon_pipe(long inode) {
@@ -188,6 +184,6 @@ static bool has_wait_ended() {
 
 /* During the wait, it also returns when the next scan is due. */
 static long await_events(struct poll *all, long count, bool is_waiting) {
-  long pause[] = {0, PAUSE_MILLIS * 1000000};
+  long pause[] = {0, PAUSE_NANOS};
   return CALL(PPOLL, (long)all, count, is_waiting ? (long)pause : 0);
 }

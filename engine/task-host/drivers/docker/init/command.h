@@ -9,29 +9,6 @@ static long execute(const char *path, char **command, char **variables) {
   return -CALL(EXECVE, (long)command[-1], (long)(command - 1), (long)variables);
 }
 
-/* As execvp(3). Returns the error. */
-static long search(char **command, char **variables) {
-  const char *name = command[0], *paths = nullptr;
-  for (const char *at = name; *at; at++)
-    if (*at == '/') return execute(name, command, variables);
-  for (char **one = variables; *one && !paths; one++) paths = after(*one, "PATH=");
-  long error = ENOENT, name_bytes = length(name) + 1;
-  for (const char *end = paths; end && *name; paths = ++end) {
-    while (*end && *end != ':') end++;
-    char path[4096];
-    long size = end - paths;
-    if (size + 1 + name_bytes > (long)sizeof path) break;
-    memcpy(path, paths, size);
-    if (size) path[size++] = '/';
-    memcpy(path + size, name, name_bytes);
-    long result = execute(path, command, variables);
-    if (result != ENOENT && result != ENOTDIR && result != EACCES) return result;
-    if (error != EACCES) error = result;
-    if (!*end) break;
-  }
-  return error;
-}
-
 static void print(const char *text) { CALL(WRITE, 2, (long)text, length(text)); }
 
 static void print_error(long error) {
@@ -65,7 +42,7 @@ static void print_error(long error) {
   const char *name = *command;
   CALL(SETPGID, 0, 0);
   CALL(RT_SIGPROCMASK, SIG_SETMASK, (long)&no_signals, 0, sizeof no_signals);
-  fail(name, search(command, variables));
+  fail(name, search(command, variables, execute));
 }
 
 /* With this variable, whatever its value, Docker's init signals the command's process group. */

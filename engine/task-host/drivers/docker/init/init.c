@@ -6,7 +6,7 @@
  * As `/nl-probe CODE`, it is the probe job for an image without a shell, and exits with that code.
  * After a change, run `scripts/bun scripts/build-launcher.ts`.
  */
-#include "runtime.h"
+#include "../../launcher/runtime.h"
 #include "background.h"
 #include "command.h"
 #include "relay.h"

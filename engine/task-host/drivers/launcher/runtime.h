@@ -1,5 +1,5 @@
-/* What the init and the starter need in place of a C library. Each defines `start`. */
-#include "../../launcher/system-call.h"
+/* What the launcher, the init and the starters need in place of a C library. Each defines `start`. */
+#include "system-call.h"
 
 enum { SIGKILL = 9, SIGTERM = 15, SIGCHLD = 17, SIGCONT = 18, SIG_SETMASK = 2, SI_USER = 0 };
 enum { ENOENT = 2, ENOEXEC = 8, EAGAIN = 11, EACCES = 13, ENOTDIR = 20, EISDIR = 21 };
@@ -45,7 +45,7 @@ static long open_at(long directory, const char *path, long flags) {
 }
 
 /* Calls `visit` until it fails. */
-static bool each_entry(long directory, int depth, bool visit(long, const char *, int)) {
+[[maybe_unused]] static bool each_entry(long directory, int depth, bool visit(long, const char *, int)) {
   long buffer[256], size;
   while ((size = CALL(GETDENTS64, directory, (long)buffer, sizeof buffer)) > 0) {
     for (long at = 0; at < size;) {
@@ -73,7 +73,7 @@ static const char *number_text(long number) {
 }
 
 /* Blocks every signal, and returns the descriptor from which they are read. */
-static long open_signals() {
+[[maybe_unused]] static long open_signals() {
   long every_signal = -1;
   CALL(RT_SIGPROCMASK, SIG_SETMASK, (long)&every_signal, 0, sizeof every_signal);
   return CALL(SIGNALFD4, -1, (long)&every_signal, sizeof every_signal, O_CLOEXEC | O_NONBLOCK);
@@ -81,6 +81,38 @@ static long open_signals() {
 
 /* As a shell reports a status of wait(2). */
 static int exit_code_of(int status) { return status & 0x7f ? 128 + (status & 0x7f) : status >> 8 & 0xff; }
+
+/* As execvp(3). It returns the error, as `execute` does. */
+static long search(char **command, char **variables, long execute(const char *, char **, char **)) {
+  const char *name = command[0], *paths = nullptr;
+  for (const char *at = name; *at; at++)
+    if (*at == '/') return execute(name, command, variables);
+  for (char **one = variables; *one && !paths; one++) paths = after(*one, "PATH=");
+  long error = ENOENT, name_bytes = length(name) + 1;
+  for (const char *end = paths; end && *name; paths = ++end) {
+    while (*end && *end != ':') end++;
+    char path[4096];
+    long size = end - paths;
+    if (size + 1 + name_bytes > (long)sizeof path) break;
+    memcpy(path, paths, size);
+    if (size) path[size++] = '/';
+    memcpy(path + size, name, name_bytes);
+    long result = execute(path, command, variables);
+    if (result != ENOENT && result != ENOTDIR && result != EACCES) return result;
+    if (error != EACCES) error = result;
+    if (!*end) break;
+  }
+  return error;
+}
+
+/* The mode in a result of stat(2). */
+static unsigned mode_of(const long status[18]) {
+#if defined(__x86_64__)
+  return status[3];
+#else
+  return status[2];
+#endif
+}
 
 #if defined(__x86_64__)
 __asm__(".globl _start\n_start: mov %rsp, %rdi\ncall start");

@@ -1,5 +1,0 @@
-/** A Perl program, imported as text. */
-declare module "*.pl" {
-  const text: string;
-  export = text;
-}
