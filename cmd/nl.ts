@@ -1,3 +1,4 @@
+import { measureCellsWith } from "../engine/ui/view/cell-width.ts";
 import { type Dispatch, dispatch, VERSION_FLAGS } from "./cli/dispatch.ts";
 import { requireUtf8Arguments } from "./cli/input/invalid-utf8.ts";
 import { prescanArgs } from "./cli/prescan-args.ts";
@@ -22,6 +23,7 @@ function isVersionRequest([first = "", ...rest]: readonly string[]): boolean {
 }
 
 async function start(words: readonly string[]): Promise<never> {
+  measureCellsWith(Bun.stringWidth);
   const { leave, realWorld } = await import("./cli/real-world.ts");
   return leave(await main(words, realWorld()));
 }

@@ -1,5 +1,6 @@
 import { createReadStream } from "node:fs";
 import type { IdentityProvider } from "../../engine/client/log-in.ts";
+import { decodeText } from "../../engine/lib/text/decode-text.ts";
 import { hasInvitation } from "../../engine/model/users/invitation.ts";
 import { command, switchFlag, valueFlag } from "../cli/command.ts";
 import { readUpTo } from "../cli/input/read-up-to.ts";
@@ -115,10 +116,7 @@ async function requestIdToken(
 
 async function readToken(file: string, world: World): Promise<string> {
   const input = file === "-" ? world.input() : createReadStream(file);
-  const token = (await readUpTo(input, TOKEN_BYTES_MAX))
-    .toString("utf8")
-    .replace(/^\uFEFF/, "")
-    .trim();
+  const token = decodeText(await readUpTo(input, TOKEN_BYTES_MAX)).trim();
   if (/^[\w-]+\.[\w-]+\.[\w-]+$/.test(token)) return token;
   const sentence = `${file === "-" ? "standard input" : file} does not contain a token`;
   throw nlFailure("invalid_argument", sentence, "expected a JWT: three parts separated by dots");

@@ -85,3 +85,14 @@ test("lists a credential that changes, also within a longer text", () => {
     "+   login --password (hidden)",
   ]);
 });
+
+test("marks only the lines that differ, and says where each group starts", () => {
+  const before = { run: "first\na\nb\nc\nd\nlast" };
+  const after = { run: "First\nnew\na\nb\nd\nLast" };
+
+  expect(fieldChanges(before, after).flatMap(({ lines }) => lines)).toEqual([
+    ...["  run, from line 1:", "-   first", "+   First", "+   new"],
+    ...["  run, from line 4:", "-   c"],
+    ...["  run, from line 6:", "-   last", "+   Last"],
+  ]);
+});

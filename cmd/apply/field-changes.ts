@@ -1,3 +1,4 @@
+import { diffArrays } from "diff/lib/diff/array.js";
 import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
 import { FROM_CALLER_LABEL } from "../../engine/model/jobs/here.ts";
@@ -8,9 +9,12 @@ export type FieldChange = {
   readonly field: string;
   readonly before: unknown;
   readonly after: unknown;
-  /** The same as lines of a diff. Of a longer text, they have only the part that differs. */
+  /** The same as lines of a diff. Of a longer text, they have only the parts that differ. */
   readonly lines: readonly string[];
 };
+
+/** The time of a diff grows with the square of its edits. With more, the whole text counts as replaced. */
+const EDITS_MAX = 2_000;
 
 /** Compares the real values, so a changed credential is listed although both sides read the same. */
 export function fieldChanges(oldFields: Values, newFields: Values): readonly FieldChange[] {
@@ -49,15 +53,22 @@ function diffLines(
   was: readonly string[],
   is: readonly string[],
 ): readonly string[] {
-  const shared = Math.min(was.length, is.length);
-  let [head, tail] = [0, 0];
-  while (head < shared && was[head] === is[head]) head++;
-  while (head + tail < shared && was.at(-1 - tail) === is.at(-1 - tail)) tail++;
+  const parts = diffArrays([...was], [...is], { maxEditLength: EDITS_MAX }) ?? [
+    { removed: true, added: false, count: was.length },
+    { removed: false, added: true, count: is.length },
+  ];
   const isText = Math.max(was.length, is.length) > 1;
-  const side = (sign: string, lines: readonly string[]): readonly string[] =>
-    lines
-      .slice(head, lines.length - tail)
-      .map((line) => `${sign} ${isText ? " " : `${field}:`} ${line}`);
-  const title = isText ? [`  ${field}, from line ${head + 1}:`] : [];
-  return [...title, ...side("-", linesOf(before)), ...side("+", linesOf(after))];
+  const label = isText ? " " : `${field}:`;
+  const [oldLines, newLines] = [linesOf(before), linesOf(after)];
+  let [oldAt, newAt, isInGroup] = [0, 0, false];
+  return parts.flatMap(({ removed, added, count }) => {
+    const title = isText && !isInGroup ? [`  ${field}, from line ${oldAt + 1}:`] : [];
+    const lines = added
+      ? newLines.slice(newAt, newAt + count).map((line) => `+ ${label} ${line}`)
+      : oldLines.slice(oldAt, oldAt + count).map((line) => `- ${label} ${line}`);
+    if (!added) oldAt += count;
+    if (!removed) newAt += count;
+    isInGroup = added || removed;
+    return isInGroup ? [...title, ...lines] : [];
+  });
 }

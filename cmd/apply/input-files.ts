@@ -4,6 +4,7 @@ import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { splitDocuments } from "../../engine/documents/split-documents.ts";
 import { orNull } from "../../engine/lib/result.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { decodeText } from "../../engine/lib/text/decode-text.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { inputName } from "../jobs/submit/locate-error.ts";
@@ -67,7 +68,7 @@ const isJsonSchema = (file: string): boolean =>
   file.endsWith(".json") &&
   Bun.file(file).size < STREAM_BYTES_MAX &&
   /^https?:\/\/json-schema\.org\//.test(
-    orNull(() => JSON.parse(readFileSync(file, "utf8")).$schema),
+    orNull(() => JSON.parse(decodeText(readFileSync(file))).$schema),
   );
 
 const NESTED_FILES_MAX = 200;
@@ -83,7 +84,7 @@ function nestedFiles(cwd: string): readonly string[] {
 
 const hasSchedules = (file: string): boolean =>
   Bun.file(file).size < STREAM_BYTES_MAX &&
-  /^\uFEFF?schedules:/m.test(orNull(() => readFileSync(file, "utf8")) ?? "");
+  /^schedules:/m.test(orNull(() => decodeText(readFileSync(file))) ?? "");
 
 export const readStream = (file: string, world: World): Promise<string> =>
   readText(file, world, STREAM_BYTES_MAX);

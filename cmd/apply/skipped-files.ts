@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { mapping } from "../../engine/documents/flows/each-job.ts";
 import { isScheduleRecord } from "../../engine/documents/returned-records.ts";
+import { decodeText } from "../../engine/lib/text/decode-text.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import type { DesiredFiles } from "./desired-set.ts";
 import { STREAM_BYTES_MAX, sourcesIn } from "./input-files.ts";
@@ -51,7 +52,7 @@ async function firstDefined(
   removals: readonly Removal[],
   project: string | undefined,
 ): Promise<Removal | undefined> {
-  const text = readOrFail(file, () => readFileSync(file, "utf8"));
+  const text = readOrFail(file, () => decodeText(readFileSync(file)));
   const words = new Set(text.match(/[\w.-]+/g));
   const named = removals.filter(({ name }) => words.has(name));
   if (named.length === 0) return undefined;

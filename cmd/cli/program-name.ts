@@ -1,4 +1,5 @@
 import { basename } from "node:path";
+import { shellWord } from "../../engine/lib/text/shell-word.ts";
 import type { World } from "./world.ts";
 
 export const SLURM_COMMANDS = [
@@ -32,9 +33,7 @@ export function programName(env: World["env"]): string {
   return basename(typed) === "nl" && Bun.which("nl") === typed ? "nl" : shellWord(typed);
 }
 
-/** Quotes text as one shell word, so that a printed command can be pasted. */
-export const shellWord = (text: string): string =>
-  /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+export { shellWord };
 
 /**
  * Replaces `nl` in a hint with the program name. In hints, "nl" before another word is always a

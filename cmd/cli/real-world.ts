@@ -1,7 +1,6 @@
 import { createReadStream, existsSync, fstatSync, write as writeLater, writeSync } from "node:fs";
 import { asBuffer } from "../../engine/lib/bytes/as-buffer.ts";
 import { escapeControls } from "../../engine/lib/text/clean-text.ts";
-import { decodeLossless } from "../../engine/lib/text/decode-text.ts";
 import { setLocalZone } from "../../engine/lib/time/local-time.ts";
 import { setZoneRules } from "../../engine/lib/time/zone-rules.ts";
 import { installedRules } from "../../engine/node/zones/installed-rules.ts";
@@ -231,7 +230,8 @@ function standardInput(): AsyncIterable<Uint8Array> {
 
 async function readInput(maxBytes: number): Promise<string> {
   const bytes = await readUpTo(standardInput(), maxBytes);
-  if (bytes.length <= maxBytes) return decodeLossless(bytes);
+  const { inputText } = await import("./input/input-text.ts");
+  if (bytes.length <= maxBytes) return inputText(bytes);
   throw nlFailure(
     "too_large",
     `standard input is larger than ${maxBytes} bytes`,

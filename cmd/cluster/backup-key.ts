@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
-import { decodeLossless } from "../../engine/lib/text/decode-text.ts";
 import type { BackupKey } from "../../engine/offline/backup-file.ts";
 import { valueFlag } from "../cli/command.ts";
+import { inputText } from "../cli/input/input-text.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -74,7 +74,7 @@ async function passphraseOf(invocation: Invocation, world: World) {
 }
 
 async function readKeyFile(file: string, prompt: string, world: World): Promise<string> {
-  if (file !== "-") return decodeLossless(readFileSync(file));
+  if (file !== "-") return inputText(readFileSync(file));
   return world.inIsTerminal ? readHidden(prompt, world) : world.readInput(INPUT_BYTES_MAX);
 }
 

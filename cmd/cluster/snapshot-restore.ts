@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { decodeText } from "../../engine/lib/text/decode-text.ts";
 import type { NodeId } from "../../engine/model/ids.ts";
 import { createCluster, type NewCluster } from "../../engine/node/create-cluster.ts";
 import type { RestoreSource } from "../../engine/node/restore-cluster.ts";
@@ -57,7 +58,7 @@ async function runRestore(invocation: Invocation, world: World): Promise<void> {
   const nodes = readNodeFlags(invocation);
   checkNewDirectory(root);
   const keyFile = invocation.text("ca-key");
-  const caKeyPem = keyFile === null ? null : readFileSync(keyFile, "utf8");
+  const caKeyPem = keyFile === null ? null : decodeText(readFileSync(keyFile));
   const file = invocation.first();
   const reader = await savedFileReader(invocation, world);
   const steps = new Steps(world);

@@ -4,6 +4,7 @@ import type { Client, ClusterStatus } from "../../engine/client/client.ts";
 import { readJson } from "../../engine/documents/json-document.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { decodeText } from "../../engine/lib/text/decode-text.ts";
 import type { ErrorCode, NlError } from "../../engine/model/error-code.ts";
 import { isDivergedWarning } from "../../engine/model/node/node-warnings.ts";
 import { counted } from "../../engine/ui/view/format.ts";
@@ -56,7 +57,7 @@ const JOBS_PER_BATCH = 1_000;
 const NOTHING_TO_DO: readonly ErrorCode[] = ["not_found", "expired", "wrong_state"];
 
 function readResumeFile(path: string): ResumeFile {
-  const json = readJson(readFileSync(path, "utf8"));
+  const json = readJson(decodeText(readFileSync(path)));
   const parsed = RESUME_FILE.safeParse(json?.ok ? json.value.value : null);
   if (parsed.success) return parsed.data;
   throw new UsageError(

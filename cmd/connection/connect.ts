@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import type { PoolEvents } from "../../engine/client/node-pool.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
-import { decodeLossless } from "../../engine/lib/text/decode-text.ts";
+import { decodeText } from "../../engine/lib/text/decode-text.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import { parseAddresses } from "../cli/input/address-flag.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -202,7 +202,7 @@ export function credentialPaths(invocation: Invocation, world: World, root: stri
 
 export async function readPem(path: string): Promise<string> {
   try {
-    return decodeLossless(await readFile(path));
+    return decodeText(await readFile(path));
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw cause;
     throw nlFailure(

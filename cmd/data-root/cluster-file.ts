@@ -2,7 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { readJson } from "../../engine/documents/json-document.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
-import { decodeLossless } from "../../engine/lib/text/decode-text.ts";
+import { decodeText } from "../../engine/lib/text/decode-text.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import type { NodeAddresses } from "../../engine/node/node-addresses.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
@@ -80,7 +80,7 @@ export function readClusterFile(root: string): Result<LocalCluster | null, NlErr
   }
   if (isForeign(path)) return err(unreadable(path, "it belongs to another user"));
   // The file may be edited by hand: allow comments, trailing commas and a byte order mark.
-  const read = readJson(decodeLossless(readFileSync(path)));
+  const read = readJson(decodeText(readFileSync(path)));
   if (read === null || !read.ok) return err(unreadable(path, "it is not valid JSON"));
   const parsed = Object(read.value.value) as Partial<LocalCluster>;
   if (parsed.format !== 1 || typeof parsed.clusterId !== "string" || !Array.isArray(parsed.nodes)) {

@@ -1,4 +1,3 @@
-import { decodeLossless } from "../../engine/lib/text/decode-text.ts";
 import {
   COLUMNS_MAX,
   type ItemLayout,
@@ -6,6 +5,7 @@ import {
 } from "../../engine/model/job-fields/item-values.ts";
 import { ITEM_BYTES_MAX, ITEMS_BLOB_BYTES_MAX } from "../../engine/model/job-fields/items-from.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
+import { inputText } from "../cli/input/input-text.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { readAll, readItems, tooLarge } from "../uploads/item-list.ts";
 import { hasColumns, type MapInput } from "./map-input.ts";
@@ -66,7 +66,7 @@ async function readLines(input: MapInput, stdin: AsyncIterable<Uint8Array>): Pro
 
 async function readRows(input: MapInput, stdin: AsyncIterable<Uint8Array>): Promise<Iterable<Row>> {
   if (!input.isCsv) return splitLines(await readLines(input, stdin), input.separator ?? "\t");
-  const text = decodeLossless(await readAll(stdin, INPUT));
+  const text = inputText(await readAll(stdin, INPUT));
   const at = text.search(/[\0\p{Cs}]/u);
   const separator = typeof input.separator === "string" ? input.separator : null;
   if (at < 0) return parseCsv(text, { separator, hasHeader: input.hasHeader });

@@ -1,18 +1,24 @@
 import { escapeControls } from "../../engine/lib/text/clean-text.ts";
 
-/**
- * Data as YAML, without aliases. Bun leaves a string with C1 controls or direction overrides unquoted,
- * where an escape would be literal text, so such strings are written in JSON's quotes afterwards.
- */
-export function yamlText(data: unknown): string {
-  const marker = `x${crypto.randomUUID()}-`;
-  const quoted: string[] = [];
-  const marked = JSON.stringify(data).replace(JSON_STRING, (string) => {
-    const escaped = escapeControls(string);
-    return escaped === string ? string : `"${marker}${quoted.push(escaped) - 1}"`;
-  });
-  const yaml = `${Bun.YAML.stringify(JSON.parse(marked), null, 2)}\n`;
-  return yaml.replace(new RegExp(`${marker}(\\d+)`, "g"), (_, at) => quoted[Number(at)] ?? "");
-}
+/** Text that the library would write unquoted or as a block, where some parsers read another value. */
+const NEEDS_QUOTES = /^\s|\uFEFF|^(?:<<|=)$/;
 
-const JSON_STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
+/** JSON data as YAML, without aliases. */
+export function yamlText(data: unknown): string {
+  // Every command imports this module, and few print YAML.
+  const { Document, Schema, visit }: typeof import("yaml") = require("yaml");
+  // Text that YAML 1.1 would misread, such as `no` or `1:30`, is quoted. A time is meant as one.
+  const { tags } = new Schema({ schema: "yaml-1.1" });
+  const compat = tags.filter(({ tag }) => !tag.endsWith(":timestamp"));
+  const document = new Document(JSON.parse(JSON.stringify(data)), { compat });
+  visit(document, {
+    Scalar(_, scalar) {
+      const text = String(scalar.value);
+      // An escape is literal text, except between double quotes.
+      if (escapeControls(text) !== text || NEEDS_QUOTES.test(text)) scalar.type = "QUOTE_DOUBLE";
+    },
+  });
+  return escapeControls(
+    document.toString({ lineWidth: 0, singleQuote: false, doubleQuotedAsJSON: true }),
+  );
+}

@@ -1,5 +1,5 @@
+import { shellQuote } from "../../engine/lib/text/shell-word.ts";
 import { SLURM_PREFIX } from "../../engine/model/ids.ts";
-import { shellQuote } from "../../engine/model/jobs/script-file.ts";
 import { isShellName } from "../../engine/model/jobs/variable-name.ts";
 import { inheritedValue } from "../cli/input/invalid-utf8.ts";
 import type { World } from "../cli/world.ts";

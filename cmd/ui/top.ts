@@ -9,6 +9,7 @@ import { noteMembers } from "../connection/known-members.ts";
 import { runExecSession, SHELL } from "../jobs/exec-session.ts";
 import { newId } from "../jobs/new-id.ts";
 import { ProgressLine } from "../print/progress-line.ts";
+import { yamlText } from "../print/yaml-text.ts";
 import { type PagedOutput, pageOutput } from "./page-output.ts";
 
 export const top = command({
@@ -34,10 +35,7 @@ export const top = command({
       const useColor = invocation.toggle("color") ?? world.useColor;
       const wanted = { command: SHELL, reads: true, wantsTerminal: true };
       const openShell = (jobId: string) => runExecSession(client, world, { jobId, ...wanted });
-      // Unlike Bun's printer, this one keeps the lines of a script.
-      const { stringify } = await import("yaml");
-      const specText = ({ spec }: Job): string =>
-        spec ? stringify(definitionOf(spec), { lineWidth: 0 }) : "";
+      const specText = ({ spec }: Job): string => (spec ? yamlText(definitionOf(spec)) : "");
       const isReadOnly = invocation.isSet("read-only");
       const hasMouse = !invocation.isSet("no-mouse");
       const openPager = (output: PagedOutput) =>

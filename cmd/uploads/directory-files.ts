@@ -4,7 +4,13 @@ import { basename, dirname, join } from "node:path";
 import { describeSystemError } from "../cli/fs-failure.ts";
 import type { World } from "../cli/world.ts";
 import { isRepositoryRoot, type Repository, readRepository } from "./git-repository.ts";
-import { type IgnoreRule, isIgnored, parseIgnoreRules } from "./ignore-rules.ts";
+import {
+  type IgnoreRules,
+  isIgnored,
+  parseIgnoreRules,
+  within,
+  withoutIgnoreAll,
+} from "./ignore-rules.ts";
 import { isDataDirectory, ownFiles } from "./own-data.ts";
 import { readSmallFile } from "./read-small-file.ts";
 
@@ -36,42 +42,33 @@ export type ListOptions = {
 const OWN_DATA = "nl's own data";
 
 /** Directories are absolute and end in a slash throughout this file. */
-type Scope = { readonly repository: Repository; readonly rules: readonly IgnoreRule[] };
+type Scope = { readonly repository: Repository; readonly rules: readonly IgnoreRules[] };
 
 type Entry = { readonly path: string; readonly stats: Stats };
-
-/** Stands for any file name: only a rule for everything in a directory matches it. */
-const ANY_NAME = "\u0001";
 
 /** Decides what an upload contains. `path` is absolute and has no symbolic links. */
 export function directoryFiles(path: string, options: ListOptions): Listing {
   const { env } = options;
   const top = join(path, "/");
   const { scope, isIgnoredItself } = findIgnoreScope(top, env);
-  const list = (rules: readonly IgnoreRule[]): Listing => {
+  const list = (rules: readonly IgnoreRules[]): Listing => {
     const walk = new Walk(top, env);
     walk.directory(top, { ...scope, rules }, false);
     return walk.listing(options);
   };
-  const ignoresAll = (rule: IgnoreRule): boolean => isIgnored([rule], top + ANY_NAME, false);
   // Outer rules such as `*.o` or `lib/` describe exactly what an ignored directory holds. Once the
   // user names it, they only keep out dotfiles such as `.env`.
-  const relaxed = scope.rules.flatMap((rule) => {
-    if (rule.base === top) return [rule];
-    return ignoresAll(rule) ? [] : [onlyForDotfiles(rule)];
-  });
-  const listing = list(isIgnoredItself ? relaxed : scope.rules);
+  const relaxed = (): readonly IgnoreRules[] =>
+    scope.rules.map((rules) =>
+      rules.base === top ? rules : { ...withoutIgnoreAll(rules, top), onlyDotfiles: true },
+    );
+  const listing = list(isIgnoredItself ? relaxed() : scope.rules);
   // `dist/*`, or `*` in dist/.gitignore, is another way to ignore dist.
   const isEmptied =
     !isRepositoryRoot(top) &&
-    scope.rules.some(ignoresAll) &&
-    listing.names.every((name) => basename(name).startsWith("."));
-  return isEmptied ? list(relaxed.filter((rule) => !ignoresAll(rule))) : listing;
-}
-
-function onlyForDotfiles(rule: IgnoreRule): IgnoreRule {
-  const { source, flags } = rule.pattern;
-  return { ...rule, pattern: new RegExp(`${source}(?<=(?:^|/)\\.[^/]*)`, flags) };
+    listing.names.every((name) => basename(name).startsWith(".")) &&
+    scope.rules.some((rules) => withoutIgnoreAll(rules, top) !== rules);
+  return isEmptied ? list(relaxed().map((rules) => withoutIgnoreAll(rules, top))) : listing;
 }
 
 /** `/`, `/a/` and `/a/b/` for `/a/b/`. */
@@ -99,7 +96,8 @@ function enter(directory: string, outer: Scope | null, env: World["env"]): Scope
   const repository = inherited?.repository ?? readRepository(directory, env);
   const text = readSmallFile(`${directory}.gitignore`);
   const own = parseIgnoreRules(text, directory, repository.ignoreCase);
-  return { repository, rules: [...(inherited ?? repository).rules, ...own] };
+  const outerRules = (inherited ?? repository).rules.map((rules) => within(rules, directory));
+  return { repository, rules: [...outerRules, ...own] };
 }
 
 class Walk {

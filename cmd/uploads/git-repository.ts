@@ -2,13 +2,13 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { orNull } from "../../engine/lib/result.ts";
 import type { World } from "../cli/world.ts";
-import { type IgnoreRule, parseIgnoreRules } from "./ignore-rules.ts";
+import { type IgnoreRules, parseIgnoreRules } from "./ignore-rules.ts";
 import { readSmallFile } from "./read-small-file.ts";
 
 /** What applies to a whole working tree, besides its .gitignore files. */
 export type Repository = {
   /** From core.excludesFile and .git/info/exclude. */
-  readonly rules: readonly IgnoreRule[];
+  readonly rules: readonly IgnoreRules[];
   readonly ignoreCase: boolean;
   /**
    * Absolute paths of tracked files and of their directories: ignore rules do not apply to them.

@@ -39,3 +39,16 @@ test("random ignore rules select the same files as git does", async () => {
   });
   await fc.assert(agreesWithGit, { numRuns: 60, seed: 1 });
 });
+
+test("an inner file includes a directory again, and the outer patterns still apply in it", () => {
+  const top = join(root, "again");
+  mkdirSync(join(top, "a/[b] *"), { recursive: true });
+  writeFileSync(join(top, ".gitignore"), "?b*\n*.o\n");
+  writeFileSync(join(top, "a/.gitignore"), "!?b*\n");
+  for (const name of ["x.c", "x.o"]) writeFileSync(join(top, "a/[b] *", name), "");
+  mkdirSync(join(top, ".git"));
+
+  const { names } = directoryFiles(top, { env: { HOME: root }, certificates: [] });
+
+  expect(names).toEqual([".gitignore", "a/.gitignore", "a/[b] */x.c"]);
+});

@@ -1,84 +1,67 @@
-import { orNull } from "../../engine/lib/result.ts";
+import type { Ignore } from "ignore";
 
-/** The patterns of gitignore(5). nl reads them itself, so that they hold with or without git. */
-export type IgnoreRule = {
-  /** The directory that the pattern is relative to, with a trailing slash. */
+/** The patterns of one gitignore(5) file. nl reads them itself, so that they hold with or without git. */
+export type IgnoreRules = {
+  /** The directory that the patterns are relative to, with a trailing slash. */
   readonly base: string;
-  readonly pattern: RegExp;
-  readonly isNegated: boolean;
-  readonly onlyDirectories: boolean;
+  readonly patterns: readonly string[];
+  readonly ignoreCase: boolean;
+  readonly matcher: Ignore;
+  readonly onlyDotfiles?: boolean;
 };
 
-export function parseIgnoreRules(text: string, base: string, ignoreCase: boolean): IgnoreRule[] {
-  return text
-    .replace(/^\uFEFF/, "")
-    .split(/\r?\n/)
-    .flatMap((line) => {
-      const trimmed = line.replace(/(\\.)| +$/gs, "$1");
-      if (trimmed === "" || trimmed.startsWith("#")) return [];
-      const isNegated = trimmed.startsWith("!");
-      const onlyDirectories = trimmed.endsWith("/");
-      const glob = trimmed.slice(isNegated ? 1 : 0, onlyDirectories ? -1 : undefined);
-      const pattern = compile(glob, ignoreCase);
-      return pattern === null ? [] : [{ base, pattern, isNegated, onlyDirectories }];
-    });
+/** Stands for any file name: only a pattern for everything in a directory matches it. */
+const ANY_NAME = "\u0001";
+
+/** Returns no rules for an empty text. */
+export function parseIgnoreRules(text: string, base: string, ignoreCase: boolean): IgnoreRules[] {
+  return text === "" ? [] : [compile({ base, ignoreCase }, text.split(/\r?\n/))];
 }
 
-/** The last rule that matches decides. `path` is absolute and below the base of every rule. */
-export function isIgnored(rules: readonly IgnoreRule[], path: string, isDirectory: boolean) {
-  const rule = rules.findLast(
-    ({ base, pattern, onlyDirectories }) =>
-      (isDirectory || !onlyDirectories) && pattern.test(path.slice(base.length)),
-  );
-  return rule?.isNegated === false;
-}
-
-const TOKENS = /(?<=^|\/)\*{2,}(?:\/|$)|\*+|\\.|\[[!^]?\]?(?:\[:\w+:\]|\\.|[^\]\\])*\]|./gsu;
-
-/** Null for a malformed pattern, which matches nothing in git either. */
-function compile(glob: string, ignoreCase: boolean): RegExp | null {
-  const anywhere = glob.includes("/") ? "^" : "(?:^|/)";
-  const parts = (glob.replace(/^\//, "").match(TOKENS) ?? []).map(translate);
-  return orNull(() => new RegExp(`${anywhere}${parts.join("")}$`, ignoreCase ? "sui" : "su"));
-}
-
-function translate(token: string, index: number, tokens: readonly string[]): string {
-  if (/^\*{2,}\/$/.test(token)) return "(?:.*/)?";
-  if (token.startsWith("*")) {
-    const endsPath = index === tokens.length - 1 && (tokens[index - 1] ?? "/").endsWith("/");
-    return token.length > 1 && endsPath ? ".+" : "[^/]*";
+/** The last file with a matching pattern decides. The rules must be `within` the parent of `path`. */
+export function isIgnored(
+  files: readonly IgnoreRules[],
+  path: string,
+  isDirectory: boolean,
+): boolean {
+  for (const { base, matcher, onlyDotfiles } of files.toReversed()) {
+    if (onlyDotfiles && path[path.lastIndexOf("/") + 1] !== ".") continue;
+    const { ignored, unignored } = matcher.test(path.slice(base.length) + (isDirectory ? "/" : ""));
+    if (ignored || unignored) return ignored;
   }
-  if (token === "?") return "[^/]";
-  if (token === "[" || token === "\\") return "(?!)";
-  return token.startsWith("[") ? characterClass(token.slice(1, -1)) : literal(token);
+  return false;
 }
 
-const POSIX_CLASSES: Readonly<Record<string, string>> = {
-  "[:alnum:]": "a-zA-Z0-9",
-  "[:alpha:]": "a-zA-Z",
-  "[:blank:]": " \\t",
-  "[:cntrl:]": "\\x00-\\x1f\\x7f",
-  "[:digit:]": "0-9",
-  "[:graph:]": "!-~",
-  "[:lower:]": "a-z",
-  "[:print:]": " -~",
-  "[:punct:]": "!-/:-@\\[-`{-~",
-  "[:space:]": " \\t-\\r",
-  "[:upper:]": "A-Z",
-  "[:xdigit:]": "0-9a-fA-F",
-};
-
-function characterClass(body: string): string {
-  const isNegated = /^[!^]/.test(body);
-  const members = body
-    .slice(isNegated ? 1 : 0)
-    .replace(
-      /\[:\w+:\]|\\?./gsu,
-      (one) => POSIX_CLASSES[one] ?? (one === "-" ? one : literal(one)),
-    );
-  return `(?!/)[${isNegated ? "^" : ""}${members}]`;
+/**
+ * The rules for the entries of a directory that is listed. A matcher ignores everything below a
+ * directory that it ignores, but another file or the user can overrule it. For example, with `build`
+ * in .gitignore and `!build` in a/.gitignore, a/build/x is uploaded. So the matcher gets `!/a/build/`.
+ */
+export function within(rules: IgnoreRules, directory: string): IgnoreRules {
+  const path = directory.slice(rules.base.length);
+  if (path === "" || !rules.matcher.ignores(path)) return rules;
+  const parents = [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1));
+  const exceptions = parents.map((parent) => `!/${parent.replace(/[\\*?[]/g, "\\$&")}`);
+  return { ...rules, matcher: createMatcher(rules).add(rules.matcher).add(exceptions) };
 }
 
-/** One character, with or without the backslash that quotes it. */
-const literal = (token: string): string =>
-  `\\u{${(token.codePointAt(token.startsWith("\\") ? 1 : 0) ?? 0).toString(16)}}`;
+/** Removes each pattern that ignores every file in the directory, such as `*` or `dist/*`. */
+export function withoutIgnoreAll(rules: IgnoreRules, directory: string): IgnoreRules {
+  const ignoresAll = (pattern: string): boolean =>
+    isIgnored([within(compile(rules, [pattern]), directory)], directory + ANY_NAME, false);
+  const kept = rules.patterns.filter((pattern) => !ignoresAll(pattern));
+  if (kept.length === rules.patterns.length) return rules;
+  return within({ ...rules, ...compile(rules, kept) }, directory);
+}
+
+type Source = Pick<IgnoreRules, "base" | "ignoreCase">;
+
+function compile({ base, ignoreCase }: Source, patterns: readonly string[]): IgnoreRules {
+  return { base, ignoreCase, patterns, matcher: createMatcher({ base, ignoreCase }).add(patterns) };
+}
+
+function createMatcher({ ignoreCase }: Source): Ignore {
+  // Most commands that import this module upload nothing.
+  const ignore: typeof import("ignore") = require("ignore");
+  return ignore({ ignoreCase });
+}

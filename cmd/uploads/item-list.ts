@@ -1,7 +1,8 @@
 import { isUtf8 } from "node:buffer";
-import { decoderForBom } from "../../engine/lib/text/decode-text.ts";
+import { encodeLossless } from "../../engine/lib/text/escaped-bytes.ts";
 import { ITEM_BYTES_MAX, ITEMS_BLOB_BYTES_MAX } from "../../engine/model/job-fields/items-from.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
+import { inputText } from "../cli/input/input-text.ts";
 import { readUpTo } from "../cli/input/read-up-to.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 
@@ -53,11 +54,9 @@ function checkSize(sizeBytes: number, name: string): void {
   throw tooLarge(`${name} is larger than ${ITEMS_BLOB_BYTES_MAX / 1024 ** 2} MiB`);
 }
 
-/** Converts a list that was saved on Windows or by a spreadsheet. Other input is not copied. */
+/** Converts a list that was saved on Windows or by a spreadsheet. */
 function withUnixLines(written: Buffer, name: string): Buffer {
-  const decoder = decoderForBom(written);
-  const utf8 = decoder.encoding === "utf-8" ? written : Buffer.from(decoder.decode(written));
-  const bytes = utf8.subarray(utf8.toString("hex", 0, 3) === "efbbbf" ? 3 : 0);
+  const bytes = encodeLossless(inputText(written));
   if (!bytes.includes("\r")) return bytes;
   // Latin-1 keeps every byte.
   const text = bytes.toString("latin1");

@@ -1,7 +1,8 @@
 import { readFileSync, statSync } from "node:fs";
+import { decodeText } from "../../engine/lib/text/decode-text.ts";
 
 export const readSmallFile = (path: string, maxBytes = 1024 * 1024): string =>
-  readSmallBytes(path, maxBytes).toString();
+  decodeText(readSmallBytes(path, maxBytes));
 
 /** Empty unless it is a readable regular file of at most `maxBytes`: a FIFO would block. */
 export function readSmallBytes(path: string, maxBytes: number): Buffer {

@@ -1,5 +1,5 @@
-import { ok, type Result } from "../lib/result.ts";
-import { tryParseJson } from "../lib/text/try-parse-json.ts";
+import { type Node, type ParseError, parseTree } from "jsonc-parser";
+import { ok, orNull, type Result } from "../lib/result.ts";
 import {
   DEPTH_MAX,
   type DocumentError,
@@ -8,89 +8,62 @@ import {
   lineAt,
   type SpecDocument,
   TOO_DEEP,
-  type Written,
 } from "./document-error.ts";
 
-type Parsed = { readonly text: string; readonly value: unknown };
+/** A value with its syntax. `offset` is that of its key, if it has one. */
+type Entry = {
+  readonly value: unknown;
+  readonly node: Node;
+  readonly offset: number;
+  readonly inner?: ReadonlyMap<string, Entry>;
+};
 
-/** Parses JSON, allowing comments and trailing commas. Returns null if the text is not JSON. */
+/**
+ * Parses JSON, allowing comments and trailing commas. Returns null if the text is not JSON; the YAML
+ * reader then reports the position of an error.
+ */
 export function readJson(text: string): Result<SpecDocument, DocumentError> | null {
-  const parsed = parse(text) ?? (MAY_BE_JSON.test(text) ? parse(withoutExtras(text)) : null);
-  if (parsed === null) return null;
-  const keys = readKeys(parsed.text);
-  if (!keys.ok) return keys;
-  const lineOf = (path: readonly string[]): number => lineIn(parsed.text, keys.value, path);
-  return ok({ value: parsed.value, written: writtenInJson(parsed.text), lineOf });
+  const errors: ParseError[] = [];
+  // The parser is recursive, so extreme nesting overflows the stack.
+  const tree = orNull(() => parseTree(text, errors, { allowTrailingComma: true }));
+  if (!tree || errors.length > 0) return null;
+  const root = readEntry(text, tree, { offset: 0, depth: 1 });
+  if (!root.ok) return root;
+  const find = (path: readonly string[]): Entry | undefined =>
+    path.reduce<Entry | undefined>((entry, key) => entry?.inner?.get(key), root.value);
+  return ok({
+    value: root.value.value,
+    written(path) {
+      const entry = find(path);
+      if (entry === undefined || entry.inner !== undefined) return null;
+      return text.slice(entry.node.offset, entry.node.offset + entry.node.length);
+    },
+    lineOf(path) {
+      const entry = find(path);
+      return entry === undefined ? 0 : lineAt(text, entry.offset);
+    },
+  });
 }
 
-/** The text, which must be valid, is parsed a second time only if the spelling of a value matters. */
-export function writtenInJson(text: string): Written {
-  let sources: unknown;
-  return (path) => {
-    sources ??= JSON.parse(text, keepSourceText);
-    return sourceAt(sources, path);
-  };
-}
-
-const MAY_BE_JSON = /^\s*(?:[{[]|\/[/*])/;
-
-function parse(text: string): Parsed | null {
-  // The YAML reader reports the position of an error.
-  const value = tryParseJson(text);
-  return value === undefined ? null : { text, value };
-}
-
-/** An unterminated string matches too: otherwise each quote in it would start another search. */
-const COMMENTS = /"(?:[^"\\]|\\.)*"?|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)/g;
-const LAST_COMMAS = /"(?:[^"\\]|\\.)*"?|,(?=\s*[}\]])/g;
-
-/** Replaces comments and trailing commas with spaces, which preserves lines and columns. */
-function withoutExtras(text: string): string {
-  const blank = (found: string): string =>
-    found.startsWith('"') ? found : found.replace(/[^\n]/g, " ");
-  return text.replace(COMMENTS, blank).replace(LAST_COMMAS, blank);
-}
-
-const TOKENS = /("(?:[^"\\]|\\.)*")(\s*:)?|[{}[\]]/g;
-
-/** Where a value's key is, and the keys inside the value. A list has none. */
-type Key = { readonly offset: number; readonly inner: Map<string, Key> };
-
-const keyAt = (offset: number): Key => ({ offset, inner: new Map() });
-
-/** `JSON.parse` silently keeps the last of duplicate keys, and has no nesting limit. */
-function readKeys(text: string): Result<Key, DocumentError> {
-  const root = keyAt(0);
-  const open: Key[] = [];
-  let last = root;
-  for (const { 0: token, 1: quoted, 2: colon, index: offset } of text.matchAll(TOKENS)) {
-    if (colon) {
-      const name: string = JSON.parse(`${quoted}`);
-      last = keyAt(offset);
-      const first = open.at(-1)?.inner.getOrInsert(name, last);
-      if (first !== last) return duplicateKey(text, name, [Number(first?.offset), offset]);
-    } else if (/^[{[]/.test(token)) {
-      open.push(last);
-      last = keyAt(offset);
-    } else if (quoted === undefined) open.pop();
-    if (open.length > DEPTH_MAX) return errorAt({ text, offset }, TOO_DEEP);
+/** The library's own values silently keep the last of duplicate keys, and have no nesting limit. */
+function readEntry(
+  text: string,
+  node: Node,
+  { offset, depth }: { readonly offset: number; readonly depth: number },
+): Result<Entry, DocumentError> {
+  if (node.children === undefined) return ok({ value: node.value, node, offset });
+  if (depth > DEPTH_MAX) return errorAt({ text, offset: node.offset }, TOO_DEEP);
+  const inner = new Map<string, Entry>();
+  for (const child of node.children) {
+    const [key, value = child] = node.type === "object" ? (child.children ?? []) : [];
+    const name: string = key?.value ?? String(inner.size);
+    const first = inner.get(name);
+    if (first !== undefined) return duplicateKey(text, name, [first.offset, child.offset]);
+    const entry = readEntry(text, value, { offset: child.offset, depth: depth + 1 });
+    if (!entry.ok) return entry;
+    inner.set(name, entry.value);
   }
-  return ok(root);
+  const pairs = [...inner].map(([name, { value }]) => [name, value] as const);
+  const value = node.type === "object" ? Object.fromEntries(pairs) : pairs.map(([, item]) => item);
+  return ok({ value, node, offset, inner });
 }
-
-function lineIn(text: string, key: Key | undefined, [name, ...rest]: readonly string[]): number {
-  if (key === undefined) return 0;
-  return name === undefined ? lineAt(text, key.offset) : lineIn(text, key.inner.get(name), rest);
-}
-
-function sourceAt(sources: unknown, path: readonly string[]): string | null {
-  let found = sources;
-  for (const key of path) found = Reflect.get(Object(found), key);
-  return typeof found === "string" ? found : null;
-}
-
-const keepSourceText = (
-  _key: string,
-  value: unknown,
-  context?: { readonly source?: string },
-): unknown => (typeof value === "object" && value !== null ? value : context?.source);

@@ -1,5 +1,6 @@
 import { z } from "zod";
-import { numberAt, paddingAfter, TAR_END_BYTES } from "../lib/files/tar-header.ts";
+import { readTar, TarError, type TarMember } from "../blobs/formats/read-tar.ts";
+import { TAR_END_BYTES } from "../lib/files/tar-header.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import {
   BACKUP_ENTRIES,
@@ -10,7 +11,6 @@ import {
 } from "../model/wire/backup-manifest.ts";
 import type { UploadChunk } from "../platform/upload-store.ts";
 import { Digest } from "../storage/snapshots/snapshot-bytes.ts";
-import { ChunkReader } from "./chunk-reader.ts";
 
 /** The archive of a complete backup, read as far as its uploads. */
 export type BackupArchive<S> = {
@@ -21,7 +21,8 @@ export type BackupArchive<S> = {
   readUploads(onChunk?: (chunk: UploadChunk) => Promise<void>): Promise<Result<void, string>>;
 };
 
-const HEADER_BYTES = 512;
+type Members = AsyncIterator<TarMember, number>;
+
 const TEXT_BYTES_MAX = 64 * 1024 * 1024;
 
 const HASHES = z.array(z.string().regex(/^[0-9a-f]{64}$/));
@@ -47,22 +48,22 @@ export async function readBackupArchive<S>(
   chunks: AsyncIterable<Uint8Array>,
   readSnapshot: (chunks: AsyncIterable<Uint8Array>) => Promise<Result<S, string>>,
 ): Promise<Result<BackupArchive<S>, string>> {
-  const reader = new ChunkReader(chunks);
-  const json = await readText(reader, BACKUP_ENTRIES.manifest);
+  const members = readTar(chunks);
+  const json = await readText(members, BACKUP_ENTRIES.manifest);
   if (!json.ok) return err("it is not a backup that nl saved");
   const manifest = parseManifest(json.value);
   if (!manifest.ok) return manifest;
-  const certificates = await readText(reader, BACKUP_ENTRIES.certificates);
+  const certificates = await readText(members, BACKUP_ENTRIES.certificates);
   if (!certificates.ok) return certificates;
-  const keys = await readText(reader, BACKUP_ENTRIES.keys);
+  const keys = await readText(members, BACKUP_ENTRIES.keys);
   if (!keys.ok) return keys;
-  const saved = await readEntry(reader, BACKUP_ENTRIES.snapshot, readSnapshot);
+  const saved = await readEntry(members, BACKUP_ENTRIES.snapshot, readSnapshot);
   if (!saved.ok) return saved;
   return ok({
     manifest: manifest.value,
     authority: { certificatePem: certificates.value, keyPem: keys.value },
     saved: saved.value,
-    readUploads: (onChunk = async () => {}) => readUploads(reader, manifest.value, onChunk),
+    readUploads: (onChunk = async () => {}) => readUploads(members, manifest.value, onChunk),
   });
 }
 
@@ -81,13 +82,13 @@ function parseManifest(json: string): Result<BackupManifest, string> {
 const BAD_MANIFEST = `it is damaged: ${BACKUP_ENTRIES.manifest} is invalid`;
 
 async function readUploads(
-  reader: ChunkReader,
+  members: Members,
   { uploads }: BackupManifest,
   onChunk: (chunk: UploadChunk) => Promise<void>,
 ): Promise<Result<void, string>> {
   for (const hash of uploads) {
     const read = await readEntry(
-      reader,
+      members,
       BACKUP_ENTRIES.upload(hash),
       async (chunks, totalBytes) => {
         const digest = new Digest();
@@ -102,30 +103,37 @@ async function readUploads(
     );
     if (!read.ok) return read;
   }
-  // Asking for one more byte reads to the end, where age detects a truncated file.
-  const end = await reader.read(TAR_END_BYTES + 1);
-  return end.length === TAR_END_BYTES ? ok(undefined) : err("it is damaged at its end");
+  // Asking for another member reads to the end, where age detects a truncated file.
+  return unlessDamaged(async () =>
+    (await members.next()).value === TAR_END_BYTES
+      ? ok(undefined)
+      : err("it is damaged at its end"),
+  );
 }
 
-const readText = (reader: ChunkReader, name: string): Promise<Result<string, string>> =>
-  readEntry(reader, name, async (chunks, bytes) =>
+const readText = (members: Members, name: string): Promise<Result<string, string>> =>
+  readEntry(members, name, async (chunks, bytes) =>
     bytes > TEXT_BYTES_MAX
       ? err(`it is damaged: ${name} is too large`)
       : ok(Buffer.concat(await Array.fromAsync(chunks)).toString()),
   );
 
 /** The next entry must be `name`. `read` consumes its content. */
-async function readEntry<T>(
-  reader: ChunkReader,
+function readEntry<T>(
+  members: Members,
   name: string,
   read: (chunks: AsyncIterable<Uint8Array>, bytes: number) => Promise<Result<T, string>>,
 ): Promise<Result<T, string>> {
-  const header = Buffer.from(await reader.read(HEADER_BYTES));
-  // POSIX ustar: the name is at offset 0, and the size at 124.
-  const bytes = numberAt(header, 124, 12);
-  if (!header.toString("latin1").startsWith(`${name}\0`) || !(bytes >= 0))
-    return err(`it is damaged: ${name} is missing`);
-  const content = await read(reader.stream(bytes), bytes);
-  if (content.ok) await reader.read(paddingAfter(bytes));
-  return content;
+  return unlessDamaged(async () => {
+    const next = await members.next();
+    if (next.done || next.value.name.toString() !== name)
+      return err(`it is damaged: ${name} is missing`);
+    return read(next.value.content(), next.value.sizeBytes);
+  });
 }
+
+const unlessDamaged = <T>(read: () => Promise<Result<T, string>>): Promise<Result<T, string>> =>
+  read().catch((cause: unknown) => {
+    if (cause instanceof TarError) return err("it is damaged or incomplete");
+    throw cause;
+  });

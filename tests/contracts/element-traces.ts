@@ -1,4 +1,4 @@
-import { shellQuote } from "../../engine/model/jobs/script-file.ts";
+import { shellQuote } from "../../engine/lib/text/shell-word.ts";
 import { ESCAPE_SCRIPT, FORBIDDEN_CALLS_PROGRAM } from "./escapes.ts";
 
 /** Elements that leave a trace, and the script with which the next one looks for it. */

@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { shellQuote } from "../../engine/model/jobs/script-file.ts";
+import { shellQuote } from "../../engine/lib/text/shell-word.ts";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
 import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
 import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { shellQuote } from "../../engine/model/jobs/script-file.ts";
+import { shellQuote } from "../../engine/lib/text/shell-word.ts";
 import type { Ran } from "./driver-lab.ts";
 import { ESCAPE_SCRIPT, FORBIDDEN_CALLS_PROGRAM } from "./escapes.ts";
 

@@ -1,6 +1,7 @@
 import { setDefaultTimeout } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { measureCellsWith } from "../../engine/ui/view/cell-width.ts";
 import { protectReceivedObjects } from "./match-object.ts";
 import { TEST_ENVIRONMENT, TEST_MILLIS } from "./test-settings.ts";
 
@@ -12,6 +13,7 @@ const words = process.platform === "linux" ? testArguments(process.pid) : null;
 
 Object.assign(process.env, TEST_ENVIRONMENT);
 protectReceivedObjects();
+measureCellsWith(Bun.stringWidth);
 if (!words?.some((word) => word.startsWith("--timeout"))) raiseTimeouts();
 if (words?.every((word) => word.startsWith("-"))) await skipOtherTiers();
 

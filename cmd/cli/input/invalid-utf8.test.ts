@@ -2,9 +2,9 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { decodeLossless } from "../../../engine/lib/text/decode-text.ts";
 import { program } from "../../../tests/cluster/harness/program.ts";
 import { readBatchScript } from "../../jobs/submit/batch/batch-script.ts";
+import { inputText } from "./input-text.ts";
 
 const NL = program()
   .map((word) => Bun.$.escape(word))
@@ -44,5 +44,5 @@ test("the body of a batch script arrives byte for byte", () => {
   const head = Buffer.from("#!/bin/sh\n#SBATCH -J a\necho é 🙂 \uFFFD ");
   const bytes = Buffer.concat([head, Buffer.from([0xe9, 0x20, 0xed, 0xa0, 0x80, 0xf0, 0x9f])]);
 
-  expect(JSON.stringify(readBatchScript(decodeLossless(bytes), "s"))).toContain(bytes.toBase64());
+  expect(JSON.stringify(readBatchScript(inputText(bytes), "s"))).toContain(bytes.toBase64());
 });

@@ -1,5 +1,7 @@
 import { expect, test } from "bun:test";
-import { decodeLossless } from "../../../engine/lib/text/decode-text.ts";
+import { Readable } from "node:stream";
+import { decodeText } from "../../../engine/lib/text/decode-text.ts";
+import { everySplit } from "../../../tests/support/every-split.ts";
 import { splitLines } from "./read-lines.ts";
 
 async function linesIn(text: string, chunkBytes: number): Promise<readonly string[]> {
@@ -22,17 +24,17 @@ test.each([1, 3, 1_000])("only a line feed ends a line, in chunks of %d", async 
   expect(await linesIn("", size)).toEqual([]);
 });
 
-test("reads lines that a Windows shell saved as UTF-16", async () => {
-  const text = '\uFEFF{"run":"é"}\r\nlast\r\n';
+test("reads lines with a byte order mark, wherever the input is split", async () => {
+  const text = '\uFEFF{"run":"é漢🙂"}\r\nlast\r\n';
   const littleEndian = Buffer.from(text, "utf16le");
   const bigEndian = Buffer.from(littleEndian).swap16();
   const utf8 = Buffer.from(text);
 
   for (const bytes of [littleEndian, bigEndian, utf8]) {
-    const chunks = async function* () {
-      for (let at = 0; at < bytes.length; at += 7) yield bytes.subarray(at, at + 7);
-    };
-    expect(await Array.fromAsync(splitLines(chunks()))).toEqual(['{"run":"é"}', "last"]);
-    expect(decodeLossless(bytes)).toBe(text.slice(1));
+    for (const chunks of everySplit(bytes)) {
+      const lines = await Array.fromAsync(splitLines(Readable.from(chunks)));
+      expect(lines).toEqual(['{"run":"é漢🙂"}', "last"]);
+    }
+    expect(decodeText(bytes)).toBe(text.slice(1));
   }
 });

@@ -1,23 +1,22 @@
-import { decoderForBom } from "../../../engine/lib/text/decode-text.ts";
+import { StreamDecoder } from "../../../engine/lib/text/decode-text.ts";
 
 /**
  * Splits a chunked stream into lines. Only a line feed ends a line, because other Unicode line
  * separators may occur inside a JSON string.
  */
 export async function* splitLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
-  let decoder: TextDecoder | null = null;
+  const decoder = new StreamDecoder();
   let begun = "";
   for await (const chunk of chunks) {
-    decoder ??= decoderForBom(chunk);
-    const [end = "", ...others] = decoder.decode(chunk, { stream: true }).split("\n");
+    const [end = "", ...others] = decoder.write(chunk).split("\n");
     begun += end;
     for (const line of others) {
       yield withoutReturn(begun);
       begun = line;
     }
   }
-  begun += decoder?.decode() ?? "";
-  if (begun !== "") yield withoutReturn(begun);
+  begun += decoder.end();
+  if (begun !== "") yield withoutReturn(begun.replace(/\n$/, ""));
 }
 
 const withoutReturn = (line: string): string => (line.endsWith("\r") ? line.slice(0, -1) : line);

@@ -5,7 +5,6 @@ import { parseEnvFile } from "../../../engine/documents/jobs/env-file.ts";
 import { parseNotify } from "../../../engine/documents/jobs/relation-syntax.ts";
 import { parseSecret, parseVolume } from "../../../engine/documents/jobs/sandbox-syntax.ts";
 import { specError } from "../../../engine/documents/jobs/spec-error.ts";
-import { decodeLossless } from "../../../engine/lib/text/decode-text.ts";
 import {
   ARRAY_COUNT_MAX,
   CONDITIONS,
@@ -20,6 +19,7 @@ import { HOST_LABEL } from "../../../engine/model/jobs/constraints.ts";
 import { hasSeveralMachines } from "../../../engine/model/jobs/machine-list.ts";
 import { TO_NONE, withoutNone } from "../../../engine/model/notifications/receiver.ts";
 import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
+import { inputText } from "../../cli/input/input-text.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure, nlFailure } from "../../cli/nl-failure.ts";
@@ -205,7 +205,7 @@ function readCopied(pair: string): SpecFile {
 function readEnvFile(file: string, world: Caller, accept: string | null): JobSpec["env"] {
   const checks: FailedCheck[] = [];
   const parsedFile = parseEnvFile(
-    decodeLossless(readSmall(file)),
+    inputText(readSmall(file)),
     (name) => inheritedValue(name, world.env),
     (sentence) => checks.push({ name: "unexpanded-text", sentence }),
   );

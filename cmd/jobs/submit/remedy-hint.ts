@@ -1,4 +1,4 @@
-import { shellWord } from "../../../engine/model/jobs/script-file.ts";
+import { shellWord } from "../../../engine/lib/text/shell-word.ts";
 import {
   type NodeChange,
   remedyText,

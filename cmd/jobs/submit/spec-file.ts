@@ -7,11 +7,11 @@ import {
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { isMapping } from "../../../engine/lib/collections/is-mapping.ts";
 import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
-import { decodeLossless } from "../../../engine/lib/text/decode-text.ts";
 import { JOB_FIELDS } from "../../../engine/model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { nameOfProgram } from "../../../engine/model/jobs/default-name.ts";
 import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
+import { inputText } from "../../cli/input/input-text.ts";
 import { readUpTo } from "../../cli/input/read-up-to.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
@@ -172,7 +172,7 @@ async function readBounded(file: string, bytesMax: number): Promise<string> {
   const bytes = await readUpTo(createReadStream(file), bytesMax).catch((cause: unknown) => {
     throw unreadableInput(file, describeSystemError(cause));
   });
-  if (bytes.length <= bytesMax) return decodeLossless(bytes);
+  if (bytes.length <= bytesMax) return inputText(bytes);
   throw nlFailure(
     "too_large",
     `${file} is larger than ${bytesMax} bytes`,

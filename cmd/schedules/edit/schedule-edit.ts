@@ -1,10 +1,10 @@
 import type { Client, Schedule } from "../../../engine/client/client.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
+import { shellWord } from "../../../engine/lib/text/shell-word.ts";
 import { toYaml } from "../../../engine/lib/text/to-yaml.ts";
 import type { ErrorCode } from "../../../engine/model/error-code.ts";
 import type { Values } from "../../../engine/model/job-fields/field.ts";
-import { shellWord } from "../../../engine/model/jobs/script-file.ts";
 import { withMachineChecks } from "../../apply/check-machines.ts";
 import { type DesiredFiles, readDesiredText } from "../../apply/desired-set.ts";
 import { readStream } from "../../apply/input-files.ts";

@@ -11,6 +11,7 @@ import { parseSpecDocument } from "../../documents/jobs/spec-document.ts";
 import type { SpecError } from "../../documents/jobs/spec-error.ts";
 import { parseInstant } from "../../documents/parse-time.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { decodeText } from "../../lib/text/decode-text.ts";
 import { nearest } from "../../lib/text/nearest.ts";
 import { localZone } from "../../lib/time/local-time.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
@@ -145,7 +146,7 @@ export async function readText(
   maxBytes: number,
 ): Promise<Result<string, NlError>> {
   const bytes = await readBytes(request, maxBytes);
-  return bytes.ok ? ok(bytes.value.toString("utf8")) : bytes;
+  return bytes.ok ? ok(decodeText(bytes.value)) : bytes;
 }
 
 export async function readBytes(

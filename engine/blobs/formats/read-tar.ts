@@ -1,4 +1,4 @@
-import { numberAt } from "../../lib/files/tar-header.ts";
+import { BASE_256_MARK } from "../../lib/files/tar-header.ts";
 
 export type TarMember = {
   readonly kind: "file" | "directory" | "symlink" | "hard-link" | "special";
@@ -35,12 +35,15 @@ type Overrides = Map<string, string>;
 /**
  * Reads the members of a ustar, pax or GNU archive. Continues after an end-of-archive marker,
  * like `tar --ignore-zeros`, so that concatenated archives lose nothing. Throws `TarError` if the
- * archive is malformed.
+ * archive is malformed. Returns the number of bytes after the last member.
  */
-export async function* readTar(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<TarMember> {
+export async function* readTar(
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<TarMember, number> {
   const input = new Input(chunks[Symbol.asyncIterator]());
   let overrides: Overrides = new Map();
   let isAfterEnd = false;
+  let end = 0;
   while (await input.hasMore()) {
     const header = await input.readUpTo(BLOCK_BYTES);
     if (!isHeader(header)) {
@@ -57,10 +60,11 @@ export async function* readTar(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
     }
     const member = memberOf(header, overrides);
     overrides = new Map();
-    const end = input.position + padded(member.sizeBytes);
+    end = input.position + padded(member.sizeBytes);
     yield { ...member, content: () => input.chunks(member.sizeBytes) };
     await input.skip(end - input.position);
   }
+  return input.position - end;
 }
 
 function isHeader(block: Buffer): boolean {
@@ -118,6 +122,15 @@ function entryName(header: Buffer): string {
 function checkedSize(size: number): number {
   if (Number.isSafeInteger(size) && size >= 0) return size;
   throw new TarError("the size of an entry is invalid");
+}
+
+/** A field of a header: octal, or base 256 if the first bit is set. */
+function numberAt(header: Buffer, start: number, length: number): number {
+  const field = header.subarray(start, start + length);
+  if ((field[0] ?? 0) < BASE_256_MARK) {
+    return Number.parseInt(field.toString("latin1").split("\0", 1)[0]?.trim() || "0", 8);
+  }
+  return field.reduce((value, byte, i) => value * 256 + (i === 0 ? byte & 0x7f : byte), 0);
 }
 
 const textAt = (bytes: Buffer, start: number, length: number): string =>

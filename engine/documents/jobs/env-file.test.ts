@@ -3,9 +3,9 @@ import { parseEnvFile } from "./env-file.ts";
 
 const own = (name: string) => (name === "HOME" ? "/home/me" : undefined);
 
-test("accepts comments, blank lines, CRLF and a byte order mark", () => {
+test("accepts comments, blank lines and CRLF", () => {
   const text =
-    '\uFEFF# database\r\nPGHOST=db.example\r\nspring.profiles.active=test\r\n\r\n  PGUSER=a b="c"\r\nHOME\r\nNOT_SET\r\n';
+    '# database\r\nPGHOST=db.example\r\nspring.profiles.active=test\r\n\r\n  PGUSER=a b="c"\r\nHOME\r\nNOT_SET\r\n';
 
   expect(parseEnvFile(text, own)).toEqual({
     ok: true,

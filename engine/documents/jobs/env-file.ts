@@ -28,7 +28,7 @@ export function parseEnvFile(
   onUnclear: (message: string) => void = () => {},
 ): Result<Readonly<Record<string, string>>, string> {
   const variables: [string, string | undefined][] = [];
-  const lines = text.replace(/^\uFEFF/, "").split(/\r\n?|\n/);
+  const lines = text.split(/\r\n?|\n/);
   for (let at = 0; at < lines.length; at++) {
     const line = (lines[at] ?? "").trimStart().replace(/^export\s+(?=\S)/, "");
     if (/^(?:#|$)/.test(line)) continue;

@@ -14,13 +14,12 @@ import { readJson } from "../json-document.ts";
 export async function parseSpecDocument(
   text: string,
 ): Promise<Result<SpecDocument, DocumentError>> {
-  const clean = text.startsWith("\uFEFF") ? text.slice(1) : text;
-  const error = rejectText(clean);
+  const error = rejectText(text);
   if (error !== null) return err(error);
-  const json = readJson(clean);
+  const json = readJson(text);
   if (json !== null) return json;
   const { readYaml } = await import("../yaml/yaml-document.ts");
-  return readYaml(clean);
+  return readYaml(text);
 }
 
 function rejectText(text: string): DocumentError | null {

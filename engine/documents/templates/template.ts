@@ -5,7 +5,7 @@ import { type Written, writtenUnder } from "../document-error.ts";
 import { mapping } from "../flows/each-job.ts";
 import { firstIssue } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
-import { writtenInJson } from "../json-document.ts";
+import { readJson } from "../json-document.ts";
 import { valueError } from "./parameter-values.ts";
 import { defaultText, withWrittenValues } from "./written-values.ts";
 
@@ -164,7 +164,13 @@ function parameterError(one: Parameter, before: readonly Parameter[]): SpecError
 export function readTemplate(definition: string): Result<Template, SpecError> {
   try {
     const input: unknown = JSON.parse(definition);
-    if (isMapping(input)) return parseTemplate(input, writtenInJson(definition));
+    let syntax: ReturnType<typeof readJson> | undefined;
+    // The text is parsed a second time only if the spelling of a value matters.
+    const written: Written = (path) => {
+      syntax ??= readJson(definition);
+      return syntax?.ok ? syntax.value.written(path) : null;
+    };
+    if (isMapping(input)) return parseTemplate(input, written);
   } catch {
     // Reported below, like any other value that is not a mapping.
   }

@@ -2,7 +2,7 @@ const BLOCK_BYTES = 512;
 const NAME_BYTES_MAX = 100;
 /** A size of 8 GiB or more is written in base 256, as GNU tar does. */
 const OCTAL_SIZE_MAX = 8 ** 11 - 1;
-const BASE_256_MARK = 0x80;
+export const BASE_256_MARK = 0x80;
 
 /** The metadata of a tar (POSIX pax) entry. The same files always produce the same bytes. */
 export type TarEntry = {
@@ -28,15 +28,6 @@ export const headerBytes = (entry: TarEntry): number =>
 export const paddingAfter = (bytes: number): number => padded(bytes) - bytes;
 
 export const TAR_END_BYTES = 2 * BLOCK_BYTES;
-
-/** A field of a header: octal, or base 256 if the first bit is set. */
-export function numberAt(header: Buffer, start: number, length: number): number {
-  const field = header.subarray(start, start + length);
-  if ((field[0] ?? 0) < BASE_256_MARK) {
-    return Number.parseInt(field.toString("latin1").split("\0", 1)[0]?.trim() || "0", 8);
-  }
-  return field.reduce((value, byte, i) => value * 256 + (i === 0 ? byte & 0x7f : byte), 0);
-}
 
 function* longNames({ name, link }: TarEntry): Generator<Uint8Array> {
   const records = [

@@ -1,43 +1,35 @@
+import { getBOMEncoding, legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
+import { orNull } from "../result.ts";
+
 /**
- * Text as editors and shells save it: UTF-8, or UTF-16 with a byte order mark. Each byte that is not
- * UTF-8 becomes a lone surrogate (as in Python's surrogateescape), so that it is harmless in a comment,
- * fails `isWellFormed` in a value, and can be restored by `encodeLossless`.
+ * Text as editors and shells save it: UTF-8, or UTF-16 with a byte order mark. This is "decode" of the
+ * WHATWG Encoding Standard. It removes the mark, and an invalid byte becomes U+FFFD.
  */
-export function decodeLossless(bytes: Uint8Array): string {
-  const decoder = decoderForBom(bytes);
-  if (decoder.encoding !== "utf-8" || isUtf8(bytes)) return decoder.decode(bytes);
-  return Buffer.from(bytes)
-    .toString("latin1")
-    .replace(SEQUENCE, (sequence) => {
-      const chunk = Buffer.from(sequence, "latin1");
-      if (isUtf8(chunk)) return chunk.toString();
-      return String.fromCharCode(...[...chunk].map((byte) => ESCAPE_BASE + byte));
-    })
-    .replace(/^\uFEFF/, "");
+export const decodeText = (bytes: Uint8Array): string => legacyHookDecode(bytes);
+
+/** Whether `decodeText` replaces no byte. */
+export const isText = (bytes: Uint8Array): boolean =>
+  orNull(() => decoderFor(bytes, { fatal: true }).decode(bytes)) !== null;
+
+/** `decodeText` for chunks, which can end within a character or within the byte order mark. */
+export class StreamDecoder {
+  #decoder: TextDecoder | null = null;
+  #start: Uint8Array = new Uint8Array();
+
+  write(chunk: Uint8Array): string {
+    if (this.#decoder !== null) return this.#decoder.decode(chunk, { stream: true });
+    this.#start = Buffer.concat([this.#start, chunk]);
+    if (this.#start.length < UTF_16_MARK_BYTES) return "";
+    this.#decoder = decoderFor(this.#start);
+    return this.write(this.#start);
+  }
+
+  end(): string {
+    return this.#decoder?.decode() ?? decodeText(this.#start);
+  }
 }
 
-const isUtf8 = (bytes: Uint8Array): boolean =>
-  Buffer.from(Buffer.from(bytes).toString()).equals(bytes);
+const UTF_16_MARK_BYTES = 2;
 
-const SEQUENCE =
-  /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\x80-\xff]/g;
-const ESCAPE_BASE = 0xdc00;
-
-/** UTF-8, with the bytes that `decodeLossless` could not decode back in place. */
-export const encodeLossless = (text: string): Buffer =>
-  text.isWellFormed()
-    ? Buffer.from(text)
-    : Buffer.concat(
-        text
-          .split(/(\p{Cs})/u)
-          .map((part, at) =>
-            at % 2 === 0 ? Buffer.from(part) : Buffer.of(part.charCodeAt(0) - ESCAPE_BASE),
-          ),
-      );
-
-/** Chooses the decoder by the byte order mark. */
-export function decoderForBom([first, second]: Uint8Array): TextDecoder {
-  if (first === 0xff && second === 0xfe) return new TextDecoder("utf-16le");
-  if (first === 0xfe && second === 0xff) return new TextDecoder("utf-16be");
-  return new TextDecoder();
-}
+const decoderFor = (start: Uint8Array, options = { fatal: false }): TextDecoder =>
+  new TextDecoder(getBOMEncoding(start) ?? "utf-8", options);

@@ -1,3 +1,4 @@
+import { shellQuote } from "../../lib/text/shell-word.ts";
 import type { ArraySpec } from "../job-spec.ts";
 
 /**
@@ -17,8 +18,9 @@ export const hasLayout = ({ columns, batch }: ItemLayout): boolean =>
 /** The most values that an item has. */
 export const itemWidth = ({ columns, batch }: ItemLayout): number => columns ?? batch ?? 1;
 
+/** Items are stored in this form. Unlike `shellWord`, it leaves the letters of every script unquoted. */
 export const quoteWord = (text: string): string =>
-  /^[\p{L}\p{M}\p{N}_.,:/@%+=-]+$/u.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+  /^[\p{L}\p{M}\p{N}_.,:/@%+=-]+$/u.test(text) ? text : shellQuote(text);
 
 export const joinValues = (values: readonly string[], layout: ItemLayout): string =>
   itemWidth(layout) === 1 ? (values[0] ?? "") : values.map(quoteWord).join(" ");

@@ -1,4 +1,4 @@
-import { decodeLossless } from "../../lib/text/decode-text.ts";
+import { escapeBytes } from "../../lib/text/escaped-bytes.ts";
 import type { JobSpec } from "../job-spec.ts";
 import { INHERITED_VARIABLE } from "./here.ts";
 
@@ -24,8 +24,7 @@ export const submittedEnvironment = (field: string): Buffer | null =>
 
 /** `encodeLossless` restores the bytes that are not UTF-8. */
 export function environmentVariables(entries: Uint8Array): Variables {
-  // The first byte keeps a name from being read as a byte order mark.
-  const texts = decodeLossless(Buffer.concat([Buffer.of(0), entries])).split("\0");
+  const texts = escapeBytes(entries).split("\0");
   const pairs = texts.flatMap((text) => {
     const equals = text.indexOf("=");
     return equals > 0 ? [[text.slice(0, equals), text.slice(equals + 1)]] : [];

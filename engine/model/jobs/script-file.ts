@@ -1,3 +1,5 @@
+import { shellQuote } from "../../lib/text/shell-word.ts";
+
 /** The `#!` line of a script. */
 export type Interpreter = {
   /** The program and its arguments, which come before the script. */
@@ -63,13 +65,6 @@ mkdir -m 700 "$nl_directory" 2>/dev/null || { [ -O "$nl_directory" ] && [ ! -L "
 { ${script.print}; } >"$nl_script" && chmod 700 "$nl_script" || exit 126
 exec ${script.interpreter.map(shellQuote).join(" ")} "$nl_script" "$@"`;
 }
-
-/** Quotes a string as one shell word. */
-export const shellQuote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
-
-/** Quotes only if a shell needs it, for commands that people read. */
-export const shellWord = (text: string): string =>
-  /^[\w=,./:@%+-]+$/.test(text) ? text : shellQuote(text);
 
 /** Slurm's name for the copy of a batch script that it runs. */
 export const BATCH_SCRIPT_PATH = "/tmp/slurm_script";

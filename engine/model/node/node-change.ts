@@ -1,4 +1,4 @@
-import { shellWord } from "../jobs/script-file.ts";
+import { shellWord } from "../../lib/text/shell-word.ts";
 
 /** A flag of `nl agent` without its dashes, and one value of it. */
 export type SettingValue = { readonly name: string; readonly value: string };

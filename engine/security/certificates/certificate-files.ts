@@ -2,6 +2,7 @@ import { createPrivateKey, sign, verify, X509Certificate } from "node:crypto";
 import { chmod, mkdir, open, readFile, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { err, ok, orNull, type Result } from "../../lib/result.ts";
+import { decodeText } from "../../lib/text/decode-text.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Authority, KeyedCertificate } from "./certificates.ts";
 
@@ -203,9 +204,7 @@ export async function saveFile(
 
 async function read(path: string): Promise<Result<string, CertificateFileError>> {
   try {
-    const text = await readFile(path, "utf8");
-    // Some editors add a byte order mark, which would hide the first certificate from TLS.
-    return ok(text.replace(/^\uFEFF/, ""));
+    return ok(decodeText(await readFile(path)));
   } catch (cause) {
     return err({ kind: "unreadable", path, cause });
   }

@@ -1,3 +1,4 @@
+import { shellQuote } from "../../lib/text/shell-word.ts";
 import { scriptOf } from "../../model/jobs/default-name.ts";
 import {
   type Interpreter,
@@ -5,7 +6,6 @@ import {
   PRIVATE_DIRECTORY,
   readInterpreter,
   runScriptFile,
-  shellQuote,
 } from "../../model/jobs/script-file.ts";
 import type { TaskLaunch } from "../drivers/task-driver.ts";
 

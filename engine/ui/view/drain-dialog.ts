@@ -1,5 +1,6 @@
 import type { Node } from "../../client/client.ts";
 import { parseDeadline } from "../../documents/durations.ts";
+import { shellQuote } from "../../lib/text/shell-word.ts";
 import {
   allowedMillis,
   type DrainChange,
@@ -30,7 +31,7 @@ export function drainDialog(
   const deadlineWord = fields.deadline.trim();
   const flags = [
     ...(deadlineWord === "" ? [] : [`--deadline ${deadlineWord}`]),
-    ...(fields.reason === "" ? [] : [`--message '${fields.reason.replaceAll("'", "'\\''")}'`]),
+    ...(fields.reason === "" ? [] : [`--message ${shellQuote(fields.reason)}`]),
   ];
   const cli = ["nl drain", ...names, ...flags].join(" ");
   const dialog = { title: `Drain ${names.join(", ")}?`, cli, fields, focus };

@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import {
-  cellWidth,
   counted,
   fit,
   fitRight,
@@ -51,9 +50,13 @@ test.each([
   ["much longer", 8, "much lo…"],
   ["日本語テキスト", 8, "日本語… "],
   ["✅ ⚡ 🟢", 8, "✅ ⚡ 🟢"],
+  ["⚠️ disk", 8, "⚠️ disk "],
+  ["👍🏽 ok", 6, "👍🏽 ok "],
+  ["👩‍🔬👩‍🔬👩‍🔬", 5, "👩‍🔬👩‍🔬…"],
+  ["ab⚠️cd", 4, "ab… "],
 ])("fits %p into %p cells", (text, cells, expected) => {
   expect(fit(text, cells)).toBe(expected);
-  expect(cellWidth(fit(text, cells))).toBe(cells);
+  expect(Bun.stringWidth(fit(text, cells))).toBe(cells);
 });
 
 test("aligns to the right", () => {

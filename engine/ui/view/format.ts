@@ -1,4 +1,5 @@
 import { formatBytes } from "../../lib/text/format-bytes.ts";
+import { cellWidth } from "./cell-width.ts";
 
 /** Formatting shared by the terminal and the dashboard, so that they agree. */
 
@@ -44,12 +45,7 @@ export type Mark = { readonly glyph: string; readonly tone: Tone };
 
 const two = (value: number): string => String(value).padStart(2, "0");
 
-/** Width in terminal cells: wide characters count as two, combining marks as zero. */
-export function cellWidth(text: string): number {
-  let width = 0;
-  for (const character of text) width += characterWidth(character);
-  return width;
-}
+export { cellWidth };
 
 /** Truncates with an ellipsis, or pads, to exactly `cells`. */
 export function fit(text: string, cells: number): string {
@@ -69,21 +65,21 @@ export const fitRight = (text: string, cells: number): string => {
   return width <= cells ? " ".repeat(cells - width) + text : fit(text, cells);
 };
 
-const WIDE =
-  /[\u1100-\u115f\u2e80-\u303e\u3041-\u33ff\u3400-\u4dbf\u4e00-\u9fff\ua000-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe4f\uff00-\uff60\uffe0-\uffe6\u{1f300}-\u{1f64f}\u{1f680}-\u{1f6ff}\u{1f900}-\u{1f9ff}\u{20000}-\u{3fffd}]|(?!\p{RI})\p{Emoji_Presentation}/u;
-const ZERO = /\p{Mn}|\p{Me}/u;
+let segmenter: Intl.Segmenter | undefined;
 
-function characterWidth(character: string): number {
-  if (character < "\u0300") return 1;
-  if (ZERO.test(character)) return 0;
-  return WIDE.test(character) ? 2 : 1;
+/** What a terminal draws as one character, such as an emoji with its skin tone. */
+export function graphemes(text: string): Iterable<string> {
+  // Creating a segmenter takes milliseconds, and most text is ASCII.
+  if (/^\p{ASCII}*$/u.test(text)) return text;
+  segmenter ??= new Intl.Segmenter();
+  return Iterator.from(segmenter.segment(text)).map(({ segment }) => segment);
 }
 
 /** Length of the longest prefix that fits in the given number of cells. */
 export function lengthWithin(text: string, cells: number): number {
   let [length, used] = [0, 0];
-  for (const character of text) {
-    used += characterWidth(character);
+  for (const character of graphemes(text)) {
+    used += cellWidth(character);
     if (used > cells) break;
     length += character.length;
   }

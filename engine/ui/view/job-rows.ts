@@ -1,8 +1,8 @@
 import type { Job } from "../../client/client.ts";
 import { cleanLine } from "../../lib/text/clean-text.ts";
+import { shellWord } from "../../lib/text/shell-word.ts";
 import { awaitsApproval } from "../../model/jobs/approval.ts";
 import { isUnnamed, scriptOf } from "../../model/jobs/default-name.ts";
-import { shellWord } from "../../model/jobs/script-file.ts";
 import { formatClock, type Mark } from "./format.ts";
 
 type Count = (count: number) => string;

@@ -1,4 +1,4 @@
-import { shellWord } from "../../model/jobs/script-file.ts";
+import { shellWord } from "../../lib/text/shell-word.ts";
 
 export const EMPTY_DRAFT = {
   run: "",

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { cleanLine } from "../../../../engine/lib/text/clean-text.ts";
+import { shellQuote } from "../../../../engine/lib/text/shell-word.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
-import { shellQuote } from "../../../../engine/model/jobs/script-file.ts";
 import { TASK_SIGNALS } from "../../../../engine/model/jobs/task-signals.ts";
 import { slurmId } from "./slurm-id.ts";
 

@@ -1,6 +1,6 @@
 import { type SpecError, specError } from "../../../../engine/documents/jobs/spec-error.ts";
 import { err, ok, type Result } from "../../../../engine/lib/result.ts";
-import { encodeLossless } from "../../../../engine/lib/text/decode-text.ts";
+import { encodeLossless } from "../../../../engine/lib/text/escaped-bytes.ts";
 import { nearest } from "../../../../engine/lib/text/nearest.ts";
 import { BATCH_SCRIPT_PATH } from "../../../../engine/model/jobs/script-file.ts";
 import { parseArrayIndexes } from "../array-indexes.ts";

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { orNull } from "../../../../engine/lib/result.ts";
+import { decodeText } from "../../../../engine/lib/text/decode-text.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import { expandHosts } from "../../../slurm/host-list.ts";
 
@@ -69,7 +70,7 @@ export function countHosts(options: Options): number | null {
   // Slurm takes a list with a slash for the name of a file.
   const file = options.get("nodefile") ?? (list.includes("/") ? list : null);
   const read = (): string =>
-    file === null ? list : readFileSync(file, "utf8").replace(/#.*/g, "");
+    file === null ? list : decodeText(readFileSync(file)).replace(/#.*/g, "");
   return orNull(() => Math.min(most, new Set(expandHosts(read())).size));
 }
 

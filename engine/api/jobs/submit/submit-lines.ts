@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { isBetweenSpecs, specLineError, withoutComma } from "../../../documents/jobs/spec-line.ts";
 import { err, type Result } from "../../../lib/result.ts";
+import { StreamDecoder } from "../../../lib/text/decode-text.ts";
 import { failWith, fromFailure, type NlError, nlError } from "../../../model/error-code.ts";
 import { TYPE_LABEL } from "../../../model/jobs/template-labels.ts";
 import { versioned } from "../../../records/versioned.ts";
@@ -110,15 +111,16 @@ const tooLong = (): NlError =>
 async function* linesOf(
   request: Request,
 ): AsyncGenerator<{ readonly number: number; readonly text: string | null }> {
-  const decoder = new TextDecoder();
+  const decoder = new StreamDecoder();
   let number = 0;
   let rest = "";
   for await (const chunk of request.body ?? []) {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
+    const lines = (rest + decoder.write(chunk)).split("\n");
     // One extra character is enough to detect later that the line was too long.
     rest = (lines.pop() ?? "").slice(0, LINE_LENGTH_MAX + 1);
     for (const text of lines) yield { number: ++number, text: withinLimit(text) };
   }
+  rest += decoder.end();
   if (rest !== "") yield { number: number + 1, text: withinLimit(rest) };
 }
 

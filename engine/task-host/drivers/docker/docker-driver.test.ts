@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { TaskLaunch } from "../task-driver.ts";
 import { containerName, type containerOptions } from "./container.ts";
 import { DockerDriver } from "./docker-driver.ts";
-import { chunk, entry, reportChunk } from "./testing/daemon-formats.ts";
+import { chunk, linkArchive, reportChunk } from "./testing/daemon-formats.ts";
 import {
   created,
   FakeDaemon,
@@ -139,7 +139,7 @@ test("an image's defaults are those of its containers, even if its description i
 });
 
 test.each([
-  ["is a link to itself", entry({ type: "2", linkTo: "passwd" })],
+  ["is a link to itself", linkArchive("passwd")],
   ["has no end", Buffer.alloc(3_000_000)],
 ])("an image is rejected when its /etc/passwd %s", async (_what, archive) => {
   const answer = (response: ServerResponse) => response.end(archive);

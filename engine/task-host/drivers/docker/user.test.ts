@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import type Dockerode from "dockerode";
+import { paddingAfter, tarHeader } from "../../../lib/files/tar-header.ts";
 import { ok } from "../../../lib/result.ts";
 import type { IdLookup } from "../allowed-ids.ts";
 import { allowedUser, checkedUser, ImageUsers, rootlessUser } from "./user.ts";
@@ -84,14 +85,10 @@ test("with a volume, a user loses its other groups only if the node has one of t
 });
 
 test("the extended header of an account file is not taken for its content", async () => {
-  const entry = (type: string, text: string): Buffer => {
-    const blocks = Buffer.alloc(1024);
-    blocks.write(text.length.toString(8), 124);
-    blocks.write(type, 156);
-    blocks.write(text, 512);
-    return blocks;
-  };
-  const getArchive = async () => [entry("x", "15 uid=2140000\n"), entry("0", "app:x:7:7\n")];
+  const content = Buffer.from("app:x:7:7\n");
+  const file = { link: "", size: content.length, isExecutable: false, modifiedMillis: 0 };
+  const header = [...tarHeader({ ...file, name: "long".repeat(30) })];
+  const getArchive = async () => [...header, content, Buffer.alloc(paddingAfter(content.length))];
 
   const read = await new ImageUsers().accounts(
     { getArchive } as unknown as Dockerode.Container,

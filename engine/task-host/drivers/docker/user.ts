@@ -1,5 +1,7 @@
 import { posix } from "node:path";
+import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
+import { readTar } from "../../../blobs/formats/read-tar.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
 import { isUserId, USER_ID_MAX } from "../../../model/users/user-ids.ts";
@@ -14,7 +16,6 @@ const GROUP = "/etc/group";
 const IMAGES_MAX = 64;
 const LINKS_MAX = 5;
 const PASSWD_BYTES_MAX = 1024 * 1024;
-const TAR_BLOCK_BYTES = 512;
 
 type UserLaunch = Pick<TaskLaunch, "uid" | "gid"> & { readonly spec: Pick<JobSpec, "user"> };
 
@@ -236,17 +237,9 @@ async function readEntry(
     if (isNotFound(error)) return null;
     throw error;
   }
-  return firstEntry(Buffer.concat(chunks));
-}
-
-/** An extended header precedes a file with a large owner ID, as under `userns-remap`. */
-function firstEntry(tar: Buffer, longLink?: string): Entry {
-  const field = (from: number, to: number): string =>
-    tar.toString("latin1", from, to).split("\0", 1)[0] ?? "";
-  const bytes = Number.parseInt(field(124, 136), 8);
-  const text = tar.toString("utf8", TAR_BLOCK_BYTES, TAR_BLOCK_BYTES + bytes);
-  const type = field(156, 157);
-  if (type !== "x") return { text, linkTo: type === "2" ? (longLink ?? field(157, 257)) : "" };
-  const next = TAR_BLOCK_BYTES * (1 + Math.ceil(bytes / TAR_BLOCK_BYTES));
-  return firstEntry(tar.subarray(next), /^\d+ linkpath=(.*)$/m.exec(text)?.[1]);
+  for await (const { kind, target, content } of readTar(Readable.from(chunks))) {
+    const text = Buffer.concat(await Array.fromAsync(content())).toString();
+    return { text, linkTo: kind === "symlink" ? target.toString() : "" };
+  }
+  return null;
 }

@@ -1,5 +1,5 @@
 import { assert } from "../../../lib/assert.ts";
-import { encodeLossless } from "../../../lib/text/decode-text.ts";
+import { encodeLossless } from "../../../lib/text/escaped-bytes.ts";
 import { ALLOWED_CALLS, PRIVILEGED_CALLS } from "../seccomp/system-calls.ts";
 import { MACHINE } from "./linux.ts";
 import type { Argument, Handled, Plan, Step, Value, Variable } from "./plan.ts";

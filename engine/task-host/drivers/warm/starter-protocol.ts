@@ -1,4 +1,4 @@
-import { encodeLossless } from "../../../lib/text/decode-text.ts";
+import { encodeLossless } from "../../../lib/text/escaped-bytes.ts";
 import type { ElementRequest } from "../process/sandbox.ts";
 import type { OutputStream } from "../task-driver.ts";
 

@@ -1,5 +1,5 @@
 import { cleanLine } from "../../../lib/text/clean-text.ts";
-import { cellWidth } from "../format.ts";
+import { cellWidth, graphemes } from "../format.ts";
 
 const INDENT = "    ";
 
@@ -10,7 +10,7 @@ export const foldLines = (lines: readonly string[], width: number): readonly str
 function fold(line: string, width: number): readonly string[] {
   const rows: string[] = [];
   let [row, cells] = ["", 0];
-  for (const character of line) {
+  for (const character of graphemes(line)) {
     const next = cellWidth(character);
     if (cells + next > width) {
       const afterSpace = row.lastIndexOf(" ") + 1;

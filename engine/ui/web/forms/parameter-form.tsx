@@ -7,7 +7,7 @@ import {
   useRef,
   useState,
 } from "react";
-import { shellWord } from "../../../model/jobs/script-file.ts";
+import { shellWord } from "../../../lib/text/shell-word.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
 
 export type Parameter = ScheduleRecord["parameters"][number];

@@ -1,4 +1,4 @@
-import { shellWord } from "../../../model/jobs/script-file.ts";
+import { shellWord } from "../../../lib/text/shell-word.ts";
 import { hasOtherDefinition } from "../../../model/notes/run-changes.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { ScheduleRecord } from "../../../records/schedule-schema.ts";

@@ -1,9 +1,9 @@
 import { useContext } from "react";
 import type { Attempt, Job } from "../../../client/client.ts";
+import { shellWord } from "../../../lib/text/shell-word.ts";
 import { toYaml } from "../../../lib/text/to-yaml.ts";
 import { formatDuration } from "../../../lib/time/format-duration.ts";
 import { awaitsApproval } from "../../../model/jobs/approval.ts";
-import { shellWord } from "../../../model/jobs/script-file.ts";
 import type { JobDetail } from "../../../records/job-schema.ts";
 import { formatClock } from "../../view/format.ts";
 import { formatLabels } from "../../view/job-columns.ts";

@@ -1,11 +1,10 @@
-/** A tar of one entry, as far as it is read. */
-export function entry(fields: { readonly type: string; readonly linkTo: string }): Buffer {
-  const header = Buffer.alloc(512);
-  header.write("0", 124);
-  header.write(fields.type, 156);
-  header.write(fields.linkTo, 157);
-  return header;
-}
+import { tarHeader } from "../../../../lib/files/tar-header.ts";
+
+/** A tar whose only entry is a symbolic link. */
+export const linkArchive = (link: string): Buffer =>
+  Buffer.concat([
+    ...tarHeader({ name: "link", link, size: 0, isExecutable: false, modifiedMillis: 0 }),
+  ]);
 
 /** A chunk of stdout as Docker sends it. */
 export function chunk(text: string): Buffer {
