@@ -119,12 +119,12 @@ function pidsHint(spec: JobSpec): string {
 /** Reads both streams, because test runners and `2>&1` print errors on standard output. */
 async function lastLines(output: TaskOutput): Promise<readonly string[]> {
   const { signal } = new AbortController();
-  const chunks = { stdout: "", stderr: "" };
+  const chunks = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
   const request = { offset: 0, tailBytes: LAST_BYTES, follow: false, holds: false, signal };
   for await (const { stream, data } of output.read(request)) {
-    chunks[stream === "stderr" ? "stderr" : "stdout"] += Buffer.from(data).toString();
+    chunks[stream === "stderr" ? "stderr" : "stdout"].push(Buffer.from(data));
   }
-  return `${chunks.stderr}\n${chunks.stdout}`.split("\n");
+  return `${Buffer.concat(chunks.stderr)}\n${Buffer.concat(chunks.stdout)}`.split("\n");
 }
 
 /**
