@@ -1,4 +1,4 @@
-import { type Node, type ParseError, parseTree } from "jsonc-parser";
+import type { Node, ParseError } from "jsonc-parser";
 import { ok, orNull, type Result } from "../lib/result.ts";
 import {
   DEPTH_MAX,
@@ -9,6 +9,9 @@ import {
   type SpecDocument,
   TOO_DEEP,
 } from "./document-error.ts";
+
+/** The package's main module also fills the tables of its formatter, which delays a command by milliseconds. */
+const { parseTree }: typeof import("jsonc-parser") = require("jsonc-parser/lib/esm/impl/parser.js");
 
 /** A value with its syntax. `offset` is that of its key, if it has one. */
 type Entry = {

@@ -1,11 +1,11 @@
-import { getBOMEncoding, legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 import { orNull } from "../result.ts";
 
 /**
- * Text as editors and shells save it: UTF-8, or UTF-16 with a byte order mark. This is "decode" of the
- * WHATWG Encoding Standard. It removes the mark, and an invalid byte becomes U+FFFD.
+ * Text as editors and shells save it: UTF-8, or UTF-16 with a byte order mark. As in "decode" of the
+ * WHATWG Encoding Standard, it removes the mark, and an invalid byte becomes U+FFFD.
  */
-export const decodeText = (bytes: Uint8Array): string => legacyHookDecode(bytes);
+export const decodeText = (bytes: Uint8Array): string => decoderFor(bytes).decode(bytes);
 
 /** Whether `decodeText` replaces no byte. */
 export const isText = (bytes: Uint8Array): boolean =>
