@@ -38,11 +38,11 @@ async function main(words: readonly string[], world: World): Promise<number> {
     }
     const found = await dispatch(tree, words);
     if (found.kind === "run") {
-      const { command, invocation } = found;
+      const { command, args } = found;
       // Reject an unknown output format before reading any configuration.
-      outputFormat(invocation);
+      outputFormat(args);
       requireUtf8Arguments(words);
-      const given = command.strict.ignoresContext ? invocation : inContext(invocation, world.env);
+      const given = command.strict.ignoresContext ? args : inContext(args, world.env);
       return await command.start(given, world);
     }
     world.out(

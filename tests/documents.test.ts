@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ArgsDef } from "citty";
+import { type Flags, GLOBAL_ARGS } from "../cmd/cli/args.ts";
 import { spellingsOf } from "../cmd/cli/check-flags.ts";
-import { commandSynonyms, GLOBAL_ARGS, isLeaf } from "../cmd/cli/command.ts";
+import { commandSynonyms, isLeaf } from "../cmd/cli/command.ts";
 import { GUIDE, TOPICS } from "../cmd/help/topics.ts";
 import { tree } from "../cmd/tree.ts";
 import packageJson from "../package.json";
@@ -328,7 +328,7 @@ function checkWords(path: string, [word, ...rest]: readonly string[]): readonly 
   return word.split("|").flatMap((name) => checkWords(`${path} ${aliases[name] ?? name}`, rest));
 }
 
-function checkFlag(path: string, args: ArgsDef, words: readonly string[]): readonly string[] {
+function checkFlag(path: string, args: Flags, words: readonly string[]): readonly string[] {
   const [word = ""] = words;
   const [spelling = ""] = word.split(/[=|]/);
   const flag = spellingsOf(args).get(spelling);

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { nlFailure } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
-import { machineServers } from "../nodes/machine-nodes.ts";
+import { machineServers, type NodeDirArgs } from "../nodes/machine-nodes.ts";
 
 export type NodeAudit = {
   readonly node: string;
@@ -13,8 +13,8 @@ export type NodeAudit = {
 };
 
 /** The audit log files of the nodes on this machine. */
-export function auditFiles(context: CommandContext): readonly NodeAudit[] {
-  const given = context.invocation.text("dir");
+export function auditFiles(context: CommandContext<NodeDirArgs>): readonly NodeAudit[] {
+  const given = context.args.dir ?? null;
   // A copy of the audit log alone is enough.
   const nodes = given === null ? machineServers(context) : [{ nodeId: given, directory: given }];
   const found = nodes

@@ -4,7 +4,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { bunTimers } from "../../engine/node/bun-platform.ts";
 import { AuditFile } from "../../engine/security/audit/audit-file.ts";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { auditTail } from "./audit-tail.ts";
 
@@ -21,10 +20,10 @@ test("the newest lines include the previous file just after a rotation", async (
   const out = (text: string): void => {
     printed += text;
   };
-  const flags = new Map(Object.entries({ dir: directory, lines: "2", output: "name" }));
+  const flags = { dir: directory, lines: 2, output: "name" };
 
-  const invocation = new Invocation({ flags, positionals: [], command: [] });
-  await auditTail.start(invocation, {
+  const args = { ...flags, positionals: [], jobCommand: [] };
+  await auditTail.start(args, {
     env: {},
     out,
     err: out,

@@ -1,6 +1,7 @@
 import { type AuditRecord, readLine } from "../../engine/security/audit/audit-chain.ts";
 import { auditFilesOf } from "../../engine/security/audit/audit-file.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { integerFlag, switchFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { NODE_DIR_ARG } from "../nodes/machine-nodes.ts";
@@ -19,17 +20,21 @@ export const auditTail = command({
   operation: "local",
   examples: ["nl audit tail", "nl audit tail -f", "nl audit tail -n 100 -o jsonl"],
   args: {
-    lines: valueFlag("N", `Number of most recent entries to show (default ${LINES})`, "n"),
+    lines: integerFlag(
+      `Number of most recent entries to show (default ${LINES})`,
+      { min: 1, max: LINES_MAX },
+      "n",
+    ),
     follow: switchFlag("Keep printing new entries", "f"),
     dir: NODE_DIR_ARG,
   },
-  run: async (invocation, world) => {
-    const audit = new Audit(auditFiles({ invocation, world }));
-    const count = invocation.integer("lines", 1, LINES_MAX) ?? LINES;
-    const list = new PrintedList(PRINTING, outputFormat(invocation), world);
+  run: async (args, world) => {
+    const audit = new Audit(auditFiles({ args, world }));
+    const count = args.lines ?? LINES;
+    const list = new PrintedList(PRINTING, outputFormat(args), world);
     list.add((await audit.next(count)).slice(-count));
     const { signal, within } = createWaitLimit(world.interrupted);
-    while (invocation.isSet("follow") && !signal.aborted) {
+    while (args.follow && !signal.aborted) {
       await within(Bun.sleep(POLL_MILLIS));
       list.add(await audit.next(LINES_MAX));
     }

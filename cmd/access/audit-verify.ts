@@ -13,11 +13,11 @@ export const auditVerify = command({
   examples: ["nl audit verify", "nl audit verify /var/lib/nl/n1/audit/applied.jsonl"],
   args: { dir: NODE_DIR_ARG },
   positionals: { name: "FILE", min: 0, max: 1 },
-  run: async (invocation, world) => {
-    const [file] = invocation.positionals;
+  run: async (args, world) => {
+    const [file] = args.positionals;
     const chains =
       file === undefined
-        ? auditFiles({ invocation, world }).flatMap(({ applied, rejected }) => [applied, rejected])
+        ? auditFiles({ args, world }).flatMap(({ applied, rejected }) => [applied, rejected])
         : [file];
     for (const chain of chains) {
       let last: string | null = null;

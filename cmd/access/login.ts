@@ -2,10 +2,17 @@ import { createReadStream } from "node:fs";
 import type { IdentityProvider } from "../../engine/client/log-in.ts";
 import { decodeText } from "../../engine/lib/text/decode-text.ts";
 import { hasInvitation } from "../../engine/model/users/invitation.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import {
+  type Args,
+  firstArgument,
+  givenFlag,
+  isAnyGiven,
+  switchFlag,
+  valueFlag,
+} from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { readUpTo } from "../cli/input/read-up-to.ts";
 import { Interrupted } from "../cli/interrupted.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { exemptLoopbackFromProxy } from "../cli/process/loopback-proxy.ts";
 import { programName } from "../cli/program-name.ts";
@@ -22,6 +29,21 @@ import { obtainIdentity } from "./obtain-identity.ts";
 const HTTPS_PORT = 7181;
 const TOKEN_BYTES_MAX = 16 * 1024;
 
+const FLAGS = {
+  fingerprint: valueFlag(
+    "TEXT",
+    "Fingerprint of the cluster's CA, if its HTTPS certificate is not publicly trusted",
+  ),
+  issuer: valueFlag("NAME", "Prefix or URL of the identity provider, if the cluster has several"),
+  "client-secret": valueFlag(
+    "TEXT",
+    "Secret of the OIDC client, if it has one (or set NL_CLIENT_SECRET)",
+  ),
+  browser: switchFlag("Log in with a browser on this machine instead of a device code"),
+};
+
+type LoginArgs = Args<typeof FLAGS>;
+
 export const login = command({
   name: "login",
   summary: "Log in with an invitation, or for 12 hours with single sign-on or a token file",
@@ -32,24 +54,13 @@ export const login = command({
     "nl login 10.0.0.1:7181 --fingerprint FXBwKcAIMUAH9DqhTg4UDPUduoCanYJ41cSaKjYrCmc",
     "nl login nl.example.com token.txt",
   ],
-  args: {
-    fingerprint: valueFlag(
-      "TEXT",
-      "Fingerprint of the cluster's CA, if its HTTPS certificate is not publicly trusted",
-    ),
-    issuer: valueFlag("NAME", "Prefix or URL of the identity provider, if the cluster has several"),
-    "client-secret": valueFlag(
-      "TEXT",
-      "Secret of the OIDC client, if it has one (or set NL_CLIENT_SECRET)",
-    ),
-    browser: switchFlag("Log in with a browser on this machine instead of a device code"),
-  },
+  args: FLAGS,
   positionals: { name: "ADDRESS [FILE]", min: 1, max: 2 },
-  run: async (invocation, world) => {
-    const [typed = "", file] = invocation.positionals;
+  run: async (args, world) => {
+    const [typed = "", file] = args.positionals;
     exemptLoopbackFromProxy(process.env);
-    if (hasInvitation(typed)) return withInvitation(invocation, world);
-    const unused = ["issuer", "client-secret", "browser"].find((name) => invocation.isGiven(name));
+    if (hasInvitation(typed)) return withInvitation(args, world);
+    const unused = givenFlag(args, ["issuer", "client-secret", "browser"]);
     if (file !== undefined && unused !== undefined) {
       throw new UsageError(`--${unused} cannot be used with a token file`, "leave one of them out");
     }
@@ -58,17 +69,17 @@ export const login = command({
       throw new UsageError("the address or invitation is empty", "nl login 'LINK'");
     }
     const address = /:\d+$/.test(named) ? named : `${named}:${HTTPS_PORT}`;
-    const root = dataRoot(invocation.text("data"), world.env);
+    const root = dataRoot(args.data, world.env);
     if (orFail(readClusterFile(root)) !== null) throw ownCluster(forPeople(root, world.env));
     const { logIn, fetchIdentityProvider, trustNode } = await import(
       "../../engine/client/log-in.ts"
     );
-    const trust = orFail(await trustNode(address, invocation.text("fingerprint")));
+    const trust = orFail(await trustNode(address, args.fingerprint ?? null));
     const token =
       file === undefined
         ? await requestIdToken(
-            orFail(await fetchIdentityProvider(address, trust, invocation.text("issuer"))),
-            invocation,
+            orFail(await fetchIdentityProvider(address, trust, args.issuer ?? null)),
+            args,
             world,
           )
         : await readToken(file, world);
@@ -84,29 +95,28 @@ export const login = command({
   },
 });
 
-async function withInvitation(invocation: Invocation, world: World): Promise<void> {
-  const flags = ["fingerprint", "issuer", "client-secret", "browser"];
-  if (invocation.positionals.length > 1 || flags.some((name) => invocation.isGiven(name))) {
+async function withInvitation(args: LoginArgs, world: World): Promise<void> {
+  const flags = ["fingerprint", "issuer", "client-secret", "browser"] as const;
+  if (args.positionals.length > 1 || isAnyGiven(args, flags)) {
     throw new UsageError("an invitation takes no file or flags", "nl login 'LINK'");
   }
   const { acceptInvitation } = await import("./accept-invitation.ts");
-  await acceptInvitation(invocation.first(), world);
+  await acceptInvitation(firstArgument(args), world);
 }
 
 /** The device flow is preferred, because it also works over SSH. */
 async function requestIdToken(
   provider: IdentityProvider,
-  invocation: Invocation,
+  args: LoginArgs,
   world: World,
 ): Promise<string> {
   const { Provider } = await import("../../engine/security/tokens/provider.ts");
   const { deviceFlow } = await import("../../engine/client/oidc/device-flow.ts");
   const { browserFlow } = await import("../../engine/client/oidc/browser-flow.ts");
-  const clientSecret =
-    invocation.text("client-secret") || world.env["NL_CLIENT_SECRET"] || undefined;
+  const clientSecret = args["client-secret"] || world.env["NL_CLIENT_SECRET"] || undefined;
   const options = { show: world.err, signal: world.interrupted, clientSecret };
   const token = await Provider.logIn(provider, options, (provider) =>
-    invocation.isSet("browser") || provider.endpoint("device_authorization") === null
+    args.browser || provider.endpoint("device_authorization") === null
       ? browserFlow(provider)
       : deviceFlow(provider),
   );

@@ -1,5 +1,6 @@
 import { ROLES } from "../../engine/security/identity.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { durationFlag } from "../cli/input/duration-flag.ts";
 import { knownUsers, newNameNote } from "../cli/name-notes.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -24,22 +25,22 @@ export const tokenCreate = command({
     note: valueFlag("TEXT", "Description of the token's purpose, shown by nl token ls"),
     user: valueFlag("NAME", "User to create the token for (default: you)"),
   },
-  run: async (invocation, world) => {
-    const lifetimeMillis = durationFlag("ttl", invocation.text("ttl") ?? "12h");
+  run: async (args, world) => {
+    const lifetimeMillis = durationFlag("ttl", args.ttl ?? "12h");
     if (lifetimeMillis === 0) throw new UsageError("--ttl must be greater than zero", "12h");
     const request = {
-      user: invocation.text("user") ?? "",
-      role: invocation.text("role") ?? "",
+      user: args.user ?? "",
+      role: args.role ?? "",
       lifetimeMillis,
-      note: invocation.text("note") ?? "",
+      note: args.note ?? "",
     };
-    return withClient({ invocation, world }, async (client) => {
+    return withClient({ args, world }, async (client) => {
       const note = request.user && newNameNote("user", request.user, await knownUsers(client));
       const made = orFail(await client.createToken(request));
       const { token, user, role, expiresAt } = made;
       const until = new Date(expiresAt).toISOString();
       const data = { token, id: made.tokenId, user, role, expiresAt: until };
-      printValue(token, data, { invocation, world });
+      printValue(token, data, { args, world });
       const end = shortTime(expiresAt);
       const revoke = asTyped(`nl token revoke ${made.tokenId}`, world.env);
       world.err(`${user} (${role}), expires ${end} UTC; to revoke it: ${revoke}\n${note}`);

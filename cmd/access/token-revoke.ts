@@ -1,3 +1,4 @@
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { revokeCredential } from "./revoke-credential.ts";
@@ -8,7 +9,7 @@ export const tokenRevoke = command({
   operation: "Access.RevokeCredential",
   examples: ["nl token revoke hT2vQ0m3Xc9aLw7e"],
   positionals: { name: "ID", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    await revokeCredential(client, `token/${invocation.first()}`, world);
+  run: usingClient(async (client, { args, world }) => {
+    await revokeCredential(client, `token/${firstArgument(args)}`, world);
   }),
 });

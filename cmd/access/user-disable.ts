@@ -1,4 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
+import { firstArgument } from "../cli/args.ts";
 import { command, type NlCommand } from "../cli/command.ts";
 import { unknownUserWarnings } from "../cli/name-notes.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -17,8 +18,8 @@ const switching = (
     operation: "Access.SetUser",
     examples: [`nl user ${one.name} alice`],
     positionals: { name: "NAME", min: 1, max: 1 },
-    run: usingClient(async (client, { invocation, world }) => {
-      const name = invocation.first();
+    run: usingClient(async (client, { args, world }) => {
+      const name = firstArgument(args);
       const warning = await unknownUserWarnings(client, [name]);
       const workers = disabled ? await listWorkers(client, name) : [];
       const change = () => client.setUser({ name, role: "", disabled }).then(orFail);

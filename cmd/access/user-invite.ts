@@ -1,5 +1,6 @@
 import { ROLES } from "../../engine/security/identity.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { firstArgument, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { knownTeams, knownUsers, newNameNote } from "../cli/name-notes.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
@@ -16,10 +17,10 @@ export const userInvite = command({
     team: valueFlag("TEAM", "Add the user to this team, and create it if necessary"),
   },
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    const name = invocation.first();
-    const team = invocation.text("team") ?? "";
-    const request = { name, team, role: invocation.text("role") ?? "" };
+  run: usingClient(async (client, { args, world }) => {
+    const name = firstArgument(args);
+    const team = args.team ?? "";
+    const request = { name, team, role: args.role ?? "" };
     const users = await knownUsers(client);
     const userNote = users?.includes(name)
       ? `note: user ${name} exists, so the link gives access to their jobs and secrets\n`

@@ -1,5 +1,6 @@
 import type { User } from "../../engine/client/client.ts";
-import { command, switchFlag } from "../cli/command.ts";
+import { switchFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
@@ -11,16 +12,16 @@ export const userLs = command({
   operation: "Access.ListUsers",
   examples: ["nl user ls", "nl user ls --all -o json"],
   args: { all: switchFlag("Include users without a record in every format, as the table does") },
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingClient(async (client, { args, world }) => {
     const { users, others, listsOthers } = orFail(await client.listUsers());
-    const isTable = isForPeople(outputFormat(invocation));
+    const isTable = isForPeople(outputFormat(args));
     // Programs take each row for a record.
-    const listsAll = isTable || invocation.isSet("all");
+    const listsAll = isTable || args.all === true;
     const rows = [
       ...users.map((user) => ({ ...user, knownFrom: "record" })),
       ...(listsAll ? others : []).map((user) => ({ ...user, role: "", disabled: false })),
     ].sort((a, b) => (a.name < b.name ? -1 : 1));
-    printRows(rows, PRINTING, { invocation, world });
+    printRows(rows, PRINTING, { args, world });
     if (listsAll) world.err(`${listsOthers ? UNLISTED : ONLY_RECORDS}\n`);
     else if (others.length > 0) world.err(`${OMITTED}\n`);
   }),

@@ -1,3 +1,4 @@
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -10,8 +11,8 @@ export const userRm = command({
   operation: "Access.RemoveUser",
   examples: ["nl user rm alice"],
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    const name = invocation.first();
+  run: usingClient(async (client, { args, world }) => {
+    const name = firstArgument(args);
     const workers = await listWorkers(client, name);
     const remove = () => client.removeUser(name).then(orFail);
     await reportFormerMembers({ client, world }, (member) => member === name, remove);

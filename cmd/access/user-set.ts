@@ -1,5 +1,6 @@
 import { ROLES } from "../../engine/security/identity.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { firstArgument, requiredValue, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { unknownUserWarnings } from "../cli/name-notes.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { withClient } from "../connection/with-client.ts";
@@ -17,10 +18,10 @@ export const userSet = command({
   examples: ["nl user set alice --role operator"],
   args: { role: valueFlag("ROLE", `Role: ${ROLES.join(", ")}`) },
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: async (invocation, world) => {
-    const role = invocation.required("role", "see: nl help roles");
-    return withClient({ invocation, world }, async (client) => {
-      const name = invocation.first();
+  run: async (args, world) => {
+    const role = requiredValue("role", args.role, "see: nl help roles");
+    return withClient({ args, world }, async (client) => {
+      const name = firstArgument(args);
       const warning = await unknownUserWarnings(client, [name]);
       const workers = await listWorkers(client, name);
       orFail(await client.setUser({ name, role }));

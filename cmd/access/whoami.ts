@@ -9,7 +9,7 @@ export const whoami = command({
   summary: "Show your user name, your role and when your credential expires",
   operation: "Access.WhoAmI",
   examples: ["nl whoami", "nl whoami -o json"],
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingClient(async (client, { args, world }) => {
     const me = orFail(await client.whoAmI());
     const {
       user,
@@ -40,6 +40,6 @@ export const whoami = command({
       shownRole: credentialRole,
       expiresAt: until,
     };
-    printRecord({ fields, data, name: user }, { invocation, world });
+    printRecord({ fields, data, name: user }, { args, world });
   }),
 });

@@ -1,15 +1,15 @@
 import { readFileSync, readlinkSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { orNull } from "../../engine/lib/result.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { parseArguments } from "../cli/parse-arguments.ts";
 import { agentPid } from "../data-root/node-process.ts";
 import { processesUnder } from "../data-root/process-scan.ts";
 import { agent } from "./agent.ts";
+import type { SettingValues } from "./settings/settings.ts";
 
 /** How a running agent was started. */
 export type AgentStart = {
-  readonly invocation: Invocation;
+  readonly args: SettingValues;
   readonly env: Readonly<Record<string, string>>;
   readonly workingDirectory: string;
 };
@@ -31,7 +31,7 @@ export const readAgentStart = (pid: number): AgentStart | null =>
     const first = words.findIndex((word) => word === "agent" || word === "server") + 1;
     const variables = read("environ").map((one) => one.split(/=(.*)/s, 2));
     return {
-      invocation: parseArguments(agent, words.slice(first)),
+      args: parseArguments(agent, words.slice(first)),
       env: Object.fromEntries(variables),
       workingDirectory: readlinkSync(`/proc/${pid}/cwd`),
     };

@@ -1,18 +1,13 @@
 import { expect, test } from "bun:test";
 import { resolve } from "node:path";
 import { nodeEnvironment } from "../../engine/model/node/runtime-environment.ts";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { agent } from "./agent.ts";
 
 test("an invalid log level is rejected before joining uses up the token", async () => {
-  const flags = new Map([
-    ["dir", "/none/n2"],
-    ["join", "a token"],
-    ["log-level", "loud"],
-  ]);
+  const flags = { dir: "/none/n2", join: "a token", "log-level": "loud" };
 
-  const starting = agent.start(new Invocation({ flags, positionals: [], command: [] }), {
+  const starting = agent.start({ ...flags, positionals: [], jobCommand: [] }, {
     env: {},
   } as unknown as World);
 
@@ -20,9 +15,9 @@ test("an invalid log level is rejected before joining uses up the token", async 
 });
 
 test("a process started without a node's runtime options re-executes itself first", async () => {
-  const flags = new Map([["dir", "/none/n1"]]);
+  const flags = { dir: "/none/n1" };
 
-  const starting = agent.start(new Invocation({ flags, positionals: [], command: [] }), {
+  const starting = agent.start({ ...flags, positionals: [], jobCommand: [] }, {
     env: { HOME: "/h" },
     restart(env: World["env"]) {
       throw env;
@@ -33,10 +28,10 @@ test("a process started without a node's runtime options re-executes itself firs
 });
 
 test("--dir is made absolute, because the task host has another working directory", async () => {
-  const flags = new Map([["dir", "none/n1"]]);
+  const flags = { dir: "none/n1" };
   const interrupted = new AbortController().signal;
 
-  const starting = agent.start(new Invocation({ flags, positionals: [], command: [] }), {
+  const starting = agent.start({ ...flags, positionals: [], jobCommand: [] }, {
     env: nodeEnvironment({}),
     interrupted,
   } as unknown as World);
@@ -47,12 +42,12 @@ test("--dir is made absolute, because the task host has another working director
 test.each(["dir", "join", "listen"])(
   "an existing member does not start with an empty log: --%s",
   async (name) => {
-    const flags = new Map<string, string | boolean>([
+    const flags = Object.fromEntries([
       ["ephemeral", true],
       [name, "/none/n1"],
     ]);
 
-    const starting = agent.start(new Invocation({ flags, positionals: [], command: [] }), {
+    const starting = agent.start({ ...flags, positionals: [], jobCommand: [] }, {
       env: {},
     } as unknown as World);
 

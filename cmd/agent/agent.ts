@@ -10,8 +10,8 @@ import { isWorkerOnly, personalOwner } from "../../engine/node/known-servers.ts"
 import { LogCopy } from "../../engine/node/node-log.ts";
 import type { RunningNode } from "../../engine/node/server.ts";
 import { readSuperseded } from "../../engine/storage/small-files/recovery-files.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, flagNames, givenFlag, switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { exemptLoopbackFromProxy } from "../cli/process/loopback-proxy.ts";
 import { requireLinux } from "../cli/process/require-linux.ts";
@@ -35,8 +35,18 @@ import { nodeSettings } from "./settings/node-settings.ts";
 import { withSealed } from "./settings/permission-flags.ts";
 import { personalSettings } from "./settings/personal-settings.ts";
 import { type ReloadSettings, runningSettings } from "./settings/running-settings.ts";
-import { SETTING_ARGS, SETTINGS_REPEAT, settingArgs } from "./settings/settings.ts";
+import { SETTING_ARGS, settingArgs } from "./settings/settings.ts";
 import { rejectLimitsUnlessTemporary, runTemporaryWorker } from "./temporary-worker.ts";
+
+const FLAGS = {
+  ...settingArgs(["dir"]),
+  config: valueFlag("FILE", "YAML configuration file (nl help config)"),
+  ephemeral: switchFlag("Keep all state in memory; it is lost when the node stops"),
+  ...JOIN_ARGS,
+  ...SETTING_ARGS,
+};
+
+type AgentArgs = Args<typeof FLAGS>;
 
 export const agent = command({
   name: "agent",
@@ -52,29 +62,22 @@ export const agent = command({
     "nl agent --config /etc/nl/node.yaml --profile production",
     "nl agent --ephemeral",
   ],
-  args: {
-    ...settingArgs(["dir"]),
-    config: valueFlag("FILE", "YAML configuration file (nl help config)"),
-    ephemeral: switchFlag("Keep all state in memory; it is lost when the node stops"),
-    ...JOIN_ARGS,
-    ...SETTING_ARGS,
-  },
-  repeat: SETTINGS_REPEAT,
+  args: FLAGS,
   run: runAgent,
 });
 
-async function runAgent(typed: Invocation, world: World): Promise<number> {
+async function runAgent(typed: AgentArgs, world: World): Promise<number> {
   requireLinux();
   exemptLoopbackFromProxy(process.env);
   const started = await nodeSettings(typed, world);
-  const { invocation, warnings } = started;
+  const { args, warnings } = started;
   const { config, reload } = runningSettings(typed, world, started);
-  const isEphemeral = invocation.isSet("ephemeral");
-  const joins = !isEphemeral && invocation.isGiven("join");
+  const isEphemeral = args.ephemeral === true;
+  const joins = !isEphemeral && args.join !== undefined;
   const named = config.directory ?? (joins ? joinedDirectory(world.env) : null);
   // Make the path absolute: the task host receives it and has another working directory.
   const given = named === null ? null : resolve(named);
-  if (isEphemeral) rejectMember(invocation);
+  if (isEphemeral) rejectMember(args);
   else if (given === null) {
     throw new UsageError(
       "--dir is missing",
@@ -92,8 +95,8 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
     isTerminal: world.errIsTerminal,
   });
   restartWithRuntimeOptions(given, world);
-  if (given !== null) await joinOrMove(given, invocation, world);
-  hideJoinSecret(invocation, world);
+  if (given !== null) await joinOrMove(given, args, world);
+  hideJoinSecret(args, world);
   for (const warning of warnings) logger.log("warn", warning);
   const ephemeral = given === null ? await ephemeralDirectory(world) : null;
   const directory = given ?? ephemeral?.nodeDirectory ?? "";
@@ -113,8 +116,8 @@ function restartWithRuntimeOptions(directory: string | null, world: World): void
 }
 
 /** A member that restarted with an empty log would break its Raft promises to the others. */
-function rejectMember(invocation: Invocation): void {
-  const named = ["dir", ...Object.keys(JOIN_ARGS)].find((flag) => invocation.isGiven(flag));
+function rejectMember(args: AgentArgs): void {
+  const named = givenFlag(args, ["dir", ...flagNames(JOIN_ARGS)]);
   if (named === undefined) return;
   throw new UsageError(
     `--ephemeral cannot be used with --${named}: it creates its own temporary cluster`,

@@ -2,7 +2,6 @@ import { expect, test } from "bun:test";
 import type { Client } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { reloadEach } from "./config-reload.ts";
 
@@ -21,8 +20,8 @@ async function reload(...ids: string[]) {
     env: {},
     columns: 80,
   } as unknown as World;
-  const invocation = new Invocation({ flags: new Map(), positionals: ids, command: [] });
-  const code = await reloadEach(client, ids, { invocation, world });
+  const args = { positionals: ids, jobCommand: [] };
+  const code = await reloadEach(client, ids, { args, world });
   return { code, out: printed.out.join(""), err: printed.err.join("") };
 }
 

@@ -16,8 +16,8 @@ export const configReload = command({
   operation: "Upkeep.ReloadSettings",
   examples: ["nl config reload", "nl config reload n1"],
   positionals: { name: "[NODE...]", min: 0, max: 64 },
-  run: usingClient(async (client, { invocation, world }) => {
-    const named = invocation.positionals;
+  run: usingClient(async (client, { args, world }) => {
+    const named = args.positionals;
     // A named node can reload without a leader.
     const answer = await client.listNodes({ stale: named.length > 0 });
     const before = answer.ok ? answer.value.nodes : [];
@@ -37,7 +37,7 @@ export const configReload = command({
       if (names.length > 0) changes.set(id, names);
       return answer;
     };
-    const context = { invocation, world };
+    const context = { args, world };
     const exitCode = await reloadEach({ reloadSettings }, [...named, ...there], context);
     if (changes.size === 0) return exitCode;
     const isSource = ({ id }: Node): boolean => changes.has(id);
@@ -66,7 +66,7 @@ export async function reloadEach(
     else errors.push({ ...answer.error, message: `${id}: ${answer.error.message}` });
   }
   if (rows.length > 0 || errors.length === 0) printRows(rows, PRINTING, context);
-  for (const error of errors) reportError(error, context.world, outputFormat(context.invocation));
+  for (const error of errors) reportError(error, context.world, outputFormat(context.args));
   const [first] = errors;
   if (first === undefined) return 0;
   return rows.length > 0 ? EXIT_PARTLY_FAILED : ERROR_CODES[first.code].exit;

@@ -2,7 +2,6 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { clusterText } from "../data-root/cluster-file.ts";
 import { configShow } from "./config-show.ts";
@@ -26,8 +25,8 @@ async function showConfig(env: World["env"], flags: Readonly<Record<string, stri
     env: { NL_DATA_DIR: root, ...env },
     columns: 80,
   } as unknown as World;
-  const all = new Map(Object.entries({ origin: true, ...flags }));
-  await configShow.start(new Invocation({ flags: all, positionals: [], command: [] }), world);
+  const all = { origin: true, ...flags };
+  await configShow.start({ ...all, positionals: [], jobCommand: [] }, world);
   return printed
     .join("")
     .split("\n")

@@ -1,5 +1,5 @@
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { readClusterFile, type SavedSettings } from "../data-root/cluster-file.ts";
@@ -8,8 +8,16 @@ import { type Printing, printRows } from "../print/print.ts";
 import { ownerFlag } from "../up/owner-flag.ts";
 import { savedChoices } from "../up/saved-settings.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
-import { envVariableName, SETTING_ARGS, SETTINGS, SETTINGS_REPEAT } from "./settings/settings.ts";
+import { envVariableName, SETTING_ARGS, SETTINGS } from "./settings/settings.ts";
 import { formatDefault } from "./settings/typed-settings.ts";
+
+const FLAGS = {
+  config: valueFlag("FILE", "YAML configuration file (nl help config)"),
+  origin: switchFlag("Also show where each value comes from"),
+  ...SETTING_ARGS,
+};
+
+type ConfigShowArgs = Args<typeof FLAGS>;
 
 export const configShow = command({
   name: "show",
@@ -19,12 +27,7 @@ export const configShow = command({
     "nl config show --origin",
     "nl config show --config /etc/nl/node.yaml --profile production",
   ],
-  args: {
-    config: valueFlag("FILE", "YAML configuration file (nl help config)"),
-    origin: switchFlag("Also show where each value comes from"),
-    ...SETTING_ARGS,
-  },
-  repeat: SETTINGS_REPEAT,
+  args: FLAGS,
   run: async (typed, world) => {
     const kept = keptHere(typed, world);
     const env = { ...kept, ...world.env };
@@ -40,16 +43,16 @@ export const configShow = command({
         origin: isKept ? `${origin}, kept by nl up` : origin,
       };
     });
-    printRows(rows, typed.isSet("origin") ? WITH_ORIGIN : PRINTING, { invocation: typed, world });
+    printRows(rows, typed.origin ? WITH_ORIGIN : PRINTING, { args: typed, world });
   },
 });
 
 const OWNER = envVariableName("owner");
 
 /** A node with its own directory or configuration file does not belong to `nl up`. */
-function keptHere(typed: Invocation, world: World): SavedSettings {
-  if (typed.isGiven("dir") || typed.isGiven("config")) return {};
-  const root = dataRoot(typed.text("data"), world.env);
+function keptHere(typed: ConfigShowArgs, world: World): SavedSettings {
+  if (typed.dir !== undefined || typed.config !== undefined) return {};
+  const root = dataRoot(typed.data, world.env);
   const cluster = orFail(readClusterFile(root));
   if (cluster === null) return {};
   const [, owner] = ownerFlag(root, cluster);

@@ -2,7 +2,6 @@ import { expect, test } from "bun:test";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { configValidate } from "./config-validate.ts";
 
@@ -13,7 +12,7 @@ test("a file may use variables, but settings in the environment are not validate
   const printed: string[] = [];
   const env = { CORES: "3", NL_SLOTS: "none", NL_MIN_FREE: "none" };
   const world = { env, err: (text: string) => void printed.push(text) } as unknown as World;
-  const typed = new Invocation({ flags: new Map(), positionals: [file], command: [] });
+  const typed = { positionals: [file], jobCommand: [] };
 
   try {
     expect(await configValidate.start(typed, world)).toBe(0);

@@ -1,9 +1,9 @@
 import { counted } from "../../engine/ui/view/format.ts";
-import { command, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { firstArgument, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import type { World } from "../cli/world.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
-import { envVariableName, SETTINGS } from "./settings/settings.ts";
+import { envVariableName, SETTINGS, type SettingValues } from "./settings/settings.ts";
 
 export const configValidate = command({
   name: "validate",
@@ -17,9 +17,9 @@ export const configValidate = command({
     profile: valueFlag("NAME", "Validate against this profile instead of the one in the file"),
   },
   positionals: { name: "FILE", min: 1, max: 1 },
-  run: async (invocation, world) => {
-    const file = invocation.first();
-    const count = await validateNodeFile(file, invocation, world);
+  run: async (args, world) => {
+    const file = firstArgument(args);
+    const count = await validateNodeFile(file, args, world);
     world.err(`${file}: ${counted(count, "setting")}, no errors\n`);
   },
 });
@@ -27,10 +27,10 @@ export const configValidate = command({
 /** Prints the file's warnings and throws its errors. Returns the number of its settings. */
 export async function validateNodeFile(
   file: string,
-  invocation: Invocation,
+  args: SettingValues,
   world: World,
 ): Promise<number> {
-  const typed = invocation.with(new Map([["config", file]]));
+  const typed = { ...args, config: file };
   const { givenSettings, warnings } = await nodeSettings(typed, {
     ...world,
     env: othersIn(world.env),

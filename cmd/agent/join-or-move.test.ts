@@ -5,7 +5,6 @@ import { join } from "node:path";
 import type { NodeId } from "../../engine/model/ids.ts";
 import { createCluster } from "../../engine/node/create-cluster.ts";
 import { readNodeAddresses } from "../../engine/node/node-addresses.ts";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { writeProcessFile } from "../data-root/process-file.ts";
 import { joinOrMove } from "./join-or-move.ts";
@@ -28,10 +27,10 @@ afterEach(() => rmSync(parent, { recursive: true }));
 
 test("the address of a running node cannot be changed", async () => {
   writeProcessFile(join(directory, "agent.json"), process.ppid);
-  const flags = new Map([["listen", "127.0.0.1:5"]]);
-  const invocation = new Invocation({ flags, positionals: [], command: [] });
+  const flags = { listen: "127.0.0.1:5" };
+  const args = { ...flags, positionals: [], jobCommand: [] };
 
-  const moving = joinOrMove(directory, invocation, {} as World);
+  const moving = joinOrMove(directory, args, {} as World);
 
   await expect(moving).rejects.toThrow(`is running (pid ${process.ppid})`);
   expect(readNodeAddresses(directory)).toEqual({ ok: true, value: here });
@@ -39,9 +38,9 @@ test("the address of a running node cannot be changed", async () => {
 
 test("the original join command still starts the node after a CA rotation", async () => {
   const token = `01234567.${"0".repeat(40)}.${"A".repeat(43)}`;
-  const flags = new Map([["join", token]]);
-  const invocation = new Invocation({ flags, positionals: [], command: [] });
-  const again = () => joinOrMove(directory, invocation, {} as World);
+  const flags = { join: token };
+  const args = { ...flags, positionals: [], jobCommand: [] };
+  const again = () => joinOrMove(directory, args, {} as World);
 
   await expect(again()).rejects.toThrow("the token is for another cluster");
   writeFileSync(join(directory, "joined-by"), "01234567\n");

@@ -11,9 +11,8 @@ import {
   loadNodeIdentity,
 } from "../../engine/security/certificates/certificate-files.ts";
 import { caFingerprint, parseJoinToken } from "../../engine/security/tokens/join-token.ts";
-import { switchFlag, valueFlag } from "../cli/command.ts";
+import { isAnyGiven, switchFlag, type Values, valueFlag } from "../cli/args.ts";
 import { parseAddresses } from "../cli/input/address-flag.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { VERSION } from "../cli/version.ts";
 import type { World } from "../cli/world.ts";
@@ -21,6 +20,9 @@ import { ownAddresses } from "./join-defaults.ts";
 import { requireUsableAddress } from "./own-address.ts";
 import { LISTEN_ARGS, listenAddresses } from "./settings/listen-addresses.ts";
 import { readSetting } from "./settings/read-node-config.ts";
+import type { SettingValues } from "./settings/settings.ts";
+
+type JoinArgs = SettingValues & Values<typeof JOIN_ARGS>;
 
 export const JOIN_ARGS = {
   join: valueFlag(
@@ -32,29 +34,25 @@ export const JOIN_ARGS = {
   ...LISTEN_ARGS,
 } as const;
 
-const DEPARTURE_FLAGS = ["idle-exit", "lifetime"];
+const DEPARTURE_FLAGS = ["idle-exit", "lifetime"] as const;
 
 /**
  * Joins a cluster as a new node in `directory`, or changes the address of the node already there.
  * An existing node, as after a restart, needs the token only if its address changes before any
  * member has reached it.
  */
-export async function joinOrMove(
-  directory: string,
-  invocation: Invocation,
-  world: World,
-): Promise<void> {
-  const token = invocation.text("join");
+export async function joinOrMove(directory: string, args: JoinArgs, world: World): Promise<void> {
+  const token = args.join;
   const isThere = existsSync(directory) && readdirSync(directory).length > 0;
-  if (token === null || isThere) {
-    if (token !== null) await requireSameCluster(directory, token);
-    await move(directory, invocation);
+  if (token === undefined || isThere) {
+    if (token !== undefined) await requireSameCluster(directory, token);
+    await move(directory, args);
     return;
   }
   const { joinNode } = await import("../../engine/node/join-node.ts");
-  const plan = await planJoin(directory, token, invocation);
+  const plan = await planJoin(directory, token, args);
   // A worker node also runs without a port.
-  if (!plan.isWorker) await requireUsableAddress(plan.addresses.rpcAddress, bindingOf(invocation));
+  if (!plan.isWorker) await requireUsableAddress(plan.addresses.rpcAddress, bindingOf(args));
   const { clusterName, nodeId } = orFail(await joinNode(plan));
   writeFileSync(join(directory, JOINED_BY), `${parseJoinToken(token)?.id}\n`, { mode: 0o600 });
   const { rpcAddress } = plan.addresses;
@@ -65,8 +63,8 @@ export async function joinOrMove(
  * Restarts the agent without the secret of a join token that it has used. The token may have uses
  * left, and every user of the machine can read the process list.
  */
-export function hideJoinSecret(invocation: Invocation, world: World): void {
-  const secret = parseJoinToken(invocation.text("join") ?? "")?.secret ?? "";
+export function hideJoinSecret(args: JoinArgs, world: World): void {
+  const secret = parseJoinToken(args.join ?? "")?.secret ?? "";
   // Still a well-formed token, whose id and fingerprint the restarted agent compares.
   const zeros = "0".repeat(secret.length);
   // A restart would forget a signal that has already arrived.
@@ -74,17 +72,13 @@ export function hideJoinSecret(invocation: Invocation, world: World): void {
   world.restart(world.env, (word) => word.replace(secret, zeros));
 }
 
-function bindingOf(invocation: Invocation): Pick<NodeConfig, "bindHost"> {
-  return { bindHost: readSetting(invocation, "bindHost") };
+function bindingOf(args: JoinArgs): Pick<NodeConfig, "bindHost"> {
+  return { bindHost: readSetting(args, "bindHost") };
 }
 
-async function planJoin(
-  directory: string,
-  token: string,
-  invocation: Invocation,
-): Promise<JoinPlan> {
-  const members = parseAddresses(invocation.text("addr") ?? "127.0.0.1:7181");
-  const addresses = listenAddresses(invocation) ?? (await ownAddresses(members));
+async function planJoin(directory: string, token: string, args: JoinArgs): Promise<JoinPlan> {
+  const members = parseAddresses(args.addr ?? "127.0.0.1:7181");
+  const addresses = listenAddresses(args) ?? (await ownAddresses(members));
   return {
     directory,
     token,
@@ -92,10 +86,10 @@ async function planJoin(
     addresses,
     version: VERSION,
     random: bunRandom(),
-    name: invocation.text("name") ?? "",
-    learner: invocation.isSet("learner"),
-    isWorker: readSetting(invocation, "roles") === "worker",
-    requiresTemporary: DEPARTURE_FLAGS.some((flag) => invocation.text(flag) !== null),
+    name: args.name ?? "",
+    learner: args.learner === true,
+    isWorker: readSetting(args, "roles") === "worker",
+    requiresTemporary: isAnyGiven(args, DEPARTURE_FLAGS),
   };
 }
 
@@ -123,8 +117,8 @@ async function requireSameCluster(directory: string, text: string): Promise<void
 /** File with the id of the token that this node joined with. The id alone grants no access. */
 const JOINED_BY = "joined-by";
 
-async function move(directory: string, invocation: Invocation): Promise<void> {
-  const addresses = listenAddresses(invocation);
+async function move(directory: string, args: JoinArgs): Promise<void> {
+  const addresses = listenAddresses(args);
   if (addresses === null) return;
   // A running node would keep its address and change it unexpectedly at its next start.
   const { requireStopped } = await import("../cluster/stopped-node.ts");
@@ -132,10 +126,10 @@ async function move(directory: string, invocation: Invocation): Promise<void> {
   const saved = readNodeAddresses(directory);
   const isNew = !saved.ok || saved.value.rpcAddress !== addresses.rpcAddress;
   if (isNew && !isWorkerOnly(directory)) {
-    await requireUsableAddress(addresses.rpcAddress, bindingOf(invocation));
+    await requireUsableAddress(addresses.rpcAddress, bindingOf(args));
   }
-  const token = invocation.text("join");
-  const plan = token === null ? null : await planJoin(directory, token, invocation);
+  const token = args.join;
+  const plan = token === undefined ? null : await planJoin(directory, token, args);
   const { moveNode } = await import("../../engine/node/join-node.ts");
   orFail(await moveNode(directory, addresses, plan));
 }

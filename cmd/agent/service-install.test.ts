@@ -3,7 +3,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { certificateUser } from "../access/user-name.ts";
-import { Invocation } from "../cli/invocation.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
 import type { World } from "../cli/world.ts";
 import { releasePorts } from "../data-root/ports.ts";
@@ -19,10 +18,10 @@ const install = (
   flags: Readonly<Record<string, string | readonly string[]>>,
   printed: string[] = [],
 ) =>
-  serviceInstall.start(
-    new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] }),
-    { env: {}, err: (text: string) => printed.push(text) } as unknown as World,
-  );
+  serviceInstall.start({ ...flags, positionals: [], jobCommand: [] }, {
+    env: {},
+    err: (text: string) => printed.push(text),
+  } as unknown as World);
 
 test("writes the unit to the given directory and prints its path", async () => {
   writeFileSync(join(directory, "node.json"), "{}");
@@ -85,8 +84,8 @@ test("--user is rejected for a user's manager, which cannot switch users", async
 test("a node of the local cluster keeps its owner, unless another is specified", async () => {
   const root = join(directory, "dev");
   const world = { env: { USER: "ada" }, err: () => {} } as unknown as World;
-  const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
-  await createLocalCluster({ root, count: 1, invocation, steps: new Steps(world), world });
+  const args = { positionals: [], jobCommand: [] };
+  await createLocalCluster({ root, count: 1, args, steps: new Steps(world), world });
   releasePorts();
   const flags = { dir: join(root, "n1"), "unit-dir": join(directory, "systemd/user") };
   const readUnit = () => readFileSync(join(flags["unit-dir"], "nl.service"), "utf8");

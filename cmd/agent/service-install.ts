@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { command, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
 import { shellWord } from "../cli/program-name.ts";
@@ -14,7 +14,20 @@ import { JOIN_ARGS, joinOrMove } from "./join-or-move.ts";
 import { type Manager, serviceUnit, unitDirectory } from "./service-unit.ts";
 import { findUser, ownUser } from "./settings/account-flags.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
-import { SETTING_ARGS, SETTINGS, SETTINGS_REPEAT, type Setting } from "./settings/settings.ts";
+import { SETTING_ARGS, SETTINGS, type Setting, settingValue } from "./settings/settings.ts";
+
+const FLAGS = {
+  config: valueFlag("FILE", "YAML configuration file of the node (nl help config)"),
+  user: valueFlag("NAME", "User that runs a system service (default root)"),
+  "unit-dir": valueFlag(
+    "DIR",
+    "Directory for the unit file (default /etc/systemd/system; without root, ~/.config/systemd/user)",
+  ),
+  ...JOIN_ARGS,
+  ...SETTING_ARGS,
+};
+
+type ServiceInstallArgs = Args<typeof FLAGS>;
 
 export const serviceInstall = command({
   name: "install",
@@ -25,25 +38,15 @@ export const serviceInstall = command({
     "nl service install --dir /var/lib/nl/w1 --config /etc/nl/node.yaml --user nl",
     "nl service install --join TOKEN --addr 10.0.0.1:7181 --roles worker --label gpu=a100",
   ],
-  args: {
-    config: valueFlag("FILE", "YAML configuration file of the node (nl help config)"),
-    user: valueFlag("NAME", "User that runs a system service (default root)"),
-    "unit-dir": valueFlag(
-      "DIR",
-      "Directory for the unit file (default /etc/systemd/system; without root, ~/.config/systemd/user)",
-    ),
-    ...JOIN_ARGS,
-    ...SETTING_ARGS,
-  },
-  repeat: SETTINGS_REPEAT,
+  args: FLAGS,
   async run(typed, world) {
-    const { invocation, config: settings } = await nodeSettings(typed, world);
+    const { args, config: settings } = await nodeSettings(typed, world);
     const manager = chooseManager(typed);
-    const node = await prepareNode(invocation, world);
-    const config = typed.text("config");
-    const file = config === null ? [] : ["--config", resolve(config)];
-    const path = resolve(typed.text("unit-dir") ?? unitDirectory(manager, world.env), "nl.service");
-    const user = typed.text("user");
+    const node = await prepareNode(args, world);
+    const { config } = typed;
+    const file = config === undefined ? [] : ["--config", resolve(config)];
+    const path = resolve(typed["unit-dir"] ?? unitDirectory(manager, world.env), "nl.service");
+    const user = typed.user ?? null;
     const drainMillis = settings.drainOnExitMillis;
     const uid = user === null ? null : (findUser(user)?.uid ?? null);
     if (user !== null && uid === null) {
@@ -52,8 +55,7 @@ export const serviceInstall = command({
       );
     }
     const serviceUid = manager === "user" ? ownUser().uid : user === null ? 0 : uid;
-    const owner =
-      settings.profile === "development" ? ownerFlags(node, serviceUid, invocation) : [];
+    const owner = settings.profile === "development" ? ownerFlags(node, serviceUid, args) : [];
     const words = selfCommand("agent", "--dir", node, ...file, ...settingsIn(typed), ...owner);
     write(path, serviceUnit({ manager, command: words, user, uid, drainMillis }));
     world.err(`wrote ${path}\nstart it: ${startCommand(manager, user, node)}\n`);
@@ -61,14 +63,14 @@ export const serviceInstall = command({
 });
 
 /** Returns the directory of the node. */
-async function prepareNode(invocation: Invocation, world: World): Promise<string> {
-  const joins = invocation.isGiven("join");
-  const directory = invocation.text("dir") ?? (joins ? joinedDirectory(world.env) : null);
+async function prepareNode(args: ServiceInstallArgs, world: World): Promise<string> {
+  const joins = args.join !== undefined;
+  const directory = args.dir ?? (joins ? joinedDirectory(world.env) : null);
   if (directory === null)
     throw new UsageError("--dir is missing", "specify the node's data directory");
   const node = resolve(directory);
   // Join before writing the unit, so that the unit needs no token.
-  if (joins) await joinOrMove(node, invocation, world);
+  if (joins) await joinOrMove(node, args, world);
   if (!existsSync(join(node, "node.json"))) {
     const hint =
       "create it first with nl cluster init, or with the command that nl cluster join prints";
@@ -77,10 +79,10 @@ async function prepareNode(invocation: Invocation, world: World): Promise<string
   return node;
 }
 
-function chooseManager(typed: Invocation): Manager {
-  const directory = typed.text("unit-dir");
-  const hasUser = typed.isGiven("user");
-  if (directory === null) return hasUser || process.getuid?.() === 0 ? "system" : "user";
+function chooseManager(typed: ServiceInstallArgs): Manager {
+  const directory = typed["unit-dir"];
+  const hasUser = typed.user !== undefined;
+  if (directory === undefined) return hasUser || process.getuid?.() === 0 ? "system" : "user";
   if (!resolve(directory).endsWith("/systemd/user")) return "system";
   if (!hasUser) return "user";
   throw new UsageError(
@@ -90,10 +92,14 @@ function chooseManager(typed: Invocation): Manager {
 }
 
 /** A node that `nl up` created keeps running its owner's `--here` jobs under their account. */
-function ownerFlags(node: string, serviceUid: number | null, given: Invocation): readonly string[] {
+function ownerFlags(
+  node: string,
+  serviceUid: number | null,
+  given: ServiceInstallArgs,
+): readonly string[] {
   const root = dirname(node);
   const cluster = readClusterFile(root);
-  const isChosen = given.isGiven("owner") || given.isGiven("account");
+  const isChosen = given.owner !== undefined || given.account !== undefined;
   if (isChosen || !cluster.ok || cluster.value === null) return [];
   const flag = ownerFlag(root, cluster.value);
   const { uid } = statSync(clusterFile(root));
@@ -116,13 +122,13 @@ function startCommand(manager: Manager, user: string | null, node: string): stri
 }
 
 /** The agent's flags as typed, adjusted for the service's different working directory. */
-const settingsIn = (typed: Invocation): readonly string[] =>
+const settingsIn = (typed: ServiceInstallArgs): readonly string[] =>
   Object.entries<Setting>(SETTINGS)
     .filter(([name]) => name !== "dir")
     .flatMap(([name, { valueHint }]) => {
-      if (typed.isSet(name)) return [`--${name}`];
-      const text = typed.text(name);
-      const values = text === null ? typed.list(name) : [text];
+      const given = settingValue(typed, name) ?? false;
+      if (typeof given === "boolean") return given ? [`--${name}`] : [];
+      const values = [given].flat();
       return values.flatMap((value) => [
         `--${name}`,
         valueHint === "FILE" ? resolve(value) : value,

@@ -42,7 +42,7 @@ async function nl(...words: readonly string[]): Promise<{ out: string; err: stri
   } as unknown as World;
   const found = await dispatch(tree, ["-a", `${cluster.addresses}`, "--data", directory, ...words]);
   if (found.kind !== "run") throw new Error(`${words} is not a command`);
-  await found.command.start(found.invocation, world).catch((failure) => err.push(`${failure}`));
+  await found.command.start(found.args, world).catch((failure) => err.push(`${failure}`));
   return { out: out.join(""), err: err.join("") };
 }
 

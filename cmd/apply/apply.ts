@@ -1,6 +1,7 @@
 import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { type Args, listFlag, switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { promptYesNo } from "../cli/input/prompt-yes-no.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { EXIT_DIFFERENT, EXIT_FAILED } from "../cli/report-error.ts";
@@ -20,6 +21,29 @@ import { withZones } from "./with-zones.ts";
 
 const FOR_ENVIRONMENTS = "put the values in a template for each environment: nl help projects";
 const FOR_SUBDIRECTORIES = "name each directory with -f";
+
+const FLAGS = {
+  file: listFlag(
+    "PATH|-",
+    "YAML or JSON file, directory of files, or - for standard input (nl help git)",
+    "f",
+  ),
+  project: valueFlag("NAME", "Name of this set of files, which --prune covers"),
+  "dry-run": switchFlag("Show the changes with their values, without applying them"),
+  "exit-code": switchFlag(`With --dry-run, exit with ${EXIT_DIFFERENT} if anything would change`),
+  "take-over": switchFlag(
+    "Take over the resources of other files, checkouts, projects or users (operators)",
+  ),
+  prune: {
+    type: "boolean",
+    description: "Remove what these files, directories or this project no longer define",
+    negativeDescription: "Keep the schedules that these files no longer define",
+  },
+  "renew-env": switchFlag("Give schedules with here the PATH, variables and umask of this shell"),
+  "keep-env": switchFlag("Keep the PATH, variables and umask that schedules with here have"),
+} as const;
+
+export type ApplyArgs = Args<typeof FLAGS>;
 
 export const apply = command({
   name: "apply",
@@ -41,44 +65,24 @@ export const apply = command({
     "-R": FOR_SUBDIRECTORIES,
     "--recursive": FOR_SUBDIRECTORIES,
   },
-  args: {
-    file: valueFlag(
-      "PATH|-",
-      "YAML or JSON file, directory of files, or - for standard input (nl help git)",
-      "f",
-    ),
-    project: valueFlag("NAME", "Name of this set of files, which --prune covers"),
-    "dry-run": switchFlag("Show the changes with their values, without applying them"),
-    "exit-code": switchFlag(`With --dry-run, exit with ${EXIT_DIFFERENT} if anything would change`),
-    "take-over": switchFlag(
-      "Take over the resources of other files, checkouts, projects or users (operators)",
-    ),
-    prune: {
-      type: "boolean",
-      description: "Remove what these files, directories or this project no longer define",
-      negativeDescription: "Keep the schedules that these files no longer define",
-    },
-    "renew-env": switchFlag("Give schedules with here the PATH, variables and umask of this shell"),
-    "keep-env": switchFlag("Keep the PATH, variables and umask that schedules with here have"),
-  },
-  repeat: ["file"],
+  args: FLAGS,
   positionals: { name: "PATH", min: 0, max: 10_000 },
-  run: async (invocation, world) => {
-    const context = { invocation, world };
-    if (!invocation.isGiven("file") && invocation.positionals.length === 0) {
+  run: async (args, world) => {
+    const context = { args, world };
+    if (args.file === undefined && args.positionals.length === 0) {
       throw new UsageError("no file specified", "nl apply -f jobs.yaml");
     }
-    if (invocation.isSet("exit-code") && !invocation.isSet("dry-run")) {
+    if (args["exit-code"] && !args["dry-run"]) {
       throw new UsageError("--exit-code requires --dry-run", "add --dry-run");
     }
-    if (invocation.isSet("renew-env") && invocation.isSet("keep-env")) {
+    if (args["renew-env"] && args["keep-env"]) {
       throw new UsageError("--renew-env cannot be combined with --keep-env", "omit one of them");
     }
-    const format = outputFormat(invocation);
+    const format = outputFormat(args);
     const files = await readDesiredFiles(context);
     return withScheduleClient(context, async (client) => {
       const planned = await planFiles(client, files, context);
-      const isPreview = invocation.isSet("dry-run");
+      const isPreview = args["dry-run"] === true;
       const { interrupted } = world;
       const steps = await withMachineChecks(client, planned, { isPreview, interrupted });
       if (isPreview) return preview(steps, context);
@@ -104,11 +108,11 @@ export const apply = command({
 async function planFiles(
   client: Client,
   read: DesiredFiles,
-  context: CommandContext,
+  context: CommandContext<ApplyArgs>,
 ): Promise<Step[]> {
-  const { invocation, world } = context;
+  const { args, world } = context;
   const { files, unanswered } = await withShells(client, read, context);
-  const options = { takeOver: invocation.isSet("take-over"), prune: invocation.toggle("prune") };
+  const options = { takeOver: args["take-over"] === true, prune: args.prune ?? null };
   const zoned = await withZones(client, files, world);
   const steps = await plan(client, zoned, { ...options, shell: world.env });
   // The variables of a schedule that belongs to another file are no question.
@@ -118,16 +122,16 @@ async function planFiles(
 
 const isChange = ({ change }: Step): boolean => change !== "same";
 
-function preview(steps: readonly Step[], context: CommandContext): number {
+function preview(steps: readonly Step[], context: CommandContext<ApplyArgs>): number {
   printSteps(steps, context);
-  return context.invocation.isSet("exit-code") && steps.some(isChange) ? EXIT_DIFFERENT : 0;
+  return context.args["exit-code"] && steps.some(isChange) ? EXIT_DIFFERENT : 0;
 }
 
 /** Without a terminal, the caller is a script, and `--prune` is its confirmation. */
 async function confirmRemovals(steps: readonly Step[], context: CommandContext): Promise<boolean> {
-  const { invocation, world } = context;
+  const { args, world } = context;
   const removals = steps.filter(({ change }) => change === "removed");
-  if (removals.length === 0 || invocation.isSet("yes") || !world.inIsTerminal) return true;
+  if (removals.length === 0 || args.yes || !world.inIsTerminal) return true;
   for (const { kind, name, note } of removals)
     world.err(`${cleanLine(`${kind} ${name} ${note}`)}\n`);
   for (const { effects } of withNetEffects(steps)) world.err(effectLines(effects));
@@ -137,7 +141,7 @@ async function confirmRemovals(steps: readonly Step[], context: CommandContext):
 }
 
 /** Prints only what has happened: the cluster may still reject a step that it accepted in the plan. */
-async function takeAll(steps: readonly Step[], context: CommandContext): Promise<void> {
+async function takeAll(steps: readonly Step[], context: CommandContext<ApplyArgs>): Promise<void> {
   const taken: Step[] = [];
   try {
     for (const step of steps) {

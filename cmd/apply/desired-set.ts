@@ -9,6 +9,7 @@ import { clusterTemplates } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { readEach } from "../validate/all-errors.ts";
 import { checkSchedules } from "../validate/check-schedules.ts";
+import type { ApplyArgs } from "./apply.ts";
 import { type NamedResource, type Section, subjectOf } from "./desired-resource.ts";
 import {
   type FileDocument,
@@ -44,7 +45,7 @@ export type DesiredFiles = DesiredSet & {
 };
 
 /** Reads all files of the command line. Throws their errors with the locations. */
-export async function readDesiredFiles(context: CommandContext): Promise<DesiredFiles> {
+export async function readDesiredFiles(context: CommandContext<ApplyArgs>): Promise<DesiredFiles> {
   const read = (file: string): Promise<string> => readStream(file, context.world);
   const directories = inputDirectories(context);
   const files = inputFiles(context);
@@ -56,7 +57,7 @@ export async function readDesiredFiles(context: CommandContext): Promise<Desired
 /** Reads a text as if it were that file. */
 export function readDesiredText(
   { file, text }: { readonly file: string; readonly text: string },
-  context: CommandContext,
+  context: CommandContext<ApplyArgs>,
 ): Promise<DesiredFiles> {
   const files = [{ file, isInDirectory: false }];
   return readDesired({ files, directories: [], read: async () => text }, context);
@@ -69,14 +70,14 @@ type Inputs = Pick<DesiredFiles, "directories"> & {
 
 async function readDesired(
   { files, directories, read }: Inputs,
-  context: CommandContext,
+  context: CommandContext<ApplyArgs>,
 ): Promise<DesiredFiles> {
-  const { invocation } = context;
+  const { args } = context;
   const uploads = new Uploads(context, "fixed-times");
   const sources: FileDocument[] = [];
   for (const one of files) {
     for (const source of await sourcesIn(await read(one.file), one)) {
-      sources.push(await withPaths(source, { uploads, invocation }));
+      sources.push(await withPaths(source, { uploads, args }));
     }
   }
   if (sources.length === 0) {
@@ -85,11 +86,11 @@ async function readDesired(
   }
   const find = templatesIn(sources, clusterTemplates(context));
   const resources = (await readEach(sources, (source) => resourcesIn(source, find))).flat();
-  const set = desiredSet(sources, resources, invocation.text("project"));
+  const set = desiredSet(sources, resources, args.project ?? null);
   checkSchedules(resources, { all: resources, hasCluster: true });
   const isOne = sources.length === 1 && !files.some(({ isInDirectory }) => isInDirectory);
   const isSingleFile = isOne && set.project === undefined;
-  return { ...set, uploads, directories, isSingleFile, usesShell: hasUsedShell(invocation) };
+  return { ...set, uploads, directories, isSingleFile, usesShell: hasUsedShell(args) };
 }
 
 /** The same files, in which some resources have been read again. */

@@ -9,6 +9,7 @@ import { nlFailure } from "../cli/nl-failure.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { inputName } from "../jobs/submit/locate-error.ts";
 import { readDocument, readText } from "../jobs/submit/spec-file.ts";
+import type { ApplyArgs } from "./apply.ts";
 
 export type InputFile = { readonly file: string; readonly isInDirectory: boolean };
 
@@ -27,7 +28,7 @@ export const STREAM_BYTES_MAX = 16 * 1024 ** 2;
 export const DOCUMENT_NAME = /^[^.].*\.(?:ya?ml|json)$/i;
 
 /** The files that `-f` and the arguments name, each once. A directory stands for the files in it. */
-export function inputFiles(context: CommandContext): readonly InputFile[] {
+export function inputFiles(context: CommandContext<ApplyArgs>): readonly InputFile[] {
   const directories = inputDirectories(context);
   const named = inputPaths(context).flatMap((word): InputFile[] =>
     directories.includes(word)
@@ -43,12 +44,12 @@ export function inputFiles(context: CommandContext): readonly InputFile[] {
   return [...files.values()];
 }
 
-export const inputDirectories = (context: CommandContext): readonly string[] =>
+export const inputDirectories = (context: CommandContext<ApplyArgs>): readonly string[] =>
   inputPaths(context).filter((path) => path !== "-" && isDirectory(path));
 
-const inputPaths = ({ invocation }: CommandContext): readonly string[] => [
-  ...invocation.list("file"),
-  ...invocation.positionals,
+const inputPaths = ({ args }: CommandContext<ApplyArgs>): readonly string[] => [
+  ...(args.file ?? []),
+  ...args.positionals,
 ];
 
 const isDirectory = (path: string): boolean => orNull(() => statSync(path).isDirectory()) === true;

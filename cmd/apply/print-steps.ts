@@ -1,8 +1,10 @@
 import { hostname } from "node:os";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { effectsField } from "../../engine/records/schedule-record.ts";
+import type { Args } from "../cli/args.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
+import type { ApplyArgs } from "./apply.ts";
 import type { FieldChange } from "./field-changes.ts";
 import type { PrintedStep } from "./plan.ts";
 import { effectLines, withNetEffects } from "./run-effects.ts";
@@ -10,13 +12,15 @@ import { effectLines, withNetEffects } from "./run-effects.ts";
 /** Prints one row for each step. A preview also has the values, in the form of a diff. */
 export function printSteps(
   all: readonly PrintedStep[],
-  context: CommandContext & { readonly withValues?: boolean },
+  context: CommandContext<Pick<ApplyArgs, keyof Args | "dry-run">> & {
+    readonly withValues?: boolean;
+  },
 ): void {
-  const { invocation, world, withValues = invocation.isSet("dry-run") } = context;
+  const { args, world, withValues = args["dry-run"] === true } = context;
   const steps = withNetEffects(all);
   printRows(steps, printing(world), context);
   const warnings = effectLines(steps.flatMap(({ effects = [] }) => effects));
-  if (!withValues || !isForPeople(outputFormat(invocation))) {
+  if (!withValues || !isForPeople(outputFormat(args))) {
     world.err(warnings);
     return;
   }

@@ -6,7 +6,7 @@ import type { FindTemplate } from "../../engine/documents/templates/typed-jobs.t
 import { isMapping } from "../../engine/lib/collections/is-mapping.ts";
 import { ok } from "../../engine/lib/result.ts";
 import { nearest } from "../../engine/lib/text/nearest.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import type { Args } from "../cli/args.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import {
   failureAt,
@@ -30,9 +30,9 @@ export const APPLY_PARTS = ["templates", ...JOB_PARTS];
 /** Checks the fields of a document, and resolves its paths. */
 export async function withPaths(
   { file, document }: FileDocument,
-  { uploads, invocation }: { readonly uploads: Uploads; readonly invocation: Invocation },
+  { uploads, args }: { readonly uploads: Uploads; readonly args: Args },
 ): Promise<FileDocument> {
-  checkDocument(document, inputName(file), invocation);
+  checkDocument(document, inputName(file), args);
   const packed = await uploads.packDocument(document, file, { parts: APPLY_PARTS });
   return { file, document: packed, asWritten: document.value };
 }

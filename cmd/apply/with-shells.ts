@@ -6,6 +6,7 @@ import { isProxyVariable } from "../../engine/model/node/proxy-variables.ts";
 import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { ownUmask, withHere } from "../jobs/submit/here.ts";
+import type { ApplyArgs } from "./apply.ts";
 import { type NamedResource, subjectOf } from "./desired-resource.ts";
 import { type DesiredFiles, withResources } from "./desired-set.ts";
 import { schedules } from "./schedules.ts";
@@ -25,10 +26,10 @@ const READS_AT_ONCE = 16;
 export async function withShells(
   client: Client,
   files: DesiredFiles,
-  context: CommandContext,
+  context: CommandContext<ApplyArgs>,
 ): Promise<{ readonly files: DesiredFiles; readonly unanswered: NlFailure | null }> {
-  const { invocation } = context;
-  if (!files.usesShell || invocation.isSet("renew-env")) return { files, unanswered: null };
+  const { args } = context;
+  if (!files.usesShell || args["renew-env"]) return { files, unanswered: null };
   const principal = `user/${orFail(await client.whoAmI()).user}`;
   const all = [...(files.sections.get(schedules)?.values() ?? [])].filter(({ resource }) =>
     resource.reviewed?.jobs.some(({ spec }) => spec.here !== ""),
@@ -44,7 +45,7 @@ export async function withShells(
   for (let from = 0; from < all.length; from += READS_AT_ONCE)
     differing.push(...(await Promise.all(all.slice(from, from + READS_AT_ONCE).map(read))).flat());
   const [first] = differing;
-  if (!invocation.isSet("keep-env")) return { files, unanswered: first ? question(first) : null };
+  if (!args["keep-env"]) return { files, unanswered: first ? question(first) : null };
   const kept = await Promise.all(differing.map(({ one, value }) => one.withValue(value)));
   return { files: withResources(files, kept), unanswered: null };
 }
@@ -61,12 +62,12 @@ const question = ({ one, names }: Kept): NlFailure =>
 async function inStoredShell(
   one: NamedResource,
   stored: Schedule,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<ApplyArgs>,
 ): Promise<readonly Kept[]> {
   const shell = storedShell(one, stored, world.env);
   if (shell === null) return [];
   const bare = await eachJob(one.value, (job, path) => withoutAdded(job, at(one.asWritten, path)));
-  const caller = { invocation, world: { env: shell.env, err: () => {} }, umask: shell.umask };
+  const caller = { args, world: { env: shell.env, err: () => {} }, umask: shell.umask };
   const value = await withHere(bare, one.file, caller);
   const names = new Set<string>();
   await eachJob(value, (job, path) => {

@@ -1,6 +1,6 @@
-import type { ArgsDef } from "citty";
 import { nearest, onlyMisspelt } from "../../engine/lib/text/nearest.ts";
 import { isJobId } from "../../engine/model/ids.ts";
+import type { Flags } from "./args.ts";
 import type { NlCommand } from "./command.ts";
 import { UsageError } from "./usage-error.ts";
 
@@ -33,10 +33,10 @@ type ValueFlagUse = {
 /** Every accepted spelling: `--output`, `-o`, `--no-color`. */
 type Spellings = ReadonlyMap<string, Flag>;
 
-export function spellingsOf(args: ArgsDef): Spellings {
+export function spellingsOf(args: Flags): Spellings {
   const declared = Object.entries(args).flatMap(([name, definition]): [string, Flag][] => {
     const flag = { name, sets: definition.type === "boolean" ? true : null };
-    const aliases = "alias" in definition ? [definition.alias ?? []].flat() : [];
+    const aliases = definition.alias ?? [];
     return [name, ...aliases].map((word) => [word.length === 1 ? `-${word}` : `--${word}`, flag]);
   });
   const negated = declared
@@ -120,17 +120,20 @@ function takeFlag(rest: string[], spellings: Spellings, leaf: NlCommand): Occurr
 }
 
 /** The only value that a switch can take is the empty one that removes it. */
-function checkSwitch(word: string, { name }: Flag, { strict }: NlCommand): string {
-  if (word === `--${name}=` && strict.removable.includes(name)) return `--no-${name}`;
+function checkSwitch(word: string, { name }: Flag, { args }: NlCommand): string {
+  if (word === `--${name}=` && args[name]?.removable) return `--no-${name}`;
   if (word.includes("=")) throw new UsageError(`${word.split("=")[0]} takes no value`);
   if (word !== `--${name}` || !name.startsWith("no-")) return word;
   // citty reads `--no-campaign` as a negation, but not the camel-case alias that it gives the flag.
   return `--${name.replace(/-(.)/g, (_, letter) => letter.toUpperCase())}`;
 }
 
-function checkValue({ name, written, word, next }: ValueFlagUse, { strict }: NlCommand): string[] {
+function checkValue(
+  { name, written, word, next }: ValueFlagUse,
+  { args, strict }: NlCommand,
+): string[] {
   const isEmpty = next === "" || word === `${written}=`;
-  const isRemovable = strict.removable.includes(name);
+  const isRemovable = args[name]?.removable === true;
   // An empty value usually comes from an unset shell variable, so few flags accept it.
   const mayBeEmpty = name === "entrypoint" || (isRemovable && next === null);
   if (next === undefined || next === "--" || (isEmpty && !mayBeEmpty)) {

@@ -1,27 +1,31 @@
 import {
   type ArgsDef,
-  type BooleanArgDef,
   type CommandDef,
   defineCommand,
   type Resolvable,
-  type StringArgDef,
+  type SubCommandsDef,
 } from "citty";
 import type { OperationName } from "../../engine/model/operations.ts";
-import type { Invocation } from "./invocation.ts";
+import { type Args, type Flags, GLOBAL_ARGS, type NoFlags } from "./args.ts";
 import type { World } from "./world.ts";
 
-export type Positionals = {
+/** A command or a group of commands. */
+export type CommandNode = CommandDef;
+
+export type SubCommands = SubCommandsDef;
+
+export type Positionals<Name extends string = string> = {
   readonly name: string;
   readonly min: number;
   readonly max: number;
   /** Flags that can be given instead of the positional arguments. */
-  readonly orFlags?: readonly string[];
+  readonly orFlags?: readonly Name[];
 };
 
 /** A command returns its exit code. One that can only succeed or throw returns nothing. */
 export type Ending = Promise<number> | Promise<void>;
 
-export type CommandOptions = {
+export type CommandOptions<D = Flags> = {
   readonly name: string;
   /** One line that starts with a verb. */
   readonly summary: string;
@@ -32,14 +36,11 @@ export type CommandOptions = {
    */
   readonly operation: OperationName | Readonly<Record<string, OperationName>> | "local";
   readonly examples: readonly string[];
-  readonly args?: ArgsDef;
-  /** Flags of `args` that may be given more than once. */
-  readonly repeat?: readonly string[];
-  /** Flags for which `--flag=` removes a saved value. */
-  readonly removable?: readonly string[];
-  readonly positionals?: Positionals;
+  /** The flags, from which the type of the values for `run` follows. */
+  readonly args?: D;
+  readonly positionals?: Positionals<NoInfer<keyof D & string>>;
   /** Short flags that mean a boolean flag unless an address follows: `-a` is `--all` in `nl ps`. */
-  readonly alone?: Readonly<Record<string, string>>;
+  readonly alone?: Readonly<Record<string, NoInfer<keyof D & string>>>;
   /** Flags of other tools that this command rejects, each with a hint. `--` is `ID -- CMD`. */
   readonly foreign?: Readonly<Record<string, string>>;
   /** Words after `--` (or after the first positional) are a command to run. */
@@ -47,47 +48,41 @@ export type CommandOptions = {
   readonly hidden?: boolean;
   /** The command acts on this machine or selects its own cluster, so contexts do not apply. */
   readonly ignoresContext?: boolean;
-  readonly run: (invocation: Invocation, world: World) => Ending;
+  readonly run: (args: Args<NoInfer<D>>, world: World) => Ending;
 };
 
 /** The parts of a declaration that citty has no field for. */
 export type Strictness = Required<
-  Pick<
-    CommandOptions,
-    "examples" | "repeat" | "removable" | "alone" | "foreign" | "takesCommand" | "ignoresContext"
-  >
+  Pick<CommandOptions, "examples" | "alone" | "foreign" | "takesCommand" | "ignoresContext">
 > & {
   readonly positionals: Positionals;
 };
 
-export type NlCommand = CommandDef & {
-  readonly args: ArgsDef;
+export type NlCommand<D = NoFlags> = Omit<CommandDef, "args"> & {
+  readonly args: Flags;
   readonly operation: CommandOptions["operation"];
   readonly strict: Strictness;
-  readonly start: (invocation: Invocation, world: World) => Promise<number>;
+  start(args: Args<D>, world: World): Promise<number>;
 };
 
 const NO_POSITIONALS: Positionals = { name: "", min: 0, max: 0 };
 
 /** Defines a citty command that accepts the global flags as well as its own. */
-export function command(options: CommandOptions): NlCommand {
-  const args: ArgsDef = { ...options.args, ...GLOBAL_ARGS };
-  const definition = defineCommand({
+export function command<D extends Flags = NoFlags>(options: CommandOptions<D>): NlCommand<D> {
+  const args: Flags = { ...options.args, ...GLOBAL_ARGS };
+  const definition = defineCommand<ArgsDef>({
     meta: { name: options.name, description: options.summary, hidden: options.hidden ?? false },
     args,
   });
   const strict: Strictness = {
     examples: options.examples,
-    repeat: options.repeat ?? [],
-    removable: options.removable ?? [],
     alone: options.alone ?? {},
     foreign: options.foreign ?? {},
     positionals: options.positionals ?? NO_POSITIONALS,
     takesCommand: options.takesCommand ?? false,
     ignoresContext: options.ignoresContext ?? false,
   };
-  const start: NlCommand["start"] = async (invocation, world) =>
-    (await options.run(invocation, world)) ?? 0;
+  const start = async (given: Args<D>, world: World) => (await options.run(given, world)) ?? 0;
   return { ...definition, args, operation: options.operation, strict, start };
 }
 
@@ -118,33 +113,3 @@ export const group = (definition: CommandDef, words: Synonyms = {}): NlGroup => 
 
 export const commandSynonyms = (definition: CommandDef): Synonyms =>
   "words" in definition ? (definition as NlGroup).words : {};
-
-/** A flag that takes a value, which help shows as `valueHint`. `alias` is its one-letter form. */
-export function valueFlag(valueHint: string, description: string, alias?: string): StringArgDef {
-  return { type: "string", ...(alias && { alias: [alias] }), valueHint, description };
-}
-
-/** A flag without a value. */
-export function switchFlag(description: string, alias?: string): BooleanArgDef {
-  return { type: "boolean", ...(alias && { alias: [alias] }), description };
-}
-
-/** Accepted by every command, before or after its name. */
-export const GLOBAL_ARGS = {
-  addr: valueFlag("LIST", "Comma-separated node addresses (env NL_ADDR)", "a"),
-  context: valueFlag("NAME", "Context to use; see nl context (env NL_CONTEXT)"),
-  output: valueFlag("FORMAT", "Format: table, wide, json, jsonl, yaml or name", "o"),
-  quiet: switchFlag("Print only ids", "q"),
-  data: valueFlag("DIR", "Directory of the local cluster"),
-  "ca-cert": valueFlag("FILE", "The cluster's CA certificate"),
-  cert: valueFlag("FILE", "Client certificate"),
-  key: valueFlag("FILE", "Private key of the client certificate"),
-  "request-timeout": valueFlag("TIME", "How long to retry a request (default 60s)"),
-  color: {
-    type: "boolean",
-    negativeDescription: "Disable colour (env NO_COLOR)",
-    description: "Use colour",
-  },
-  yes: switchFlag("Answer yes to all prompts", "y"),
-  help: switchFlag("Show this help", "h"),
-} as const satisfies ArgsDef;

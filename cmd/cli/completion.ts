@@ -1,3 +1,4 @@
+import { firstArgument } from "./args.ts";
 import { command } from "./command.ts";
 import { UsageError } from "./usage-error.ts";
 
@@ -43,8 +44,8 @@ export const completion = command({
     "nl completion fish | source",
   ],
   positionals: { name: "SHELL", min: 1, max: 1 },
-  async run(invocation, world) {
-    const shell = invocation.first();
+  async run(args, world) {
+    const shell = firstArgument(args);
     const script = Object.hasOwn(SCRIPTS, shell) ? SCRIPTS[shell] : undefined;
     if (script === undefined) {
       throw new UsageError(

@@ -1,10 +1,9 @@
-import type { CommandDef } from "citty";
 import type { Client } from "../../engine/client/client.ts";
 import { JOB_STATES } from "../../engine/model/jobs/run-facts.ts";
 import { TASK_SIGNALS } from "../../engine/model/jobs/task-signals.ts";
 import { readContexts } from "../connection/contexts.ts";
 import { FORMATS } from "../print/print.ts";
-import { type NlCommand, resolve } from "./command.ts";
+import { type CommandNode, type NlCommand, resolve } from "./command.ts";
 import { findCommand } from "./find-command.ts";
 
 const IDS_MAX = 50;
@@ -15,7 +14,7 @@ type ClusterQuery = (
 
 /** Candidates for the last word. Returns none if the words before it are invalid. */
 export async function completions(
-  root: CommandDef,
+  root: CommandNode,
   words: readonly string[],
   query: ClusterQuery,
 ): Promise<readonly string[]> {
@@ -39,11 +38,11 @@ export async function completions(
   }
 }
 
-async function namesIn({ subCommands = {} }: CommandDef): Promise<readonly string[]> {
+async function namesIn({ subCommands = {} }: CommandNode): Promise<readonly string[]> {
   const table = await resolve(subCommands);
   const names = await Promise.all(
     Object.entries(table).map(async ([name, entry]) => {
-      const meta = await resolve((await resolve<CommandDef>(entry)).meta ?? {});
+      const meta = await resolve((await resolve<CommandNode>(entry)).meta ?? {});
       return meta.hidden === true ? [] : [name];
     }),
   );
@@ -64,7 +63,7 @@ async function candidateWords(
 ): Promise<readonly string[]> {
   const args = Object.entries(leaf.args);
   const isPrevious = ([name, definition]: (typeof args)[number]): boolean => {
-    const aliases = "alias" in definition ? [definition.alias ?? []].flat() : [];
+    const aliases = definition.alias ?? [];
     return previous === `--${name}` || aliases.some((alias) => previous === `-${alias}`);
   };
   const [flag, definition] = args.find(isPrevious) ?? [];

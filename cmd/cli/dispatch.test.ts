@@ -1,6 +1,15 @@
 import { expect, test } from "bun:test";
+import { type Args, integerFlag, listFlag, removable, switchFlag, valueFlag } from "./args.ts";
 import { command, group } from "./command.ts";
 import { dispatch } from "./dispatch.ts";
+import { parseArguments } from "./parse-arguments.ts";
+
+const FLAGS = {
+  image: valueFlag("NAME", ""),
+  env: listFlag("KEY=VALUE", "", "e"),
+  follow: switchFlag("", "f"),
+  lines: integerFlag("", { min: 1, max: 9 }),
+};
 
 const leaf = (name: string, more: object = {}) =>
   command({
@@ -8,12 +17,7 @@ const leaf = (name: string, more: object = {}) =>
     summary: name,
     operation: "local",
     examples: [],
-    args: {
-      image: { type: "string" },
-      env: { type: "string", alias: ["e"] },
-      follow: { type: "boolean", alias: ["f"] },
-    },
-    repeat: ["env"],
+    args: FLAGS,
     positionals: { name: "ID", min: 0, max: 1 },
     run: () => Promise.resolve(0),
     ...more,
@@ -39,68 +43,74 @@ const root = group(
   { aliases: { output: "logs" }, guesses: { leader: "cluster status" } },
 );
 
-async function parse(...words: string[]) {
+async function parse(...words: string[]): Promise<Args<typeof FLAGS>> {
   const found = await dispatch(root, words);
   if (found.kind !== "run") throw new Error("not a command");
-  return found.invocation;
+  return found.args;
 }
 
 test("a repeatable flag collects all values", async () => {
-  expect((await parse("logs", "-e", "A=1", "--env=B=2")).list("env")).toEqual(["A=1", "B=2"]);
+  expect((await parse("logs", "-e", "A=1", "--env=B=2")).env).toEqual(["A=1", "B=2"]);
 });
 
 test("short flags can be bundled, and the last may take a value", async () => {
-  const invocation = await parse("logs", "-fqe", "A=1", "x");
+  const args = await parse("logs", "-fqe", "A=1", "x");
 
-  expect([invocation.isSet("follow"), invocation.isSet("quiet")]).toEqual([true, true]);
-  expect([invocation.list("env"), invocation.positionals]).toEqual([["A=1"], ["x"]]);
+  expect([args.follow, args.quiet]).toEqual([true, true]);
+  expect([args.env, args.positionals]).toEqual([["A=1"], ["x"]]);
   await expect(parse("logs", "-ef")).rejects.toThrow("unknown flag -ef");
 });
 
 test("words after -- belong to the job, even if they look like flags", async () => {
-  const invocation = await parse("run", "--image", "alpine", "--", "ls", "-l", "--", "x");
+  const args = await parse("run", "--image", "alpine", "--", "ls", "-l", "--", "x");
 
-  expect(invocation.text("image")).toBe("alpine");
-  expect(invocation.command).toEqual(["ls", "-l", "--", "x"]);
+  expect(args.image).toBe("alpine");
+  expect(args.jobCommand).toEqual(["ls", "-l", "--", "x"]);
 });
 
 test("the first non-flag word starts the command, as with docker run", async () => {
-  expect((await parse("run", "sh", "-c", "exit 7")).command).toEqual(["sh", "-c", "exit 7"]);
+  expect((await parse("run", "sh", "-c", "exit 7")).jobCommand).toEqual(["sh", "-c", "exit 7"]);
 });
 
 test("global flags are accepted before the command, too", async () => {
-  expect((await parse("-o", "json", "cluster", "status")).text("output")).toBe("json");
+  expect((await parse("-o", "json", "cluster", "status")).output).toBe("json");
 });
 
 test("-a of ps means --all unless an address follows", async () => {
   const { ps } = await import("../jobs/ps.ts");
-  const parsePs = async (...words: string[]) => {
-    const found = await dispatch(group({ subCommands: { ps: () => ps } }), ["ps", ...words]);
-    if (found.kind !== "run") throw new Error("not a command");
-    const { invocation } = found;
-    return [invocation.isSet("all"), invocation.text("addr"), invocation.isSet("quiet")];
+  const parsePs = (...words: string[]) => {
+    const { all = false, addr = null, quiet = false } = parseArguments(ps, words);
+    return [all, addr, quiet];
   };
 
-  expect(await parsePs("-a")).toEqual([true, null, false]);
-  expect(await parsePs("-a", "-q")).toEqual([true, null, true]);
-  expect(await parsePs("-a", "n1:7171,n2:7171", "-q")).toEqual([false, "n1:7171,n2:7171", true]);
-  expect(await parsePs("-a=n1:7171")).toEqual([false, "n1:7171", false]);
+  expect(parsePs("-a")).toEqual([true, null, false]);
+  expect(parsePs("-a", "-q")).toEqual([true, null, true]);
+  expect(parsePs("-a", "n1:7171,n2:7171", "-q")).toEqual([false, "n1:7171,n2:7171", true]);
+  expect(parsePs("-a=n1:7171")).toEqual([false, "n1:7171", false]);
+});
+
+test("a number is checked before the command starts, but does not prevent its help", async () => {
+  expect((await parse("logs", "--lines", "9")).lines).toBe(9);
+  await expect(parse("logs", "--lines", "10")).rejects.toThrow(
+    '--lines must be an integer from 1 to 9, not "10"',
+  );
+  expect(await dispatch(root, ["logs", "--lines", "x", "-h"])).toMatchObject({ kind: "help" });
 });
 
 test("a value may look like a flag", async () => {
-  const invocation = await parse("logs", "--image", "--no-follow", "-e", "-q", "--", "--no-color");
+  const args = await parse("logs", "--image", "--no-follow", "-e", "-q", "--", "--no-color");
 
-  expect([invocation.text("image"), invocation.list("env")]).toEqual(["--no-follow", ["-q"]]);
-  expect([invocation.isGiven("follow"), invocation.isGiven("quiet")]).toEqual([false, false]);
-  expect(invocation.positionals).toEqual(["--no-color"]);
+  expect([args.image, args.env]).toEqual(["--no-follow", ["-q"]]);
+  expect([args.follow, args.quiet]).toEqual([undefined, undefined]);
+  expect(args.positionals).toEqual(["--no-color"]);
 });
 
 test("a flag whose name starts with no- is not a negation", async () => {
-  const agent = leaf("agent", { args: { "no-campaign": { type: "boolean" } } });
+  const agent = leaf("agent", { args: { "no-campaign": switchFlag("") } });
 
   const found = await dispatch(group({ subCommands: { agent } }), ["agent", "--no-campaign"]);
 
-  expect(found.kind === "run" && found.invocation.toggle("no-campaign")).toBe(true);
+  expect(found).toMatchObject({ args: { "no-campaign": true } });
 });
 
 test("an alias or an unknown name loads no other command", async () => {
@@ -113,16 +123,15 @@ test("an alias or an unknown name loads no other command", async () => {
 });
 
 test("an empty value removes a setting, if the command allows that", async () => {
-  const add = leaf("add", { removable: ["image", "follow"] });
+  const add = leaf("add", { args: removable(FLAGS) });
 
   const found = await dispatch(group({ subCommands: { add } }), ["add", "--image=", "--follow="]);
 
-  expect(found.kind === "run" && found.invocation.text("image")).toBe("");
-  expect(found.kind === "run" && found.invocation.toggle("follow")).toBe(false);
+  expect(found).toMatchObject({ args: { image: "", follow: false } });
 });
 
 test("an unset shell variable after a flag removes no setting", async () => {
-  const add = leaf("add", { removable: ["image"] });
+  const add = leaf("add", { args: removable(FLAGS) });
 
   const found = dispatch(group({ subCommands: { add } }), ["add", "--image", ""]);
 
@@ -133,7 +142,7 @@ test("an unset shell variable after a flag removes no setting", async () => {
 });
 
 test("a boolean can be switched off", async () => {
-  expect((await parse("logs", "--no-color")).toggle("color")).toBe(false);
+  expect((await parse("logs", "--no-color")).color).toBe(false);
 });
 
 test.each([
@@ -196,12 +205,12 @@ test("an entrypoint may be empty, as with docker run; any other flag needs a val
   const root = group({ subCommands: { submit: () => submit } });
   const given = await dispatch(root, ["submit", "--entrypoint", "", "--", "id"]);
 
-  expect(given.kind === "run" && given.invocation.text("entrypoint")).toBe("");
+  expect(given).toMatchObject({ args: { entrypoint: "" } });
   await expect(dispatch(root, ["submit", "--image", ""])).rejects.toThrow("--image needs a value");
 });
 
 test("parsing adds no spellings to a flag's declaration", async () => {
-  const args = { "dry-run": { type: "boolean" as const, alias: ["n"] } };
+  const args = { "dry-run": switchFlag("", "n") };
   const apply = command({
     name: "apply",
     summary: "Apply",
@@ -212,7 +221,7 @@ test("parsing adds no spellings to a flag's declaration", async () => {
   });
   const given = await dispatch(group({ subCommands: { apply } }), ["apply", "-n"]);
 
-  expect(given.kind === "run" && given.invocation.isGiven("dry-run")).toBe(true);
+  expect(given).toMatchObject({ args: { "dry-run": true } });
   expect(args["dry-run"].alias).toEqual(["n"]);
 });
 

@@ -1,7 +1,8 @@
 import { type CommandDef, runCommand, type SubCommandsDef } from "citty";
 import { nearest } from "../../engine/lib/text/nearest.ts";
+import { GLOBAL_ARGS } from "./args.ts";
 import { missingValue, spellingsOf } from "./check-flags.ts";
-import { commandSynonyms, GLOBAL_ARGS, isLeaf, type NlCommand, resolve } from "./command.ts";
+import { commandSynonyms, isLeaf, type NlCommand, resolve } from "./command.ts";
 import { UsageError } from "./usage-error.ts";
 import { verbSynonyms } from "./verb-synonyms.ts";
 

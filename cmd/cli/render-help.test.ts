@@ -1,7 +1,8 @@
 import { expect, test } from "bun:test";
 import { listCommands } from "../../tests/surface/command-tree.ts";
 import { tree } from "../tree.ts";
-import { GLOBAL_ARGS, isLeaf, resolve } from "./command.ts";
+import { GLOBAL_ARGS } from "./args.ts";
+import { isLeaf, resolve } from "./command.ts";
 import { dispatch } from "./dispatch.ts";
 import { SECTIONS } from "./help-sections.ts";
 import { asTyped } from "./program-name.ts";

@@ -1,6 +1,7 @@
-import type { ArgsDef, CommandDef } from "citty";
+import type { CommandDef } from "citty";
 import { GUIDE, REFERENCE } from "../help/topics.ts";
-import { commandSynonyms, GLOBAL_ARGS, isLeaf, type NlCommand, resolve } from "./command.ts";
+import { type Flag, GLOBAL_ARGS } from "./args.ts";
+import { commandSynonyms, isLeaf, type NlCommand, resolve } from "./command.ts";
 import { groupFlags } from "./flag-groups.ts";
 import { FIRST_COMMANDS, SECTIONS } from "./help-sections.ts";
 
@@ -39,7 +40,7 @@ function leafHelp(command: NlCommand, options: HelpOptions): readonly string[] {
   const own = Object.keys(command.args).filter((name) => !(name in GLOBAL_ARGS));
   const flagsOf = (names: readonly string[]) =>
     flagLines(
-      names.map((name) => [name, command.args[name] ?? {}] as const),
+      names.flatMap((name) => (command.args[name] ? [[name, command.args[name]] as const] : [])),
       options,
     );
   const all = [...groupFlags(own)];
@@ -84,15 +85,15 @@ const FLAG_COLUMNS = 30;
 const NAME_COLUMNS = 18;
 
 function flagLines(
-  args: readonly (readonly [string, ArgsDef[string]])[],
+  args: readonly (readonly [string, Flag])[],
   { columns }: HelpOptions,
 ): readonly string[] {
   return args.flatMap((flag) => row(...describeFlag(...flag), { left: FLAG_COLUMNS, columns }));
 }
 
 /** A flag's spellings with its value, and its description. */
-export function describeFlag(name: string, definition: ArgsDef[string]): readonly [string, string] {
-  const aliases = "alias" in definition ? [definition.alias ?? []].flat() : [];
+export function describeFlag(name: string, definition: Flag): readonly [string, string] {
+  const aliases = definition.alias ?? [];
   const short = aliases.find((alias) => alias.length === 1);
   const hint = definition.type === "boolean" ? "" : ` ${definition.valueHint ?? "VALUE"}`;
   const [written, does] = displayedFlag(name, definition);
@@ -101,9 +102,9 @@ export function describeFlag(name: string, definition: ArgsDef[string]): readonl
 }
 
 /** A flag that is on by default is shown in its `--no-` form. */
-function displayedFlag(name: string, definition: ArgsDef[string]): readonly [string, string] {
+function displayedFlag(name: string, definition: Flag): readonly [string, string] {
   const off = "negativeDescription" in definition ? definition.negativeDescription : undefined;
-  return off === undefined ? [name, definition.description ?? ""] : [`no-${name}`, off];
+  return off === undefined ? [name, definition.description] : [`no-${name}`, off];
 }
 
 async function groupHelp(command: CommandDef, options: HelpOptions): Promise<readonly string[]> {

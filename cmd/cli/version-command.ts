@@ -8,8 +8,8 @@ export const version = command({
   summary: "Print the version of nl",
   operation: "local",
   examples: ["nl version", "nl version -o json"],
-  run: async (invocation, world) => {
-    if (outputFormat(invocation) === "table") world.out(`${versionLine()}\n`);
+  run: async (args, world) => {
+    if (outputFormat(args) === "table") world.out(`${versionLine()}\n`);
     else {
       const commit = sourceCommit();
       const data = { version: VERSION, commit, bun: Bun.version };
@@ -18,7 +18,7 @@ export const version = command({
         ["commit", commit ?? "unknown"],
         ["bun", Bun.version],
       ] as const;
-      printRecord({ fields, data, name: VERSION }, { invocation, world });
+      printRecord({ fields, data, name: VERSION }, { args, world });
     }
   },
 });

@@ -1,8 +1,8 @@
 import type { OutputTarget } from "../print/output-target.ts";
-import type { Invocation } from "./invocation.ts";
+import type { Args } from "./args.ts";
 
 /** What a command runs with: its arguments and its process. */
-export type CommandContext = { readonly invocation: Invocation; readonly world: World };
+export type CommandContext<A = Args> = { readonly args: A; readonly world: World };
 
 export type ForwardedKeys = {
   readonly keys: AsyncIterable<Uint8Array>;

@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import { waitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
-import { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { awaitMembers } from "./await-members.ts";
@@ -11,8 +10,7 @@ test("a timeout or interrupt stops the wait even if the cluster does not respond
   const interruption = new AbortController();
   const world = { errIsTerminal: false, interrupted: interruption.signal } as unknown as World;
   const wait = (flags: Record<string, string>) => {
-    const given = { flags: new Map(Object.entries(flags)), positionals: [], command: [] };
-    const limit = waitLimit(new Invocation(given), world);
+    const limit = waitLimit(flags, world);
     return awaitMembers({ client, world, limit }, () => null).catch((error) => error);
   };
 

@@ -1,11 +1,12 @@
 import { readFileSync } from "node:fs";
 import type { BackupKey } from "../../engine/offline/backup-file.ts";
-import { valueFlag } from "../cli/command.ts";
+import { type Args, listFlag, valueFlag } from "../cli/args.ts";
 import { inputText } from "../cli/input/input-text.ts";
 import { Interrupted } from "../cli/interrupted.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
+
+type BackupKeyArgs = Args<typeof DECRYPT_ARGS> & Args<typeof ENCRYPT_ARGS>;
 
 /** No flag takes the passphrase itself: command lines are visible to other users. */
 export const ENCRYPT_ARGS = {
@@ -13,7 +14,7 @@ export const ENCRYPT_ARGS = {
     "FILE|-",
     "Save a complete backup, encrypted with the passphrase in this file; - prompts",
   ),
-  recipient: valueFlag(
+  recipient: listFlag(
     "KEY",
     "Save a complete backup, encrypted to this age public key; may be repeated",
   ),
@@ -30,40 +31,34 @@ export const DECRYPT_ARGS = {
 const INPUT_BYTES_MAX = 64 * 1024;
 
 /** Null when no flag asks for a complete backup. */
-export async function encryptionKey(
-  invocation: Invocation,
-  world: World,
-): Promise<BackupKey | null> {
-  rejectBoth(invocation, "recipient");
-  if (invocation.isGiven("recipient")) return { kind: "keys", keys: invocation.list("recipient") };
-  const key = await passphraseOf(invocation, world);
-  const wasTyped = invocation.text("passphrase-file") === "-" && world.inIsTerminal;
+export async function encryptionKey(args: BackupKeyArgs, world: World): Promise<BackupKey | null> {
+  rejectBoth(args, "recipient");
+  if (args.recipient !== undefined) return { kind: "keys", keys: args.recipient };
+  const key = await passphraseOf(args, world);
+  const wasTyped = args["passphrase-file"] === "-" && world.inIsTerminal;
   if (wasTyped && (await readHidden("Repeat the passphrase: ", world)) !== key?.passphrase) {
     throw new UsageError("the passphrases do not match", "nothing was saved");
   }
   return key;
 }
 
-export async function decryptionKey(
-  invocation: Invocation,
-  world: World,
-): Promise<BackupKey | null> {
-  rejectBoth(invocation, "identity");
-  const file = invocation.text("identity");
-  if (file === null) return passphraseOf(invocation, world);
+export async function decryptionKey(args: BackupKeyArgs, world: World): Promise<BackupKey | null> {
+  rejectBoth(args, "identity");
+  const file = args.identity;
+  if (file === undefined) return passphraseOf(args, world);
   const lines = (await readKeyFile(file, "Private key: ", world)).split("\n");
   const keys = lines.map((line) => line.trim()).filter((line) => /^[^#]/.test(line));
   return { kind: "keys", keys };
 }
 
-function rejectBoth(invocation: Invocation, flag: string): void {
-  if (!invocation.isGiven(flag) || !invocation.isGiven("passphrase-file")) return;
+function rejectBoth(args: BackupKeyArgs, flag: "recipient" | "identity"): void {
+  if (args[flag] === undefined || args["passphrase-file"] === undefined) return;
   throw new UsageError(`--${flag} cannot be used with --passphrase-file`, "choose one of them");
 }
 
-async function passphraseOf(invocation: Invocation, world: World) {
-  const file = invocation.text("passphrase-file");
-  if (file === null) return null;
+async function passphraseOf(args: BackupKeyArgs, world: World) {
+  const file = args["passphrase-file"];
+  if (file === undefined) return null;
   const passphrase = (await readKeyFile(file, "Passphrase: ", world)).replace(/[\r\n]+$/, "");
   // The age program must be able to open the backup, and it reads one typed line.
   if (passphrase === "" || /[\r\n]/.test(passphrase) || !passphrase.isWellFormed()) {

@@ -2,27 +2,20 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { clusterInit } from "./cluster-init.ts";
 
 test("init prints environment variables that select the new cluster", async () => {
   const tempDirectory = mkdtempSync(join(tmpdir(), "nl-cluster-init-"));
   const directory = join(tempDirectory, "nl");
-  const flags = new Map([
-    ["dir", directory],
-    ["listen", "127.0.0.1:7171"],
-  ]);
+  const flags = { dir: directory, listen: "127.0.0.1:7171" };
   let output = "";
   const err = (text: string) => {
     output += text;
   };
   const world = { err, out: () => {}, env: {} } as unknown as World;
 
-  const code = await clusterInit.start(
-    new Invocation({ flags, positionals: [], command: [] }),
-    world,
-  );
+  const code = await clusterInit.start({ ...flags, positionals: [], jobCommand: [] }, world);
   rmSync(tempDirectory, { recursive: true });
 
   expect(code).toBe(0);

@@ -4,7 +4,8 @@ import type { NodeId } from "../../engine/model/ids.ts";
 import { createCluster } from "../../engine/node/create-cluster.ts";
 import { certificateUser } from "../access/user-name.ts";
 import { LISTEN_ARGS, listenAddresses } from "../agent/settings/listen-addresses.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { programName, shellWord } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -22,10 +23,11 @@ export const clusterInit = command({
     name: valueFlag("NAME", "Cluster name (default nl)"),
     ...LISTEN_ARGS,
   },
-  async run(invocation, world) {
-    const given = invocation.text("dir");
-    const addresses = listenAddresses(invocation);
-    if (given === null) throw new UsageError("--dir is missing", "for example: --dir /var/lib/nl");
+  async run(args, world) {
+    const given = args.dir;
+    const addresses = listenAddresses(args);
+    if (given === undefined)
+      throw new UsageError("--dir is missing", "for example: --dir /var/lib/nl");
     if (addresses === null) {
       throw new UsageError(
         "--listen is missing",
@@ -40,7 +42,7 @@ export const clusterInit = command({
         "nothing was changed; specify another directory",
       );
     }
-    const name = invocation.text("name") ?? "nl";
+    const name = args.name ?? "nl";
     const clusterId = orFail(
       await createCluster({
         directory,

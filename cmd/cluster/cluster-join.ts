@@ -1,5 +1,6 @@
 import { isLoopback } from "../../engine/model/node/is-loopback.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { integerFlag, switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { durationFlag } from "../cli/input/duration-flag.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
@@ -23,31 +24,34 @@ export const clusterJoin = command({
   ],
   args: {
     expires: valueFlag("TIME", "Lifetime of the token (default 1h)"),
-    uses: valueFlag("N", "Number of nodes that can join with the token (default 1)"),
+    uses: integerFlag("Number of nodes that can join with the token (default 1)", {
+      min: 1,
+      max: 1_000,
+    }),
     worker: switchFlag("Create a token for worker nodes, which do not vote or replicate the log"),
     temporary: switchFlag(
       "With --worker: the workers come and go, and are removed when they stay lost",
     ),
     revoke: valueFlag("TOKEN", "Revoke this join token"),
   },
-  run: usingClient(async (client, { invocation, world }) => {
-    const revoked = invocation.text("revoke");
-    if (revoked !== null) {
+  run: usingClient(async (client, { args, world }) => {
+    const revoked = args.revoke;
+    if (revoked !== undefined) {
       const [id = ""] = revoked.split(".");
       orFail(await client.revokeJoinToken(id));
       world.err(`token ${id} revoked\n`);
       return;
     }
-    const lifetimeMillis = durationFlag("expires", invocation.text("expires") ?? "1h");
+    const lifetimeMillis = durationFlag("expires", args.expires ?? "1h");
     if (lifetimeMillis === 0) {
       throw new UsageError("--expires must be greater than zero", "for example: 10m, 1h");
     }
-    const role = invocation.isSet("worker") ? "worker" : "server";
-    const temporary = invocation.isSet("temporary");
+    const role = args.worker ? "worker" : "server";
+    const temporary = args.temporary === true;
     if (temporary && role !== "worker") {
       throw new UsageError("only workers can be temporary", "add --worker");
     }
-    const uses = invocation.integer("uses", 1, 1_000) ?? 1;
+    const uses = args.uses ?? 1;
     const made = orFail(await client.createJoinToken({ lifetimeMillis, uses, role, temporary }));
     const addresses = joinAddresses(made.addresses);
     const line = `${programName(world.env)} ${joining({ ...made, addresses }, role)}`;
@@ -59,7 +63,7 @@ export const clusterJoin = command({
     );
     printRecord(
       { fields: [["", line]], data: { ...made, command: line }, name: made.token },
-      { invocation, world },
+      { args, world },
     );
     const until = shortTime(made.expiresAt);
     world.err(

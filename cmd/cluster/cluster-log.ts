@@ -1,5 +1,6 @@
 import type { LogEntry } from "../../engine/client/client.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { integerFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { numeric, type Printing, printRows } from "../print/print.ts";
@@ -10,14 +11,20 @@ export const clusterLog = command({
   operation: "Cluster.ListLog",
   examples: ["nl cluster log", "nl cluster log --start 1 --limit 50"],
   args: {
-    start: valueFlag("INDEX", "First index to show (default: show the newest entries)"),
-    limit: valueFlag("N", "Maximum number of entries (default 20)"),
+    start: {
+      ...integerFlag("First index to show (default: show the newest entries)", {
+        min: 1,
+        max: Number.MAX_SAFE_INTEGER,
+      }),
+      valueHint: "INDEX",
+    },
+    limit: integerFlag("Maximum number of entries (default 20)", { min: 1, max: 1_000 }),
   },
-  run: usingClient(async (client, { invocation, world }) => {
-    const startIndex = invocation.integer("start", 1, Number.MAX_SAFE_INTEGER) ?? 0;
-    const limit = invocation.integer("limit", 1, 1_000) ?? 20;
+  run: usingClient(async (client, { args, world }) => {
+    const startIndex = args.start ?? 0;
+    const limit = args.limit ?? 20;
     const log = orFail(await client.listLog({ startIndex, limit }));
-    printRows(log.entries, entryPrinting, { invocation, world });
+    printRows(log.entries, entryPrinting, { args, world });
     const { firstAvailableIndex, lastIndex, commitIndex } = log;
     world.err(`log ${firstAvailableIndex}–${lastIndex}, committed up to ${commitIndex}\n`);
   }),

@@ -11,13 +11,13 @@ export const clusterMembers = command({
   summary: "List cluster members with their Raft role and replication lag",
   operation: "Cluster.ListMembers",
   examples: ["nl cluster members", "nl cluster members -o wide"],
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingClient(async (client, { args, world }) => {
     const listed = orFail(await client.listMembers());
     const rows = listed.members.toSorted(
       (a, b) => Number(Boolean(a.owner)) - Number(Boolean(b.owner)),
     );
-    printRows(rows, PRINTING, { invocation, world });
-    const format = outputFormat(invocation);
+    printRows(rows, PRINTING, { args, world });
+    const format = outputFormat(args);
     if (format !== "table" && format !== "wide") return;
     for (const { nodeId, peerId, removedAt } of listed.former) {
       world.err(`  ${nodeId} (peer ${peerId}) left at ${shortTime(removedAt)}\n`);

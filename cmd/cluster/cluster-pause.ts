@@ -1,7 +1,8 @@
 import type { Client } from "../../engine/client/client.ts";
 import { counted, fit } from "../../engine/ui/view/format.ts";
 import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { answered, TIMEOUT_ARG, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
@@ -24,18 +25,18 @@ export const clusterPause = command({
     wait: switchFlag("Wait until nothing runs"),
     timeout: TIMEOUT_ARG,
   },
-  run(invocation, world) {
-    if (invocation.text("timeout") !== null && !invocation.isSet("wait")) {
+  run(args, world) {
+    if (args.timeout !== undefined && !args.wait) {
       throw new UsageError("--timeout limits --wait", "add --wait; a pause does not end by itself");
     }
-    const limit = waitLimit(invocation, world);
-    return withClient({ invocation, world }, async (client) => {
-      const answer = client.pauseCluster(invocation.text("message") ?? "");
+    const limit = waitLimit(args, world);
+    return withClient({ args, world }, async (client) => {
+      const answer = client.pauseCluster(args.message ?? "");
       const state = (await answered(answer, { limit, world })).existed
         ? "already paused"
         : "paused";
       world.err(`the cluster is ${state}; undo: ${programName(world.env)} cluster resume\n`);
-      return invocation.isSet("wait") ? waitUntilIdle(client, limit, world) : 0;
+      return args.wait ? waitUntilIdle(client, limit, world) : 0;
     });
   },
 });

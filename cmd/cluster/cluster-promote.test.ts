@@ -42,7 +42,7 @@ async function promote(lists: Parameters<typeof ListMembersResponse.fromPartial>
   const connectionFlags = ["-a", server.address, "--data", directory];
   const found = await dispatch(tree, [...connectionFlags, "cluster", "promote", "n4"]);
   if (found.kind !== "run") throw new Error("not a command");
-  return found.command.start(found.invocation, world);
+  return found.command.start(found.args, world);
 }
 
 const member = (role: string) => ({ nodeId: "n4", peerId: 4, role, active: true, lag: 5_000 });

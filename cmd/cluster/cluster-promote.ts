@@ -1,6 +1,7 @@
 import type { ListMembersResponse } from "../../engine/client/client.ts";
 import { ok } from "../../engine/lib/result.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { answered, TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
@@ -17,10 +18,10 @@ export const clusterPromote = command({
     timeout: TIMEOUT_ARG,
   },
   positionals: { name: "NODE", min: 1, max: 1 },
-  async run(invocation, world) {
-    const name = invocation.first();
-    const limit = waitLimit(invocation, world);
-    return withClient({ invocation, world }, async (client) => {
+  async run(args, world) {
+    const name = firstArgument(args);
+    const limit = waitLimit(args, world);
+    return withClient({ args, world }, async (client) => {
       const nodeId = await answered(resolveNodeId(client, name).then(ok), { limit, world });
       const { warning } = await answered(client.promoteMember(nodeId), { limit, world });
       if (warning) world.err(`warning: ${cleanLine(warning)}\n`);

@@ -9,8 +9,8 @@ import { type Recovered, recoverNode } from "../../engine/offline/recover-node.t
 import { openStoppedNode } from "../../engine/offline/stopped-node.ts";
 import { readSuperseded } from "../../engine/storage/small-files/recovery-files.ts";
 import { counted } from "../../engine/ui/view/format.ts";
+import type { Args } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
@@ -36,20 +36,20 @@ export const clusterRecover = command({
   run: runRecover,
 });
 
-async function runRecover(invocation: Invocation, world: World): Promise<number> {
-  const directory = stoppedNodeDirectory({ invocation, world });
+async function runRecover(args: Args, world: World): Promise<number> {
+  const directory = stoppedNodeDirectory({ args, world });
   const { node, verdict } = await examined(directory);
   await requireAlone(directory, node);
-  await requireNoLeaderAt(directory, givenAddresses(invocation, world));
+  await requireNoLeaderAt(directory, givenAddresses(args, world));
   requireMajorityLost(directory, node, verdict);
   world.err(consequences(node, verdict));
-  if (!(await isConfirmed(invocation, world, node.self.nodeId))) {
+  if (!(await isConfirmed(args, world, node.self.nodeId))) {
     world.err("nothing was changed\n");
     return EXIT_FAILED;
   }
   const { term, firstIndex, lastIndex } = recover(directory, node);
   if (!isJoined(directory)) await retireSiblings(directory, node, world);
-  const start = asTyped(startHint(directory, { invocation, world }), world.env);
+  const start = asTyped(startHint(directory, { args, world }), world.env);
   world.err(
     `${node.self.nodeId} is now the only voter, from term ${term}; the change is in log ` +
       `entries ${firstIndex} to ${lastIndex}\nstart it, then join new nodes: ${start}\n`,
@@ -155,8 +155,8 @@ function consequences(node: ExaminedNode, verdict: Verdict): string {
   ].join("\n");
 }
 
-async function isConfirmed(invocation: Invocation, world: World, nodeId: string): Promise<boolean> {
-  if (invocation.isSet("yes")) return true;
+async function isConfirmed(args: Args, world: World, nodeId: string): Promise<boolean> {
+  if (args.yes) return true;
   if (!world.inIsTerminal) {
     world.err("pass -y to confirm\n");
     return false;

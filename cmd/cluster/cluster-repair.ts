@@ -6,8 +6,8 @@ import {
   type Verdict,
 } from "../../engine/offline/examine-node.ts";
 import { openStoppedNode } from "../../engine/offline/stopped-node.ts";
-import { command, switchFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, switchFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
@@ -24,32 +24,36 @@ import {
   stoppedNodeDirectory,
 } from "./stopped-node.ts";
 
+const FLAGS = {
+  dir: NODE_DIR_ARG,
+  "dry-run": switchFlag("Check the data without changing it"),
+};
+
+type ClusterRepairArgs = Args<typeof FLAGS>;
+
 export const clusterRepair = command({
   name: "repair",
   summary: "Check a stopped node's data and repair it where possible",
   operation: "local",
   examples: ["nl cluster repair --dir /var/lib/nl/n1 --dry-run"],
-  args: {
-    dir: NODE_DIR_ARG,
-    "dry-run": switchFlag("Check the data without changing it"),
-  },
+  args: FLAGS,
   run: runRepair,
 });
 
-async function runRepair(invocation: Invocation, world: World): Promise<number> {
-  const directory = stoppedNodeDirectory({ invocation, world });
+async function runRepair(args: ClusterRepairArgs, world: World): Promise<number> {
+  const directory = stoppedNodeDirectory({ args, world });
   const settings = await checkSettings(directory);
   const found = examineNode(directory);
   const rows = [...found.files, ...settings];
-  printRows(rows, printing, { invocation, world });
+  printRows(rows, printing, { args, world });
   const isUsable = settings.every(({ state }) => state === "whole");
-  if (found.verdict === "starts-damaged" && isUsable && !invocation.isSet("dry-run")) {
-    await requireNoLeaderAt(directory, givenAddresses(invocation, world));
+  if (found.verdict === "starts-damaged" && isUsable && !args["dry-run"]) {
+    await requireNoLeaderAt(directory, givenAddresses(args, world));
     await repair(directory, found, world);
   }
   world.err(`${isUsable ? CONCLUSIONS[found.verdict] : "the node cannot start: see above"}\n`);
   if (!isUsable || !STARTING.includes(found.verdict)) return EXIT_FAILED;
-  world.err(`next: ${asTyped(startHint(directory, { invocation, world }), world.env)}\n`);
+  world.err(`next: ${asTyped(startHint(directory, { args, world }), world.env)}\n`);
   return 0;
 }
 

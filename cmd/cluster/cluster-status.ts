@@ -18,7 +18,7 @@ export const clusterStatus = command({
 
 async function show(client: Client, context: CommandContext): Promise<void> {
   const status = orFail(await client.getStatus());
-  const format = outputFormat(context.invocation);
+  const format = outputFormat(context.args);
   printRecord(statusRecord(status, format === "wide"), context);
   if (format === "table" || format === "wide") {
     context.world.out("\n");

@@ -53,23 +53,23 @@ async function nl(...words: readonly string[]) {
     interrupted: new AbortController().signal,
   } as unknown as World;
   const connectionFlags = ["-a", cluster.addresses.join(), "--data", directory];
-  const { command, invocation } = await parsed([...connectionFlags, ...words]);
-  return { code: await command.start(invocation, world), ...printed };
+  const { command, args } = await parsed([...connectionFlags, ...words]);
+  return { code: await command.start(args, world), ...printed };
 }
 
 describe("nl cluster", () => {
   test("join prints a command that a new machine can run unchanged", async () => {
     const { code, stdout } = await nl("cluster", "join");
     const [program, ...words] = stdout.trim().split(" ");
-    const { invocation } = await parsed(words);
+    const { args } = await parsed(words);
 
     expect([code, program, words[0]]).toEqual([0, "nl", "agent"]);
-    expect(parseJoinToken(invocation.text("join") ?? "")).toMatchObject({
+    expect(parseJoinToken(String("join" in args && args.join))).toMatchObject({
       caFingerprint: caFingerprint(cluster.authority.certificatePem),
     });
     const { members } = value(await (await cluster.client()).listMembers());
     const addresses = members.map(({ httpAddress }) => httpAddress);
-    expect(invocation.text("addr")?.split(",").sort()).toEqual(addresses.sort());
+    expect(args.addr?.split(",").sort()).toEqual(addresses.sort());
   });
 
   test("members lists roles and the number of tolerated failures", async () => {

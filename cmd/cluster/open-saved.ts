@@ -10,25 +10,26 @@ import {
   readStoreAccess,
   STORE_ACCESS_ARGS,
 } from "../agent/settings/object-store-flags.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, firstArgument, flagNames, givenFlag } from "../cli/args.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { exemptLoopbackFromProxy } from "../cli/process/loopback-proxy.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
-import { decryptionKey } from "./backup-key.ts";
+import { type DECRYPT_ARGS, decryptionKey } from "./backup-key.ts";
 
 type Saved = SavedSnapshot & { readonly backup: Backup | null; readonly backupUrl?: string };
+type SavedArgs = Args<typeof DECRYPT_ARGS & typeof STORE_ACCESS_ARGS>;
 type LocalFile = Pick<Saved, "backupUrl"> & { readonly path: string };
 
 /** Obtains the key for the command's file, and returns the function that reads the file. */
 export async function savedFileReader(
-  invocation: Invocation,
+  args: SavedArgs,
   world: World,
 ): Promise<() => Promise<Saved>> {
-  const name = invocation.first();
-  const { path, ...origin } = await localFile(invocation, world);
+  const name = firstArgument(args);
+  const { path, ...origin } = await localFile(args, world);
   const isBackup = await isEncrypted(path);
-  const key = await decryptionKey(invocation, world);
+  const key = await decryptionKey(args, world);
   if (key === null) {
     if (!isBackup) return async () => ({ ...orFail(await readSnapshotFile(path)), backup: null });
     throw new UsageError(
@@ -49,17 +50,17 @@ export async function savedFileReader(
 }
 
 /** Downloads a backup from object storage to a file that lasts as long as the command. */
-async function localFile(invocation: Invocation, world: World): Promise<LocalFile> {
-  const name = invocation.first();
+async function localFile(args: SavedArgs, world: World): Promise<LocalFile> {
+  const name = firstArgument(args);
   if (!name.startsWith("s3://")) {
-    const flag = Object.keys(STORE_ACCESS_ARGS).find((one) => invocation.isGiven(one));
+    const flag = givenFlag(args, flagNames(STORE_ACCESS_ARGS));
     if (flag === undefined) return { path: name };
     throw new UsageError(`--${flag} requires an s3:// URL instead of a file`);
   }
   const url = readObjectUrl("the URL", name);
-  const settings = await mergeSettings(invocation, world, Object.keys(STORE_ACCESS_ARGS));
+  const settings = await mergeSettings(args, world, Object.keys(STORE_ACCESS_ARGS));
   failOnErrors(settings.errors, world);
-  const access = readStoreAccess(settings.invocation);
+  const access = readStoreAccess(settings.args);
   exemptLoopbackFromProxy(process.env);
   const directory = mkdtempSync(join(tmpdir(), "nl-backup-"));
   process.once("exit", () => rmSync(directory, { recursive: true, force: true }));

@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import type { Client } from "../../engine/client/client.ts";
 import { ok } from "../../engine/lib/result.ts";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import type { NodeFlags } from "./add/messages.ts";
 import { reportOutdatedServers } from "./outdated-servers.ts";
@@ -37,16 +36,12 @@ async function report(servers: readonly Server[], flags?: NodeFlags): Promise<st
   const client = { listNodes: async () => ok({ nodes }), listNodeHosts: async () => ok({ hosts }) };
   const lines: string[] = [];
   const world = { env: {}, err: (line: string) => lines.push(line) } as unknown as World;
-  const invocation = new Invocation({
-    flags: new Map([["addr", "x:1"]]),
-    positionals: [],
-    command: [],
-  });
+  const args = { addr: "x:1", positionals: [], jobCommand: [] };
   const change = {
     isSource: ({ id }: { id: string }) => id === "n1",
     ...(flags && { flags, names: Object.keys(flags) }),
   };
-  await reportOutdatedServers(client as unknown as Client, change, { invocation, world });
+  await reportOutdatedServers(client as unknown as Client, change, { args, world });
   return lines.join("");
 }
 

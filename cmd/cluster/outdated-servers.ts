@@ -16,7 +16,7 @@ import {
   SHARED_SETTINGS,
   sharedName,
 } from "../../engine/model/node/shared-settings.ts";
-import { envVariableName, SETTINGS } from "../agent/settings/settings.ts";
+import { envVariableName, SETTINGS, settingValue } from "../agent/settings/settings.ts";
 import { programName, shellWord } from "../cli/program-name.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { localNodeIds } from "../up/restart-hint.ts";
@@ -131,7 +131,7 @@ function repeatChange(
   { hosts, flags: given }: { readonly hosts: readonly Host[]; readonly flags: NodeFlags },
   context: CommandContext,
 ): readonly string[] {
-  const { invocation, world } = context;
+  const { args, world } = context;
   const flags = Object.fromEntries(
     Object.entries(given).filter(
       ([name]) => sharedName(name) in SHARED_SETTINGS || SETTINGS[name]?.field === "objectStore",
@@ -146,7 +146,7 @@ function repeatChange(
     " ",
   );
   const adds = addCommands(added, { hosts, flags }, context);
-  const isHere = ofUp.some(({ node }) => localNodeIds(invocation, world).includes(node.id));
+  const isHere = ofUp.some(({ node }) => localNodeIds(args, world).includes(node.id));
   return [
     ...(isHere
       ? advice([...ofUp, ...added], [...adds, up])
@@ -206,10 +206,10 @@ const namesOf = (outdated: readonly Outdated[]): readonly string[] => [
   ...new Set(outdated.flatMap(({ names }) => names)),
 ];
 
-const typedFlags = (names: readonly string[], { invocation }: CommandContext): readonly string[] =>
+const typedFlags = (names: readonly string[], { args }: CommandContext): readonly string[] =>
   names.flatMap((name) => {
-    const value = invocation.text(name);
-    return value === null ? [] : flagWords({ [name]: value });
+    const value = settingValue(args, name);
+    return typeof value === "string" ? flagWords({ [name]: value }) : [];
   });
 
 const flagWords = (flags: NodeFlags): readonly string[] =>

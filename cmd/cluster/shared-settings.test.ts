@@ -18,7 +18,6 @@ import { createCertificates } from "../../engine/notifications/testing/mail-serv
 import { nodeSettings } from "../agent/settings/node-settings.ts";
 import { runningSettings } from "../agent/settings/running-settings.ts";
 import { SETTINGS } from "../agent/settings/settings.ts";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { HostNode } from "./add/host-node.ts";
 import { storeSettings } from "./add/inherit-settings.ts";
@@ -70,12 +69,7 @@ async function newRecipient(): Promise<string> {
   return identityToRecipient(await generateIdentity());
 }
 
-async function running(flags: NodeFlags, env: World["env"] = {}) {
-  const typed = new Invocation({
-    flags: new Map(Object.entries(flags)),
-    positionals: [],
-    command: [],
-  });
+async function running(typed: NodeFlags, env: World["env"] = {}) {
   const world = { env } as World;
   return runningSettings(typed, world, await nodeSettings(typed, world));
 }

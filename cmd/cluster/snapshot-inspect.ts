@@ -18,11 +18,11 @@ export const snapshotInspect = command({
   ],
   args: { ...DECRYPT_ARGS, ...STORE_ACCESS_ARGS },
   positionals: { name: "FILE", min: 1, max: 1 },
-  run: async (invocation, world) => {
-    const read = await savedFileReader(invocation, world);
+  run: async (args, world) => {
+    const read = await savedFileReader(args, world);
     const { backup, ...saved } = await read();
     if (backup !== null) orFail(await backup.readUploads());
-    printRecord(snapshotRecord(saved, backup?.manifest ?? null), { invocation, world });
+    printRecord(snapshotRecord(saved, backup?.manifest ?? null), { args, world });
   },
 });
 

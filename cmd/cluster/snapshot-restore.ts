@@ -9,8 +9,8 @@ import { counted } from "../../engine/ui/view/format.ts";
 import { certificateUser } from "../access/user-name.ts";
 import { HTTP_OFFSET, reachable } from "../agent/settings/listen-addresses.ts";
 import { STORE_ACCESS_ARGS } from "../agent/settings/object-store-flags.ts";
-import { command, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, firstArgument, listFlag, requiredValue, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -23,6 +23,24 @@ import { addressNote, oldAddress, serverHosts } from "./old-address.ts";
 import { savedFileReader } from "./open-saved.ts";
 import { restoreFiles, restoreText } from "./restore-report.ts";
 
+const FLAGS = {
+  dir: valueFlag("DIR", "Directory for the new cluster; must be new or empty"),
+  nodes: valueFlag("1|3|5", "Number of nodes on this machine (default 3)"),
+  "port-base": valueFlag(
+    "PORT",
+    "First gRPC port (default 7171, or that of the old --listen address)",
+  ),
+  ...DECRYPT_ARGS,
+  ...STORE_ACCESS_ARGS,
+  "ca-key": valueFlag(
+    "FILE",
+    "CA key of the old cluster (certs/ca-key.pem), for the secrets of a plain snapshot",
+  ),
+  node: listFlag("ID=HOST:PORT", "Node on a separate machine; its web port is PORT + 10"),
+};
+
+type SnapshotRestoreArgs = Args<typeof FLAGS>;
+
 export const snapshotRestore = command({
   name: "restore",
   summary: "Restore a snapshot or a complete backup into a new cluster",
@@ -33,34 +51,19 @@ export const snapshotRestore = command({
     "nl snapshot restore monday.snap --dir /srv/nl",
     "nl snapshot restore monday.snap --dir out --node n1=10.0.0.1:7171 --node n2=10.0.0.2:7171",
   ],
-  args: {
-    dir: valueFlag("DIR", "Directory for the new cluster; must be new or empty"),
-    nodes: valueFlag("1|3|5", "Number of nodes on this machine (default 3)"),
-    "port-base": valueFlag(
-      "PORT",
-      "First gRPC port (default 7171, or that of the old --listen address)",
-    ),
-    ...DECRYPT_ARGS,
-    ...STORE_ACCESS_ARGS,
-    "ca-key": valueFlag(
-      "FILE",
-      "CA key of the old cluster (certs/ca-key.pem), for the secrets of a plain snapshot",
-    ),
-    node: valueFlag("ID=HOST:PORT", "Node on a separate machine; its web port is PORT + 10"),
-  },
-  repeat: ["node"],
+  args: FLAGS,
   positionals: { name: "FILE", min: 1, max: 1 },
   run: runRestore,
 });
 
-async function runRestore(invocation: Invocation, world: World): Promise<void> {
-  const root = resolve(invocation.required("dir", "specify a directory for the new cluster"));
-  const nodes = readNodeFlags(invocation);
+async function runRestore(args: SnapshotRestoreArgs, world: World): Promise<void> {
+  const root = resolve(requiredValue("dir", args.dir, "specify a directory for the new cluster"));
+  const nodes = readNodeFlags(args);
   checkNewDirectory(root);
-  const keyFile = invocation.text("ca-key");
-  const caKeyPem = keyFile === null ? null : decodeText(readFileSync(keyFile));
-  const file = invocation.first();
-  const reader = await savedFileReader(invocation, world);
+  const keyFile = args["ca-key"];
+  const caKeyPem = keyFile === undefined ? null : decodeText(readFileSync(keyFile));
+  const file = firstArgument(args);
+  const reader = await savedFileReader(args, world);
   const steps = new Steps(world);
   const read = await steps.step(
     `checking ${file}`,
@@ -89,7 +92,7 @@ async function runRestore(invocation: Invocation, world: World): Promise<void> {
     return restoreFiles(restored, nodeIds);
   };
   const saved = { ...read, caKeyPem, onRestored };
-  if (nodes === null) await restoreHere({ root, invocation, saved, steps, world });
+  if (nodes === null) await restoreHere({ root, args, saved, steps, world });
   else {
     const [name, user] = [saved.state.clusterName, certificateUser(world.env)];
     orFail(await createCluster({ directory: root, name, nodes, saved, user }));
@@ -100,11 +103,11 @@ async function runRestore(invocation: Invocation, world: World): Promise<void> {
 type RestoredNode = NewCluster["nodes"][number];
 
 /** Returns null for a cluster on this machine. */
-function readNodeFlags(invocation: Invocation): readonly RestoredNode[] | null {
-  const given = invocation.list("node");
-  nodeCount(invocation);
+function readNodeFlags(args: SnapshotRestoreArgs): readonly RestoredNode[] | null {
+  const given = args.node ?? [];
+  nodeCount(args);
   if (given.length === 0) return null;
-  if (invocation.isGiven("nodes") || invocation.isGiven("port-base")) {
+  if (args.nodes !== undefined || args["port-base"] !== undefined) {
     throw new UsageError("--node cannot be used with --nodes or --port-base");
   }
   const nodes = given.map(parseNode);
@@ -140,7 +143,7 @@ function parseNode(text: string): RestoredNode {
 
 async function restoreHere(options: {
   readonly root: string;
-  readonly invocation: Invocation;
+  readonly args: SnapshotRestoreArgs;
   readonly saved: RestoreSource;
   readonly steps: Steps;
   readonly world: World;
@@ -149,11 +152,11 @@ async function restoreHere(options: {
   const old = await oldAddress(saved.state.nodes.values());
   const cluster = await createLocalCluster({
     ...options,
-    count: nodeCount(options.invocation),
+    count: nodeCount(options.args),
     ...(old?.isOwn && { preferredPort: old.port }),
   });
   if (old?.isOwn) rememberChoices(root, cluster, { host: old.host, hasMoved: true });
-  if (old === null && options.invocation.isGiven("port-base")) return;
+  if (old === null && options.args["port-base"] !== undefined) return;
   const note = addressNote(old, cluster.nodes[0]?.rpcPort ?? 0, programName(world.env));
   world.err(`${cleanLine(note)}\n`);
 }

@@ -8,6 +8,7 @@ import { decodeText } from "../../engine/lib/text/decode-text.ts";
 import type { ErrorCode, NlError } from "../../engine/model/error-code.ts";
 import { isDivergedWarning } from "../../engine/model/node/node-warnings.ts";
 import { counted } from "../../engine/ui/view/format.ts";
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -22,10 +23,10 @@ export const snapshotResume = command({
   operation: "Jobs.ReleaseJob",
   examples: ["nl snapshot resume /srv/nl/resume.json --data /srv/nl"],
   positionals: { name: "FILE", min: 1, max: 1 },
-  run: (invocation, world) => {
-    const path = invocation.first();
+  run: (args, world) => {
+    const path = firstArgument(args);
     const work = readResumeFile(path);
-    return withClient({ invocation, world }, async (client) => {
+    return withClient({ args, world }, async (client) => {
       const status = orFail(await client.getStatus());
       requireRestored(status, work);
       for (const warning of status.warnings.filter(isDivergedWarning)) {

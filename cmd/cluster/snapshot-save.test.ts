@@ -1,13 +1,12 @@
 import { expect, test } from "bun:test";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { snapshotSave } from "./snapshot-save.ts";
 
 test("--force replaces only regular files, never a device", async () => {
-  const flags = new Map([["force", true]]);
-  const invocation = new Invocation({ flags, positionals: ["/dev/null"], command: [] });
+  const flags = { force: true };
+  const args = { ...flags, positionals: ["/dev/null"], jobCommand: [] };
 
-  const saving = snapshotSave.start(invocation, {
+  const saving = snapshotSave.start(args, {
     env: { NL_DATA_DIR: "/none" },
   } as unknown as World);
 

@@ -12,7 +12,8 @@ import { SNAPSHOT_LACKS_SECRETS } from "../../engine/model/wire/plain-snapshot.t
 import { createEncrypter, writeBackupFile } from "../../engine/offline/backup-file.ts";
 import { writeSnapshotFile } from "../../engine/offline/snapshot-file.ts";
 import { counted } from "../../engine/ui/view/format.ts";
-import { command, switchFlag } from "../cli/command.ts";
+import { firstArgument, flagNames, givenFlag, switchFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
@@ -36,19 +37,18 @@ export const snapshotSave = command({
     ...ENCRYPT_ARGS,
     "no-secrets": switchFlag("Save a plain snapshot, although a restore from it lacks the secrets"),
   },
-  repeat: ["recipient"],
   positionals: { name: "FILE", min: 1, max: 1 },
-  run: async (invocation, world) => {
-    const name = invocation.first();
-    const mayReplace = invocation.isSet("force");
+  run: async (args, world) => {
+    const name = firstArgument(args);
+    const mayReplace = args.force === true;
     checkTarget(name, mayReplace, world);
-    const noSecrets = invocation.isSet("no-secrets");
-    const keyFlag = Object.keys(ENCRYPT_ARGS).find((flag) => invocation.isGiven(flag));
+    const noSecrets = args["no-secrets"] === true;
+    const keyFlag = givenFlag(args, flagNames(ENCRYPT_ARGS));
     if (noSecrets && keyFlag !== undefined)
       throw new UsageError(`--no-secrets cannot be used with --${keyFlag}`, "choose one of them");
-    const key = await encryptionKey(invocation, world);
+    const key = await encryptionKey(args, world);
     const encrypter = key === null ? null : orFail(await createEncrypter(key));
-    return withClient({ invocation, world }, (client) => {
+    return withClient({ args, world }, (client) => {
       const saveTo = (path: string): Promise<number> => {
         const saving = { client, path, name, mayReplace, world };
         return encrypter === null ? save(saving, noSecrets) : saveBackup(saving, encrypter);

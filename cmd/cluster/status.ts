@@ -41,18 +41,18 @@ export const status = command({
   examples: ["nl status", "nl status -o json", "nl status 01j9xk5a", "nl status nightly"],
   args: DATE_ARGS,
   positionals: { name: "ID", min: 0, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    if (isNamed(invocation)) return printStatusWord(client, { invocation, world });
-    const format = outputFormat(invocation);
+  run: usingClient(async (client, { args, world }) => {
+    if (isNamed(args)) return printStatusWord(client, { args, world });
+    const format = outputFormat(args);
     const [answer, listed] = await Promise.all([client.getStatus(), client.probeNodes()]);
     const found = orFail(answer);
-    saveMembers(memberCache(invocation, world), found);
+    saveMembers(memberCache(args, world), found);
     const all = listed.ok ? listed.value.nodes : [];
     const nodes = withoutPersonal(all);
     const isProbed = listed.ok && listed.value.probed === true;
-    const here = localNodeIds(invocation, world);
-    const isLocal = !addressesNamed(invocation, world);
-    const root = dataRoot(invocation.text("data"), world.env);
+    const here = localNodeIds(args, world);
+    const isLocal = !addressesNamed(args, world);
+    const root = dataRoot(args.data, world.env);
     const ended = isLocal ? endedNodes(root) : [];
     const { up, down } = nodesUp({ found, nodes, ended, here, isProbed });
     const isHealthy = found.leaderId !== "" && down.length === 0;
@@ -84,12 +84,12 @@ export const status = command({
           ...(found.pause ? [["state", pauseText(found.pause, world.now())] as const] : []),
           ...storeFields(found, world.now()),
           ...where,
-          ...bootFields({ invocation, world }),
+          ...bootFields({ args, world }),
         ],
         data: found,
         name: found.clusterName,
       },
-      { invocation, world },
+      { args, world },
     );
     if (isForPeople(format)) printNextStep({ found, down, here, world });
     return isHealthy ? 0 : EXIT_FAILED;

@@ -12,7 +12,12 @@ import { shellWord } from "../cli/program-name.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { rejectNodeElsewhere } from "../data-root/other-machine.ts";
 import { livingProcess } from "../data-root/process-file.ts";
-import { machineNodes, machineServers, onlyNode } from "../nodes/machine-nodes.ts";
+import {
+  machineNodes,
+  machineServers,
+  type NodeDirArgs,
+  onlyNode,
+} from "../nodes/machine-nodes.ts";
 
 /** Shared checks of the commands that work on the directory of a stopped node. */
 
@@ -27,8 +32,8 @@ export type MemberAnswer = OtherMember & {
 };
 
 /** The directory of the server on this machine, which must be stopped. */
-export function stoppedNodeDirectory(context: CommandContext): string {
-  const isNamed = context.invocation.isGiven("dir");
+export function stoppedNodeDirectory(context: CommandContext<NodeDirArgs>): string {
+  const isNamed = context.args.dir !== undefined;
   const { directory } = onlyNode(isNamed ? machineNodes(context) : machineServers(context));
   requireStopped(directory);
   return directory;

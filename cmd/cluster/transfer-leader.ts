@@ -1,5 +1,6 @@
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -14,11 +15,8 @@ export const transferLeader = command({
     to: valueFlag("NODE", "The same as the argument (default: the most up-to-date server)"),
   },
   positionals: { name: "NODE", min: 0, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    const [named = "", other = named] = [
-      ...invocation.positionals,
-      invocation.text("to") ?? [],
-    ].flat();
+  run: usingClient(async (client, { args, world }) => {
+    const [named = "", other = named] = [...args.positionals, args.to ?? []].flat();
     if (other !== named) throw new UsageError(`the target is given twice: ${named} and ${other}`);
     const target = await resolveNodeId(client, named);
     const { leaderId, term, warning } = orFail(await client.transferLeader(target));

@@ -7,8 +7,8 @@ import type { PoolEvents } from "../../engine/client/node-pool.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { decodeText } from "../../engine/lib/text/decode-text.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
+import type { ConnectionArgs } from "../cli/args.ts";
 import { parseAddresses } from "../cli/input/address-flag.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import {
@@ -38,39 +38,39 @@ type Credentials = { readonly ca: string; readonly cert: string; readonly key: s
 
 /** A client for the cluster that the command line specifies, or else the local one. */
 export async function openClient(
-  invocation: Invocation,
+  args: ConnectionArgs,
   world: World,
   onDelay = (why: NlError) => world.err(`nl: ${cleanLine(why.message)}; still trying\n`),
 ): Promise<Client> {
-  const root = dataRoot(invocation.text("data"), world.env);
-  const timeout = await requestTimeout(invocation);
-  const paths = credentialPaths(invocation, world, root);
+  const root = dataRoot(args.data, world.env);
+  const timeout = await requestTimeout(args);
+  const paths = credentialPaths(args, world, root);
   const token = world.env["NL_TOKEN"]?.trim() ?? "";
-  if (token !== "" && !hasCertificate(invocation, world, paths)) {
+  if (token !== "" && !hasCertificate(args, world, paths)) {
     const { logInWithToken } = await import("./token-login.ts");
-    const servers = { given: givenAddresses(invocation, world), urls: world.env["NL_URL"] ?? "" };
+    const servers = { given: givenAddresses(args, world), urls: world.env["NL_URL"] ?? "" };
     const login = await logInWithToken(token, servers);
     const { connect } = await import("../../engine/client/grpc-client.ts");
     return connect({ ...login, requestTimeoutMillis: timeout, onDelay });
   }
-  if (addressesNamed(invocation, world)) {
-    return connectWith(knownAddresses(invocation, world), paths, { timeout, onDelay });
+  if (addressesNamed(args, world)) {
+    return connectWith(knownAddresses(args, world), paths, { timeout, onDelay });
   }
   if (orFail(readClusterFile(root)) === null && readRemote(root, world.now()) === null)
-    await rejectWithoutLogin(invocation, world);
+    await rejectWithoutLogin(args, world);
   const addresses = leaderFirst(root, localAddresses(root, world.now()));
   const onLeader = (leader: string) => rememberLeader(root, leader);
   return connectWith(addresses, paths, { timeout, onDelay, onLeader });
 }
 
 /** A certificate that the user has named counts even if it is missing, so that its error is seen. */
-const hasCertificate = (invocation: Invocation, { env }: World, { cert }: Credentials): boolean =>
-  invocation.isGiven("cert") || Boolean(env["NL_CERT"]) || existsSync(cert);
+const hasCertificate = (args: ConnectionArgs, { env }: World, { cert }: Credentials): boolean =>
+  args.cert !== undefined || Boolean(env["NL_CERT"]) || existsSync(cert);
 
 /** On the machine of a node that has joined, `nl up` would create a second cluster. */
-async function rejectWithoutLogin(invocation: Invocation, world: World): Promise<void> {
+async function rejectWithoutLogin(args: ConnectionArgs, world: World): Promise<void> {
   const { joinedNodes } = await import("../nodes/machine-nodes.ts");
-  const [node] = joinedNodes({ invocation, world });
+  const [node] = joinedNodes({ args, world });
   if (node === undefined) return;
   const [state, next] = node.isRunning
     ? ["running", "check it: nl doctor; stop it: nl node stop"]
@@ -87,33 +87,32 @@ async function rejectWithoutLogin(invocation: Invocation, world: World): Promise
 }
 
 /** Every address that a command would try. Throws if it has no cluster. */
-export function knownAddresses(invocation: Invocation, world: World): readonly string[] {
-  const given = givenAddresses(invocation, world);
-  if (given.length === 0)
-    return localAddresses(dataRoot(invocation.text("data"), world.env), world.now());
-  const cache = memberCache(invocation, world);
+export function knownAddresses(args: ConnectionArgs, world: World): readonly string[] {
+  const given = givenAddresses(args, world);
+  if (given.length === 0) return localAddresses(dataRoot(args.data, world.env), world.now());
+  const cache = memberCache(args, world);
   return cache === null ? given : withLearned(cache, given);
 }
 
 /** Null for `--addr` and NL_ADDR, which mean exactly the nodes that they name. */
-export function memberCache(invocation: Invocation, world: World): MemberCache | null {
-  const given = givenAddresses(invocation, world);
-  if (given.length === 0) return directoryCache(dataRoot(invocation.text("data"), world.env));
-  return hasContextAddresses(invocation) ? contextCache(given, world.env) : null;
+export function memberCache(args: ConnectionArgs, world: World): MemberCache | null {
+  const given = givenAddresses(args, world);
+  if (given.length === 0) return directoryCache(dataRoot(args.data, world.env));
+  return hasContextAddresses(args) ? contextCache(given, world.env) : null;
 }
 
 /** Whether the command line or the environment specifies a cluster instead of the local one. */
-export const addressesNamed = (invocation: Invocation, world: World): boolean =>
-  namedAddresses(invocation, world) !== "";
+export const addressesNamed = (args: ConnectionArgs, world: World): boolean =>
+  namedAddresses(args, world) !== "";
 
 /** Node addresses from the command line or the environment; empty if there are none. */
-export function givenAddresses(invocation: Invocation, world: World): readonly string[] {
-  const given = namedAddresses(invocation, world);
+export function givenAddresses(args: ConnectionArgs, world: World): readonly string[] {
+  const given = namedAddresses(args, world);
   return given === "" ? [] : parseAddresses(given);
 }
 
-const namedAddresses = (invocation: Invocation, world: World): string =>
-  invocation.text("addr") ?? world.env["NL_ADDR"] ?? "";
+const namedAddresses = (args: ConnectionArgs, world: World): string =>
+  args.addr ?? world.env["NL_ADDR"] ?? "";
 
 /** A client for these addresses with the certificate files of a directory. */
 export const connectTo = (
@@ -191,12 +190,12 @@ const pathsIn = (directory: string): Credentials => ({
   key: join(directory, "client-key.pem"),
 });
 
-export function credentialPaths(invocation: Invocation, world: World, root: string): Credentials {
+export function credentialPaths(args: ConnectionArgs, world: World, root: string): Credentials {
   const local = pathsIn(credentialDirectory(root));
   return {
-    ca: invocation.text("ca-cert") ?? world.env["NL_CA"] ?? local.ca,
-    cert: invocation.text("cert") ?? world.env["NL_CERT"] ?? local.cert,
-    key: invocation.text("key") ?? world.env["NL_KEY"] ?? local.key,
+    ca: args["ca-cert"] ?? world.env["NL_CA"] ?? local.ca,
+    cert: args.cert ?? world.env["NL_CERT"] ?? local.cert,
+    key: args.key ?? world.env["NL_KEY"] ?? local.key,
   };
 }
 
@@ -213,9 +212,9 @@ export async function readPem(path: string): Promise<string> {
   }
 }
 
-export async function requestTimeout(invocation: Invocation): Promise<number> {
-  const text = invocation.text("request-timeout");
-  if (text === null) return REQUEST_TIMEOUT_MILLIS;
+export async function requestTimeout(args: ConnectionArgs): Promise<number> {
+  const text = args["request-timeout"];
+  if (text === undefined) return REQUEST_TIMEOUT_MILLIS;
   const { durationFlag } = await import("../cli/input/duration-flag.ts");
   return durationFlag("request-timeout", text);
 }

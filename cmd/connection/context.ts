@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -23,9 +24,9 @@ export const contextLs = command({
   operation: "local",
   examples: ["nl context ls"],
   ignoresContext: true,
-  async run(invocation, world) {
+  async run(args, world) {
     const { contexts } = readContexts(world.env);
-    const current = contextName(invocation, world.env);
+    const current = contextName(args, world.env);
     const rows = Object.entries(contexts).map(([name, context]) => ({
       name,
       current: name === current,
@@ -40,7 +41,7 @@ export const contextLs = command({
       { title: "CERTIFICATE", value: (row: Row) => forPeople(row.cert, world.env), isWide: true },
     ];
     type Row = (typeof rows)[number];
-    printRows(rows, { columns, name: (row) => row.name }, { invocation, world });
+    printRows(rows, { columns, name: (row) => row.name }, { args, world });
   },
 });
 
@@ -50,9 +51,9 @@ export const contextCurrent = command({
   operation: "local",
   examples: ["nl context current"],
   ignoresContext: true,
-  async run(invocation, world) {
+  async run(args, world) {
     try {
-      const name = contextName(invocation, world.env);
+      const name = contextName(args, world.env);
       if (name !== "") world.out(`${name}\n`);
     } catch {
       // Keep file errors out of the shell prompt: the next command reports them.
@@ -67,8 +68,8 @@ export const contextUse = command({
   examples: ["nl context use prod", "nl context use -"],
   positionals: ONE,
   ignoresContext: true,
-  async run(invocation, world) {
-    const name = invocation.first();
+  async run(args, world) {
+    const name = firstArgument(args);
     await changeContexts(world, (known) => {
       if (name !== "-" && !Object.hasOwn(known.contexts, name)) throw unknownContext(name);
       return { ...known, current: name === "-" ? "" : name };
@@ -88,14 +89,14 @@ export const contextAdd = command({
   ],
   positionals: ONE,
   ignoresContext: true,
-  async run(invocation, world) {
-    const name = invocation.first();
+  async run(args, world) {
+    const name = firstArgument(args);
     if (!/^[\w][\w.-]{0,62}$/.test(name)) {
       throw new UsageError(`"${name}" is not a valid context name`, "letters, digits, . _ and -");
     }
-    const root = dataRoot(invocation.text("data"), world.env);
-    const addresses = givenAddresses(invocation, world);
-    const paths = credentialPaths(invocation, world, root);
+    const root = dataRoot(args.data, world.env);
+    const addresses = givenAddresses(args, world);
+    const paths = credentialPaths(args, world, root);
     const [ca, cert, key] = [resolve(paths.ca), resolve(paths.cert), resolve(paths.key)];
     const isRemote = addresses.length > 0;
     if (isRemote) for (const file of [ca, cert, key]) await readPem(file);
@@ -123,8 +124,8 @@ export const contextRm = command({
   examples: ["nl context rm prod"],
   positionals: ONE,
   ignoresContext: true,
-  async run(invocation, world) {
-    const name = invocation.first();
+  async run(args, world) {
+    const name = firstArgument(args);
     await changeContexts(world, ({ current, contexts, ...rest }) => {
       if (!Object.hasOwn(contexts, name)) throw unknownContext(name);
       const { [name]: _removed, ...others } = contexts;

@@ -35,7 +35,7 @@ async function nl(line: string, env: World["env"] = {}): Promise<string> {
   const found = await dispatch(tree, line.split(" "));
   if (found.kind !== "run") throw new Error("no command");
   printed = "";
-  await found.command.start(found.invocation, fakeWorld(env));
+  await found.command.start(found.args, fakeWorld(env));
   return printed;
 }
 
@@ -44,9 +44,9 @@ async function target(line = "ps", env: World["env"] = {}) {
   const found = await dispatch(tree, line.split(" "));
   if (found.kind !== "run") throw new Error("no command");
   const world = fakeWorld(env);
-  const invocation = inContext(found.invocation, world.env);
-  const { cert } = credentialPaths(invocation, world, "/local");
-  return { at: givenAddresses(invocation, world).join(), data: invocation.text("data"), cert };
+  const args = inContext(found.args, world.env);
+  const { cert } = credentialPaths(args, world, "/local");
+  return { at: givenAddresses(args, world).join(), data: args.data ?? null, cert };
 }
 
 const certificate = (): string =>

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { tryParseJson } from "../../engine/lib/text/try-parse-json.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../engine/storage/small-files/try-read-file.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import type { ConnectionArgs } from "../cli/args.ts";
 import { type NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { withRootLock } from "../data-root/root-lock.ts";
@@ -22,42 +22,41 @@ export type Contexts = {
 
 const NONE: Contexts = { format: 1, current: "", contexts: {} };
 
-/** Marks an invocation. No command has such a flag. */
-const CONTEXT_ADDRESSES = "addr of the context";
-
 type Env = World["env"];
 
-/** Adds the context's flags to the invocation. Explicit flags take precedence. */
-export function inContext(invocation: Invocation, env: Env): Invocation {
-  const name = contextName(invocation, env);
-  if (name === "") return invocation;
+/** Adds the context's flags. Explicit flags take precedence. */
+export function inContext<A extends ConnectionArgs>(args: A, env: Env): A {
+  const name = contextName(args, env);
+  if (name === "") return args;
   const { contexts } = readContexts(env);
   const context = Object.hasOwn(contexts, name) ? contexts[name] : undefined;
   if (context === undefined) throw unknownContext(name);
-  return withContext(invocation, context, env);
+  return withContext(args, context, env);
 }
 
-export function withContext(invocation: Invocation, context: Context, env: Env): Invocation {
+export function withContext<A extends ConnectionArgs>(args: A, context: Context, env: Env): A {
   // NL_ADDR refers to another cluster, so it is masked.
   const flags = Object.entries({ ...(env["NL_ADDR"] ? { addr: "" } : {}), ...context });
-  const added = new Map(flags.filter(([flag]) => !invocation.isGiven(flag)));
-  return invocation.with(added.set(CONTEXT_ADDRESSES, added.get("addr") ?? ""));
+  const added: Context = Object.fromEntries(
+    flags.filter(([flag]) => args[flag as keyof Context] === undefined),
+  );
+  return { ...args, ...added, contextAddresses: added.addr ?? "" };
 }
 
 /** Whether `--addr` has the value of a context, and was not typed. */
-export function hasContextAddresses(invocation: Invocation): boolean {
-  const addresses = invocation.text("addr") ?? "";
-  return addresses !== "" && addresses === invocation.text(CONTEXT_ADDRESSES);
+export function hasContextAddresses(args: ConnectionArgs): boolean {
+  const addresses = args.addr ?? "";
+  return addresses !== "" && addresses === args.contextAddresses;
 }
 
 /**
  * An explicit address or directory overrides the current context, but not `--context` or
  * NL_CONTEXT.
  */
-export function contextName(invocation: Invocation, env: Env): string {
-  const named = invocation.text("context") ?? env["NL_CONTEXT"] ?? "";
+export function contextName(args: ConnectionArgs, env: Env): string {
+  const named = args.context ?? env["NL_CONTEXT"] ?? "";
   if (named !== "") return named;
-  const isNamed = invocation.isGiven("addr") || invocation.isGiven("data");
+  const isNamed = args.addr !== undefined || args.data !== undefined;
   return isNamed || env["NL_ADDR"] || env["NL_DATA_DIR"] ? "" : readContexts(env).current;
 }
 

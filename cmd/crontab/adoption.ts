@@ -36,7 +36,7 @@ export type Adoption = {
 
 /** A crontab belongs to one machine, and several machines may share a home directory. */
 export const adoptionDirectory = ({ HOME, XDG_DATA_HOME }: World["env"]): string =>
-  join(dirname(dataRoot(null, { HOME, XDG_DATA_HOME })), "crontab", hostname());
+  join(dirname(dataRoot(undefined, { HOME, XDG_DATA_HOME })), "crontab", hostname());
 
 /** Every schedule of this project that has no line is removed, so two crontabs must never share it. */
 export function crontabProject(): string {

@@ -1,4 +1,5 @@
 import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { readCronLines } from "../up/at-boot/cron-line.ts";
@@ -19,8 +20,8 @@ export const check = command({
   hidden: true,
   ignoresContext: true,
   positionals: { name: "SCHEDULE", min: 1, max: 1 },
-  async run(invocation, world): Promise<number> {
-    const name = invocation.first();
+  async run(args, world): Promise<number> {
+    const name = firstArgument(args);
     const directory = adoptionDirectory(world.env);
     const adoption = readAdoption(directory);
     if (adoption === null) {
@@ -36,7 +37,7 @@ export const check = command({
     const line = matchLines(lines, adoption.lines).get(name);
     const isResting = line === undefined && commentedPrefixes(text.value).includes(applied.prefix);
     if (!isResting && hasSyncStopped(directory, world.now())) {
-      await raiseAlarm(adoption.cluster, text.value, { invocation, world });
+      await raiseAlarm(adoption.cluster, text.value, { args, world });
     }
     if (line === undefined || line.mayRunInCron) return EXIT_SKIP;
     if (!isEdited(line, applied) || isRecent(directory, "synced", world.now())) return 0;

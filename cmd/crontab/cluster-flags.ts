@@ -1,7 +1,7 @@
 import { realpathSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { EXECUTABLE_PATH } from "../../engine/task-host/executable.ts";
-import { Invocation } from "../cli/invocation.ts";
+import { type Args, type ConnectionArgs, flagNames, isAnyGiven } from "../cli/args.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { selfCommand } from "../cli/process/self-command.ts";
 import { shellWord } from "../cli/program-name.ts";
@@ -23,19 +23,22 @@ const VARIABLES = {
 /** With these, nl finds its files. */
 const DIRECTORIES = ["HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_CACHE_HOME"];
 
-/** `invocation` is as it was typed, without the flags of a context. */
-export function clusterFlags({ invocation, world: { env } }: CommandContext): ClusterFlags {
-  const context = contextName(invocation, env);
-  const selected = inContext(invocation, env);
-  const isOfContext = (flag: string): boolean =>
-    selected.isGiven(flag) && !invocation.isGiven(flag);
-  const given = Object.entries(VARIABLES).flatMap(([flag, variable]) => {
-    const value = isOfContext(flag) ? "" : (invocation.text(flag) ?? env[variable]);
+/** `args` are as they were typed, without the flags of a context. */
+export function clusterFlags({
+  args,
+  world: { env },
+}: CommandContext<ConnectionArgs>): ClusterFlags {
+  const context = contextName(args, env);
+  const selected = inContext(args, env);
+  const isOfContext = (flag: keyof ConnectionArgs): boolean =>
+    selected[flag] !== undefined && args[flag] === undefined;
+  const given = flagNames(VARIABLES).flatMap((flag) => {
+    const value = isOfContext(flag) ? "" : (args[flag] ?? env[VARIABLES[flag]]);
     return value ? [[flag, flag === "addr" ? value : resolve(value)]] : [];
   });
   return {
     ...(context !== "" && { context }),
-    ...(!isOfContext("data") && { data: dataRoot(invocation.text("data"), env) }),
+    ...(!isOfContext("data") && { data: dataRoot(args.data, env) }),
     ...Object.fromEntries(given),
   };
 }
@@ -43,8 +46,7 @@ export function clusterFlags({ invocation, world: { env } }: CommandContext): Cl
 export const flagWords = (flags: ClusterFlags): readonly string[] =>
   Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
 
-export const namesCluster = (invocation: Invocation): boolean =>
-  ["context", "addr", "data"].some((flag) => invocation.isGiven(flag));
+export const namesCluster = (args: Args): boolean => isAnyGiven(args, ["context", "addr", "data"]);
 
 /** The schedules of a second cluster would run the same lines again. */
 export function requireSameCluster(saved: ClusterFlags, given: ClusterFlags): void {
@@ -56,13 +58,12 @@ export function requireSameCluster(saved: ClusterFlags, given: ClusterFlags): vo
 /** Connects exactly as the line in the crontab will, so that a success here holds there too. */
 export function asInCron(
   flags: ClusterFlags,
-  { invocation, world }: CommandContext,
-): CommandContext {
+  { args, world }: CommandContext<ConnectionArgs>,
+): CommandContext<ConnectionArgs> {
   const env = directoriesIn(world.env);
-  const timeout = invocation.text("request-timeout") ?? "20s";
-  const all = new Map(Object.entries({ ...flags, "request-timeout": timeout }));
-  const own = new Invocation({ flags: all, positionals: [], command: [] });
-  return { invocation: inContext(own, env), world: { ...world, env } };
+  const timeout = args["request-timeout"] ?? "20s";
+  const own = { ...flags, "request-timeout": timeout };
+  return { args: inContext(own, env), world: { ...world, env } };
 }
 
 /** Has the programs that nl's own lines and scripts run. */

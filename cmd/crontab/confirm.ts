@@ -25,8 +25,8 @@ export function listLines(title: string, rows: readonly ListedLine[], world: Wor
 }
 
 /** Throws unless the user agrees. */
-export async function confirm({ invocation, world }: CommandContext): Promise<void> {
-  if (invocation.isSet("yes")) return;
+export async function confirm({ args, world }: CommandContext): Promise<void> {
+  if (args.yes) return;
   if (!world.inIsTerminal) {
     throw new UsageError("this changes your crontab, and needs your confirmation", "add --yes");
   }

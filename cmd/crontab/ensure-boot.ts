@@ -1,6 +1,5 @@
 import { dirname } from "node:path";
 import { withoutSettings } from "../agent/settings/settings.ts";
-import { Invocation } from "../cli/invocation.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { readInstallation } from "../cluster/add/installation.ts";
@@ -27,7 +26,7 @@ export async function ensureBoot(
   const { world } = context;
   // A data directory that is named hides the nodes outside it.
   const everywhere = {
-    invocation: context.invocation.without("data"),
+    args: { ...context.args, data: undefined },
     world: { ...world, env: { ...world.env, NL_DATA_DIR: "" } },
   };
   const node = [...machineNodes(context), ...machineNodes(everywhere)].find(
@@ -62,9 +61,8 @@ async function startLocalCluster(
   await withRootLock(root, world, () => enableAtBoot(units, { nodes }, steps));
   if (readBootFile(root)?.method === "systemd") {
     // The agents have stopped, so that their units can start them.
-    const flags = new Map([["data", root]]);
     const silent = { ...world, env: withoutSettings(world.env), out: () => {}, err: () => {} };
-    const start = () => up.start(new Invocation({ flags, positionals: [], command: [] }), silent);
+    const start = () => up.start({ data: root, positionals: [], jobCommand: [] }, silent);
     await steps.step("starting the agents", start, () => "started the agents again");
   }
   return root;

@@ -32,12 +32,12 @@ export const release = command({
   operation: "Schedules.RemoveSchedule",
   examples: ["nl crontab release"],
   ignoresContext: true,
-  run: (invocation, world) => runRelease({ invocation, world: ignoringClosedPipe(world) }),
+  run: (args, world) => runRelease({ args, world: ignoringClosedPipe(world) }),
 });
 
 /** The crontab comes first, so the lines return to cron even while nl is down. */
 async function runRelease(context: CommandContext): Promise<void> {
-  const { invocation, world } = context;
+  const { args, world } = context;
   const directory = adoptionDirectory(world.env);
   const text = readInstalled(world.env);
   const saved = orNull(() => readAdoption(directory));
@@ -45,8 +45,7 @@ async function runRelease(context: CommandContext): Promise<void> {
     world.err("your crontab has no adopted lines\n");
     return;
   }
-  const cluster =
-    saved === null || namesCluster(invocation) ? clusterFlags(context) : saved.cluster;
+  const cluster = saved === null || namesCluster(args) ? clusterFlags(context) : saved.cluster;
   const tryRead = briefReader(cluster, context);
   const stored = await tryRead(readSchedules);
   preview(text, stored, context);
@@ -85,11 +84,11 @@ const staysComment = (line: string): boolean =>
 const isReleased = (line: string): boolean => prefixOf(line) !== null && !staysComment(line);
 
 /** Its result is null if the cluster does not answer soon. */
-function briefReader(cluster: ClusterFlags, { invocation, world }: CommandContext) {
-  const brief = invocation.with(new Map([["request-timeout", "3s"]]));
+function briefReader(cluster: ClusterFlags, { args, world }: CommandContext) {
+  const brief = { ...args, "request-timeout": "3s" };
   return async <T>(read: (client: Client) => Promise<T>): Promise<T | null> => {
     try {
-      return await withClient(asInCron(cluster, { invocation: brief, world }), read);
+      return await withClient(asInCron(cluster, { args: brief, world }), read);
     } catch (cause) {
       asFailure(cause);
       return null;

@@ -33,7 +33,7 @@ export const alarmName = (): string =>
 export async function raiseAlarm(
   cluster: ClusterFlags,
   text: CrontabText,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext,
 ): Promise<void> {
   const hasLine = text.some((line) => line.startsWith("*") && line.endsWith(ADOPT_CRON_MARK));
   const parsed = parseSchedule(alarmName(), {
@@ -46,9 +46,9 @@ export async function raiseAlarm(
     alert: { failing: true },
   });
   assert(parsed.ok, "the schedule of the alarm is valid");
-  const brief = invocation.with(new Map([["request-timeout", "3s"]]));
+  const brief = { ...args, "request-timeout": "3s" };
   // The line must start in any case, and its next start tries again.
-  await withClient(asInCron(cluster, { invocation: brief, world }), async (client) => {
+  await withClient(asInCron(cluster, { args: brief, world }), async (client) => {
     const stored = await client.getSchedule(alarmName());
     if (stored.ok || stored.error.code !== "not_found") return;
     await client.putSchedule({ ...parsed.value, project: crontabProject() }, false);

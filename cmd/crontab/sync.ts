@@ -32,11 +32,11 @@ export const sync = command({
   operation: "Schedules.PutSchedule",
   examples: ["nl crontab sync"],
   ignoresContext: true,
-  run(invocation, world): Promise<number> {
+  run(args, world): Promise<number> {
     const directory = adoptionDirectory(world.env);
-    const isQuiet = invocation.isSet("quiet");
+    const isQuiet = args.quiet === true;
     const context = {
-      invocation,
+      args,
       world: isQuiet ? { ...world, err: () => {} } : world,
       onRemoved: (name: string) => world.err(`${removalReport(name)}\n`),
     };
@@ -56,21 +56,21 @@ const AFTER_START_MILLIS = 3_000;
 
 /** Never writes the crontab, so it cannot lose an edit. Returns what the user should know. */
 async function synchronize(directory: string, context: Syncing): Promise<readonly string[]> {
-  const { invocation, world } = context;
+  const { args, world } = context;
   await waitUntil(() => world.now() % 60_000 >= AFTER_START_MILLIS, world);
   const written = readAllLines(world.env);
   const text = withoutReplacedLines(written);
   const adoption = readAdoption(directory);
   if (adoption === null) {
-    if (invocation.isSet("quiet") && text.every((line) => prefixOf(line) === null)) return [];
+    if (args.quiet && text.every((line) => prefixOf(line) === null)) return [];
     const message = `nl has not adopted your crontab on ${hostname()}, so no line with a prefix runs there`;
     throw nlFailure("wrong_state", message, "run nl crontab adopt, or nl crontab release");
   }
-  if (namesCluster(invocation)) requireSameCluster(adoption.cluster, clusterFlags(context));
+  if (namesCluster(args)) requireSameCluster(adoption.cluster, clusterFlags(context));
   return withScheduleClient(asInCron(adoption.cluster, context), async (client) => {
     const applied = await applyLines(text, { client, directory, adoption });
     const { lines } = applied;
-    const earlier = invocation.isSet("quiet") ? recentRemovals(adoption, world.now()) : [];
+    const earlier = args.quiet ? recentRemovals(adoption, world.now()) : [];
     const removed = [...earlier, ...applied.removed.map((name) => [name, world.now()] as const)];
     const next = { ...adoption, lines, removed: Object.fromEntries(removed) };
     // The order of the lines counts too.
@@ -79,7 +79,7 @@ async function synchronize(directory: string, context: Syncing): Promise<readonl
     markSynced(directory, lines);
     // Only when cron starts this are the edits from before this minute.
     const edit = { before: adoption.lines, after: lines, now: world.now() };
-    const unstarted = invocation.isSet("quiet") ? await startDueLines(client, edit) : [];
+    const unstarted = args.quiet ? await startDueLines(client, edit) : [];
     const stopped = await stoppedLineReports(client, Object.keys(lines));
     const twins = [
       ...replacedPrefixes(written).map((name) => twinReport("nl does not run", name)),

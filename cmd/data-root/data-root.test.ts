@@ -14,7 +14,7 @@ test("a cluster has one path and one lock, also through a symbolic link", () => 
 
   const before = dataRoot(join(link, "nl", "dev"), {});
   mkdirSync(join(big, "nl", "dev"), { recursive: true });
-  const after = dataRoot(null, { XDG_DATA_HOME: link });
+  const after = dataRoot(undefined, { XDG_DATA_HOME: link });
 
   expect(before).toBe(join(big, "nl", "dev"));
   expect(after).toBe(before);
@@ -22,5 +22,5 @@ test("a cluster has one path and one lock, also through a symbolic link", () => 
 });
 
 test("~ is expanded without a shell", () => {
-  expect(dataRoot(null, { NL_DATA_DIR: "~/nl", HOME: directory })).toBe(join(directory, "nl"));
+  expect(dataRoot(undefined, { NL_DATA_DIR: "~/nl", HOME: directory })).toBe(join(directory, "nl"));
 });

@@ -6,13 +6,13 @@ import type { World } from "../cli/world.ts";
  * The local cluster's directory: --data, NL_DATA_DIR, the XDG data directory, the home directory
  * or /var/lib. Symbolic links are resolved, because its lock and processes are found by this path.
  */
-export const dataRoot = (flag: string | null, env: World["env"]): string =>
+export const dataRoot = (flag: string | undefined, env: World["env"]): string =>
   withoutLinks(resolve(namedRoot(flag, env)));
 
-function namedRoot(flag: string | null, env: World["env"]): string {
+function namedRoot(flag: string | undefined, env: World["env"]): string {
   const named = flag ?? env["NL_DATA_DIR"];
   const home = env["HOME"];
-  if (named !== undefined && named !== null && named !== "") {
+  if (named !== undefined && named !== "") {
     // No shell expands `~` in quotes or in service files.
     return home !== undefined && /^~(?:\/|$)/.test(named) ? join(home, named.slice(1)) : named;
   }
@@ -44,6 +44,6 @@ export function forPeople(path: string, env: World["env"]): string {
 
 /** The default for a joining node: next to the local cluster, or inside NL_DATA_DIR if that is set. */
 export function joinedDirectory(env: World["env"]): string {
-  const root = dataRoot(null, env);
+  const root = dataRoot(undefined, env);
   return join(env["NL_DATA_DIR"] ? root : dirname(root), "node");
 }

@@ -3,8 +3,8 @@ import { NUMBER_PARSERS } from "../../engine/documents/jobs/number-parsers.ts";
 import { DEFAULTABLE } from "../../engine/model/job-fields/explicit-fields.ts";
 import { formatNumber } from "../../engine/model/job-fields/format-value.ts";
 import { SPEC_DEFAULTS } from "../../engine/model/job-fields/spec-defaults.ts";
+import type { Args } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
@@ -22,8 +22,8 @@ export const defaultsLs = command({
   summary: "List the values for fields that a job does not set",
   operation: "Shares.GetJobDefaults",
   examples: ["nl defaults ls", "nl defaults ls -o json"],
-  run: usingClient(async (client, { invocation, world }) => {
-    printRows(defaultsRows(orFail(await client.getJobDefaults())), PRINTING, { invocation, world });
+  run: usingClient(async (client, { args, world }) => {
+    printRows(defaultsRows(orFail(await client.getJobDefaults())), PRINTING, { args, world });
   }),
 });
 
@@ -33,13 +33,13 @@ export const defaultsSet = command({
   operation: "Shares.SetJobDefaults",
   examples: ["nl defaults set memory=1Gi timeout=6h", "nl defaults set timezone=Europe/Paris"],
   positionals: { name: "FIELD=VALUE", min: 1, max: NAMES.length },
-  run: (invocation, world) => {
-    const changes = invocation.positionals.map((text) => {
+  run: (args, world) => {
+    const changes = args.positionals.map((text) => {
       const [, name, value] = /^([^=]+)=(.+)$/.exec(text) ?? [];
       if (name !== undefined && value !== undefined) return parseChange(fieldNamed(name), value);
       throw new UsageError(`"${text}" is not FIELD=VALUE`, "for example memory=1Gi");
     });
-    return send(changes, invocation, world);
+    return send(changes, args, world);
   },
 });
 
@@ -49,9 +49,9 @@ export const defaultsRm = command({
   operation: "Shares.SetJobDefaults",
   examples: ["nl defaults rm memory timeout"],
   positionals: { name: "FIELD", min: 1, max: NAMES.length },
-  run: (invocation, world) => {
-    const changes = invocation.positionals.map((name) => REMOVALS[fieldNamed(name)]);
-    return send(changes, invocation, world);
+  run: (args, world) => {
+    const changes = args.positionals.map((name) => REMOVALS[fieldNamed(name)]);
+    return send(changes, args, world);
   },
 });
 
@@ -83,10 +83,10 @@ function parseChange(field: Name, text: string): Changes {
   return field === "memory" ? { memoryBytes: parsed.value } : { timeoutMillis: parsed.value };
 }
 
-const send = (changes: readonly Changes[], invocation: Invocation, world: World): Promise<void> =>
-  withClient({ invocation, world }, async (client) => {
+const send = (changes: readonly Changes[], args: Args, world: World): Promise<void> =>
+  withClient({ args, world }, async (client) => {
     const values = orFail(await client.setJobDefaults(Object.assign({}, ...changes)));
-    printRows(defaultsRows(values), PRINTING, { invocation, world });
+    printRows(defaultsRows(values), PRINTING, { args, world });
   });
 
 function defaultsRows(values: Changes): readonly Row[] {

@@ -6,7 +6,8 @@ import { namedNode } from "../../engine/model/node/named-node.ts";
 import { personalOwner } from "../../engine/node/known-servers.ts";
 import { installedRules } from "../../engine/node/zones/installed-rules.ts";
 import { tryDrivers } from "../../engine/task-host/server/run-task-host.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { type Args, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
@@ -37,6 +38,14 @@ import { realDrivers } from "./real-drivers.ts";
 import { withTrials } from "./with-trials.ts";
 import { writeBundle } from "./write-bundle.ts";
 
+const FLAGS = {
+  node: valueFlag("NODE", "Run the checks on this node of the cluster (administrators only)"),
+  bundle: valueFlag("FILE", "Also write a support bundle of the cluster, without secrets"),
+  dir: NODE_DIR_ARG,
+};
+
+type DoctorArgs = Args<typeof FLAGS>;
+
 export const doctor = command({
   name: "doctor",
   summary: "Check the setup of this machine or of a node, and suggest fixes",
@@ -47,28 +56,24 @@ export const doctor = command({
     "nl doctor --node n2",
     "nl doctor --bundle nl-report.txt",
   ],
-  args: {
-    node: valueFlag("NODE", "Run the checks on this node of the cluster (administrators only)"),
-    bundle: valueFlag("FILE", "Also write a support bundle of the cluster, without secrets"),
-    dir: NODE_DIR_ARG,
-  },
-  run(invocation, world) {
-    const name = invocation.text("node");
-    if (name === null) return checkMachine({ invocation, world });
-    if (invocation.isGiven("bundle")) {
+  args: FLAGS,
+  run(args, world) {
+    const name = args.node;
+    if (name === undefined) return checkMachine({ args, world });
+    if (args.bundle !== undefined) {
       throw new UsageError("--node cannot be used with --bundle", "a bundle covers every node");
     }
-    if (invocation.isGiven("dir")) {
+    if (args.dir !== undefined) {
       throw new UsageError(
         "--node cannot be used with --dir",
         "--dir is for a node on this machine",
       );
     }
-    return checkNode(name, { invocation, world });
+    return checkNode(name, { args, world });
   },
 });
 
-const checkNode = (name: string, context: CommandContext): Promise<number> =>
+const checkNode = (name: string, context: CommandContext<DoctorArgs>): Promise<number> =>
   withClient(context, async (client) => {
     const { nodes } = orFail(await client.listNodes({ stale: true }));
     const node = orFail(namedNode(nodes, name));
@@ -80,11 +85,11 @@ const checkNode = (name: string, context: CommandContext): Promise<number> =>
     return report([findStatus(node), ...own], context);
   });
 
-async function checkMachine(context: CommandContext): Promise<number> {
-  const { invocation, world } = context;
-  const root = dataRoot(invocation.text("data"), world.env);
+async function checkMachine(context: CommandContext<DoctorArgs>): Promise<number> {
+  const { args, world } = context;
+  const root = dataRoot(args.data, world.env);
   const here = machineNodes(context);
-  const hasCluster = existsSync(clusterFile(root)) && !invocation.isGiven("dir");
+  const hasCluster = existsSync(clusterFile(root)) && args.dir === undefined;
   const own = hasCluster ? undefined : (here.find(({ isRunning }) => isRunning) ?? here[0]);
   const cluster = await reachCluster(context, own);
   try {
@@ -96,7 +101,7 @@ async function checkMachine(context: CommandContext): Promise<number> {
       : [null, null];
     const clock = cluster.ok ? findStrayClock(cluster.value.status, here) : null;
     const directory = own?.directory ?? root;
-    const ofMachine = (await findHere(directory, here, addressesNamed(invocation, world))).map(
+    const ofMachine = (await findHere(directory, here, addressesNamed(args, world))).map(
       (finding) => (finding.check === "clock" && clock) || finding,
     );
     const joined = here.filter(({ isJoined }) => isJoined);
@@ -110,11 +115,7 @@ async function checkMachine(context: CommandContext): Promise<number> {
         : ofMachine),
       ...(await Promise.all(joined.map((node) => findAgent(node, members)))),
       ...findMissingGroups(here.map((node) => node.directory)),
-      ...findCluster(
-        cluster,
-        localNodeIds(invocation, world),
-        outputFormat(invocation) === "table",
-      ),
+      ...findCluster(cluster, localNodeIds(args, world), outputFormat(args) === "table"),
       ...(cluster.ok ? await findRisks(cluster.value, losses, context) : []),
       findTimeZones(installedRules().version, cluster.ok ? cluster.value.status : null),
       findLocalZone(world.env["TZ"]),
@@ -122,9 +123,10 @@ async function checkMachine(context: CommandContext): Promise<number> {
       ...findOldLines(world.env),
     ];
     const code = report(findings, context, losses);
-    const file = invocation.text("bundle");
+    const file = args.bundle;
     const present = here.filter((node) => !wasRemoved(node, members));
-    if (file !== null) await writeBundle(file, { root, findings, cluster, here: present }, world);
+    if (file !== undefined)
+      await writeBundle(file, { root, findings, cluster, here: present }, world);
     return code;
   } finally {
     if (cluster.ok) cluster.value.client.close();
@@ -135,14 +137,14 @@ async function checkMachine(context: CommandContext): Promise<number> {
 async function findRisks(
   cluster: ReachedCluster,
   losses: Losses | null,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<DoctorArgs>,
 ): Promise<readonly Finding[]> {
-  const isRemote = addressesNamed(invocation, world) && !invocation.isGiven("dir");
+  const isRemote = addressesNamed(args, world) && args.dir === undefined;
   return [
     ...(await findSchedules(cluster)),
     ...findLosses(losses),
     ...(isRemote && losses !== null
-      ? findAddresses(knownAddresses(invocation, world), cluster.status.peers, losses.machines)
+      ? findAddresses(knownAddresses(args, world), cluster.status.peers, losses.machines)
       : []),
   ];
 }
@@ -187,11 +189,11 @@ async function findHere(
 /** Prints the findings, and returns the exit code. */
 function report(
   findings: readonly Finding[],
-  context: CommandContext,
+  context: CommandContext<DoctorArgs>,
   losses: Losses | null = null,
 ): number {
   const canRunJobs = findings.every(({ state }) => state !== "failure");
-  if (isForPeople(outputFormat(context.invocation))) print(findings, losses, context.world);
+  if (isForPeople(outputFormat(context.args))) print(findings, losses, context.world);
   else {
     const name = canRunJobs ? "ready" : "not-ready";
     printRecord({ fields: [], data: { canRunJobs, findings, losses }, name }, context);

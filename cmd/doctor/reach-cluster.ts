@@ -7,7 +7,7 @@ import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { openClient } from "../connection/connect.ts";
-import type { MachineNode } from "../nodes/machine-nodes.ts";
+import type { MachineNode, NodeDirArgs } from "../nodes/machine-nodes.ts";
 import type { Members } from "./check-node.ts";
 
 export type ReachedCluster = {
@@ -20,11 +20,11 @@ const NODE_TIMEOUT_MILLIS = 5_000;
 
 /** Connects to the selected cluster or, without one, to that of `node` with its certificate. */
 export async function reachCluster(
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<NodeDirArgs>,
   node: MachineNode | undefined,
 ): Promise<Result<ReachedCluster, NlError>> {
-  if (node !== undefined && invocation.isGiven("dir")) return reachAsNode(node);
-  const selected = await reach(() => openClient(invocation, world));
+  if (node !== undefined && args.dir !== undefined) return reachAsNode(node);
+  const selected = await reach(() => openClient(args, world));
   if (selected.ok) return selected;
   const { error } = selected;
   if (error.code !== "no_cluster" || node === undefined) {

@@ -1,5 +1,4 @@
-import { switchFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, switchFlag } from "../cli/args.ts";
 
 /** A rerun needs one of these if its schedule has changed a step that would run again. */
 export const DEFINITION_ARGS = {
@@ -7,7 +6,7 @@ export const DEFINITION_ARGS = {
   original: switchFlag("Use the definition that the run had, although its schedule has changed"),
 } as const;
 
-export const definitionFlags = (invocation: Invocation) => ({
-  current: invocation.isSet("current"),
-  original: invocation.isSet("original"),
+export const definitionFlags = (args: Args<typeof DEFINITION_ARGS>) => ({
+  current: args.current === true,
+  original: args.original === true,
 });

@@ -13,6 +13,7 @@ import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { withAllErrors } from "../validate/all-errors.ts";
 import { checkDocument } from "../validate/check-document.ts";
+import type { FlowRunArgs } from "./flow-run.ts";
 
 /** `uploads` must be sent before the steps are submitted. */
 export type FlowFile = RunDocument & Pick<Source, "uploads" | "whole">;
@@ -29,10 +30,10 @@ type Source = {
 type Earlier = { readonly name: string; readonly parameters: Readonly<Record<string, string>> };
 
 /** Reads a flow from its file, standard input or `--type`, with the values of `-p`. */
-export async function readFlowFile(context: CommandContext): Promise<FlowFile> {
-  const given = readParameters(context.invocation.list("param"));
-  const [file] = context.invocation.positionals;
-  if (file !== undefined && context.invocation.text("type") !== null) {
+export async function readFlowFile(context: CommandContext<FlowRunArgs>): Promise<FlowFile> {
+  const given = readParameters(context.args.param ?? []);
+  const [file] = context.args.positionals;
+  if (file !== undefined && context.args.type !== undefined) {
     throw new UsageError("--type cannot be used with a file", "use one of them");
   }
   const source = file === undefined ? templateSource(context) : await fileSource(file, context, "");
@@ -42,7 +43,7 @@ export async function readFlowFile(context: CommandContext): Promise<FlowFile> {
 /** Reads a new definition of a flow, with the parameter values that the flow has. */
 export async function readNewDefinition(
   file: string,
-  context: CommandContext,
+  context: CommandContext<FlowRunArgs>,
   { name, parameters }: Earlier,
 ): Promise<FlowFile> {
   return readSource(await fileSource(file, context, name), context, {
@@ -53,7 +54,7 @@ export async function readNewDefinition(
 
 async function readSource(
   { document, where, uploads, whole }: Source,
-  context: CommandContext,
+  context: CommandContext<FlowRunArgs>,
   values: { readonly given: Earlier["parameters"]; readonly kept?: Earlier["parameters"] },
 ): Promise<FlowFile> {
   const { readRun } = await import("../../engine/schedules/documents/read-run.ts");
@@ -65,10 +66,11 @@ async function readSource(
   return { ...run, uploads, whole };
 }
 
-function templateSource(context: CommandContext): Source {
-  const type = context.invocation.text("type");
-  if (type === null) throw new UsageError("no flow specified", "nl flow run FILE, or --type NAME");
-  if (context.invocation.isSet("here")) {
+function templateSource(context: CommandContext<FlowRunArgs>): Source {
+  const { type } = context.args;
+  if (type === undefined)
+    throw new UsageError("no flow specified", "nl flow run FILE, or --type NAME");
+  if (context.args.here) {
     const hint = `review it first: nl template render ${type} >flow.yaml`;
     throw new UsageError("--here cannot be used with --type", hint);
   }
@@ -77,7 +79,11 @@ function templateSource(context: CommandContext): Source {
 }
 
 /** Of several schedules, the one that `--schedule` names is read, or else the one named `flow`. */
-async function fileSource(file: string, context: CommandContext, flow: string): Promise<Source> {
+async function fileSource(
+  file: string,
+  context: CommandContext<FlowRunArgs>,
+  flow: string,
+): Promise<Source> {
   const { hasSchedules, selectSchedule } = await import(
     "../../engine/schedules/documents/read-run.ts"
   );
@@ -87,18 +93,19 @@ async function fileSource(file: string, context: CommandContext, flow: string): 
     throw nlFailure("invalid_argument", `${where} is a directory`, hint);
   }
   const read = await readDocumentFile(file, context.world);
-  const schedule = context.invocation.text("schedule");
+  const { schedule } = context.args;
   if (!hasSchedules(read.value)) {
-    if (schedule !== null) throw new UsageError(`${where} has no schedules`, "omit --schedule");
+    if (schedule !== undefined)
+      throw new UsageError(`${where} has no schedules`, "omit --schedule");
     rejectOtherKind(read.value, file, ["templates", "run", "command"]);
-    checkDocument(read, where, context.invocation);
+    checkDocument(read, where, context.args);
     const uploads = new Uploads(context);
     // Before templates and values are applied: neither may name a directory of this machine.
     return { document: await uploads.packDocument(read, file), where, uploads, whole: read.value };
   }
-  const choice = { name: schedule ?? flow, isRequired: schedule !== null };
+  const choice = { name: schedule ?? flow, isRequired: schedule !== undefined };
   const one = { ...read, value: orLocate(selectSchedule(read.value, choice), read, { where }) };
-  checkDocument(one, where, context.invocation);
+  checkDocument(one, where, context.args);
   // As for `nl apply`, so that an unchanged directory has the hash that the schedule has.
   const uploads = new Uploads(context, "fixed-times");
   const document = await uploads.packDocument(one, file, { parts: ["templates", ...JOB_PARTS] });

@@ -1,6 +1,7 @@
 import { acceptAt } from "../../engine/documents/checks.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { type Args, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { withClient } from "../connection/with-client.ts";
 import {
@@ -10,7 +11,7 @@ import {
 import { chosenId, printId } from "../jobs/submit/run-job.ts";
 import { warnOfMemory } from "../jobs/submit/warn-of-memory.ts";
 import { outputFormat } from "../print/print.ts";
-import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
+import { TYPE_ARGS } from "../templates/type-flags.ts";
 import { readFlowFile } from "./flow-file.ts";
 import { noteKeptSteps } from "./plan-lines.ts";
 import { awaitStarted, START_ARGS } from "./started-flow.ts";
@@ -18,6 +19,20 @@ import { stepFlag } from "./step-flag.ts";
 
 const CARRY_NOTE =
   "note: this run neither receives nor moves the schedule's cursor, so NL_PREVIOUS_RESULT is unset; to continue from the cursor, use nl schedule run\n";
+
+const FLAGS = {
+  ...START_ARGS,
+  type: { ...TYPE_ARGS.type, description: "Run this template instead of a file" },
+  param: { ...TYPE_ARGS.param, description: "Set a parameter; may be repeated" },
+  date: valueFlag("DATE", "Scheduled date or time, in the schedule's time zone (default: now)"),
+  only: valueFlag(
+    "STEP",
+    "Run only this step, with inputs from your latest run of the same date and parameters",
+  ),
+  id: valueFlag("ID", "Flow id; reuse it to retry the same submission safely"),
+} as const;
+
+export type FlowRunArgs = Args<typeof FLAGS>;
 
 export const flowRun = command({
   name: "run",
@@ -29,22 +44,11 @@ export const flowRun = command({
     "nl flow run --type etl -p region=us",
     "nl flow run nightly.yaml --date 2026-12-01 --only merge --follow",
   ],
-  args: {
-    ...START_ARGS,
-    type: { ...TYPE_ARGS.type, description: "Run this template instead of a file" },
-    param: { ...TYPE_ARGS.param, description: "Set a parameter; may be repeated" },
-    date: valueFlag("DATE", "Scheduled date or time, in the schedule's time zone (default: now)"),
-    only: valueFlag(
-      "STEP",
-      "Run only this step, with inputs from your latest run of the same date and parameters",
-    ),
-    id: valueFlag("ID", "Flow id; reuse it to retry the same submission safely"),
-  },
-  repeat: TYPE_REPEAT,
+  args: FLAGS,
   positionals: { name: "FILE", min: 0, max: 1 },
-  run: async (invocation, world) => {
-    const context = { invocation, world };
-    const [onlyStep] = stepFlag(invocation, "only");
+  run: async (args, world) => {
+    const context = { args, world };
+    const [onlyStep] = stepFlag("only", args.only);
     const file = await readFlowFile(context);
     const { name, description, jobs, uploads } = file;
     const { scheduledTime } = await import("../../engine/schedules/documents/read-run.ts");
@@ -54,18 +58,18 @@ export const flowRun = command({
     const timed = await withInheritedTimes(file, file.whole, (needed) =>
       withClient(context, (client) => client.getSchedule(needed)),
     );
-    const time = { date: invocation.text("date"), now: world.now() as UnixMillis };
+    const time = { date: args.date ?? null, now: world.now() as UnixMillis };
     const scheduled = orFail(scheduledTime(orFail(timed), time));
     return withClient(context, async (client) => {
-      const flowId = chosenId(invocation);
+      const flowId = chosenId(args);
       await uploads.send(client);
       const request = { flowId, name, description, jobs, scheduled, onlyStep };
       const { plan, memoryWarning } = orFail(await client.submitFlow(request));
-      const accept = [invocation.text("accept"), acceptAt(file.whole, ["schedules", name])];
+      const accept = [args.accept ?? null, acceptAt(file.whole, ["schedules", name])];
       warnOfMemory(memoryWarning, world, accept);
       if (jobs.some(({ spec }) => spec.carry)) world.err(CARRY_NOTE);
       await noteDeletedDependencies({ after: externalDependencies(jobs) }, client, world);
-      printId(flowId, outputFormat(invocation), world);
+      printId(flowId, outputFormat(args), world);
       if (plan !== undefined) {
         world.err(`nl: the inputs come from flow ${plan.earlierFlowId}\n`);
         noteKeptSteps(plan, world);

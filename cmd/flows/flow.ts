@@ -4,7 +4,8 @@ import { changesRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { flowCounts, stepRows, stepTexts } from "../../engine/ui/view/flow-steps.ts";
 import { runDate, runDuration } from "../../engine/ui/view/runs/run-text.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { TIMEOUT_ARG, waitLimit } from "../cli/input/wait-timeout.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient, withClient } from "../connection/with-client.ts";
@@ -40,16 +41,16 @@ export const flowLs = command({
   args: {
     name: valueFlag("NAME", "Filter by name; * matches any text"),
   },
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingClient(async (client, { args, world }) => {
     // A page can repeat flows if the last one of the previous page has been deleted.
     const flows = new Map<string, FlowInfo>();
     let cursor = "";
     do {
-      const page = orFail(await client.listFlows(invocation.text("name") ?? "", cursor));
+      const page = orFail(await client.listFlows(args.name ?? "", cursor));
       for (const flow of page.flows) flows.set(flow.id, flow);
       cursor = page.nextCursor ?? "";
     } while (cursor !== "");
-    printRows([...flows.values()], printing(world.now()), { invocation, world });
+    printRows([...flows.values()], printing(world.now()), { args, world });
   }),
 });
 
@@ -64,12 +65,12 @@ export const flowShow = command({
   ],
   args: DATE_ARGS,
   positionals: { name: "FLOW", min: 1, max: 1 },
-  run: usingScheduleClient(async (client, { invocation, world }) => {
-    const run = await findRun(client, { invocation, world });
+  run: usingScheduleClient(async (client, { args, world }) => {
+    const run = await findRun(client, { args, world });
     const { flow, steps } = run;
     const hasFailure = run.hasFlow && steps.some(({ job }) => job?.state === "failed");
     const changes = hasFailure ? await fetchChanges(client, { flow: flow.id }, world) : [];
-    if (isForPeople(outputFormat(invocation))) {
+    if (isForPeople(outputFormat(args))) {
       const about = [
         ...descriptionLines(flow),
         ...scheduleLines(flow),
@@ -93,7 +94,7 @@ export const flowShow = command({
     printData(
       data,
       steps.map(({ job }) => job?.id ?? ""),
-      { invocation, world },
+      { args, world },
     );
   }),
 });
@@ -108,9 +109,9 @@ export const flowWait = command({
     ...DATE_ARGS,
   },
   positionals: { name: "FLOW", min: 1, max: 1 },
-  run: (invocation, world) => {
-    const limit = waitLimit(invocation, world);
-    const waiting = { invocation, world, limit };
+  run: (args, world) => {
+    const limit = waitLimit(args, world);
+    const waiting = { args, world, limit };
     return withClient(waiting, async (client) =>
       waitForRun(client, await limit.within(findRun(client, waiting)), waiting),
     );

@@ -1,5 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
-import { switchFlag, valueFlag } from "../cli/command.ts";
+import { type Args, switchFlag, valueFlag } from "../cli/args.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { followFlow } from "./follow-flow.ts";
@@ -23,11 +23,11 @@ export type StartedFlow = { readonly flowId: string; readonly onlyStep: string |
 export async function awaitStarted(
   client: Client,
   { flowId, onlyStep }: StartedFlow,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<Args<typeof START_ARGS>>,
 ): Promise<number> {
-  if (!invocation.isSet("wait") && !invocation.isSet("follow")) return 0;
-  if (invocation.isSet("follow")) await followFlow(client, flowId, world);
-  const code = await waitForFlow(client, flowId, { world, follow: invocation.isSet("follow") });
+  if (!args.wait && !args.follow) return 0;
+  if (args.follow) await followFlow(client, flowId, world);
+  const code = await waitForFlow(client, flowId, { world, follow: args.follow === true });
   if (onlyStep === undefined) return code;
   const { flow, steps } = orFail(await client.getFlow(flowId));
   const job = steps.find(({ name }) => name === onlyStep)?.job;

@@ -1,6 +1,6 @@
 import type { Client } from "../../engine/client/client.ts";
 import { hasOtherDefinition, otherRunHint } from "../../engine/model/notes/run-changes.ts";
-import { switchFlag, valueFlag } from "../cli/command.ts";
+import { listFlag, switchFlag, valueFlag } from "../cli/args.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { newId } from "../jobs/new-id.ts";
@@ -8,6 +8,7 @@ import { printId } from "../jobs/submit/run-job.ts";
 import { outputFormat, printRows } from "../print/print.ts";
 import { type NamedRun, onlyJob, runName } from "../schedules/named-run.ts";
 import { definitionFlags } from "./definition-flags.ts";
+import type { FlowRerunArgs } from "./flow-rerun.ts";
 import {
   noteChangedSteps,
   noteKeptSteps,
@@ -28,13 +29,15 @@ import { stepFlag } from "./step-flag.ts";
 /** What `nl flow rerun` and `nl rerun` have in common. */
 
 export const RERUN_STEP_ARGS = {
-  "from-step": valueFlag(
+  "from-step": listFlag(
     "STEP",
     "Rerun this step, the steps after it and finally steps; may be repeated",
   ),
   only: valueFlag("STEP", "Rerun only this step"),
   "dry-run": switchFlag("Show what would run, and start nothing"),
 } as const;
+
+type RerunFlowArgs = Omit<FlowRerunArgs, "file">;
 
 type Rerun = Pick<Parameters<Client["rerunFlow"]>[0], "flow" | "jobs" | "description"> & {
   readonly onlyFailed?: boolean;
@@ -44,21 +47,21 @@ type Rerun = Pick<Parameters<Client["rerunFlow"]>[0], "flow" | "jobs" | "descrip
 export async function submitRerun(
   client: Client,
   rerun: Rerun,
-  context: CommandContext,
+  context: CommandContext<RerunFlowArgs>,
 ): Promise<StartedFlow | null> {
-  const { invocation, world } = context;
+  const { args, world } = context;
   const request = {
     newFlowId: newId(),
-    onlyFailed: invocation.isSet("failed"),
-    fromSteps: stepFlag(invocation, "from-step"),
-    onlyStep: stepFlag(invocation, "only")[0],
-    ...definitionFlags(invocation),
-    dryRun: invocation.isSet("dry-run"),
+    onlyFailed: args.failed === true,
+    fromSteps: stepFlag("from-step", args["from-step"]),
+    onlyStep: stepFlag("only", args.only)[0],
+    ...definitionFlags(args),
+    dryRun: args["dry-run"] === true,
     ...rerun,
   };
   const { newFlowId: flowId, onlyStep, dryRun, current, jobs } = request;
   const { plan } = orFail(await client.rerunFlow(request));
-  const format = outputFormat(invocation);
+  const format = outputFormat(args);
   if (dryRun) printRows(plan?.steps ?? [], PLAN_PRINTING, context);
   else printId(flowId, format, world);
   const isEarlier = !jobs && !current;

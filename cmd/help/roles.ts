@@ -1,7 +1,6 @@
-import type { CommandDef } from "citty";
 import { type Access, POLICIES } from "../../engine/model/operations.ts";
 import type { Role } from "../../engine/security/identity.ts";
-import { isLeaf, type NlCommand, resolve } from "../cli/command.ts";
+import { type CommandNode, isLeaf, type NlCommand, resolve } from "../cli/command.ts";
 import { markdownTable } from "./markdown-table.ts";
 
 const ROLES: readonly Role[] = ["viewer", "submitter", "operator", "admin"];
@@ -10,7 +9,7 @@ const CELLS: Readonly<Record<Access, string>> = { all: "yes", own: "own", none: 
 type Entry = { readonly path: string; readonly operation: NlCommand["operation"] };
 
 /** The reference part of `nl help roles`. The permissions are those that the API enforces. */
-export async function roleTable(tree: CommandDef): Promise<string> {
+export async function roleTable(tree: CommandNode): Promise<string> {
   const commands = await visibleCommands(tree, "nl");
   const local = commands.filter(({ operation }) => operation === "local");
   return `${markdownTable([["Command", ...ROLES], ...commands.flatMap(permissionRows)])}
@@ -21,7 +20,7 @@ These commands need no role. They work on the files and processes of this machin
 ${local.map(({ path }) => `- \`${path}\`\n`).join("")}`;
 }
 
-async function visibleCommands(definition: CommandDef, path: string): Promise<readonly Entry[]> {
+async function visibleCommands(definition: CommandNode, path: string): Promise<readonly Entry[]> {
   if ((await resolve(definition.meta))?.hidden === true) return [];
   if (isLeaf(definition)) return [{ path, operation: definition.operation }];
   const children = Object.entries(await resolve(definition.subCommands ?? {})).map(

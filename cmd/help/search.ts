@@ -1,5 +1,5 @@
-import type { CommandDef } from "citty";
-import { command, GLOBAL_ARGS, type NlCommand, resolve, valueFlag } from "../cli/command.ts";
+import { GLOBAL_ARGS, valueFlag } from "../cli/args.ts";
+import { type CommandNode, command, type NlCommand, resolve } from "../cli/command.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -14,7 +14,7 @@ type Line = {
 };
 
 /** `nl help --search WORD`, over the manual and the commands below `root`. */
-export const searchCommand = (root: CommandDef): NlCommand =>
+export const searchCommand = (root: CommandNode): NlCommand =>
   command({
     name: "help",
     summary: "Search the manual, command summaries and flags",
@@ -24,25 +24,25 @@ export const searchCommand = (root: CommandDef): NlCommand =>
       search: valueFlag("WORD", "Text to find, in any case"),
     },
     ignoresContext: true,
-    async run(invocation, world) {
-      const text = (invocation.text("search") ?? "").trim().replace(/\s+/g, " ");
+    async run(args, world) {
+      const text = (args.search ?? "").trim().replace(/\s+/g, " ");
       if (text === "") throw new UsageError("--search needs a word", "nl help --search webhook");
       const matches = await searchHelp(root, text);
       if (matches.length === 0) {
         const message = `no manual page, command or flag mentions "${text}"`;
         throw nlFailure("not_found", message, "list commands and pages: nl help");
       }
-      if (isForPeople(outputFormat(invocation))) {
+      if (isForPeople(outputFormat(args))) {
         world.out(formatMatches(matches, (line) => asTyped(line, world.env)));
       } else {
         const printing = { columns: [], data: (one: Line) => one, name: (one: Line) => one.page };
-        printRows(matches, printing, { invocation, world });
+        printRows(matches, printing, { args, world });
       }
     },
   });
 
 /** The lines that contain `text`, ignoring case. Pages with the text in their title come first. */
-async function searchHelp(root: CommandDef, text: string): Promise<readonly Line[]> {
+async function searchHelp(root: CommandNode, text: string): Promise<readonly Line[]> {
   const wanted = text.toLowerCase();
   const pages = await Promise.all(
     [...TOPICS].map(async ([name, load]) => pageLines(name, await load(root))),
@@ -78,7 +78,7 @@ function pageLines(page: string, markdown: string): readonly Line[] {
   return lines;
 }
 
-async function commandLines(definition: CommandDef, path: readonly string[]): Promise<Line[]> {
+async function commandLines(definition: CommandNode, path: readonly string[]): Promise<Line[]> {
   const { description = "", hidden } = await resolve(definition.meta ?? {});
   if (hidden === true) return [];
   const page = path.join(" ");
@@ -93,7 +93,7 @@ async function commandLines(definition: CommandDef, path: readonly string[]): Pr
   }));
   if (page !== "") lines.unshift({ page, heading: "Command", line: `nl ${page}  ${description}` });
   for (const [name, child] of Object.entries(await resolve(definition.subCommands ?? {}))) {
-    lines.push(...(await commandLines(await resolve<CommandDef>(child), [...path, name])));
+    lines.push(...(await commandLines(await resolve<CommandNode>(child), [...path, name])));
   }
   return lines;
 }

@@ -3,7 +3,8 @@ import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { changesRecord, historyRecord } from "../../engine/records/history-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { namedLines, rankingLines } from "../../engine/ui/view/history/history-lines.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { integerFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { periodFlags, timeArg } from "../cli/input/time-flags.ts";
 import { type NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
@@ -27,20 +28,18 @@ export const history = command({
   args: {
     since: timeArg("Count jobs submitted since this time"),
     until: timeArg("Count jobs submitted before this time"),
-    limit: valueFlag(
-      "N",
+    limit: integerFlag(
       `Maximum rows in each table (default ${RANKING_LIMIT_DEFAULT}, with a name ${LIMIT_MAX})`,
+      { min: 1, max: LIMIT_MAX },
     ),
   },
   positionals: { name: "NAME", min: 0, max: 1 },
-  run: (invocation, world) => {
-    const [name = ""] = invocation.positionals;
-    const limit =
-      invocation.integer("limit", 1, LIMIT_MAX) ??
-      (name === "" ? RANKING_LIMIT_DEFAULT : LIMIT_MAX);
-    const request = { name, limit, ...periodFlags(invocation, world) };
-    const format = outputFormat(invocation);
-    return withClient({ invocation, world }, async (client) => {
+  run: (args, world) => {
+    const [name = ""] = args.positionals;
+    const limit = args.limit ?? (name === "" ? RANKING_LIMIT_DEFAULT : LIMIT_MAX);
+    const request = { name, limit, ...periodFlags(args, world) };
+    const format = outputFormat(args);
+    return withClient({ args, world }, async (client) => {
       const answer = orFail(await client.getHistory(request));
       if (name !== "" && answer.names + answer.flows.length === 0) {
         throw noRuns(name, request.since + request.until > 0);
@@ -54,7 +53,7 @@ export const history = command({
         printChanges(changes, world);
       } else {
         const data = versioned({ ...historyRecord(answer), ...changesRecord(changes) });
-        printData(data, jobAndFlowNames(answer), { invocation, world });
+        printData(data, jobAndFlowNames(answer), { args, world });
       }
       reportOmissions(answer, name, world);
     });

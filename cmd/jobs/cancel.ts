@@ -38,7 +38,7 @@ const CANCEL = {
 
 export const cancel = selectingCommand(CANCEL, async (client, context) => {
   const all = await selectForChange(client, context, CANCEL);
-  const isRun = ({ isWhole }: Selection): boolean => isWhole && isNamed(context.invocation);
+  const isRun = ({ isWhole }: Selection): boolean => isWhole && isNamed(context.args);
   const codes: number[] = [];
   for (const { run } of all.filter(isRun))
     if (run) codes.push(await cancelWhole(client, run, context));
@@ -53,8 +53,8 @@ async function cancelWhole(
   run: NamedRun,
   context: CommandContext,
 ): Promise<number> {
-  const { invocation, world } = context;
-  const format = outputFormat(invocation);
+  const { args, world } = context;
+  const format = outputFormat(args);
   const line = (one: Cancelled): string =>
     listLine(CANCEL.record(one), `${one.jobId} ${CANCEL.word(one)}`, format);
   if (await cancelRun(client, run, { world, line })) return 0;

@@ -1,13 +1,15 @@
 import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { isAnyGiven } from "../cli/args.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { CommandContext, World } from "../cli/world.ts";
+import type { RerunArgs } from "./rerun.ts";
 import type { Selected } from "./select/selection.ts";
 import { findTarget } from "./select/targets.ts";
 
 /** Each of these is about one job, or shows that nobody is to be asked. */
-const JOB_ONLY_FLAGS = ["set", "env", "upload", "max-parallel", "yes", "dry-run"];
+const JOB_ONLY_FLAGS = ["set", "env", "upload", "max-parallel", "yes", "dry-run"] as const;
 const NAMES_MAX = 5;
 
 /**
@@ -17,11 +19,10 @@ const NAMES_MAX = 5;
 export async function flowToContinue(
   client: Pick<Client, "getFlow" | "selectJobs">,
   [one, other]: readonly Selected[],
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<RerunArgs>,
 ): Promise<string | null> {
   const isTerminal = world.inIsTerminal && world.outIsTerminal && world.errIsTerminal;
-  if (!isTerminal || !one || other || JOB_ONLY_FLAGS.some((flag) => invocation.isGiven(flag)))
-    return null;
+  if (!isTerminal || !one || other || isAnyGiven(args, JOB_ONLY_FLAGS)) return null;
   const { actions, job: selected } = await findTarget(client, { words: [one.id] });
   if (!actions?.continuesRun) return null;
   const step = selected?.standing?.step || selected?.spec?.name;

@@ -13,7 +13,7 @@ import { jobPrinting } from "./print-jobs.ts";
 import { changeCommand, changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
 import { selectJobs } from "./select/select-jobs.ts";
-import { SELECT_ARGS, SELECT_REPEAT, type Selected } from "./select/selection.ts";
+import { SELECT_ARGS, type Selected } from "./select/selection.ts";
 import { SubmittedReruns } from "./submitted-reruns.ts";
 
 export const dlqLs = command({
@@ -22,11 +22,10 @@ export const dlqLs = command({
   operation: "Jobs.ListJobs",
   examples: ["nl dlq ls", "nl dlq ls --since 1d -o wide", "nl dlq ls -q | nl dlq retry -"],
   args: SELECT_ARGS,
-  repeat: SELECT_REPEAT,
-  run: usingClient(async (client, { invocation, world }) => {
-    const format = outputFormat(invocation);
+  run: usingClient(async (client, { args, world }) => {
+    const format = outputFormat(args);
     const selects = { deadLetters: true, withElements: isForPeople(format) };
-    const [selection] = await selectJobs(client, { invocation, world }, { states: [], selects });
+    const [selection] = await selectJobs(client, { args, world }, { states: [], selects });
     const list = new PrintedList<Job>(jobPrinting(world.now()), format, world);
     for await (const page of selection?.pages() ?? []) {
       const jobs = page.jobs.flatMap(({ job }) => job ?? []);
@@ -62,7 +61,7 @@ const RETRY = {
 export const dlqRetry = selectingCommand(RETRY, async (client, context) => {
   const reruns = new SubmittedReruns();
   const call = async (_: Client, jobId: string) => {
-    const version = definitionFlags(context.invocation);
+    const version = definitionFlags(context.args);
     const request = { jobId, newJobId: newId(), spec: null, onlyFailed: false, ...version };
     return reruns.add(await ifFailed(client, jobId, () => client.rerunJob(request)));
   };

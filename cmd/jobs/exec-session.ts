@@ -1,6 +1,5 @@
-import type { ArgsDef } from "citty";
 import type { CallResult, Client, ExecProgram } from "../../engine/client/client.ts";
-import { switchFlag } from "../cli/command.ts";
+import { switchFlag } from "../cli/args.ts";
 import type { World } from "../cli/world.ts";
 
 /** Prefers bash and falls back to sh. */
@@ -9,7 +8,7 @@ export const SHELL = ["sh", "-c", "command -v bash >/dev/null && exec bash; exec
 export const TERMINAL_ARGS = {
   interactive: switchFlag("Attach standard input (default on a terminal)", "i"),
   tty: switchFlag("Allocate a pseudo-terminal (default on a terminal)", "t"),
-} as const satisfies ArgsDef;
+};
 
 type Wanted = Pick<ExecProgram, "jobId" | "command"> & {
   readonly reads: boolean;

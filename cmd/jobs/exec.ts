@@ -1,3 +1,4 @@
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
@@ -18,14 +19,14 @@ export const exec = command({
   args: TERMINAL_ARGS,
   positionals: { name: "ID", min: 1, max: 1 },
   takesCommand: true,
-  run: usingClient(async (client, { invocation, world }) => {
-    const { id: jobId } = await findJob(client, invocation.first());
-    const { command } = invocation;
+  run: usingClient(async (client, { args, world }) => {
+    const { id: jobId } = await findJob(client, firstArgument(args));
+    const { jobCommand: command } = args;
     const ended = await runExecSession(client, world, {
       jobId,
       command: command.length > 0 ? command : SHELL,
-      reads: invocation.isSet("interactive"),
-      wantsTerminal: invocation.isSet("tty"),
+      reads: args.interactive === true,
+      wantsTerminal: args.tty === true,
     });
     return world.interrupted.aborted ? EXIT_INTERRUPTED : orFail(ended);
   }),

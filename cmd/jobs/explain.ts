@@ -1,5 +1,6 @@
 import type { Client } from "../../engine/client/client.ts";
 import { isJobId } from "../../engine/model/ids.ts";
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
@@ -10,7 +11,13 @@ import { explainSchedule } from "../schedules/explain-schedule.ts";
 import { DATE_ARGS } from "../schedules/named-run.ts";
 import { changeJobs } from "./select/change-jobs.ts";
 import { jobsOf, type Selection, selectJobs } from "./select/select-jobs.ts";
-import { hasFilter, isNamed, isOneWord, SOME_JOBS } from "./select/selection.ts";
+import {
+  hasFilter,
+  isNamed,
+  isOneWord,
+  type SelectionArgs,
+  SOME_JOBS,
+} from "./select/selection.ts";
 
 export const explain = command({
   name: "explain",
@@ -20,16 +27,16 @@ export const explain = command({
   ...SOME_JOBS,
   args: { ...SOME_JOBS.args, ...DATE_ARGS },
   run: usingClient(async (client, context) => {
-    const { invocation, world } = context;
-    const isName = isOneWord(invocation) && !isJobId(invocation.first());
-    const isWhole = isName && !invocation.isGiven("date") && !hasFilter(invocation);
-    if (isWhole && (await explainSchedule(client, invocation.first(), context))) return 0;
-    const states = isNamed(invocation) ? [] : ["pending", "assigned"];
+    const { args, world } = context;
+    const isName = isOneWord(args) && !isJobId(firstArgument(args));
+    const isWhole = isName && args.date === undefined && !hasFilter(args);
+    if (isWhole && (await explainSchedule(client, firstArgument(args), context))) return 0;
+    const states = isNamed(args) ? [] : ["pending", "assigned"];
     const selections = await selectJobs(client, context, {
       states,
       selects: { withElements: true },
     });
-    const isOne = isOneWord(invocation) && !selections[0]?.isListed;
+    const isOne = isOneWord(args) && !selections[0]?.isListed;
     const [only] = isOne ? await jobsOf(selections) : [];
     if (only === undefined) return explainEach(client, context, selections);
     const explained = orFail(await client.explainJob(only.id));
@@ -45,7 +52,7 @@ export const explain = command({
         data: explained,
         name: id,
       },
-      { invocation, world },
+      { args, world },
     );
     return 0;
   }),
@@ -54,7 +61,7 @@ export const explain = command({
 /** Prints one line per job: many jobs are usually blocked for the same reason. */
 const explainEach = (
   client: Client,
-  context: CommandContext,
+  context: CommandContext<SelectionArgs>,
   selections: readonly Selection[],
 ): Promise<number> =>
   changeJobs(client, context, {

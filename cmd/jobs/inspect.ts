@@ -12,7 +12,7 @@ import { printData } from "../print/print-data.ts";
 import { DATE_ARGS, noteOutcome } from "../schedules/named-run.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
 import { jobsOf, type Selection, selectJobs } from "./select/select-jobs.ts";
-import { isOneWord, isSelection, SOME_JOBS } from "./select/selection.ts";
+import { isOneWord, isSelection, type SelectionArgs, SOME_JOBS } from "./select/selection.ts";
 import { RunningUsage } from "./usage/running-usage.ts";
 
 export const INSPECT_SUMMARY = "Show all details of a job as JSON (or -o yaml)";
@@ -34,14 +34,17 @@ export const inspect = command({
 
 export const inspectOne = usingClient(inspectJobs);
 
-async function inspectJobs(client: Client, context: CommandContext): Promise<number> {
-  const { invocation, world } = context;
+async function inspectJobs(
+  client: Client,
+  context: CommandContext<SelectionArgs>,
+): Promise<number> {
+  const { args, world } = context;
   const selections = await selectJobs(client, context, {
     states: [],
     selects: { withElements: false },
   });
   for (const { run } of selections) noteOutcome(run?.flow, world);
-  const isOne = (isOneWord(invocation) || isSelection(invocation)) && !selections[0]?.isListed;
+  const isOne = (isOneWord(args) || isSelection(args)) && !selections[0]?.isListed;
   const [only] = isOne ? await jobsOf(selections) : [];
   return only ? printJob(client, only.id, context) : inspectMany(client, selections, context);
 }
@@ -49,14 +52,14 @@ async function inspectJobs(client: Client, context: CommandContext): Promise<num
 async function printJob(
   client: Client,
   id: string,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<SelectionArgs>,
 ): Promise<number> {
   const { job } = orFail(await client.getJob(id));
   noteNewerRun(job, world);
   const usage = new RunningUsage(client);
   if (job !== undefined) await usage.load([job]);
   const data = job === undefined ? null : detailOf(job, usage);
-  printData(data, [job?.id ?? ""], { invocation, world });
+  printData(data, [job?.id ?? ""], { args, world });
   return 0;
 }
 
@@ -64,9 +67,9 @@ async function printJob(
 async function inspectMany(
   client: Client,
   selections: readonly Selection[],
-  context: CommandContext,
+  context: CommandContext<SelectionArgs>,
 ): Promise<number> {
-  const format = outputFormat(context.invocation);
+  const format = outputFormat(context.args);
   const usage = new RunningUsage(client);
   const data = (job: Job) => detailOf(job, usage);
   const printing = { columns: [], data, name: ({ id }: { readonly id: string }) => id };

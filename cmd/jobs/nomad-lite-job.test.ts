@@ -14,10 +14,10 @@ test.each([
   const found = await dispatch(tree, words);
   if (found.kind !== "run") throw new Error("not a command");
 
-  await found.command.start(found.invocation, {} as World);
+  await found.command.start(found.args, {} as World);
 
-  const [invocation] = start.mock.lastCall ?? [];
+  const [args] = start.mock.lastCall ?? [];
   start.mockRestore();
-  expect(invocation?.command).toEqual(line);
-  expect(invocation?.isSet("all")).toBe(isAll);
+  expect(args?.jobCommand).toEqual(line);
+  expect(args !== undefined && "all" in args && args.all).toBe(isAll);
 });

@@ -1,24 +1,20 @@
-import type { ArgsDef } from "citty";
-import type { NlCommand } from "../cli/command.ts";
 import { ps } from "./ps.ts";
 import { SELECT_ARGS } from "./select/selection.ts";
 import { submit } from "./submit.ts";
 
 /** As in nomad-lite, the arguments form a shell command line. */
-export const jobSubmit: NlCommand = {
+export const jobSubmit: typeof submit = {
   ...submit,
-  start: (invocation, world) => {
-    const { command } = invocation;
+  start: (args, world) => {
+    const { jobCommand: command } = args;
     const line = command.length === 0 ? [] : ["sh", "-c", command.join(" ")];
-    return submit.start(invocation.withCommand(line), world);
+    return submit.start({ ...args, jobCommand: line }, world);
   },
 };
 
-const PS_ARGS: ArgsDef = ps.args;
-
 /** As in nomad-lite, finished jobs are listed too, and `--status` selects a state. */
-export const jobList: NlCommand = {
+export const jobList: typeof ps = {
   ...ps,
-  args: { ...PS_ARGS, state: { ...SELECT_ARGS.state, alias: ["s", "status"] } },
-  start: (invocation, world) => ps.start(invocation.with(new Map([["all", true]])), world),
+  args: { ...ps.args, state: { ...SELECT_ARGS.state, alias: ["s", "status"] } },
+  start: (args, world) => ps.start({ ...args, all: true }, world),
 };

@@ -3,7 +3,6 @@ import type { Job } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { SelectJobsResponse } from "../../proto/gen/nl/v1/selection.ts";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { listJobs } from "./ps.ts";
 
@@ -37,7 +36,10 @@ const client: Parameters<typeof listJobs>[0] = {
   },
 };
 
-async function ps(flags: Readonly<Record<string, string | boolean>>, outIsTerminal = false) {
+async function ps(
+  flags: Readonly<Record<string, string | number | boolean>>,
+  outIsTerminal = false,
+) {
   const printed = { out: "", err: "" };
   const world = {
     out(text: string) {
@@ -50,8 +52,7 @@ async function ps(flags: Readonly<Record<string, string | boolean>>, outIsTermin
     outIsTerminal,
     columns: 80,
   } as unknown as World;
-  const given = { flags: new Map(Object.entries(flags)), positionals: [], command: [] };
-  await listJobs(client, new Invocation(given), world);
+  await listJobs(client, { ...flags, positionals: [], jobCommand: [] }, world);
   return printed;
 }
 
@@ -72,7 +73,7 @@ test("output for programs has every job and no truncation message", async () => 
 
 test("a table on a terminal shows one page, and --limit applies to every format", async () => {
   const table = await ps({}, true);
-  const quiet = await ps({ quiet: true, limit: "150" });
+  const quiet = await ps({ quiet: true, limit: 150 });
 
   expect(table.out.trimEnd().split("\n")).toHaveLength(101);
   expect(table.err).toBe("showing 100 of 250; more with --limit\n");
@@ -80,7 +81,7 @@ test("a table on a terminal shows one page, and --limit applies to every format"
 });
 
 test("the full list is sorted before it is truncated", async () => {
-  const sorted = await ps({ quiet: true, sort: "-id", limit: "2" });
+  const sorted = await ps({ quiet: true, sort: "-id", limit: 2 });
 
   const last = JOBS.map(({ id }) => id).sort((one, other) => other.localeCompare(one));
   expect(sorted.out).toBe(`${last.slice(0, 2).join("\n")}\n`);

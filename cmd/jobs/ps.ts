@@ -1,9 +1,9 @@
 import type { Client, Job } from "../../engine/client/client.ts";
 import { pause } from "../../engine/client/pause.ts";
 import { UNKNOWN_AGE_MILLIS } from "../../engine/model/wire/unknown-age.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { type Args, isAnyGiven, switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { programName } from "../cli/program-name.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -21,9 +21,22 @@ import type { JobPage } from "./select/job-pages.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
 import { Missing, namedJobPages } from "./select/named-job-pages.ts";
 import { type JobSelector, type Selection, selectJobs } from "./select/select-jobs.ts";
-import { hasFilter, isNamed, SELECT_ARGS, SELECT_REPEAT, SOME_JOBS } from "./select/selection.ts";
+import { hasFilter, isNamed, SELECT_ARGS, SOME_JOBS } from "./select/selection.ts";
 import { readSortOrder } from "./select/sort-jobs.ts";
 import { RunningUsage } from "./usage/running-usage.ts";
+
+const FLAGS = {
+  ...SELECT_ARGS,
+  ...DATE_ARGS,
+  all: switchFlag("Include finished jobs (also -a)"),
+  at: timeArg("List the jobs that ran or waited at this time"),
+  limit: LIMIT_ARG,
+  sort: valueFlag("KEY", "Sort by id, name, state, node, age or took; -KEY reverses the order"),
+  watch: switchFlag("Refresh the list every 2 seconds"),
+  stale: switchFlag("Read from the contacted node without a quorum; results may be stale"),
+};
+
+export type PsArgs = Args<typeof FLAGS>;
 
 export const ps = command({
   name: "ps",
@@ -37,23 +50,11 @@ export const ps = command({
     "nl ps nightly --date yesterday",
     "nl ps -q",
   ],
-  args: {
-    ...SELECT_ARGS,
-    ...DATE_ARGS,
-    all: switchFlag("Include finished jobs (also -a)"),
-    at: timeArg("List the jobs that ran or waited at this time"),
-    limit: LIMIT_ARG,
-    sort: valueFlag("KEY", "Sort by id, name, state, node, age or took; -KEY reverses the order"),
-    watch: switchFlag("Refresh the list every 2 seconds"),
-    stale: switchFlag("Read from the contacted node without a quorum; results may be stale"),
-  },
-  repeat: SELECT_REPEAT,
+  args: FLAGS,
   alone: { "-a": "all" },
   positionals: { ...SOME_JOBS.positionals, min: 0 },
-  run: usingClient((client, { invocation, world }) =>
-    invocation.isSet("watch")
-      ? watchJobs(client, invocation, world)
-      : listJobs(client, invocation, world),
+  run: usingClient((client, { args, world }) =>
+    args.watch ? watchJobs(client, args, world) : listJobs(client, args, world),
   ),
 });
 
@@ -64,7 +65,7 @@ const WATCH_MILLIS = 2_000;
 const RESERVED_ROWS = 4;
 
 /** Redraws the list periodically, with as many jobs as fit in the terminal. */
-async function watchJobs(client: Lister, invocation: Invocation, world: World): Promise<number> {
+async function watchJobs(client: Lister, args: PsArgs, world: World): Promise<number> {
   if (!world.outIsTerminal) {
     throw new UsageError("--watch needs a terminal", "to wait until jobs finish, use nl wait");
   }
@@ -74,7 +75,7 @@ async function watchJobs(client: Lister, invocation: Invocation, world: World): 
       screen += text;
     };
     const limit = Math.max(1, world.rows - RESERVED_ROWS);
-    await listJobs(client, invocation, { ...world, out: draw, err: draw }, limit);
+    await listJobs(client, args, { ...world, out: draw, err: draw }, limit);
     world.out(afterControl(CLEAR_SCREEN, screen));
     await pause(WATCH_MILLIS, world.interrupted);
   }
@@ -83,29 +84,29 @@ async function watchJobs(client: Lister, invocation: Invocation, world: World): 
 
 export async function listJobs(
   client: Lister,
-  invocation: Invocation,
+  args: PsArgs,
   world: World,
   pageLength = LIMIT_DEFAULT,
 ): Promise<number> {
-  const limit = listLimit({ invocation, world }, pageLength);
-  const order = readSortOrder(invocation, world.now());
-  const activeAt = pastTimeOf(invocation, world);
-  const missing = new Missing({ invocation, world });
-  const context = { invocation, world };
-  const isList = !isNamed(invocation);
+  const limit = listLimit({ args, world }, pageLength);
+  const order = readSortOrder(args, world.now());
+  const activeAt = pastTimeOf(args, world);
+  const missing = new Missing({ args, world });
+  const context = { args, world };
+  const isList = !isNamed(args);
   const pages = await pagesToPrint(client, context, { limit, order, activeAt, missing });
   const listed = await printPages(client, pages, context);
-  if (invocation.isSet("stale")) reportStaleness(listed.ageMillis, world);
-  if (isList || listed.isCut) reportOmittedJobs(listed, invocation, world);
+  if (args.stale) reportStaleness(listed.ageMillis, world);
+  if (isList || listed.isCut) reportOmittedJobs(listed, args, world);
   if (!isList) return missing.exitCode(listed.count);
-  if (listed.count === 0 && isPlainTable(invocation)) await noteOneTimeSchedules(client, world);
+  if (listed.count === 0 && isPlainTable(args)) await noteOneTimeSchedules(client, world);
   return 0;
 }
 
-const isPlainTable = (invocation: Invocation): boolean =>
-  isForPeople(outputFormat(invocation)) &&
-  !hasFilter(invocation.without("all")) &&
-  !["flow", "at", "stale", "watch"].some((flag) => invocation.isGiven(flag));
+const isPlainTable = (args: PsArgs): boolean =>
+  isForPeople(outputFormat(args)) &&
+  !hasFilter({ ...args, all: undefined }) &&
+  !isAnyGiven(args, ["flow", "at", "stale", "watch"]);
 
 type Listing = {
   readonly limit: number;
@@ -116,21 +117,21 @@ type Listing = {
 
 async function pagesToPrint(
   client: Lister,
-  context: CommandContext,
+  context: CommandContext<PsArgs>,
   { limit, order, activeAt, missing }: Listing,
 ): Promise<AsyncIterable<JobPage>> {
-  const { invocation, world } = context;
-  const stale = invocation.isSet("stale");
+  const { args, world } = context;
+  const stale = args.stale === true;
   // Programs pass this list on to commands that destroy jobs.
-  const selects = { stale, activeAt, withElements: isForPeople(outputFormat(invocation)) };
-  if (isNamed(invocation)) {
+  const selects = { stale, activeAt, withElements: isForPeople(outputFormat(args)) };
+  if (isNamed(args)) {
     const selections = await selectJobs(client, context, { states: [], selects });
     for (const { run } of selections) noteOutcome(run?.flow, world);
     const pages = namedJobPages(client, { selections, stale }, missing.add);
     const isCut = order !== null || selections.some(({ isListed }) => isListed);
     return isCut ? sorted(pages, order ?? (() => 0), limit) : pages;
   }
-  const states = invocation.isSet("all") || activeAt !== undefined ? [] : LIVE_STATES;
+  const states = args.all || activeAt !== undefined ? [] : LIVE_STATES;
   const wanted = { states, selects, ...(order === null && { limit }) };
   const pages = listedPages(await selectJobs(client, context, wanted));
   return order === null ? pages : sorted(pages, order, limit);
@@ -142,16 +143,16 @@ async function* listedPages(selections: readonly Selection[]): AsyncGenerator<Jo
   }
 }
 
-function pastTimeOf(invocation: Invocation, world: World): number | undefined {
-  if (!invocation.isGiven("at")) return undefined;
-  if (invocation.isGiven("date"))
+function pastTimeOf(args: PsArgs, world: World): number | undefined {
+  if (args.at === undefined) return undefined;
+  if (args.date !== undefined)
     throw new UsageError("--date cannot be combined with --at", "use one of them");
-  if (invocation.positionals.length > 0) {
+  if (args.positionals.length > 0) {
     throw new UsageError("ids cannot be combined with --at", "use either ids or filter flags");
   }
-  const at = timeFlag("at", invocation, world);
+  const at = timeFlag("at", args.at, world);
   if (at <= world.now()) return at;
-  throw new UsageError(`--at "${invocation.text("at")}" is in the future`, "use a past time");
+  throw new UsageError(`--at "${args.at}" is in the future`, "use a past time");
 }
 
 /** Sorting needs the full list, even if only part of it is shown. */
@@ -184,16 +185,16 @@ type Listed = {
 async function printPages(
   client: Lister,
   pages: AsyncIterable<JobPage>,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<PsArgs>,
 ): Promise<Listed> {
-  const format = outputFormat(invocation);
+  const format = outputFormat(args);
   const usage = new RunningUsage(client);
   const now = world.now();
-  const printing = invocation.isGiven("at") ? pastJobPrinting(now) : jobPrinting(now, usage.of);
+  const printing = args.at !== undefined ? pastJobPrinting(now) : jobPrinting(now, usage.of);
   const list = new OwnedList(printing, {
     format,
     world,
-    client: invocation.isSet("stale") ? null : client,
+    client: args.stale ? null : client,
   });
   let listed: Listed = { count: 0, total: 0, ageMillis: 0, isCut: false };
   for await (const { jobs, total, ageMillis, nextCursor } of pages) {
@@ -216,14 +217,9 @@ function reportStaleness(ageMillis: number, world: World): void {
   world.err(`stale read: the node was last up to date ${age}\n`);
 }
 
-function reportOmittedJobs(
-  { count, total, isCut }: Listed,
-  invocation: Invocation,
-  world: World,
-): void {
-  const isOfAllStates =
-    invocation.isSet("all") || ["state", "at"].some((flag) => invocation.isGiven(flag));
-  if (count === 0 && !isOfAllStates && isForPeople(outputFormat(invocation))) {
+function reportOmittedJobs({ count, total, isCut }: Listed, args: PsArgs, world: World): void {
+  const isOfAllStates = args.all === true || isAnyGiven(args, ["state", "at"]);
+  if (count === 0 && !isOfAllStates && isForPeople(outputFormat(args))) {
     world.err(
       `no pending or running jobs; to list finished jobs: ${programName(world.env)} ps --all\n`,
     );

@@ -2,7 +2,6 @@ import { expect, test } from "bun:test";
 import type { Client, QueuedJob } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { listQueue } from "./queue.ts";
 
@@ -19,7 +18,10 @@ const client: Pick<Client, "listQueue" | "whoAmI"> = {
   },
 };
 
-async function queue(flags: Readonly<Record<string, string | boolean>>, outIsTerminal: boolean) {
+async function queue(
+  flags: Readonly<Record<string, string | number | boolean>>,
+  outIsTerminal: boolean,
+) {
   const printed = { out: [] as string[], err: [] as string[] };
   const world = {
     out: (text: string) => printed.out.push(text),
@@ -28,8 +30,7 @@ async function queue(flags: Readonly<Record<string, string | boolean>>, outIsTer
     outIsTerminal,
     columns: 80,
   } as unknown as World;
-  const given = { flags: new Map(Object.entries(flags)), positionals: [], command: [] };
-  await listQueue(client, new Invocation(given), world);
+  await listQueue(client, { ...flags, positionals: [], jobCommand: [] }, world);
   return { lines: printed.out.join("").split("\n").length - 1, err: printed.err.join("") };
 }
 

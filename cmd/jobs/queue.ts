@@ -1,7 +1,7 @@
 import type { Client, QueuedJob } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/time/format-duration.ts";
+import type { Args } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -17,17 +17,17 @@ export const queue = command({
   operation: "Queue.ListQueue",
   examples: ["nl queue", "nl queue --limit 10 -o json"],
   args: { limit: LIMIT_ARG },
-  run: usingClient((client, { invocation, world }) => listQueue(client, invocation, world)),
+  run: usingClient((client, { args, world }) => listQueue(client, args, world)),
 });
 
 /** Output for programs is not truncated: one page would be mistaken for the full list. */
 export async function listQueue(
   client: Pick<Client, "listQueue" | "whoAmI">,
-  invocation: Invocation,
+  args: Args,
   world: World,
 ): Promise<void> {
-  const format = outputFormat(invocation);
-  const limit = listLimit({ invocation, world }, LIMIT_DEFAULT);
+  const format = outputFormat(args);
+  const limit = listLimit({ args, world }, LIMIT_DEFAULT);
   const list = new OwnedList(queuePrinting(world.now()), { format, world, client });
   let printedCount = 0;
   for (let cursor = ""; ;) {

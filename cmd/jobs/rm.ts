@@ -2,21 +2,30 @@ import type { Client, Job } from "../../engine/client/client.ts";
 import { ok, type Result } from "../../engine/lib/result.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
 import { counted } from "../../engine/ui/view/format.ts";
-import { switchFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, flagNames, switchFlag } from "../cli/args.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { changeJobs, selectingCommand } from "./select/change-jobs.ts";
 import { FINISHED_STATES } from "./select/job-states.ts";
-import { hasFilter, isSelection, SELECT_ARGS, type Selected } from "./select/selection.ts";
+import {
+  hasFilter,
+  isSelection,
+  SELECT_ARGS,
+  type Selected,
+  type SelectionArgs,
+} from "./select/selection.ts";
 
 const NAMED_JOBS_MAX = 5;
+
+const FLAGS = { "dry-run": switchFlag("List the selected jobs, without removing them") };
+
+type RmArgs = Args<typeof FLAGS> & SelectionArgs;
 
 const RM = {
   name: "rm",
   summary: "Remove finished jobs and their output before they expire",
   operation: "Jobs.RemoveJob",
   examples: ["nl rm 01j9xk5a", "nl rm --state failed", "nl ps -q --state failed | nl rm -"],
-  args: { "dry-run": switchFlag("List the selected jobs, without removing them") },
+  args: FLAGS,
   states: FINISHED_STATES,
   isFinal: true,
   confirmsRuns: true,
@@ -29,9 +38,9 @@ export const rm = selectingCommand(RM, (client, context) => {
   const call = (_: Client, id: string) => client.removeJob(id);
   const narrow = (selected: readonly Selected[]) =>
     withoutCurrentOutput(withoutKeptRuns(selected, context), context);
-  const isFiltered = isSelection(context.invocation) || hasFilter(context.invocation);
+  const isFiltered = isSelection(context.args) || hasFilter(context.args);
   const change = isFiltered ? { narrow } : { note: currentOutputNote };
-  const action = context.invocation.isSet("dry-run") ? DRY_RUN : { call };
+  const action = context.args["dry-run"] ? DRY_RUN : { call };
   return changeJobs(client, context, { ...RM, ...action, ...change });
 });
 
@@ -56,13 +65,13 @@ async function findFinished(
 /** A filter such as an age matches the runs that a schedule keeps without its user meaning them. */
 function withoutKeptRuns(
   selected: readonly Selected[],
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<RmArgs>,
 ): readonly Selected[] {
   const schedules = selected.flatMap(({ job }) => job?.standing?.keptBy ?? []);
   if (schedules.length === 0) return selected;
   const names = [...new Set(schedules)].sort().join(", ");
   const kept = `${counted(schedules.length, "job")} that schedules keep: ${names}`;
-  if (isExplicit(invocation)) {
+  if (isExplicit(args)) {
     world.err(`warning: the selection includes ${kept}\n`);
     return selected;
   }
@@ -74,10 +83,10 @@ function withoutKeptRuns(
 }
 
 /** Whether the selection names its jobs, or is `--all` alone. */
-function isExplicit(invocation: Invocation): boolean {
-  const filters = Object.keys(SELECT_ARGS).filter((flag) => invocation.isGiven(flag));
-  const isName = (flag: string): boolean => /^[^*]+$/.test(invocation.text(flag) ?? "");
-  return filters.every((flag) => flag === "all") || ["name", "flow", "array"].some(isName);
+function isExplicit(args: RmArgs): boolean {
+  const filters = flagNames(SELECT_ARGS).filter((flag) => args[flag] !== undefined);
+  const isName = (text = ""): boolean => /^[^*]+$/.test(text);
+  return filters.every((flag) => flag === "all") || [args.name, args.flow, args.array].some(isName);
 }
 
 /** A selection removes a run as a whole, or leaves the output that the rest of the run relies on. */

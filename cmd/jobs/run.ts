@@ -1,9 +1,10 @@
 import { TO_RUN_LATER } from "../cli/alternatives.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { type Args, switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
-import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
+import { TYPE_ARGS } from "../templates/type-flags.ts";
 import { runJob } from "./submit/run-job.ts";
-import { SPEC_ARGS, SPEC_REPEAT } from "./submit/spec-flags.ts";
+import { SPEC_ARGS } from "./submit/spec-flags.ts";
 
 const NO_TERMINAL =
   "use -i alone to forward standard input, or nl exec to open a shell in a running job";
@@ -17,6 +18,20 @@ const FOREIGN = {
   "-f": "nl submit --wait -f FILE",
   "--file": "nl submit --wait -f FILE",
 } as const;
+
+const FLAGS = {
+  ...SPEC_ARGS,
+  array: valueFlag(
+    "N",
+    "Submit an array of N elements; needs --detach (nl map streams the output)",
+  ),
+  ...TYPE_ARGS,
+  interactive: switchFlag("Forward standard input to the job", "i"),
+  rm: switchFlag("Has no effect: a job's container is always removed"),
+  detach: switchFlag("Print the job id and return without waiting", "d"),
+};
+
+export type RunArgs = Args<typeof FLAGS>;
 
 export const run = command({
   name: "run",
@@ -35,24 +50,13 @@ export const run = command({
     "nl run --all-nodes -j 1 -- uptime",
     "nl run -d -- sleep 60",
   ],
-  args: {
-    ...SPEC_ARGS,
-    array: valueFlag(
-      "N",
-      "Submit an array of N elements; needs --detach (nl map streams the output)",
-    ),
-    ...TYPE_ARGS,
-    interactive: switchFlag("Forward standard input to the job", "i"),
-    rm: switchFlag("Has no effect: a job's container is always removed"),
-    detach: switchFlag("Print the job id and return without waiting", "d"),
-  },
-  repeat: [...SPEC_REPEAT, ...TYPE_REPEAT],
+  args: FLAGS,
   foreign: FOREIGN,
   takesCommand: true,
-  async run(invocation, world) {
-    if (invocation.command.length === 0 && !invocation.isGiven("type")) {
+  async run(args, world) {
+    if (args.jobCommand.length === 0 && args.type === undefined) {
       throw new UsageError("no command specified", "try: nl run -- echo hello");
     }
-    return runJob({ invocation, world, detach: invocation.isSet("detach") });
+    return runJob({ args, world, detach: args.detach === true });
   },
 });

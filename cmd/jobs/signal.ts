@@ -1,5 +1,5 @@
 import { TASK_SIGNALS } from "../../engine/model/jobs/task-signals.ts";
-import { valueFlag } from "../cli/command.ts";
+import { valueFlag } from "../cli/args.ts";
 import { changeCommand } from "./select/change-jobs.ts";
 import { SELECT_ARGS } from "./select/selection.ts";
 
@@ -18,7 +18,7 @@ export const signal = changeCommand({
     state: { ...SELECT_ARGS.state, alias: [] },
   },
   states: ["running"],
-  call: (client, id, { invocation }) => client.signalJob(id, invocation.text("signal") ?? "TERM"),
+  call: (client, id, { args }) => client.signalJob(id, args.signal ?? "TERM"),
   record: ({ jobId: id, signal }) => ({ id, signal }),
   word: ({ signal }) => signal,
 });

@@ -5,7 +5,6 @@ import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { err } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { printStatusWord } from "./status-word.ts";
 
@@ -26,8 +25,8 @@ async function status(id: string, stubs: Partial<Client> = {}) {
     printed[stream] += text;
   };
   const world = { out: into("out"), err: into("err"), interrupted: signal } as unknown as World;
-  const invocation = new Invocation({ flags: new Map(), positionals: [id], command: [] });
-  expect(await printStatusWord({ ...client, ...stubs }, { invocation, world })).toBe(0);
+  const args = { positionals: [id], jobCommand: [] };
+  expect(await printStatusWord({ ...client, ...stubs }, { args, world })).toBe(0);
   return printed;
 }
 

@@ -8,7 +8,8 @@ import { outcomeSentence } from "../schedules/named-run.ts";
 import { endSentence } from "./job-exit-code.ts";
 import { listLine } from "./select/call-each.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
-import { checked, dateOf, findTarget, runOfTarget } from "./select/targets.ts";
+import type { SelectionArgs } from "./select/selection.ts";
+import { checked, findTarget, runOfTarget } from "./select/targets.ts";
 
 type Reader = Pick<Client, "selectJobs" | "waitJob">;
 
@@ -19,21 +20,24 @@ type Outcome = { readonly id: string; readonly state: string; readonly cause: st
  * Prints the status of a job or a run in the three words that workflow engines poll for. They take
  * any exit code but 0 as "the status is unknown", so a failure is not an error.
  */
-export async function printStatusWord(client: Reader, context: CommandContext): Promise<number> {
-  const { invocation, world } = context;
-  const selector = { words: [...invocation.positionals], date: dateOf(invocation) };
+export async function printStatusWord(
+  client: Reader,
+  context: CommandContext<SelectionArgs>,
+): Promise<number> {
+  const { args, world } = context;
+  const selector = { words: [...args.positionals], date: args.date };
   const target = checked(await findTarget(client, selector));
   const { id, state, cause } = await outcomeOf(client, target, context);
   const status = statusForState(state);
   if (status === "failed") world.err(`nl: ${cause}\n`);
-  world.out(listLine({ id, status }, status, outputFormat(invocation)));
+  world.out(listLine({ id, status }, status, outputFormat(args)));
   return 0;
 }
 
 async function outcomeOf(
   client: Reader,
   target: Target,
-  context: CommandContext,
+  context: CommandContext<SelectionArgs>,
 ): Promise<Outcome> {
   const { id, state, job, failure } = target;
   const run = runOfTarget(target, context);

@@ -15,7 +15,7 @@ test.each([
   const found = await dispatch(root, ["submit", "--jsonl", "-f", "/none", flag, value]);
   if (found.kind !== "run") throw new Error("not a command");
 
-  const submitting = submit.start(found.invocation, { env: {} } as unknown as World);
+  const submitting = submit.start(found.args, { env: {} } as unknown as World);
 
   await expect(submitting).rejects.toThrow(`${flag} applies to a single job`);
 });

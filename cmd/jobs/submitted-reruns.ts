@@ -1,6 +1,8 @@
 import type { Client } from "../../engine/client/client.ts";
 import { withJobs } from "../../engine/client/in-waves.ts";
+import type { Args } from "../cli/args.ts";
 import type { CommandContext } from "../cli/world.ts";
+import type { DEFINITION_ARGS } from "../flows/definition-flags.ts";
 import {
   ownerNotes,
   parameterNotes,
@@ -28,9 +30,9 @@ export class SubmittedReruns {
   /** Of several reruns in one run, only the last accounts for all the others. */
   async printRemainders(
     client: Pick<Client, "getJob">,
-    { invocation, world }: CommandContext,
+    { args, world }: CommandContext<Args<typeof DEFINITION_ARGS>>,
   ): Promise<void> {
-    const isEarlier = !invocation.isSet("current");
+    const isEarlier = !args.current;
     const changes = this.#submitted.map(({ remainder }) => remainder?.runChanges);
     printRepairNotes(
       changes.flatMap((one) => runChangeNotes(one, isEarlier)),

@@ -5,7 +5,6 @@ import { nlError } from "../../engine/model/error-code.ts";
 import { WaitElementsResponse } from "../../proto/gen/nl/v1/calls.ts";
 import { SelectJobsResponse } from "../../proto/gen/nl/v1/selection.ts";
 import { waitLimit } from "../cli/input/wait-timeout.ts";
-import { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
@@ -65,15 +64,11 @@ async function wait(
     },
     interrupted,
   } as unknown as World;
-  const invocation = new Invocation({
-    flags: new Map(Object.entries(flags)),
-    positionals,
-    command: [],
-  });
-  const limit = waitLimit(invocation, world);
-  const selections = await selectJobs(client, { invocation, world }, { states: [] });
+  const args = { ...flags, positionals, jobCommand: [] };
+  const limit = waitLimit(flags, world);
+  const selections = await selectJobs(client, { args, world }, { states: [] });
   const code = await waitForJobs({ ...client, ...overrides }, selections, {
-    invocation,
+    args,
     world,
     limit,
   });

@@ -3,7 +3,8 @@ import { pause } from "../../engine/client/pause.ts";
 import { fromFailure } from "../../engine/model/error-code.ts";
 import { isJobId } from "../../engine/model/ids.ts";
 import { formatCount } from "../../engine/ui/view/format.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { type Args, isAnyGiven, switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { createWaitLimit, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
 import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
@@ -22,20 +23,22 @@ import { isArray, isCurrent, isReplacedElement } from "./select/current-jobs.ts"
 import { collectJobs } from "./select/job-pages.ts";
 import { LIVE_STATES } from "./select/job-states.ts";
 import { type JobSelector, jobsOf, type Selection, selectJobs } from "./select/select-jobs.ts";
-import {
-  hasFilter,
-  isOneWord,
-  SELECT_ARGS,
-  SELECT_REPEAT,
-  type Selected,
-  SOME_JOBS,
-} from "./select/selection.ts";
+import { hasFilter, isOneWord, SELECT_ARGS, type Selected, SOME_JOBS } from "./select/selection.ts";
 import { findTarget, findTargets } from "./select/targets.ts";
 import { reportWaiting } from "./submit/report-waiting.ts";
 
 /** Naming the run of a failed job takes a call, so only the first failures are named. */
 const NAMED_MAX = 10;
 const POLL_MILLIS = 500;
+
+const FLAGS = {
+  ...SELECT_ARGS,
+  ...DATE_ARGS,
+  any: switchFlag("Wait only for the first job to finish and return its exit code"),
+  timeout: valueFlag("TIME", "Stop waiting after this time and exit 9"),
+};
+
+type WaitArgs = Args<typeof FLAGS>;
 
 export const wait = command({
   name: "wait",
@@ -48,23 +51,17 @@ export const wait = command({
     "nl ps -q | nl wait - -o jsonl",
     "nl wait --any --label batch=7",
   ],
-  args: {
-    ...SELECT_ARGS,
-    ...DATE_ARGS,
-    any: switchFlag("Wait only for the first job to finish and return its exit code"),
-    timeout: valueFlag("TIME", "Stop waiting after this time and exit 9"),
-  },
-  repeat: SELECT_REPEAT,
+  args: FLAGS,
   positionals: SOME_JOBS.positionals,
-  async run(invocation, world) {
-    const limit = waitLimit(invocation, world);
-    const waiting = { invocation, world, limit };
+  async run(args, world) {
+    const limit = waitLimit(args, world);
+    const waiting = { args, world, limit };
     return withClient(waiting, (client) => waitForSelection(client, waiting));
   },
 });
 
 type Waiter = ElementReader & JobSelector & Pick<Client, "waitJob" | "waitJobs" | "getJob">;
-type Waiting = CommandContext & {
+type Waiting = CommandContext<WaitArgs> & {
   readonly limit: WaitLimit;
   /** By id, the selected jobs that count together with reruns: by their name, or by a filter. */
   readonly amended?: ReadonlyMap<string, Selected>;
@@ -76,10 +73,10 @@ const WANTED = { states: [], marksReplaced: true };
 
 /** The timeout also applies while ids are still being read. */
 async function waitForSelection(client: Client, waiting: Waiting): Promise<number> {
-  const { invocation, limit } = waiting;
+  const { args, limit } = waiting;
   const selections = await limit.within(selectJobs(client, waiting, WANTED));
   const { run, isWhole } = selections?.[0] ?? {};
-  if (!run || !isWhole || !isOneWord(invocation) || invocation.isSet("any"))
+  if (!run || !isWhole || !isOneWord(args) || args.any)
     return waitForJobs(client, selections, waiting);
   const started = await limit.within(whenStarted(client, run, waiting));
   if (started === null || started.hasFlow) return waitForRun(client, started, waiting);
@@ -95,10 +92,10 @@ export async function waitForJobs(
   selections: readonly Selection[] | null,
   waiting: Waiting,
 ): Promise<number> {
-  const { invocation, limit } = waiting;
+  const { args, limit } = waiting;
   const awaited = selections && (await limit.within(jobsToWaitFor(client, selections, waiting)));
   const code = await waitForIds(client, awaited?.ids ?? null, { ...waiting, ...awaited });
-  if (code !== 0 || invocation.isSet("any")) return code;
+  if (code !== 0 || args.any) return code;
   return flowsExitCode(client, selections ?? [], waiting);
 }
 
@@ -135,10 +132,10 @@ async function finalState(client: Waiter, id: string, { signal }: WaitLimit): Pr
 export function waitForNew(
   client: Waiter,
   ids: readonly string[],
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<WaitArgs>,
 ): Promise<number> {
   return waitForIds(client, ids, {
-    invocation: invocation.without("output").without("quiet"),
+    args: { ...args, output: undefined, quiet: undefined },
     world: { ...world, out: world.err },
     limit: createWaitLimit(world.interrupted),
   });
@@ -150,7 +147,7 @@ async function waitForIds(
   ids: readonly string[] | null,
   waiting: Waiting,
 ): Promise<number> {
-  const { invocation, world } = waiting;
+  const { args, world } = waiting;
   const [only] = ids ?? [];
   let code: number | null = null;
   if (ids !== null) {
@@ -161,7 +158,7 @@ async function waitForIds(
   }
   if (code !== null) return code;
   if (world.interrupted.aborted) return EXIT_INTERRUPTED;
-  world.err(`nl: not finished after ${invocation.text("timeout")}\n`);
+  world.err(`nl: not finished after ${args.timeout}\n`);
   return EXIT_NOT_MET;
 }
 
@@ -196,11 +193,11 @@ async function jobsToWaitFor(
 async function rejectUnmatched(
   client: Waiter,
   { filter, isWhole }: Selection,
-  { invocation }: Waiting,
+  { args }: Waiting,
 ): Promise<void> {
-  const flags = invocation.without("state").without("all");
-  if (isWhole || !(hasFilter(flags) || flags.isGiven("flow"))) return;
-  if (invocation.isGiven("state")) {
+  const flags = { ...args, state: undefined, all: undefined };
+  if (isWhole || !(hasFilter(flags) || flags.flow !== undefined)) return;
+  if (args.state !== undefined) {
     if ((await collectJobs(client, { ...filter, states: [] }, 1)).length > 0) return;
   }
   throw nlFailure("not_found", "no jobs match", "to list all jobs: nl ps --all");
@@ -224,11 +221,7 @@ async function amendedState(client: Waiter, one: Selected, waiting: Waiting): Pr
   if (one.job?.finishedAt && one.remainingState) return one.remainingState;
   // It was unfinished when it was selected.
   const jobs = await jobsOf(
-    await selectJobs(
-      client,
-      { ...waiting, invocation: waiting.invocation.without("state") },
-      WANTED,
-    ),
+    await selectJobs(client, { ...waiting, args: { ...waiting.args, state: undefined } }, WANTED),
   );
   const now = jobs.find(({ id }) => id === one.id);
   return now?.remainingState || finalState(client, one.id, waiting.limit);
@@ -251,7 +244,7 @@ async function waitForAll(
   ids: readonly string[],
   waiting: Waiting,
 ): Promise<number | null> {
-  const { invocation, world, limit } = waiting;
+  const { args, world, limit } = waiting;
   const progress = new ProgressLine(world);
   const ends = client.waitJobs(ids, limit.signal)[Symbol.asyncIterator]();
   using notes = new NotePrinter(world);
@@ -274,7 +267,7 @@ async function waitForAll(
     const ended = orFail(next.value);
     const jobs = await Promise.all(ended.map((job) => withoutReplaced(client, job, waiting)));
     const [first] = jobs;
-    if (invocation.isSet("any") && first !== undefined) {
+    if (args.any && first !== undefined) {
       record([first], waiting);
       return reportEnd(first, { client, world });
     }
@@ -318,14 +311,14 @@ async function areExcused(
 }
 
 /** Whether to print one line per job. For a single known job the exit code is enough by default. */
-function isRecorded({ invocation }: Waiting): boolean {
-  const isRequested = ["output", "quiet", "any"].some((flag) => invocation.isGiven(flag));
-  return isRequested || !isOneWord(invocation);
+function isRecorded({ args }: Waiting): boolean {
+  const isRequested = isAnyGiven(args, ["output", "quiet", "any"]);
+  return isRequested || !isOneWord(args);
 }
 
 function record(jobs: readonly Job[], waiting: Waiting): void {
   if (!isRecorded(waiting)) return;
-  const format = outputFormat(waiting.invocation);
+  const format = outputFormat(waiting.args);
   const lines = jobs.map((job) => {
     const { id, state, reason, exitCode = null, signal, detail } = job;
     const name = job.spec?.name ?? job.name ?? null;

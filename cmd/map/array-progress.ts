@@ -1,6 +1,6 @@
 import type { Job, WaitElementsResponse } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import type { Args } from "../cli/args.ts";
 import type { World } from "../cli/world.ts";
 import { withHint } from "../jobs/submit/report-waiting.ts";
 import { ProgressLine } from "../print/progress-line.ts";
@@ -9,7 +9,7 @@ import { finishedCount, progressText } from "./array-report.ts";
 const REASONS_MAX = 8;
 
 type Options = {
-  readonly invocation?: Invocation;
+  readonly args?: Args;
   readonly world: World;
   /** The array has just been submitted, so every finished element counts towards the rate. */
   readonly cancels: boolean;

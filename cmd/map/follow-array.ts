@@ -10,8 +10,8 @@ import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import type { ArraySpec } from "../../engine/model/job-spec.ts";
 import { formatCount } from "../../engine/ui/view/format.ts";
+import type { Args } from "../cli/args.ts";
 import { Interrupted, UNREAD } from "../cli/interrupted.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import {
@@ -43,7 +43,7 @@ type Following = {
   readonly client: Pick<Client, "waitElements" | "readOutput" | "getJob" | "cancelJob">;
   /** Another source of finished elements than the client. Their lines are not printed as they come. */
   readonly elements?: Pick<Client, "waitElements">;
-  readonly invocation?: Invocation;
+  readonly args?: Args;
   readonly world: World;
   readonly jobId: string;
   readonly inOrder: boolean;
@@ -182,10 +182,10 @@ function report(array: Job, { failures, gaps }: Problems, following: Following):
   return gaps.count === 0 ? 0 : reportIncomplete(array, following);
 }
 
-function reportIncomplete(array: Job, { world, invocation }: Following): number {
+function reportIncomplete(array: Job, { world, args }: Following): number {
   const hint = `to read it again: nl map --attach ${array.id}; to run an item again: nl rerun ${array.id}/INDEX`;
   const error = nlError("output_incomplete", "the output is incomplete", hint);
-  reportError(error, world, invocation?.text("output") ?? null);
+  reportError(error, world, args?.output ?? null);
   return EXIT_NL_ERROR;
 }
 

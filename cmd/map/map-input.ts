@@ -1,10 +1,9 @@
 import { existsSync } from "node:fs";
-import type { ArgsDef } from "citty";
 import { orNull } from "../../engine/lib/result.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
-import { switchFlag, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { integerFlag, switchFlag, valueFlag } from "../cli/args.ts";
 import { UsageError } from "../cli/usage-error.ts";
+import type { MapArgs } from "./map.ts";
 
 /** What the command line specifies about the command and its items. */
 export type MapInput = {
@@ -30,9 +29,13 @@ export const INPUT_ARGS = {
   ),
   csv: switchFlag("Read standard input as CSV, with one item per row"),
   header: switchFlag("The first row names the columns, as in {sample}"),
-  "max-args": valueFlag("N", "Pass up to N items to each command", "n"),
+  "max-args": integerFlag(
+    "Pass up to N items to each command",
+    { min: 1, max: ARRAY_COUNT_MAX },
+    "n",
+  ),
   shell: switchFlag("Run the command as a script of sh; without a command, each item is a script"),
-} as const satisfies ArgsDef;
+};
 
 const FROM_FILE = "read the items from standard input: nl map -- COMMAND <FILE";
 
@@ -76,19 +79,19 @@ export const FOREIGN_FLAGS: Readonly<Record<string, string>> = Object.fromEntrie
   ),
 );
 
-export function parseMapInput(invocation: Invocation): MapInput {
-  const [words = [], ...lists] = splitAtLists(invocation.command);
+export function parseMapInput(args: MapArgs): MapInput {
+  const [words = [], ...lists] = splitAtLists(args.jobCommand);
   const input: MapInput = {
     words,
     lists,
-    endsWithNul: invocation.isSet("null"),
-    separator: parseSeparator(invocation.text("colsep")),
-    isCsv: invocation.isSet("csv"),
-    hasHeader: invocation.isSet("header"),
-    batch: invocation.integer("max-args", 1, ARRAY_COUNT_MAX) ?? 1,
-    isScript: invocation.isSet("shell"),
+    endsWithNul: args.null === true,
+    separator: parseSeparator(args.colsep ?? null),
+    isCsv: args.csv === true,
+    hasHeader: args.header === true,
+    batch: args["max-args"] ?? 1,
+    isScript: args.shell === true,
   };
-  const error = foreignUsage(invocation, input) ?? conflict(input);
+  const error = foreignUsage(args, input) ?? conflict(input);
   if (error !== null) throw error;
   return input;
 }
@@ -126,9 +129,9 @@ function parseSeparator(text: string | null): string | RegExp | null {
 }
 
 /** A flag that nl has, used as in another program: its value would be taken for something else. */
-function foreignUsage(invocation: Invocation, input: MapInput): UsageError | null {
+function foreignUsage(args: MapArgs, input: MapInput): UsageError | null {
   const [first = ""] = input.words;
-  const address = invocation.text("addr") ?? "";
+  const address = args.addr ?? "";
   // A host can have the name of a file, but hardly of one with a directory or such an extension.
   if (/\/|\.(?:txt|[ct]sv|li?st)$/.test(address) && existsSync(address)) {
     return new UsageError(`-a is --addr, but ${address} is a file`, FROM_FILE);
@@ -139,7 +142,7 @@ function foreignUsage(invocation: Invocation, input: MapInput): UsageError | nul
   if (input.isCsv && /\.[ct]sv$/i.test(first)) {
     return new UsageError("--csv takes no value", FROM_FILE);
   }
-  if (invocation.isSet("detach") && /^(?:[,;| \t\n]|\\[nt0])$/.test(first)) {
+  if (args.detach && /^(?:[,;| \t\n]|\\[nt0])$/.test(first)) {
     return new UsageError("-d is --detach, and takes no delimiter", FOREIGN_FLAGS["--delimiter"]);
   }
   return null;

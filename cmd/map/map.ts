@@ -1,7 +1,6 @@
-import type { ArgsDef } from "citty";
 import { cleanText } from "../../engine/lib/text/clean-text.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, flagNames, givenFlag, switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -9,7 +8,7 @@ import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { findJob } from "../jobs/select/targets.ts";
 import { completeSpec, idFor, printId, submitted } from "../jobs/submit/run-job.ts";
-import { SPEC_ARGS, SPEC_REPEAT } from "../jobs/submit/spec-flags.ts";
+import { SPEC_ARGS } from "../jobs/submit/spec-flags.ts";
 import { outputFormat } from "../print/print.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { followArray } from "./follow-array.ts";
@@ -23,9 +22,23 @@ const SUBMIT_ARGS = {
   ...INPUT_ARGS,
   "dry-run": switchFlag("Print the commands instead of running them"),
   detach: switchFlag("Print the array's id and return without waiting", "d"),
-} as const satisfies ArgsDef;
+};
 
 const PRINTED_AT_ONCE = 64 * 1024;
+
+const FLAGS = {
+  ...SUBMIT_ARGS,
+  "keep-order": switchFlag("Print output in input order", "k"),
+  tag: switchFlag("Prefix each line of output with its item and a tab"),
+  "line-buffer": switchFlag("Print lines as they come, not when an item has finished"),
+  attach: valueFlag(
+    "ID",
+    "Follow an existing array and print all its output; a name includes its reruns",
+  ),
+  ...JOB_ARGS,
+};
+
+export type MapArgs = Args<typeof FLAGS>;
 
 export const map = command({
   name: "map",
@@ -39,80 +52,66 @@ export const map = command({
     "nl map --here --csv --header --shell -- 'wc -l <{reads} >{sample}.txt' <samples.csv",
     "nl map --attach 01j9xk5a",
   ],
-  args: {
-    ...SUBMIT_ARGS,
-    "keep-order": switchFlag("Print output in input order", "k"),
-    tag: switchFlag("Prefix each line of output with its item and a tab"),
-    "line-buffer": switchFlag("Print lines as they come, not when an item has finished"),
-    attach: valueFlag(
-      "ID",
-      "Follow an existing array and print all its output; a name includes its reruns",
-    ),
-    ...JOB_ARGS,
-  },
-  repeat: SPEC_REPEAT,
+  args: FLAGS,
   foreign: FOREIGN_FLAGS,
   takesCommand: true,
-  run: (invocation, world) =>
-    invocation.isGiven("attach") ? attach(invocation, world) : submit(invocation, world),
+  run: (args, world) => (args.attach !== undefined ? attach(args, world) : submit(args, world)),
 });
 
-const readPrintOptions = (invocation: Invocation) => ({
-  inOrder: invocation.isSet("keep-order"),
-  isTagged: invocation.isSet("tag"),
-  isLineBuffered: invocation.isSet("line-buffer"),
+const readPrintOptions = (args: MapArgs) => ({
+  inOrder: args["keep-order"] === true,
+  isTagged: args.tag === true,
+  isLineBuffered: args["line-buffer"] === true,
 });
 
-function attach(invocation: Invocation, world: World): Promise<number> {
-  const flag = Object.keys({ ...SUBMIT_ARGS, ...JOB_ARGS }).find((name) =>
-    invocation.isGiven(name),
-  );
-  if (flag !== undefined || invocation.command.length > 0) {
+function attach(args: MapArgs, world: World): Promise<number> {
+  const flag = givenFlag(args, flagNames({ ...SUBMIT_ARGS, ...JOB_ARGS }));
+  if (flag !== undefined || args.jobCommand.length > 0) {
     throw new UsageError(
       `--attach cannot be used with ${flag === undefined ? "a command" : `--${flag}`}`,
       "the array has been submitted; only -k, --tag and --line-buffer apply",
     );
   }
-  return withClient({ invocation, world }, async (client) => {
-    const { id: jobId, isByName } = await findJob(client, invocation.text("attach") ?? "");
+  return withClient({ args, world }, async (client) => {
+    const { id: jobId, isByName } = await findJob(client, args.attach ?? "");
     const { job } = orFail(await client.getJob(jobId));
     const isPartial = isByName && job !== undefined && (job.spec?.array?.only.length ?? 0) > 0;
     return followArray({
       ...(isPartial && { elements: { waitElements: waitLatestElements(client, job) } }),
       client,
-      invocation,
+      args,
       world,
       jobId,
-      ...readPrintOptions(invocation),
+      ...readPrintOptions(args),
       array: job?.spec?.array,
       cancels: false,
     });
   });
 }
 
-async function submit(invocation: Invocation, world: World): Promise<number> {
-  const format = outputFormat(invocation);
-  const uploads = new Uploads({ invocation, world });
-  const plan = await planMap(invocation, world, uploads);
+async function submit(args: MapArgs, world: World): Promise<number> {
+  const format = outputFormat(args);
+  const uploads = new Uploads({ args, world });
+  const plan = await planMap(args, world, uploads);
   if (plan === null) {
     world.err("nl: there are no items, so nothing was submitted\n");
     return 0;
   }
-  if (invocation.isSet("dry-run")) return printCommands(plan, world);
+  if (args["dry-run"]) return printCommands(plan, world);
   // Catch interrupts from here on: the array may exist before the response arrives.
   const { interrupted } = world;
-  return withClient({ invocation, world }, async (client) => {
-    const jobId = await idFor(invocation, client);
-    const spec = await completeSpec(plan.spec, client, { invocation, world, uploads });
+  return withClient({ args, world }, async (client) => {
+    const jobId = await idFor(args, client);
+    const spec = await completeSpec(plan.spec, client, { args, world, uploads });
     await uploads.send(client);
     await submitted(client.submitJob({ jobId, spec }), { jobId, world, graceMillis: 5_000 });
-    if (!invocation.isSet("detach")) {
+    if (!args.detach) {
       return followArray({
         client,
-        invocation,
+        args,
         world,
         jobId,
-        ...readPrintOptions(invocation),
+        ...readPrintOptions(args),
         array: spec.array,
         cancels: true,
       });

@@ -20,7 +20,7 @@ async function dryRun(line: string, input: string | Buffer = "") {
   } as unknown as World;
   try {
     const found = await dispatch(tree, ["map", "--dry-run", ...line.split("¦")]);
-    if (found.kind === "run") await found.command.start(found.invocation, world);
+    if (found.kind === "run") await found.command.start(found.args, world);
   } catch (error) {
     report(error, world, { exitsAsJob: false, format: null });
   }
@@ -105,7 +105,7 @@ test.each(
     ["--csv¦--header¦echo¦{a}", "a,a\n1,2\n", "{a} could be column 1 or 2"],
     ["--colsep¦,*¦echo", "a\n", "matches between any two characters"],
     ["--colsep¦\\h+¦echo", "ah b\n", "has the unsupported escape \\h"],
-    ["--colsep¦\\x{a7}¦echo", "a§b\n", "has the unsupported escape \\x"],
+    ["--colsep¦\\x{a7}¦echo", "ab\n", "has the unsupported escape \\x"],
     [`echo¦:::¦${THOUSAND}¦:::¦${THOUSAND}`, "", "1000000 combinations"],
     ["-n¦2¦--csv¦echo", "a\n", "-n cannot be used with columns"],
     ["-n¦9¦echo", `${"a".repeat(9_000)}\n`.repeat(9), "use a smaller -n"],

@@ -9,11 +9,10 @@ import { specError } from "../../engine/documents/jobs/spec-error.ts";
 import { itemSizeError, itemValuesError } from "../../engine/model/job-fields/item-rules.ts";
 import { hasLayout, splitValues } from "../../engine/model/job-fields/item-values.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
-import { specFlags } from "../jobs/submit/spec-flags.ts";
+import { type SpecArgs, specFlags } from "../jobs/submit/spec-flags.ts";
 import { rejection } from "../jobs/submit/spec-values.ts";
 import { createItemList } from "../uploads/item-list.ts";
 import type { StoredItems, Uploads } from "../uploads/uploads.ts";
@@ -33,16 +32,16 @@ const SAFE_LENGTH_PRODUCT = 48 * 1024;
 
 /** Reads the items, checks each with the command, and prints the warnings. Null without items. */
 export async function planMap(
-  invocation: Invocation,
+  args: SpecArgs,
   world: World,
   uploads: Pick<Uploads, "storeItems">,
 ): Promise<MapPlan | null> {
-  const input = parseMapInput(invocation);
+  const input = parseMapInput(args);
   if (input.lists.length === 0 && world.inIsTerminal) {
     throw new UsageError("no items specified", "pipe them in, or list them after :::");
   }
-  const withFlags = specFlags(invocation, world, "all");
-  const isUnsafe = invocation.isSet("unsafe-placeholders");
+  const withFlags = specFlags(args, world, "all");
+  const isUnsafe = args["unsafe-placeholders"] === true;
   const build = (columns: Columns, stored: StoredItems) => {
     const placeholders = new WrittenPlaceholders(columns);
     const command = mapCommand(input, { layout: columns.layout, placeholders, isUnsafe });
@@ -58,7 +57,7 @@ export async function planMap(
   const { command, spec, placeholders } = build(table, uploads.storeItems(createItemList(items)));
   checkItems(spec, items);
   for (const [field, text] of otherFields(spec)) placeholders.checkField(field, text);
-  reportChecks(placeholders.checks, invocation.text("accept"), world);
+  reportChecks(placeholders.checks, args.accept ?? null, world);
   return { spec, items, command };
 }
 

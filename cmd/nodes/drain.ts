@@ -12,7 +12,8 @@ import {
 import { machineId } from "../../engine/model/node/machine-id.ts";
 import { namedNode, namedNodes } from "../../engine/model/node/named-node.ts";
 import { silenceOf } from "../../engine/model/node/node-status.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { answered, TIMEOUT_ARG, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
@@ -44,13 +45,13 @@ export const drain = command({
     timeout: TIMEOUT_ARG,
   },
   positionals: { name: "NODE|HOST", min: 1, max: Number.POSITIVE_INFINITY },
-  async run(invocation, world) {
-    const deadline = deadlineFlag(invocation.text("deadline"));
-    const change = { deadline, message: invocation.text("message") };
-    const limit = waitLimit(invocation, world);
-    return withClient({ invocation, world }, async (client) => {
+  async run(args, world) {
+    const deadline = deadlineFlag(args.deadline ?? null);
+    const change = { deadline, message: args.message ?? null };
+    const limit = waitLimit(args, world);
+    return withClient({ args, world }, async (client) => {
       const { nodes } = await answered(client.listNodes(), { limit, world });
-      const { positionals: names } = invocation;
+      const { positionals: names } = args;
       const named = findNodes(nodes, names);
       await startDrains(client, named, { change, world, limit, names });
       const ids = [...named].map(({ id }) => id);
@@ -58,7 +59,7 @@ export const drain = command({
       warnOfPersonalWorkers(nodes, named, world);
       const warning = await checkQuorum(client, ids, limit);
       if (warning) world.err(`warning: ${warning}\n`);
-      if (invocation.isSet("detach")) return 0;
+      if (args.detach) return 0;
       let exitCode = 0;
       for (const nodeId of ids)
         exitCode ||= await watchDrain(client, { nodeId, world, limit, names, silent });

@@ -4,7 +4,7 @@ import { orNull } from "../../engine/lib/result.ts";
 import { isWorkerOnly } from "../../engine/node/known-servers.ts";
 import { nodeAddressesPath } from "../../engine/node/node-addresses.ts";
 import { directoryOwner } from "../../engine/node/open-node.ts";
-import { valueFlag } from "../cli/command.ts";
+import { type Args, type ConnectionArgs, valueFlag } from "../cli/args.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
@@ -30,6 +30,8 @@ export const NODE_DIR_ARG = valueFlag(
   "Data directory of the node (default: search this machine)",
 );
 
+export type NodeDirArgs = Args<{ dir: typeof NODE_DIR_ARG }>;
+
 /** Where the package and the manual put a node that runs as a system service. */
 const SERVICE_ROOT = "/var/lib/nl";
 /** Any one of these files marks a node's directory, even if the others are lost. */
@@ -40,16 +42,16 @@ const NODE_FILES = ["node.json", "log.sqlite", "mark"];
  * that have joined. Every command that works on a node's directory finds it here.
  */
 export function machineNodes({
-  invocation,
+  args,
   world: { env },
-}: CommandContext): readonly MachineNode[] {
-  const given = invocation.text("dir");
-  if (given !== null) {
+}: CommandContext<Pick<NodeDirArgs, "dir" | "data">>): readonly MachineNode[] {
+  const given = args.dir;
+  if (given !== undefined) {
     requireNodeData(resolve(given));
     return [describe(resolve(given))];
   }
-  const root = dataRoot(invocation.text("data"), env);
-  const isNamed = invocation.isGiven("data") || Boolean(env["NL_DATA_DIR"]);
+  const root = dataRoot(args.data, env);
+  const isNamed = args.data !== undefined || Boolean(env["NL_DATA_DIR"]);
   const elsewhere = isNamed
     ? []
     : [
@@ -65,13 +67,16 @@ export function machineNodes({
 }
 
 /** The nodes that `nl up` does not manage, for a hint. The command's `--dir` may mean anything. */
-export const joinedNodes = ({ invocation, world }: CommandContext): readonly MachineNode[] =>
-  (orNull(() => machineNodes({ invocation: invocation.without("dir"), world })) ?? []).filter(
+export const joinedNodes = ({
+  args,
+  world,
+}: CommandContext<ConnectionArgs>): readonly MachineNode[] =>
+  (orNull(() => machineNodes({ args: { data: args.data }, world })) ?? []).filter(
     (node) => node.isJoined,
   );
 
 /** The servers of one cluster; that of `nl up`, if it has any here. */
-export function machineServers(context: CommandContext): readonly MachineNode[] {
+export function machineServers(context: CommandContext<NodeDirArgs>): readonly MachineNode[] {
   const servers = machineNodes(context).filter(({ directory }) => !isWorkerOnly(directory));
   const local = servers.find((node) => !node.isJoined);
   if (local !== undefined)

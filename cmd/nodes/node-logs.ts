@@ -1,7 +1,8 @@
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { LOG_LINES, LOG_LINES_MAX } from "../../engine/model/node/diagnosis.ts";
 import { logLineFields, logLineText } from "../../engine/ui/view/log-line-text.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { firstArgument, integerFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { isForPeople, outputFormat, printRows } from "../print/print.ts";
@@ -11,21 +12,23 @@ export const nodeLogs = command({
   summary: "Show the end of a node's log",
   operation: "Diagnosis.ReadNodeLog",
   examples: ["nl node logs n2", "nl node logs n2 -n 1000 -o jsonl"],
-  args: { lines: valueFlag("N", `Show the last N lines (default: ${LOG_LINES})`, "n") },
+  args: {
+    lines: integerFlag(
+      `Show the last N lines (default: ${LOG_LINES})`,
+      { min: 1, max: LOG_LINES_MAX },
+      "n",
+    ),
+  },
   positionals: { name: "NODE", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    const count = invocation.integer("lines", 1, LOG_LINES_MAX) ?? LOG_LINES;
-    const request = { nodeId: invocation.first(), lines: count };
+  run: usingClient(async (client, { args, world }) => {
+    const count = args.lines ?? LOG_LINES;
+    const request = { nodeId: firstArgument(args), lines: count };
     const { lines, note } = orFail(await client.readNodeLog(request));
-    if (isForPeople(outputFormat(invocation))) {
+    if (isForPeople(outputFormat(args))) {
       world.out(lines.map((line) => `${logLineText(line)}\n`).join(""));
     } else {
       const rows = lines.map(logLineFields);
-      printRows(
-        rows,
-        { columns: [], name: ({ message }) => String(message) },
-        { invocation, world },
-      );
+      printRows(rows, { columns: [], name: ({ message }) => String(message) }, { args, world });
     }
     if (note !== "") world.err(`! ${cleanLine(note)}\n`);
   }),

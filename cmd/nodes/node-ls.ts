@@ -5,7 +5,8 @@ import { statusOf } from "../../engine/model/node/node-status.ts";
 import { ownerName } from "../../engine/model/node/personal-node.ts";
 import { nodeNotes } from "../../engine/ui/view/node-notes.ts";
 import { problemsFirst } from "../../engine/ui/view/node-order.ts";
-import { command, switchFlag } from "../cli/command.ts";
+import { switchFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { isForPeople, numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
@@ -18,15 +19,15 @@ export const nodeLs = command({
   args: {
     stale: switchFlag("Read from the contacted node without a quorum; results may be stale"),
   },
-  run: usingClient(async (client, { invocation, world }) => {
-    const listing = invocation.isSet("stale") ? client.probeNodes() : client.listNodes();
+  run: usingClient(async (client, { args, world }) => {
+    const listing = args.stale ? client.probeNodes() : client.listNodes();
     const { nodes } = orFail(await listing);
-    const isTable = isForPeople(outputFormat(invocation));
+    const isTable = isForPeople(outputFormat(args));
     // Programs get an order that does not change with the nodes' health.
     const sorted = isTable
       ? problemsFirst(nodes)
       : nodes.toSorted((a, b) => compareNaturally(a.id, b.id));
-    printRows(sorted, printingFor(sorted), { invocation, world });
+    printRows(sorted, printingFor(sorted), { args, world });
     if (isTable) {
       for (const note of nodeNotes(sorted, world.now())) world.err(`! ${note}\n`);
     }

@@ -7,9 +7,9 @@ import { findAgentPid, readAgentStart } from "../agent/agent-process.ts";
 import { saveMovedMembers } from "../agent/moved-members.ts";
 import { requireUsableAddress } from "../agent/own-address.ts";
 import { HTTP_OFFSET, LISTEN_ARGS, listenAddresses } from "../agent/settings/listen-addresses.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { type Args, type FlagValue, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { parseAddresses } from "../cli/input/address-flag.ts";
-import type { FlagValue, Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { shellWord } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -25,6 +25,17 @@ import { requireOwner } from "./select-node.ts";
 const START_MILLIS = 60_000;
 const POLL_MILLIS = 100;
 
+const FLAGS = {
+  ...LISTEN_ARGS,
+  http: valueFlag(
+    "HOST:PORT",
+    "HTTPS address (default: the --listen port + 10; a custom port is kept)",
+  ),
+  dir: NODE_DIR_ARG,
+};
+
+type NodeMoveArgs = Args<typeof FLAGS>;
+
 export const nodeMove = command({
   name: "move",
   ignoresContext: true,
@@ -34,43 +45,36 @@ export const nodeMove = command({
     "nl node move --listen 10.1.0.1:7171",
     "nl node move --listen 10.1.0.1:7171 --addr 10.1.0.2:7171,10.1.0.3:7171",
   ],
-  args: {
-    ...LISTEN_ARGS,
-    http: valueFlag(
-      "HOST:PORT",
-      "HTTPS address (default: the --listen port + 10; a custom port is kept)",
-    ),
-    dir: NODE_DIR_ARG,
-  },
-  run(invocation, world) {
-    const nodes = machineNodes({ invocation, world });
+  args: FLAGS,
+  run(args, world) {
+    const nodes = machineNodes({ args, world });
     const joined = nodes.filter(({ isJoined }) => isJoined);
     if (joined.length === 0 && nodes.length > 0)
       throw nlFailure("wrong_state", "nl up manages this node", "use: nl up --listen HOST");
     const node = onlyNode(joined);
-    return withRootLock(node.directory, world, () => move(node, invocation, world));
+    return withRootLock(node.directory, world, () => move(node, args, world));
   },
 });
 
-async function move(node: MachineNode, invocation: Invocation, world: World): Promise<void> {
+async function move(node: MachineNode, args: NodeMoveArgs, world: World): Promise<void> {
   const { directory, nodeId } = node;
-  const given = listenAddresses(invocation);
+  const given = listenAddresses(args);
   if (given === null) throw new UsageError("--listen is missing", "see: nl help runbook");
   const saved = readNodeAddresses(directory);
   const addresses =
-    saved.ok && !invocation.isGiven("http") ? withSavedHttpPort(given, saved.value) : given;
+    saved.ok && args.http === undefined ? withSavedHttpPort(given, saved.value) : given;
   const { rpcAddress } = addresses;
-  const others = invocation.text("addr");
-  const members = others === null ? [] : parseAddresses(others);
+  const others = args.addr;
+  const members = others === undefined ? [] : parseAddresses(others);
   const installed = readInstallation(directory);
   requireMovable(node, installed);
   const pid = findAgentPid(directory);
-  const started = pid === null ? undefined : readAgentStart(pid)?.invocation;
-  await requireUsable(directory, rpcAddress, started?.text("bind") ?? installed?.flags["bind"]);
+  const started = pid === null ? undefined : readAgentStart(pid)?.args;
+  await requireUsable(directory, rpcAddress, started?.bind ?? installed?.flags["bind"]);
   // A waiting agent continues as soon as the address is saved.
   saveMovedMembers(directory, members);
   orFail(await moveNode(directory, addresses, null));
-  if (started?.isGiven("listen"))
+  if (started?.listen !== undefined)
     world.err("! remove --listen from the agent's command line, or its next start undoes this\n");
   if (pid !== null && !node.isRunning) await awaitServing(node);
   else if (installed !== null)

@@ -2,6 +2,7 @@ import { basename, dirname } from "node:path";
 import { unreachable } from "../../engine/lib/assert.ts";
 import { personalOwner } from "../../engine/node/known-servers.ts";
 import { findAgentPid } from "../agent/agent-process.ts";
+import type { Args } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted, ignoringClosedPipe } from "../cli/interrupted.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
@@ -26,16 +27,20 @@ import { NODE_POSITIONAL, requireOwner, type SelectedNode, selectNode } from "./
 const START_MILLIS = 60_000;
 const POLL_MILLIS = 200;
 
+const FLAGS = { dir: NODE_DIR_ARG, force: FORCE_ARG };
+
+type NodeStartArgs = Args<typeof FLAGS>;
+
 export const nodeStart = command({
   name: "start",
   summary: "Start a stopped node on this machine",
   operation: "local",
   examples: ["nl node start", "nl node start n2", "nl node start --dir /var/lib/nl/n1"],
-  args: { dir: NODE_DIR_ARG, force: FORCE_ARG },
+  args: FLAGS,
   positionals: NODE_POSITIONAL,
-  async run(invocation, baseWorld) {
+  async run(args, baseWorld) {
     const world = ignoringClosedPipe(baseWorld);
-    const node = selectNode({ invocation, world });
+    const node = selectNode({ args, world });
     const { directory, nodeId, isJoined } = node;
     const [root, name] = [dirname(directory), basename(directory)];
     await awaitExitingAgent(root, name, new Steps(world));
@@ -45,13 +50,11 @@ export const nodeStart = command({
     }
     if (isJoined) rejectNodeElsewhere(directory);
     else rejectClusterElsewhere(root);
-    await withRootLock(isJoined ? directory : root, world, () =>
-      start(node, { invocation, world }),
-    );
+    await withRootLock(isJoined ? directory : root, world, () => start(node, { args, world }));
   },
 });
 
-function start(node: SelectedNode, context: CommandContext): Promise<void> {
+function start(node: SelectedNode, context: CommandContext<NodeStartArgs>): Promise<void> {
   const { world } = context;
   const setup = nodeSetup(node.directory, world.env);
   switch (setup.kind) {
@@ -74,12 +77,12 @@ function start(node: SelectedNode, context: CommandContext): Promise<void> {
 
 async function startLocal(
   { directory }: SelectedNode,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<NodeStartArgs>,
 ): Promise<void> {
   const root = dirname(directory);
   const { cluster, id: only } = requireLocalNode(root, basename(directory));
   const options = { root, cluster, only, isNew: false, steps: new Steps(world), world };
-  await checkUpgrade(options, invocation.isSet("force"));
+  await checkUpgrade(options, args.force === true);
   await bringUp(options);
 }
 

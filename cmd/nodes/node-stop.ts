@@ -1,6 +1,7 @@
 import { basename, dirname } from "node:path";
 import { SHUTDOWN_MILLIS_MAX } from "../../engine/model/node/shutdown.ts";
-import { command, switchFlag } from "../cli/command.ts";
+import { type Args, switchFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
@@ -16,18 +17,22 @@ import { NODE_DIR_ARG } from "./machine-nodes.ts";
 import { startHint } from "./node-setup.ts";
 import { NODE_POSITIONAL, requireOwner, type SelectedNode, selectNode } from "./select-node.ts";
 
+const FLAGS = {
+  dir: NODE_DIR_ARG,
+  now: switchFlag("Stop running jobs immediately, without a grace period"),
+};
+
+type NodeStopArgs = Args<typeof FLAGS>;
+
 export const nodeStop = command({
   name: "stop",
   summary: "Stop a node on this machine, with its jobs, and keep its data",
   operation: "local",
   examples: ["nl node stop", "nl node stop n2 --now", "nl node stop --dir /var/lib/nl/n1"],
-  args: {
-    dir: NODE_DIR_ARG,
-    now: switchFlag("Stop running jobs immediately, without a grace period"),
-  },
+  args: FLAGS,
   positionals: NODE_POSITIONAL,
-  async run(invocation, world) {
-    const context = { invocation, world };
+  async run(args, world) {
+    const context = { args, world };
     const node = selectNode(context);
     const { directory, nodeId, isJoined } = node;
     rejectNodeElsewhere(directory);
@@ -44,7 +49,7 @@ export const nodeStop = command({
 /** Returns whether anything was running. */
 async function stop(
   { directory, nodeId }: SelectedNode,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<NodeStopArgs>,
 ): Promise<boolean> {
   const [root, name, report] = [dirname(directory), basename(directory), world.err];
   const cluster = readClusterFile(root);
@@ -55,7 +60,7 @@ async function stop(
   const unit = installedUnit(directory, world.env);
   const isActive = unit !== null && isUnitActive(unit, world.env);
   if (isActive) controlUnit(unit, "stop", world.env);
-  const graceMillis = invocation.isSet("now") ? 0 : SHUTDOWN_MILLIS_MAX;
+  const graceMillis = args.now ? 0 : SHUTDOWN_MILLIS_MAX;
   const { nodes, stuck } = await stopCluster(root, { graceMillis, report, only: [name] });
   if (stuck.length === 0) return isActive || nodes.length > 0;
   throw nlFailure("refused", `a process of ${nodeId} did not exit`, "check that its disk responds");

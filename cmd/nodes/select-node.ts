@@ -8,16 +8,22 @@ import type { CommandContext } from "../cli/world.ts";
 import { nodeDirectory, readClusterFile } from "../data-root/cluster-file.ts";
 import { dataRoot, withoutLinks } from "../data-root/data-root.ts";
 import { findLocalNode } from "../up/local-node.ts";
-import { isJoined, type MachineNode, machineNodes, onlyNode } from "./machine-nodes.ts";
+import {
+  isJoined,
+  type MachineNode,
+  machineNodes,
+  type NodeDirArgs,
+  onlyNode,
+} from "./machine-nodes.ts";
 
 export type SelectedNode = Pick<MachineNode, "directory" | "nodeId" | "isJoined">;
 
 export const NODE_POSITIONAL = { name: "NODE", min: 0, max: 1 } as const;
 
 /** The node of this machine that the command line names, or else the only one. */
-export function selectNode(context: CommandContext): SelectedNode {
-  const { invocation, world } = context;
-  const [name] = invocation.positionals;
+export function selectNode(context: CommandContext<NodeDirArgs>): SelectedNode {
+  const { args, world } = context;
+  const [name] = args.positionals;
   const nodes = machineNodes(context).map((node) => ({
     ...node,
     directory: withoutLinks(node.directory),
@@ -27,8 +33,8 @@ export function selectNode(context: CommandContext): SelectedNode {
     if (new Set(ids).size <= 1) return onlyNode(nodes);
     throw new UsageError("this machine has several nodes", `name one: ${ids.join(", ")}`);
   }
-  const root = dataRoot(invocation.text("data"), world.env);
-  const cluster = invocation.isGiven("dir") ? null : orFail(readClusterFile(root));
+  const root = dataRoot(args.data, world.env);
+  const cluster = args.dir !== undefined ? null : orFail(readClusterFile(root));
   // The file also lists a node whose directory was deleted.
   if (cluster !== null && (cluster.nodes.some(({ id }) => id === name) || !ids.includes(name))) {
     const { id } = findLocalNode(cluster, name);
@@ -49,7 +55,7 @@ export function nodeCommand(
   directory: string,
   { world }: CommandContext,
 ): string {
-  const isLocal = !isJoined(directory) && dirname(directory) === dataRoot(null, world.env);
+  const isLocal = !isJoined(directory) && dirname(directory) === dataRoot(undefined, world.env);
   return `nl node ${verb} ${isLocal ? basename(directory) : `--dir ${shellWord(directory)}`}`;
 }
 

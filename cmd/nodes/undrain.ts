@@ -12,9 +12,9 @@ export const undrain = command({
   examples: ["nl undrain n3", "nl undrain n4 n5", "nl undrain box"],
   foreign: { "--all": "a host name means all nodes of that machine: nl undrain HOST" },
   positionals: { name: "NODE|HOST", min: 1, max: Number.POSITIVE_INFINITY },
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingClient(async (client, { args, world }) => {
     const { nodes } = orFail(await client.listNodes());
-    const named = [...findNodes(nodes, invocation.positionals)];
+    const named = [...findNodes(nodes, args.positionals)];
     const ids = named.map(({ id }) => id);
     const answers = await Promise.all(ids.map((id) => client.undrainNode(id)));
     for (const [at, node] of named.entries()) if (answers[at]?.ok) world.err(undrained(node));

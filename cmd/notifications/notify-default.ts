@@ -1,7 +1,7 @@
 import { EXCERPT_LINES_MAX, NOTIFY_MAX } from "../../engine/documents/jobs/relation-rules.ts";
 import { type DefaultReceiver, MAILTO } from "../../engine/model/notifications/receiver.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, flagNames, givenFlag, integerFlag, switchFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -9,9 +9,16 @@ import { type Printing, printRows } from "../print/print.ts";
 import { TARGET_ARGS } from "./notify-test.ts";
 
 const OPTIONS = {
-  "output-lines": valueFlag("N", "Include the last N lines of a failed job's output"),
+  "output-lines": integerFlag("Include the last N lines of a failed job's output", {
+    min: 0,
+    max: EXCERPT_LINES_MAX,
+  }),
   ...TARGET_ARGS,
 };
+
+const FLAGS = { ...OPTIONS, off: switchFlag("Remove the default receivers") };
+
+type NotifyDefaultArgs = Args<typeof FLAGS>;
 
 export const notifyDefault = command({
   name: "default",
@@ -22,29 +29,29 @@ export const notifyDefault = command({
     "nl notify default",
     "nl notify default --off",
   ],
-  args: { ...OPTIONS, off: switchFlag("Remove the default receivers") },
+  args: FLAGS,
   positionals: { name: "RECEIVER", min: 0, max: NOTIFY_MAX },
-  run: usingClient(async (client, { invocation, world }) => {
-    const receivers = readReceivers(invocation);
-    const isOff = invocation.isSet("off");
+  run: usingClient(async (client, { args, world }) => {
+    const receivers = readReceivers(args);
+    const isOff = args.off === true;
     if (isOff && receivers.length > 0) {
       throw new UsageError("--off takes no receiver", "remove one of the two");
     }
     if (isOff || receivers.length > 0) orFail(await client.setDefaultReceivers({ receivers }));
     const stored = orFail(await client.getDefaultReceivers());
-    printRows(stored.receivers, PRINTING, { invocation, world });
+    printRows(stored.receivers, PRINTING, { args, world });
   }),
 });
 
 /** `--format` and `--secret` apply to the webhooks. If there is none, the cluster rejects them. */
-function readReceivers(invocation: Invocation): DefaultReceiver[] {
-  const { positionals } = invocation;
-  const option = Object.keys(OPTIONS).find((name) => invocation.isGiven(name));
+function readReceivers(args: NotifyDefaultArgs): DefaultReceiver[] {
+  const { positionals } = args;
+  const option = givenFlag(args, flagNames(OPTIONS));
   if (positionals.length === 0 && option !== undefined) {
     throw new UsageError(`--${option} needs a receiver`, "specify the receivers again");
   }
-  const output = invocation.integer("output-lines", 0, EXCERPT_LINES_MAX) ?? 0;
-  const [format, secret] = [invocation.text("format") ?? "", invocation.text("secret") ?? ""];
+  const output = args["output-lines"] ?? 0;
+  const [format, secret] = [args.format ?? "", args.secret ?? ""];
   const hasWebhook = positionals.some((to) => !to.startsWith(MAILTO));
   return positionals.map((to) =>
     hasWebhook && to.startsWith(MAILTO)

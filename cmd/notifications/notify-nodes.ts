@@ -1,4 +1,5 @@
-import { command, switchFlag } from "../cli/command.ts";
+import { switchFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -16,12 +17,12 @@ export const notifyNodes = command({
   ],
   args: { ...TARGET_ARGS, off: switchFlag("Remove the receiver") },
   positionals: { name: "RECEIVER", min: 0, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    const [to] = invocation.positionals;
-    const isOff = invocation.isSet("off");
+  run: usingClient(async (client, { args, world }) => {
+    const [to] = args.positionals;
+    const isOff = args.off === true;
     const options = {
-      format: invocation.text("format") ?? "",
-      secret: invocation.text("secret") ?? "",
+      format: args.format ?? "",
+      secret: args.secret ?? "",
     };
     if (to === "") throw new UsageError("the URL is empty", "to remove the receiver, use --off");
     if (to !== undefined && isOff)
@@ -35,6 +36,6 @@ export const notifyNodes = command({
     const { host, format, secret, principal } = receiver;
     const all = { receiver: host || "none", format, secret, "set by": principal };
     const fields = Object.entries(all).filter(([, value]) => value !== "");
-    printRecord({ fields, data: receiver, name: host }, { invocation, world });
+    printRecord({ fields, data: receiver, name: host }, { args, world });
   }),
 });

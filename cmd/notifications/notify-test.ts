@@ -4,7 +4,8 @@ import { settingDifferences } from "../../engine/model/node/server-settings.ts";
 import { SHARED_SETTINGS } from "../../engine/model/node/shared-settings.ts";
 import { NOTIFICATION_FORMATS } from "../../engine/model/notifications/notification-format.ts";
 import { differenceWarnings, warningLine } from "../../engine/ui/view/loss-text.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { firstArgument, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
@@ -30,17 +31,17 @@ export const notifyTest = command({
   ],
   args: TARGET_ARGS,
   positionals: { name: "RECEIVER", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingClient(async (client, { args, world }) => {
     const request = {
-      to: invocation.first(),
-      format: invocation.text("format") ?? "",
-      secret: invocation.text("secret") ?? "",
+      to: firstArgument(args),
+      format: args.format ?? "",
+      secret: args.secret ?? "",
     };
     const { format, others, ...leader } = orFail(await client.testNotification(request));
     const rows = [leader, ...others.filter(({ untested }) => untested === "")].map(
       ({ nodeId, status = null }) => ({ result: "delivered", format, node: nodeId, status }),
     );
-    printRows(rows, PRINTING, { invocation, world });
+    printRows(rows, PRINTING, { args, world });
     for (const { nodeId, untested } of others) {
       if (untested !== "") world.err(`! ${nodeId} was not tested, because ${untested}\n`);
     }

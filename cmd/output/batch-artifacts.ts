@@ -7,12 +7,13 @@ import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { type Batch, collect } from "./batch-jobs.ts";
+import type { CpArgs } from "./cp.ts";
 import { jobDirectories } from "./job-directories.ts";
 import { mayHaveNoFiles } from "./may-have-no-files.ts";
 import { isRerunOf, removeReplaced } from "./remove-replaced.ts";
 import { noArtifacts, writeFiles } from "./write-artifacts.ts";
 
-type Reading = CommandContext & {
+type Reading = CommandContext<CpArgs> & {
   readonly client: Pick<Client, "readArtifacts" | "getJob">;
   /** Empty = everything. */
   readonly path: string;
@@ -24,7 +25,7 @@ export async function copyBatchArtifacts(
   reading: Reading,
   target: string,
 ): Promise<number> {
-  const { invocation, world, path } = reading;
+  const { args, world, path } = reading;
   if (target === "-") throw new UsageError("a filter has no single file", "specify a directory");
   const directories = jobDirectories(batch.unfiltered);
   const writers = new Map<string, string>();
@@ -37,7 +38,7 @@ export async function copyBatchArtifacts(
   let isWhole = true;
   const read = async (job: Job) => {
     const { id } = job;
-    const directory = invocation.isSet("flat") ? `${target}/` : `${target}/${directories.get(id)}/`;
+    const directory = args.flat ? `${target}/` : `${target}/${directories.get(id)}/`;
     const where = { path, target: directory };
     const mayHaveOlder = isRerunOf(job, job.standing) && existsSync(directory);
     const claim = (to: string): void => claimFor(id, to);
@@ -46,7 +47,7 @@ export async function copyBatchArtifacts(
     if (mayHaveOlder) await removeReplaced(id, { ...where, client: reading.client, writers });
     return written.count > 0 || mayHaveNoFiles(job) ? ok(null) : err(noArtifacts().error);
   };
-  const code = await collect(batch, { invocation, world, read, line: () => "" });
+  const code = await collect(batch, { args, world, read, line: () => "" });
   return code || (isWhole ? 0 : EXIT_PARTLY_FAILED);
 }
 

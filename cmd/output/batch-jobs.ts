@@ -14,7 +14,7 @@ import {
   isCurrent,
 } from "../jobs/select/current-jobs.ts";
 import { jobsOf, selectJobs } from "../jobs/select/select-jobs.ts";
-import { type Selected, selectionOf } from "../jobs/select/selection.ts";
+import { type Selected, type SelectionArgs, selectionOf } from "../jobs/select/selection.ts";
 import { unknownFilterWarnings } from "../jobs/select/unknown-filters.ts";
 import { outputFormat } from "../print/print.ts";
 import { noteOutcome } from "../schedules/named-run.ts";
@@ -32,7 +32,7 @@ export type Batch = {
   readonly hasGaps: boolean;
 };
 
-type Collecting<T> = CommandContext & {
+type Collecting<T> = CommandContext<SelectionArgs> & {
   readonly read: (job: Job) => Promise<Result<T, NlError>>;
   /** The text for standard output. */
   readonly line: (value: T) => string;
@@ -43,10 +43,10 @@ const READS_MAX = 8;
 /** Reads the filter flags. `fits` leaves out the jobs that have nothing to collect. */
 export async function selectBatch(
   client: Client,
-  context: CommandContext,
+  context: CommandContext<SelectionArgs>,
   fits: (spec: NonNullable<Job["spec"]>) => boolean,
 ): Promise<Batch> {
-  const { invocation, world } = context;
+  const { args, world } = context;
   // In all states, because `--state` selects among the elements of an array.
   const selects = { states: [], withStanding: true, latestRuns: false };
   const selections = await selectJobs(client, context, {
@@ -55,7 +55,7 @@ export async function selectBatch(
     marksReplaced: true,
   });
   const listed = { jobs: await jobsOf(selections), run: selections[0]?.run ?? null };
-  const { states = [], name } = selectionOf(invocation, world, []);
+  const { states = [], name } = selectionOf(args, world, []);
   noteOutcome(listed.run?.flow, world);
   const gaps = [...deletedStepNotes(listed.run, name)];
   const notes: (string | null)[] = [];
@@ -71,10 +71,10 @@ export async function selectBatch(
   const all = await expandGroups(inSubmissionOrder(listed.jobs), expand);
   const unfiltered = all.flatMap(({ job }) => job ?? []);
   const jobs = unfiltered.filter(({ state }) => states.length === 0 || states.includes(state));
-  rejectIncompleteBatch(jobs, listed.run, context.invocation);
+  rejectIncompleteBatch(jobs, listed.run, context.args);
   printRepairNotes([...notes, ...gaps], world);
   if (listed.jobs.length === 0 || (all.length > 0 && jobs.length === 0)) {
-    world.err(await unknownFilterWarnings(client, context.invocation));
+    world.err(await unknownFilterWarnings(client, context.args));
     throw nlFailure("not_found", "no jobs match", "to list all jobs: nl ps --all");
   }
   return { jobs, unfiltered, hasGaps: gaps.length > 0 };
@@ -95,7 +95,7 @@ export async function arrayBatch(
 
 /** Reads from each job, prints what it gets in order, and returns the exit code. */
 export async function collect<T>(batch: Batch, collecting: Collecting<T>): Promise<number> {
-  const { invocation, world, read, line } = collecting;
+  const { args, world, read, line } = collecting;
   const jobs = new Map(batch.jobs.map((job) => [job.id, job]));
   const call = async (id: string): Promise<Result<T, NlError>> => {
     const job = jobs.get(id) as Job;
@@ -106,7 +106,7 @@ export async function collect<T>(batch: Batch, collecting: Collecting<T>): Promi
     const result = await read(job).catch(asResult);
     return result.ok ? result : err(withJobId(result.error, id));
   };
-  const format = outputFormat(invocation);
+  const format = outputFormat(args);
   const waves = [[...jobs.keys()].map((id) => ({ id }))];
   const code = await callEach({ waves, call, line, inFlightMax: READS_MAX, format, world });
   return code === 0 && batch.hasGaps ? EXIT_PARTLY_FAILED : code;

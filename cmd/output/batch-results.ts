@@ -15,12 +15,12 @@ export async function printBatchResults(
   context: CommandContext,
   array?: Selected,
 ): Promise<number> {
-  const { invocation, world } = context;
+  const { args, world } = context;
   const batch = await (array
     ? arrayBatch(client, context, array)
     : selectBatch(client, context, (spec) => resultName(spec) !== ""));
   if (batch.jobs.length === 0 && !batch.hasGaps) throw new NlFailure(NO_RESULT);
-  const format = outputFormat(invocation);
+  const format = outputFormat(args);
   const read = async (job: Job) => {
     const path = job.spec === undefined ? "" : resultName(job.spec);
     const request = { jobId: job.id, attempt: 0, path, list: false };

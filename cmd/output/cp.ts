@@ -3,21 +3,15 @@ import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { resultName } from "../../engine/model/files/artifact-paths.ts";
 import { keepsFiles } from "../../engine/model/files/outputs.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, flagNames, integerFlag, switchFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { outOfDateNote, printRepairNotes } from "../flows/repair-notes.ts";
 import { printNotes } from "../jobs/notes/report-end.ts";
-import {
-  hasFilter,
-  readsOneStep,
-  SELECT_ARGS,
-  SELECT_REPEAT,
-  STEP_ARGS,
-} from "../jobs/select/selection.ts";
+import { hasFilter, readsOneStep, SELECT_ARGS, STEP_ARGS } from "../jobs/select/selection.ts";
 import { findJobToRead } from "../jobs/select/targets.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { ProgressLine } from "../print/progress-line.ts";
@@ -27,6 +21,19 @@ import { selectBatch } from "./batch-jobs.ts";
 import { mayHaveNoFiles } from "./may-have-no-files.ts";
 import { noteNewerRun } from "./note-newer-run.ts";
 import { noArtifacts, writeArtifacts } from "./write-artifacts.ts";
+
+const FLAGS = {
+  ...SELECT_ARGS,
+  ...STEP_ARGS,
+  ls: switchFlag("List the artifacts without copying them"),
+  flat: switchFlag("Copy all files into DEST, instead of into a directory for each job or element"),
+  attempt: integerFlag("Attempt number (default: the latest finished attempt)", {
+    min: 1,
+    max: 1_000_000,
+  }),
+};
+
+export type CpArgs = Args<typeof FLAGS>;
 
 export const cp = command({
   name: "cp",
@@ -44,40 +51,31 @@ export const cp = command({
     "nl cp --flow etl --date yesterday merge:report.csv .",
     "nl cp pgdump:shop.dump . --date last-success",
   ],
-  args: {
-    ...SELECT_ARGS,
-    ...STEP_ARGS,
-    ls: switchFlag("List the artifacts without copying them"),
-    flat: switchFlag(
-      "Copy all files into DEST, instead of into a directory for each job or element",
-    ),
-    attempt: valueFlag("N", "Attempt number (default: the latest finished attempt)"),
-  },
-  repeat: SELECT_REPEAT,
-  positionals: { name: "JOB:PATH DEST", min: 1, max: 2, orFlags: Object.keys(SELECT_ARGS) },
-  run: usingClient(async (client, { invocation, world }) => {
+  args: FLAGS,
+  positionals: { name: "JOB:PATH DEST", min: 1, max: 2, orFlags: flagNames(SELECT_ARGS) },
+  run: usingClient(async (client, { args, world }) => {
     // An unset variable would otherwise stand for the root directory.
-    if (invocation.positionals.at(-1) === "") throw noTarget("the destination is empty");
-    if (isBatch(invocation)) return copyBatch(client, { invocation, world });
-    const [from = "", target] = invocation.positionals;
-    const list = invocation.isSet("ls");
+    if (args.positionals.at(-1) === "") throw noTarget("the destination is empty");
+    if (isBatch(args)) return copyBatch(client, { args, world });
+    const [from = "", target] = args.positionals;
+    const list = args.ls === true;
     const [word = "", ...rest] = from.split(":");
     if (rest.length === 0 && !list) throw noPath(from);
     if (target === undefined && !list) throw noTarget();
     const path = storedPath(rest.join(":"));
-    const attempt = invocation.integer("attempt", 1, 1_000_000) ?? 0;
+    const attempt = args.attempt ?? 0;
     const wanted = {
       word,
-      step: invocation.text("name"),
+      step: args.name ?? null,
       reads: "files",
       stepForm: "STEP:PATH",
     } as const;
-    const { job, latestRuns } = await findJobToRead(client, wanted, { invocation, world });
+    const { job, latestRuns } = await findJobToRead(client, wanted, { args, world });
     noteNewerRun(job, world);
     printRepairNotes([outOfDateNote(job)], world);
     const copying = {
       client,
-      invocation,
+      args,
       world,
       path,
       latestRuns,
@@ -97,15 +95,15 @@ type Spec = NonNullable<Job["spec"]>;
 const storedPath = (path: string): string => path.replace(/^(\.(\/|$))+|\/+$/g, "");
 
 /** `--flow` is a filter only if no step is named. */
-function isBatch(invocation: Invocation): boolean {
-  const { positionals } = invocation;
-  const hasSource = positionals.length > (invocation.isSet("ls") ? 0 : 1);
+function isBatch(args: CpArgs): boolean {
+  const { positionals } = args;
+  const hasSource = positionals.length > (args.ls ? 0 : 1);
   const namesStep = hasSource || positionals.some((word) => word.includes(":"));
-  if (/^[^:]+:/.test(positionals[0] ?? "") && readsOneStep(invocation)) return false;
-  const isOfRun = /^[^:/]+:/.test(positionals[0] ?? "") && !invocation.isGiven("flow");
-  const isOneStep = isOfRun && !invocation.text("name")?.includes("*");
-  const filter = isOneStep ? invocation.without("name") : invocation;
-  return hasFilter(filter) || (invocation.isGiven("flow") && !namesStep);
+  if (/^[^:]+:/.test(positionals[0] ?? "") && readsOneStep(args)) return false;
+  const isOfRun = /^[^:/]+:/.test(positionals[0] ?? "") && args.flow === undefined;
+  const isOneStep = isOfRun && !args.name?.includes("*");
+  const filter = isOneStep ? { ...args, name: undefined } : args;
+  return hasFilter(filter) || (args.flow !== undefined && !namesStep);
 }
 
 /** The arguments are `[[RUN]:PATH] DEST`, or `[[RUN]:PATH]` for a list. */
@@ -119,13 +117,13 @@ function batchArguments(positionals: readonly string[], list: boolean) {
   return { word, path: path.join(":"), target };
 }
 
-async function copyBatch(client: Client, given: CommandContext): Promise<number> {
-  const list = given.invocation.isSet("ls");
-  const { word, path, target } = batchArguments(given.invocation.positionals, list);
-  if (given.invocation.isGiven("attempt")) {
+async function copyBatch(client: Client, given: CommandContext<CpArgs>): Promise<number> {
+  const list = given.args.ls === true;
+  const { word, path, target } = batchArguments(given.args.positionals, list);
+  if (given.args.attempt !== undefined) {
     throw new UsageError("--attempt applies to one job", "nl cp --attempt N ID: DEST");
   }
-  const context = { ...given, invocation: given.invocation.withPositionals(word ? [word] : []) };
+  const context = { ...given, args: { ...given.args, positionals: word ? [word] : [] } };
   const fits = (spec: Spec): boolean => keepsFiles(spec) || resultName(spec) !== "";
   const batch = await selectBatch(client, context, fits);
   if (batch.jobs.length === 0 && !batch.hasGaps && !list) throw noArtifacts("no selected job has");
@@ -136,7 +134,7 @@ async function copyBatch(client: Client, given: CommandContext): Promise<number>
   return code;
 }
 
-type Copying = CommandContext & {
+type Copying = CommandContext<CpArgs> & {
   readonly client: Client;
   readonly path: string;
   readonly latestRuns: boolean;
@@ -162,10 +160,10 @@ type CopiedAttempt = {
 };
 
 async function copyJob(
-  { client, invocation, world, path, target }: Copying,
+  { client, args, world, path, target }: Copying,
   { job, jobId, attempt }: CopiedAttempt,
 ): Promise<number> {
-  if (invocation.isSet("flat")) throw new UsageError("--flat applies only to arrays and filters");
+  if (args.flat) throw new UsageError("--flat applies only to arrays and filters");
   const request = {
     jobId,
     attempt,
@@ -179,7 +177,7 @@ async function copyJob(
     const wanted = { path, target, world, mayBeEmpty };
     return writeArtifacts(withProgress(chunks, { target, world }), wanted);
   }
-  printRows(await Array.fromAsync(chunks, orFail), PRINTING, { invocation, world });
+  printRows(await Array.fromAsync(chunks, orFail), PRINTING, { args, world });
   return 0;
 }
 
@@ -206,8 +204,8 @@ async function* withProgress(
 }
 
 async function copyArray(copying: Copying, array: Job): Promise<number> {
-  const { invocation, world, target } = copying;
-  if (invocation.isGiven("attempt")) {
+  const { args, world, target } = copying;
+  if (args.attempt !== undefined) {
     throw new UsageError("--attempt applies to one element", `nl cp ${array.id}/INDEX: DIR`);
   }
   const { count = 0, only = [] } = array.spec?.array ?? {};
@@ -216,10 +214,10 @@ async function copyArray(copying: Copying, array: Job): Promise<number> {
     world.err(`nl: ${part}; to copy all, use its name instead of its id\n`);
   }
   if (target !== undefined) {
-    return copyArrayArtifacts({ ...copying, array }, { target, isFlat: invocation.isSet("flat") });
+    return copyArrayArtifacts({ ...copying, array }, { target, isFlat: args.flat === true });
   }
   const { files, code } = await listArrayArtifacts({ ...copying, array });
-  printRows(files, PRINTING, { invocation, world });
+  printRows(files, PRINTING, { args, world });
   return code;
 }
 

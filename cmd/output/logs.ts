@@ -1,7 +1,15 @@
 import type { Client, Job } from "../../engine/client/client.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import {
+  type Args,
+  flagNames,
+  integerFlag,
+  integerValue,
+  isAnyGiven,
+  switchFlag,
+  valueFlag,
+} from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext, World } from "../cli/world.ts";
@@ -13,7 +21,6 @@ import { jobsOf, type Selection, selectJobs } from "../jobs/select/select-jobs.t
 import {
   isNamed,
   SELECT_ARGS,
-  SELECT_REPEAT,
   type Selected,
   SOME_JOBS,
   selectionOf,
@@ -35,10 +42,27 @@ const LINES_MAX = 10_000_000;
 const { since: _since, until: _until, ...WHICH_ARGS } = SELECT_ARGS;
 
 /** With one of these flags, a filter also selects the jobs that a rerun has replaced. */
-const KEEPS_REPLACED = ["state", "all", "attempt"];
+const KEEPS_REPLACED = ["state", "all", "attempt"] as const;
 
 /** These select one piece of work. The other filters select from the cluster's whole past. */
-const BATCH_FLAGS = ["label", "name", "flow", "array"];
+const BATCH_FLAGS = ["label", "name", "flow", "array"] as const;
+
+const FLAGS = {
+  follow: switchFlag("Follow the output until the job finishes", "f"),
+  lines: integerFlag("Show only the last N lines", { min: 1, max: LINES_MAX }, "n"),
+  since: timeArg("Show only output since this time"),
+  times: switchFlag("Show a timestamp on each line", "t"),
+  attempt: valueFlag("N|all", "Attempt number, or all attempts (default: the latest)"),
+  tail: {
+    ...integerFlag("Show only the last BYTES bytes (approximate)", { min: 1, max: TAIL_BYTES_MAX }),
+    valueHint: "BYTES",
+  },
+  ...WHICH_ARGS,
+  all: switchFlag("Select all jobs; with a schedule and --attempt all, all its runs"),
+  ...DATE_ARGS,
+};
+
+export type LogsArgs = Args<typeof FLAGS>;
 
 export const logs = command({
   name: "logs",
@@ -53,33 +77,22 @@ export const logs = command({
     "nl logs --state failed --lines 5",
     "nl logs -f -l batch=nightly --since 10m",
   ],
-  args: {
-    follow: switchFlag("Follow the output until the job finishes", "f"),
-    lines: valueFlag("N", "Show only the last N lines", "n"),
-    since: timeArg("Show only output since this time"),
-    times: switchFlag("Show a timestamp on each line", "t"),
-    attempt: valueFlag("N|all", "Attempt number, or all attempts (default: the latest)"),
-    tail: valueFlag("BYTES", "Show only the last BYTES bytes (approximate)"),
-    ...WHICH_ARGS,
-    all: switchFlag("Select all jobs; with a schedule and --attempt all, all its runs"),
-    ...DATE_ARGS,
-  },
-  repeat: SELECT_REPEAT,
+  args: FLAGS,
   foreign: {
     "--grep": "nl logs SCHEDULE --all --attempt all 2>&1 | grep TEXT; for all jobs, omit SCHEDULE",
   },
-  positionals: { ...SOME_JOBS.positionals, orFlags: Object.keys(WHICH_ARGS) },
-  run: usingClient(async (client, { invocation, world }) => {
-    const options = readLogOptions(invocation, world);
-    const given = { invocation: invocation.without("since"), world };
-    const schedule = await wholeSchedule(client, { invocation, world });
+  positionals: { ...SOME_JOBS.positionals, orFlags: flagNames(WHICH_ARGS) },
+  run: usingClient(async (client, { args, world }) => {
+    const options = readLogOptions(args, world);
+    const given = { args: { ...args, since: undefined }, world };
+    const schedule = await wholeSchedule(client, { args, world });
     const gaps = new Set<string | null>();
     const jobs = await (schedule === null
       ? jobsToRead(client, given, gaps)
       : selectAllRuns(client, given, { schedule, since: options.since }));
-    const parts = hasAllAttempts(invocation) ? await eachAttempt(client, jobs) : jobs;
+    const parts = hasAllAttempts(args) ? await eachAttempt(client, jobs) : jobs;
     if (parts.length === 0 && jobs.length > 0) world.err("no attempts match\n");
-    const format = outputFormat(invocation);
+    const format = outputFormat(args);
     const reading = { options: { ...options, skipsDenied: schedule !== null }, format, world };
     const code = await readLogs(client, withLabels(parts), reading);
     const isPartial = options.failsAtGap && gaps.values().some(Boolean);
@@ -90,18 +103,18 @@ export const logs = command({
 /** Adds a note to `gaps` for the selected steps and elements that have been deleted. */
 async function jobsToRead(
   client: Client,
-  context: CommandContext,
+  context: CommandContext<LogsArgs>,
   gaps: Set<string | null>,
 ): Promise<readonly NamedJob[]> {
-  const { invocation, world } = context;
-  const isOfName = ["flow", "name"].some((flag) => invocation.text(flag));
+  const { args, world } = context;
+  const isOfName = isAnyGiven(args, ["flow", "name"]);
   const selections = await selectJobs(client, context, {
-    states: defaultStates(invocation, isNamed(invocation)),
+    states: defaultStates(args, isNamed(args)),
     selects: {
       withStanding: true,
-      ...(isOfName && !invocation.text("array") && { latestRuns: true }),
+      ...(isOfName && !args.array && { latestRuns: true }),
     },
-    marksReplaced: omitsReplaced(invocation),
+    marksReplaced: omitsReplaced(args),
     expandsArrays: true,
   });
   const reading = {
@@ -117,14 +130,14 @@ async function jobsToRead(
   noteReplacedJobs(jobs, world);
   printRepairNotes([...gaps, ...notes], world);
   if (jobs.length === 0) world.err("no jobs match\n");
-  if (invocation.isSet("follow") && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
+  if (args.follow && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
     world.err("nl: array elements that start later are not followed\n");
   }
   noteFailures(jobs, world);
   return withNames(jobs).map((one) => ({ ...one, job: one.job ?? fetched.get(one.id) ?? null }));
 }
 
-type Reading = CommandContext & {
+type Reading = CommandContext<LogsArgs> & {
   readonly notes: Set<string | null>;
   readonly gaps: Set<string | null>;
   /** The jobs that were selected by a word. */
@@ -135,16 +148,16 @@ type Reading = CommandContext & {
 async function expandSelection(
   client: Client,
   selection: Selection,
-  { invocation, world, notes, gaps, fetched }: Reading,
+  { args, world, notes, gaps, fetched }: Reading,
 ): Promise<readonly Selected[]> {
   const { run, isListed, filter } = selection;
   const { flow = "" } = filter;
   noteOutcome(run?.flow, world);
-  const defaults = defaultStates(invocation, run !== null && isNamed(invocation));
-  const { states = [] } = selectionOf(invocation, world, defaults);
+  const defaults = defaultStates(args, run !== null && isNamed(args));
+  const { states = [] } = selectionOf(args, world, defaults);
   for (const note of deletedStepNotes(run, filter.name, states)) gaps.add(note);
   const listed = await jobsOf([selection]);
-  const isGrouped = omitsReplaced(invocation) && isListed;
+  const isGrouped = omitsReplaced(args) && isListed;
   const printed = new Set(isGrouped ? listed.map(({ id }) => id) : []);
   const expand = (one: Selected): Promise<readonly Selected[]> => {
     const latestRuns = one.isByName ?? filter.latestRuns === true;
@@ -160,8 +173,7 @@ async function expandSelection(
   return withLatestOutput(await expandGroups(inOutputOrder(listed, { isGrouped, flow }), expand));
 }
 
-const omitsReplaced = (invocation: Invocation): boolean =>
-  !KEEPS_REPLACED.some((flag) => invocation.isGiven(flag));
+const omitsReplaced = (args: LogsArgs): boolean => !isAnyGiven(args, KEEPS_REPLACED);
 
 /** The output of these jobs stands in for that of a rerun that has not started. */
 function noteReplacedJobs(jobs: readonly Selected[], world: CommandContext["world"]): void {
@@ -179,11 +191,11 @@ function inOutputOrder(
 
 async function selectAllRuns(
   client: Client,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<LogsArgs>,
   { schedule, since }: { readonly schedule: string; readonly since: number },
 ): Promise<readonly NamedJob[]> {
-  const flags = { invocation: invocation.withPositionals([]), world };
-  const wanted = { states: defaultStates(invocation, true), limit: 1 };
+  const flags = { args: { ...args, positionals: [] }, world };
+  const wanted = { states: defaultStates(args, true), limit: 1 };
   const [selection] = await selectJobs(client, flags, wanted);
   const jobs = await jobsOfSchedule(client, { ...selection?.filter, schedule }, since);
   printRepairNotes([await deletedRunsNote(client, schedule, since)], world);
@@ -192,38 +204,40 @@ async function selectAllRuns(
   return jobs;
 }
 
-const hasAllAttempts = (invocation: Invocation): boolean => invocation.text("attempt") === "all";
+const hasAllAttempts = (args: LogsArgs): boolean => args.attempt === "all";
 
 const hasAllFinished = (states: readonly string[]): boolean =>
   states.length === 0 || FINISHED_STATES.every((state) => states.includes(state));
 
 /** Following a run or a batch includes its finished jobs, as following a job includes its past. */
-function defaultStates(invocation: Invocation, isRun: boolean): readonly string[] {
+function defaultStates(args: LogsArgs, isRun: boolean): readonly string[] {
   // A job that waits for a retry has earlier attempts.
-  if (hasAllAttempts(invocation)) return [...LIVE_STATES, ...FINISHED_STATES];
-  if (!invocation.isSet("follow")) return ["running", ...FINISHED_STATES];
-  const isWhole = isRun || BATCH_FLAGS.some((flag) => invocation.isGiven(flag));
+  if (hasAllAttempts(args)) return [...LIVE_STATES, ...FINISHED_STATES];
+  if (!args.follow) return ["running", ...FINISHED_STATES];
+  const isWhole = isRun || isAnyGiven(args, BATCH_FLAGS);
   return isWhole ? [...LIVE_STATES, ...FINISHED_STATES] : LIVE_STATES;
 }
 
-function readLogOptions(invocation: Invocation, world: World): LogOptions {
-  const lines = invocation.integer("lines", 1, LINES_MAX);
-  const tailBytes = invocation.integer("tail", 1, TAIL_BYTES_MAX);
-  if (lines !== null && tailBytes !== null) {
+function readLogOptions(args: LogsArgs, world: World): LogOptions {
+  const lines = args.lines ?? null;
+  const tailBytes = args.tail;
+  if (lines !== null && tailBytes !== undefined) {
     throw new UsageError("--lines and --tail cannot be used together", "--tail counts bytes");
   }
-  if (hasAllAttempts(invocation) && invocation.isSet("follow")) {
+  if (hasAllAttempts(args) && args.follow) {
     throw new UsageError("--attempt all and --follow cannot be used together", "omit one of them");
   }
-  if (tailBytes !== null && world.errIsTerminal)
+  if (tailBytes !== undefined && world.errIsTerminal)
     world.err(`nl: --tail counts bytes; for lines, use -n ${tailBytes}\n`);
   return {
-    follow: invocation.isSet("follow"),
-    attempt: hasAllAttempts(invocation) ? null : invocation.integer("attempt", 1, 1_000_000),
+    follow: args.follow === true,
+    attempt: hasAllAttempts(args)
+      ? null
+      : (integerValue("attempt", args.attempt, { min: 1, max: 1_000_000 }) ?? null),
     lines,
     tailBytes: tailBytes ?? 0,
-    showsTimes: invocation.isSet("times"),
-    since: timeFlag("since", invocation, world),
+    showsTimes: args.times === true,
+    since: timeFlag("since", args.since, world),
     failsAtGap: !world.outIsTerminal,
   };
 }

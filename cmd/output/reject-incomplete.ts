@@ -1,8 +1,8 @@
 import type { Job } from "../../engine/client/client.ts";
 import { incompleteWork, outOfDateWork } from "../../engine/model/jobs/incomplete-work.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { type NamedRun, runName } from "../schedules/named-run.ts";
+import type { ResultArgs } from "./result.ts";
 
 const COMPLETED_ONLY = "to read only the completed jobs, add --state completed";
 
@@ -10,10 +10,10 @@ const COMPLETED_ONLY = "to read only the completed jobs, add --state completed";
 export function rejectIncompleteBatch(
   jobs: readonly Job[],
   run: NamedRun | null,
-  invocation: Invocation,
+  args: ResultArgs,
 ): void {
-  const array = invocation.text("array");
-  if (invocation.isGiven("state") || (array && jobs[0]?.array.startsWith(array))) return;
+  const { array } = args;
+  if (args.state !== undefined || (array && jobs[0]?.array.startsWith(array))) return;
   if (run && !run.isByName) return;
   if (run && run.flow.state !== "completed")
     throw new NlFailure(incompleteWork(runName(run.flow), run.flow.state, COMPLETED_ONLY));

@@ -10,6 +10,7 @@ import { type JobFinder, jobPages } from "../jobs/select/job-pages.ts";
 import { readHistory } from "../schedules/read-history.ts";
 import { expandArrays } from "./expand-arrays.ts";
 import type { NamedJob } from "./log-labels.ts";
+import type { LogsArgs } from "./logs.ts";
 
 /** The selection of `nl logs SCHEDULE --all --attempt all`. Scripts rely on `--all` alone for one run. */
 
@@ -21,29 +22,27 @@ const CLOCK_MARGIN_MILLIS = 60_000;
 /** The schedule whose runs are all requested. Prints a note if the flags only seem to request them. */
 export async function wholeSchedule(
   client: Client,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<LogsArgs>,
 ): Promise<string | null> {
-  const [name, other] = invocation.positionals;
-  const [isAll, follows] = [invocation.isSet("all"), invocation.isSet("follow")];
-  const isOneRun = invocation.isGiven("date") || invocation.isGiven("flow");
-  const mayMeanAll = isAll || (invocation.isGiven("since") && !follows);
+  const [name, other] = args.positionals;
+  const [isAll, follows] = [args.all === true, args.follow === true];
+  const isOneRun = args.date !== undefined || args.flow !== undefined;
+  const mayMeanAll = isAll || (args.since !== undefined && !follows);
   if (!name || other !== undefined || isOneRun || !mayMeanAll) return null;
   if (!(await isKnown(client, name))) {
     if (!isAll || isJobId(name)) return null;
     const hint = "list schedules with nl schedule ls; for a job, omit --all";
     throw new UsageError(`--all reads the runs of a schedule, and none is named ${name}`, hint);
   }
-  const missing = missingFlags(invocation);
+  const missing = missingFlags(args);
   if (missing === "") return name;
   const remedy = follows ? `replace --follow with ${missing}` : `add ${missing}`;
   world.err(`nl: this is one run of ${name}; for all its runs, ${remedy}\n`);
   return null;
 }
 
-const missingFlags = (invocation: CommandContext["invocation"]): string =>
-  [!invocation.isSet("all") && "--all", invocation.text("attempt") !== "all" && "--attempt all"]
-    .filter(Boolean)
-    .join(" ");
+const missingFlags = (args: LogsArgs): string =>
+  [!args.all && "--all", args.attempt !== "all" && "--attempt all"].filter(Boolean).join(" ");
 
 /** The runs of a removed schedule can still be read. */
 async function isKnown(client: Client, name: string): Promise<boolean> {

@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { nlError } from "../../engine/model/error-code.ts";
-import { Invocation } from "../cli/invocation.ts";
 import { reportError } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { printRecord, printRows } from "./print.ts";
@@ -9,8 +8,7 @@ import { yamlText } from "./yaml-text.ts";
 /** Clears the reader's screen and reverses the direction of the following text. */
 const HOSTILE = "\u001b[2J\u202ename";
 
-const given = (format: string) =>
-  new Invocation({ flags: new Map([["output", format]]), positionals: [], command: [] });
+const given = (format: string) => ({ output: format });
 
 /** Prints the name in a list, in a record and in an error. */
 function printed(name: string, format: string, outIsTerminal: boolean): string {
@@ -19,7 +17,7 @@ function printed(name: string, format: string, outIsTerminal: boolean): string {
     text += more;
   };
   const world = { out: take, err: take, env: {}, columns: 200, outIsTerminal } as unknown as World;
-  const context = { invocation: given(format), world };
+  const context = { args: given(format), world };
   const columns = [{ title: "NAME", value: () => name }];
   printRows([{}], { columns, data: () => ({}), name: () => name }, context);
   printRecord({ fields: [["name", name]], data: {}, name }, context);

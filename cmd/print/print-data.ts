@@ -1,3 +1,4 @@
+import type { FormatArgs } from "../cli/args.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { type Format, outputFormat } from "./print.ts";
 import { yamlText } from "./yaml-text.ts";
@@ -6,9 +7,9 @@ import { yamlText } from "./yaml-text.ts";
 export function printData(
   data: object | null,
   ids: readonly string[],
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<FormatArgs>,
 ): void {
-  const format: Format = outputFormat(invocation);
+  const format: Format = outputFormat(args);
   if (format === "jsonl") world.out(`${JSON.stringify(data)}\n`);
   else if (format === "name") world.out(ids.map((id) => `${id}\n`).join(""));
   else if (format === "yaml") world.out(yamlText(data));

@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import type { Job } from "../../engine/client/client.ts";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { jobPrinting } from "../jobs/print-jobs.ts";
 import { printRecord, printRows } from "./print.ts";
@@ -12,14 +11,14 @@ function table(columns: number, outIsTerminal: boolean): readonly string[] {
     text += more;
   };
   const world = { out, columns, outIsTerminal } as unknown as World;
-  const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+  const args = {};
   const job = { id: "01j9xk5aaaaa", state: "failed", reason: "lost-too-often", nodeId: "n1" };
   const waitingFor = "";
   const spec = { name: "a-name-that-is-as-long-as-it-gets" };
   const rows = [
     { ...job, spec, waitingFor, submittedAt: 1, startedAt: 1, finishedAt: 5_001 } as Job,
   ];
-  printRows(rows, jobPrinting(60_001), { invocation, world });
+  printRows(rows, jobPrinting(60_001), { args, world });
   return text.trimEnd().split("\n");
 }
 
@@ -43,12 +42,11 @@ test("every machine-readable record has a schema version", () => {
         text += more;
       },
     } as unknown as World;
-    const flags = new Map([["output", output]]);
-    const invocation = new Invocation({ flags, positionals: [], command: [] });
+    const args = { output: output };
     const printing = { columns: [], data: (row: { readonly id: string }) => row, name: () => "" };
 
-    printRows([{ id: "a" }, { id: "b" }], printing, { invocation, world });
-    printRecord({ fields: [], data: { id: "c" }, name: "" }, { invocation, world });
+    printRows([{ id: "a" }, { id: "b" }], printing, { args, world });
+    printRecord({ fields: [], data: { id: "c" }, name: "" }, { args, world });
 
     expect(text.match(/api"?: ?"?v1/g)).toHaveLength(3);
   }
@@ -58,10 +56,9 @@ test("a shared value is written twice, because not every YAML parser supports al
   const command = ["echo", "hello"];
   let text = "";
   const world = { out: (more: string) => (text += more) } as unknown as World;
-  const flags = new Map([["output", "yaml"]]);
-  const invocation = new Invocation({ flags, positionals: [], command: [] });
+  const args = { output: "yaml" };
 
-  printData({ spec: { command }, definition: { command } }, [], { invocation, world });
+  printData({ spec: { command }, definition: { command } }, [], { args, world });
 
   expect(text.match(/- hello/g)).toHaveLength(2);
 });

@@ -1,6 +1,6 @@
 import { versioned } from "../../engine/records/versioned.ts";
 import { TO_PRINT_CRONTAB, TO_PRINT_CSV } from "../cli/alternatives.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import type { FormatArgs } from "../cli/args.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { cut } from "./cut.ts";
@@ -37,9 +37,9 @@ export type Format = (typeof FORMATS)[number];
 export const isJsonFormat = (format: string | null): boolean =>
   format === "json" || format === "jsonl";
 
-export function outputFormat(invocation: Invocation): Format {
-  if (invocation.isSet("quiet")) return "name";
-  const wanted = invocation.text("output") ?? "table";
+export function outputFormat(args: FormatArgs): Format {
+  if (args.quiet) return "name";
+  const wanted = args.output ?? "table";
   const known = FORMATS.find((format) => format === wanted);
   if (known === undefined) {
     const hint = FOREIGN_FORMATS.get(wanted) ?? `one of: ${FORMATS.join(", ")}`;
@@ -60,9 +60,9 @@ export const isForPeople = (format: Format): boolean => format === "table" || fo
 export function printRows<Row>(
   rows: readonly Row[],
   printing: Printing<Row>,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<FormatArgs>,
 ): void {
-  const list = new PrintedList(printing, outputFormat(invocation), world);
+  const list = new PrintedList(printing, outputFormat(args), world);
   list.add(rows);
   list.end();
 }
@@ -119,9 +119,9 @@ export function printRecord(
     readonly data: object;
     readonly name: string;
   },
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<FormatArgs>,
 ): void {
-  const format = outputFormat(invocation);
+  const format = outputFormat(args);
   const data = versioned(record.data);
   if (format === "json") world.out(`${JSON.stringify(data, null, 2)}\n`);
   else if (format === "jsonl") world.out(`${JSON.stringify(data)}\n`);

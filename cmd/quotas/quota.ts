@@ -1,6 +1,6 @@
 import type { QuotaInfo } from "../../engine/client/client.ts";
-import { command, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, firstArgument, integerFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { newNameNote, unknownUserWarnings, unknownWarning } from "../cli/name-notes.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -14,11 +14,21 @@ export const quotaLs = command({
   summary: "List quotas and their current usage",
   operation: "Shares.ListQuotas",
   examples: ["nl quota ls"],
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingClient(async (client, { args, world }) => {
     const { quotas } = orFail(await client.listQuotas());
-    printRows(quotas, PRINTING, { invocation, world });
+    printRows(quotas, PRINTING, { args, world });
   }),
 });
+
+const LIMITS = { min: 0, max: LIMIT_MAX };
+
+const QUOTA_SET_FLAGS = {
+  running: integerFlag("Maximum running jobs; 0 for no limit", LIMITS),
+  jobs: integerFlag("Maximum unfinished jobs; 0 for no limit", LIMITS),
+  share: integerFlag("Fair-share weight when the cluster is full; 0 for none", LIMITS),
+};
+
+type QuotaSetArgs = Args<typeof QUOTA_SET_FLAGS>;
 
 export const quotaSet = command({
   name: "set",
@@ -29,19 +39,15 @@ export const quotaSet = command({
     "nl quota set '*' --jobs 10000 --share 1",
     "nl quota set project=web --running 8",
   ],
-  args: {
-    running: valueFlag("N", "Maximum running jobs; 0 for no limit"),
-    jobs: valueFlag("N", "Maximum unfinished jobs; 0 for no limit"),
-    share: valueFlag("N", "Fair-share weight when the cluster is full; 0 for none"),
-  },
+  args: QUOTA_SET_FLAGS,
   positionals: { name: "USER", min: 1, max: 1 },
-  run: (invocation, world) => {
-    const user = invocation.first();
-    readLimits(invocation, undefined);
-    return withClient({ invocation, world }, async (client) => {
+  run: (args, world) => {
+    const user = firstArgument(args);
+    readLimits(args, undefined);
+    return withClient({ args, world }, async (client) => {
       const { quotas } = orFail(await client.listQuotas());
       const known = quotas.find((one) => one.user === user && one.isOwn);
-      const limits = readLimits(invocation, known);
+      const limits = readLimits(args, known);
       const note = user.includes("=")
         ? newNameNote("the quota of", user, ownQuotas(quotas))
         : await unknownUserWarnings(client, [user]);
@@ -57,10 +63,9 @@ export const quotaSet = command({
 type Limits = Pick<QuotaInfo, "running" | "jobs" | "share">;
 
 /** Limits that are not specified keep their current value. */
-export function readLimits(invocation: Invocation, known: Limits | undefined): Limits {
-  const limit = (name: string) => invocation.integer(name, 0, LIMIT_MAX);
-  const [running, jobs, share] = [limit("running"), limit("jobs"), limit("share")];
-  if ((running ?? jobs ?? share) === null) {
+export function readLimits(args: QuotaSetArgs, known: Limits | undefined): Limits {
+  const { running, jobs, share } = args;
+  if ((running ?? jobs ?? share) === undefined) {
     throw new UsageError("no limit specified", "--running N, --jobs N or --share N");
   }
   return {
@@ -76,8 +81,8 @@ export const quotaRm = command({
   operation: "Shares.SetQuota",
   examples: ["nl quota rm alice"],
   positionals: { name: "USER", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    const user = invocation.first();
+  run: usingClient(async (client, { args, world }) => {
+    const user = firstArgument(args);
     const known = ownQuotas(orFail(await client.listQuotas()).quotas);
     const quota = { user, running: 0, jobs: 0, share: 0 };
     orFail(await client.setQuota(quota));

@@ -1,7 +1,8 @@
 import type { NodeUsage } from "../../engine/client/client.ts";
 import { nodeUsageRecord } from "../../engine/records/live-usage-record.ts";
 import { usageRecord } from "../../engine/records/usage-record.ts";
-import { command, switchFlag } from "../cli/command.ts";
+import { switchFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { timeArg, timeFlag } from "../cli/input/time-flags.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -19,23 +20,23 @@ export const usage = command({
     labels: switchFlag("Group by label instead of by user"),
     nodes: switchFlag("Show what each node has reserved and uses now"),
   },
-  run: (invocation, world) => {
-    const since = timeFlag("since", invocation, world);
-    const byLabel = invocation.isSet("labels");
-    const byNode = invocation.isSet("nodes");
-    if (byNode && (byLabel || invocation.isGiven("since"))) {
+  run: (args, world) => {
+    const since = timeFlag("since", args.since, world);
+    const byLabel = args.labels === true;
+    const byNode = args.nodes === true;
+    if (byNode && (byLabel || args.since !== undefined)) {
       throw new UsageError(
         "--nodes cannot be used with --since or --labels",
         "it shows current use",
       );
     }
-    return withClient({ invocation, world }, async (client) => {
+    return withClient({ args, world }, async (client) => {
       if (byNode) {
-        printRows(orFail(await client.getLiveUsage()).nodes, NODES, { invocation, world });
+        printRows(orFail(await client.getLiveUsage()).nodes, NODES, { args, world });
         return;
       }
       const { days } = orFail(await client.listUsage({ since, byLabel }));
-      printRows(days.map(usageRecord), DAYS, { invocation, world });
+      printRows(days.map(usageRecord), DAYS, { args, world });
     });
   },
 });

@@ -38,7 +38,7 @@ async function nl(...words: readonly string[]): Promise<string> {
   } as unknown as World;
   const found = await dispatch(tree, ["-a", `${cluster.addresses}`, "--data", directory, ...words]);
   if (found.kind !== "run") throw new Error(`${words} is not a command`);
-  await found.command.start(found.invocation, world);
+  await found.command.start(found.args, world);
   return printed.join("").replace(/ +/g, " ");
 }
 

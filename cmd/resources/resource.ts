@@ -1,7 +1,7 @@
 import type { ResourcePool } from "../../engine/client/client.ts";
 import { RESOURCE_AMOUNT_MAX } from "../../engine/documents/jobs/resource-rules.ts";
-import { command, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, firstArgument, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { newNameNote } from "../cli/name-notes.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -14,8 +14,8 @@ export const resourceLs = command({
   summary: "List GPUs and named resources, and the jobs that hold them",
   operation: "Shares.ListResources",
   examples: ["nl resource ls"],
-  run: usingClient(async (client, { invocation, world }) => {
-    printRows(orFail(await client.listResources()).pools, PRINTING, { invocation, world });
+  run: usingClient(async (client, { args, world }) => {
+    printRows(orFail(await client.listResources()).pools, PRINTING, { args, world });
   }),
 });
 
@@ -28,15 +28,15 @@ export const resourceSet = command({
     node: valueFlag("NAME", "Set the amount on this node, or on each node with *"),
   },
   positionals: { name: "NAME=AMOUNT", min: 1, max: 1 },
-  run: (invocation, world) => {
-    const [, name = "", digits] = /^([^=]+)=(\d+)$/.exec(invocation.first()) ?? [];
+  run: (args, world) => {
+    const [, name = "", digits] = /^([^=]+)=(\d+)$/.exec(firstArgument(args)) ?? [];
     const amount = Number(digits);
     if (!(amount <= RESOURCE_AMOUNT_MAX)) {
       const hint = `for example db=10; the amount is a whole number up to ${RESOURCE_AMOUNT_MAX}`;
-      throw new UsageError(`"${invocation.first()}" is not NAME=AMOUNT`, hint);
+      throw new UsageError(`"${firstArgument(args)}" is not NAME=AMOUNT`, hint);
     }
-    const given = readNodeFlag(invocation);
-    return withClient({ invocation, world }, async (client) => {
+    const given = readNodeFlag(args);
+    return withClient({ args, world }, async (client) => {
       const node = await resolveNodeId(client, given);
       const known = orFail(await client.listResources()).resources.map((one) => one.name);
       const changes = [{ node, amount }];
@@ -48,19 +48,23 @@ export const resourceSet = command({
   },
 });
 
+const RESOURCE_RM_FLAGS = {
+  node: valueFlag("NAME", "Remove only this node's amount"),
+};
+
+type ResourceRmArgs = Args<typeof RESOURCE_RM_FLAGS>;
+
 export const resourceRm = command({
   name: "rm",
   summary: "Remove a named resource, or its amount on a node",
   operation: "Shares.SetResource",
   examples: ["nl resource rm db", "nl resource rm licence --node n1"],
-  args: {
-    node: valueFlag("NAME", "Remove only this node's amount"),
-  },
+  args: RESOURCE_RM_FLAGS,
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: (invocation, world) => {
-    const [name, given] = [invocation.first(), readNodeFlag(invocation)];
+  run: (args, world) => {
+    const [name, given] = [firstArgument(args), readNodeFlag(args)];
     const isWhole = given === "";
-    return withClient({ invocation, world }, async (client) => {
+    return withClient({ args, world }, async (client) => {
       const node = await resolveNodeId(client, given);
       const what = isWhole ? `resource ${name}` : `amount of ${name} ${describeScope(node)}`;
       const { resources } = orFail(await client.listResources());
@@ -76,8 +80,8 @@ export const resourceRm = command({
 });
 
 /** Empty for the cluster. An empty flag, as from an unset variable, must not select that. */
-function readNodeFlag(invocation: Invocation): string {
-  const node = invocation.text("node");
+function readNodeFlag(args: ResourceRmArgs): string {
+  const { node } = args;
   if (node === "") throw new UsageError("--node is empty", "omit it for the whole cluster");
   return node ?? "";
 }

@@ -1,8 +1,7 @@
-import type { ArgsDef } from "citty";
 import type { Client, FlowInfo, GetRunResponse, Job } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { runDate } from "../../engine/ui/view/runs/run-text.ts";
-import { valueFlag } from "../cli/command.ts";
+import { valueFlag } from "../cli/args.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 
@@ -14,7 +13,7 @@ export type NamedRun = Omit<GetRunResponse, "flow"> & {
 
 export const DATE_ARGS = {
   date: valueFlag("DATE", "Use the named schedule's run: a date or time, last or last-success"),
-} as const satisfies ArgsDef;
+};
 
 export async function fetchRun(
   client: Pick<Client, "getRun">,

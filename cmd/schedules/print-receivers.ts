@@ -17,9 +17,9 @@ const NOBODY = "nobody; to set a receiver: nl notify default RECEIVER";
 export async function printReceivers(
   client: Pick<Client, "getScheduleHistory">,
   schedules: readonly Changed[],
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext,
 ): Promise<void> {
-  if (!isForPeople(outputFormat(invocation))) return;
+  if (!isForPeople(outputFormat(args))) return;
   const names = new Map<string, string[]>();
   for (const { name } of schedules.filter(mayHaveNewReceivers)) {
     // The change has succeeded, even if this read does not.

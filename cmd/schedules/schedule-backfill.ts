@@ -6,8 +6,8 @@ import { BACKFILL_PARALLEL_MAX } from "../../engine/schedules/model/schedule.ts"
 import { runDate } from "../../engine/ui/view/runs/run-text.ts";
 import { backfillText, runNotes } from "../../engine/ui/view/schedule-text.ts";
 import { effectLines } from "../apply/run-effects.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, firstArgument, integerFlag, switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -24,6 +24,28 @@ import { failureLine, printRepairHint } from "./run-failures.ts";
 
 const POLL_MILLIS = 500;
 
+const FLAGS = {
+  from: valueFlag("DATE", "First date or time, in the schedule's time zone"),
+  to: valueFlag("DATE", "Last date or time, inclusive"),
+  "max-parallel": integerFlag(
+    "Maximum number of runs at a time (default 1)",
+    { min: 1, max: BACKFILL_PARALLEL_MAX },
+    "j",
+  ),
+  rerun: switchFlag("Also run the times that have already succeeded"),
+  "ignore-needs": switchFlag("Also run the times whose needed run has failed or does not exist"),
+  "from-step": valueFlag(
+    "STEP",
+    "In the latest run of each time, rerun this step and all steps after it",
+  ),
+  only: valueFlag("STEP", "In the latest run of each time, rerun only this step"),
+  "dry-run": switchFlag("List the times without starting anything"),
+  wait: switchFlag("Show progress until the end; exit 1 unless all runs succeed"),
+  cancel: switchFlag("Stop the backfill and cancel its unfinished runs"),
+};
+
+type ScheduleBackfillArgs = Args<typeof FLAGS>;
+
 export const scheduleBackfill = command({
   name: "backfill",
   summary: "Run a schedule for a range of past dates; without a range, show the progress",
@@ -35,28 +57,14 @@ export const scheduleBackfill = command({
     "nl schedule backfill etl",
     "nl schedule backfill etl --cancel",
   ],
-  args: {
-    from: valueFlag("DATE", "First date or time, in the schedule's time zone"),
-    to: valueFlag("DATE", "Last date or time, inclusive"),
-    "max-parallel": valueFlag("N", "Maximum number of runs at a time (default 1)", "j"),
-    rerun: switchFlag("Also run the times that have already succeeded"),
-    "ignore-needs": switchFlag("Also run the times whose needed run has failed or does not exist"),
-    "from-step": valueFlag(
-      "STEP",
-      "In the latest run of each time, rerun this step and all steps after it",
-    ),
-    only: valueFlag("STEP", "In the latest run of each time, rerun only this step"),
-    "dry-run": switchFlag("List the times without starting anything"),
-    wait: switchFlag("Show progress until the end; exit 1 unless all runs succeed"),
-    cancel: switchFlag("Stop the backfill and cancel its unfinished runs"),
-  },
+  args: FLAGS,
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: (invocation, world) => {
-    const options = readBackfillOptions(invocation);
-    const name = invocation.first();
-    const io = { invocation, world };
+  run: (args, world) => {
+    const options = readBackfillOptions(args);
+    const name = firstArgument(args);
+    const io = { args, world };
     return withScheduleClient(io, async (client) => {
-      if (invocation.toggle("cancel")) orFail(await client.cancelBackfill(name));
+      if (args.cancel) orFail(await client.cancelBackfill(name));
       if (options === null) return report(client, io, await fetchBackfill(client, name));
       const backfillId = newId();
       const answer = orFail(await client.backfillSchedule({ name, backfillId, ...options }));
@@ -75,18 +83,18 @@ export const scheduleBackfill = command({
 });
 
 /** Null if no new backfill is requested. */
-function readBackfillOptions(invocation: Invocation) {
-  const [from, to] = [invocation.text("from"), invocation.text("to")];
-  const maxParallel = invocation.integer("max-parallel", 1, BACKFILL_PARALLEL_MAX);
-  const rerun = invocation.toggle("rerun") === true;
-  const dryRun = invocation.toggle("dry-run") === true;
-  const [fromStep] = stepFlag(invocation, "from-step");
-  const [onlyStep] = stepFlag(invocation, "only");
-  const ignoreNeeds = invocation.toggle("ignore-needs") === true;
+function readBackfillOptions(args: ScheduleBackfillArgs) {
+  const [from, to] = [args.from ?? null, args.to ?? null];
+  const maxParallel = args["max-parallel"];
+  const rerun = args.rerun === true;
+  const dryRun = args["dry-run"] === true;
+  const [fromStep] = stepFlag("from-step", args["from-step"]);
+  const [onlyStep] = stepFlag("only", args.only);
+  const ignoreNeeds = args["ignore-needs"] === true;
   const options = { rerun, dryRun, ignoreNeeds, fromStep, onlyStep };
-  const isPlain = maxParallel === null && !Object.values(options).some(Boolean);
+  const isPlain = maxParallel === undefined && !Object.values(options).some(Boolean);
   if (from === null && to === null && isPlain) return null;
-  if (invocation.toggle("cancel")) {
+  if (args.cancel) {
     throw new UsageError("--cancel cannot be combined with the options of a new backfill");
   }
   if (from === null || to === null) {
@@ -102,9 +110,13 @@ async function fetchBackfill(client: Client, name: string): Promise<Backfill> {
   throw nlFailure("not_found", `schedule ${name} has no backfill`, hint);
 }
 
-async function report(client: Client, io: CommandContext, first: Backfill): Promise<number> {
-  const name = io.invocation.first();
-  const waits = io.invocation.toggle("wait") === true;
+async function report(
+  client: Client,
+  io: CommandContext<ScheduleBackfillArgs>,
+  first: Backfill,
+): Promise<number> {
+  const name = firstArgument(io.args);
+  const waits = io.args.wait === true;
   const backfill = waits ? await follow(client, io, first) : first;
   const { from, to, timezone } = backfill;
   const fields = [
@@ -122,10 +134,10 @@ async function report(client: Client, io: CommandContext, first: Backfill): Prom
 /** The times of the backfill that are still failed: a rerun may have repaired some. */
 async function printFailedRuns(
   client: Client,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext,
   range: Backfill,
 ): Promise<void> {
-  const name = invocation.first();
+  const name = firstArgument(args);
   const { runs, timezone } = await readHistory(client, name, { from: range.from, to: range.to });
   const failures = await failuresByTime(client, name, runs);
   const lines = [...failures]
@@ -142,8 +154,8 @@ async function printFailedRuns(
   if (run.ok) printRepairHint(name, run.value, world);
 }
 
-async function follow(client: Client, { invocation, world }: CommandContext, first: Backfill) {
-  const name = invocation.first();
+async function follow(client: Client, { args, world }: CommandContext, first: Backfill) {
+  const name = firstArgument(args);
   let backfill = first;
   for (let lastPrinted = ""; backfill.state === "running";) {
     if (backfillText(backfill) !== lastPrinted) world.err(`${backfillText(backfill)}\n`);

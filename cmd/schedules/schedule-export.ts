@@ -8,8 +8,8 @@ import type { Values } from "../../engine/model/job-fields/field.ts";
 import { REDACTED } from "../../engine/model/jobs/redacted.ts";
 import { fieldChanges } from "../apply/field-changes.ts";
 import { TO_PRINT_CRONTAB } from "../cli/alternatives.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { type Args, switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED, reportError } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -26,6 +26,13 @@ const REMEDY = "move it to a secret before you commit the file (nl help secrets)
 /** Such as `--passphrase-file`, whose value is a path. */
 const FILE_FLAG = /--[\w-]{1,40}-file(?![\w-])/g;
 
+const FLAGS = {
+  all: switchFlag("Print every schedule"),
+  before: valueFlag("N", "Print the definition before change N of nl schedule changes"),
+};
+
+type ScheduleExportArgs = Args<typeof FLAGS>;
+
 export const scheduleExport = command({
   name: "export",
   summary: "Print schedules as a short file for nl apply",
@@ -35,21 +42,18 @@ export const scheduleExport = command({
     "nl schedule export etl report",
     "nl schedule export --all > schedules.yaml",
   ],
-  args: {
-    all: switchFlag("Print every schedule"),
-    before: valueFlag("N", "Print the definition before change N of nl schedule changes"),
-  },
+  args: FLAGS,
   positionals: { name: "NAME", min: 1, max: 10_000, orFlags: ["all"] },
   foreign: {
     "--crontab": TO_PRINT_CRONTAB,
     "--cron": TO_PRINT_CRONTAB,
     "--format": `use -o yaml or -o json; ${TO_PRINT_CRONTAB}`,
   },
-  run: usingClient(async (client, { invocation, world }) => {
-    const number = changeNumber(invocation);
-    const names = givenNames(invocation, number);
+  run: usingClient(async (client, { args, world }) => {
+    const number = changeNumber(args);
+    const names = givenNames(args, number);
     const isAll = names === null;
-    const format = outputFormat(invocation);
+    const format = outputFormat(args);
     const definitions: [string, Values][] = [];
     let code = 0;
     for await (const [name, stored] of readAll(client, names, number)) {
@@ -68,8 +72,8 @@ export const scheduleExport = command({
 });
 
 /** Null for `--all`. */
-function givenNames(invocation: Invocation, number: number | null): readonly string[] | null {
-  const [names, isAll] = [invocation.positionals, invocation.isSet("all")];
+function givenNames(args: ScheduleExportArgs, number: number | null): readonly string[] | null {
+  const [names, isAll] = [args.positionals, args.all === true];
   if (isAll === names.length > 0) throw new UsageError("specify either names or --all");
   if (number !== null && names.length !== 1)
     throw new UsageError("--before takes one schedule", "each schedule numbers its own changes");

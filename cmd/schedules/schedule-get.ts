@@ -9,6 +9,7 @@ import {
   scheduleStateText,
   sharedText,
 } from "../../engine/ui/view/schedule-text.ts";
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingScheduleClient } from "../connection/with-schedule-client.ts";
@@ -28,8 +29,8 @@ export const scheduleGet = command({
   operation: "Schedules.GetSchedule",
   examples: ["nl schedule get nightly", "nl schedule get nightly -o yaml"],
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: usingScheduleClient(async (client, { invocation, world }) => {
-    const { schedule, waitingRuns } = orFail(await client.getSchedule(invocation.first()));
+  run: usingScheduleClient(async (client, { args, world }) => {
+    const { schedule, waitingRuns } = orFail(await client.getSchedule(firstArgument(args)));
     if (schedule?.definition === undefined) return;
     const { definition, principal, history, waiting } = schedule;
     const { name, description, timezone, overlap, jobs, accept } = definition;
@@ -69,8 +70,8 @@ export const scheduleGet = command({
     // YAML is for editing and applying, so it has each setting only once.
     const record = scheduleRecord(schedule);
     const { definition: _, ...editable } = record;
-    const data = outputFormat(invocation) === "yaml" ? editable : record;
-    printRecord({ fields, data, name }, { invocation, world });
+    const data = outputFormat(args) === "yaml" ? editable : record;
+    printRecord({ fields, data, name }, { args, world });
   }),
 });
 

@@ -4,7 +4,8 @@ import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { remarkMessages } from "../../engine/ui/view/runs/run-outcome.ts";
 import { runDuration } from "../../engine/ui/view/runs/run-text.ts";
 import { outcomeText, runNotes } from "../../engine/ui/view/schedule-text.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { firstArgument, integerFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { usingScheduleClient } from "../connection/with-schedule-client.ts";
 import { isForPeople, numeric, outputFormat, type Printing, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
@@ -16,16 +17,16 @@ export const scheduleHistory = command({
   operation: "Schedules.GetSchedule",
   examples: ["nl schedule history nightly", "nl schedule history nightly -o json"],
   args: {
-    limit: valueFlag("N", "Show only the latest N runs"),
+    limit: integerFlag("Show only the latest N runs", { min: 1, max: 1_000_000 }),
   },
   foreign: {
     "--state": "nl schedule history NAME | grep failed",
   },
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: usingScheduleClient(async (client, { invocation, world }) => {
-    const name = invocation.first();
-    const limit = invocation.integer("limit", 1, 1_000_000);
-    const foldEmpty = isForPeople(outputFormat(invocation));
+  run: usingScheduleClient(async (client, { args, world }) => {
+    const name = firstArgument(args);
+    const limit = args.limit ?? null;
+    const foldEmpty = isForPeople(outputFormat(args));
     const { runs, timezone, incompleteUntil } = await readHistory(client, name, {
       limit,
       foldEmpty,
@@ -43,7 +44,7 @@ export const scheduleHistory = command({
         ...(run.outcome === "started" ? runNotes(run) : []),
       ].join("; ");
     };
-    printRows(runs, printing(timezone, world.now(), what), { invocation, world });
+    printRows(runs, printing(timezone, world.now(), what), { args, world });
     if (incompleteUntil !== undefined && described.length > 0 && runs.length !== limit) {
       world.err(`note: the records are incomplete up to ${zonedTime(incompleteUntil, timezone)}\n`);
     }

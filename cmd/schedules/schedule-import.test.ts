@@ -5,15 +5,14 @@ import { join } from "node:path";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import { nextInstants } from "../../engine/schedules/calendar/instants.ts";
 import { readDesiredFiles } from "../apply/desired-set.ts";
-import { Invocation } from "../cli/invocation.ts";
+import type { Args } from "../cli/args.ts";
 import type { World } from "../cli/world.ts";
 import { readCrontab } from "./crontab/read-crontab.ts";
 import { scheduleImport } from "./schedule-import.ts";
 
 type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
 
-const fakeInvocation = (flags: Flags): Invocation =>
-  new Invocation({ flags: new Map(Object.entries(flags)), positionals: ["-"], command: [] });
+const argsWith = (flags: Flags): Args => ({ ...flags, positionals: ["-"], jobCommand: [] });
 
 /** Runs the command with a crontab on standard input. */
 async function imported(crontab: string, flags: Flags = {}, env: World["env"] = {}) {
@@ -24,7 +23,7 @@ async function imported(crontab: string, flags: Flags = {}, env: World["env"] = 
     out: (text: string) => void printed.out.push(text),
     err: (text: string) => void printed.err.push(text),
   } as unknown as World;
-  const code = await scheduleImport.start(fakeInvocation(flags), world);
+  const code = await scheduleImport.start(argsWith(flags), world);
   return { code, out: printed.out.join(""), err: printed.err.join("") };
 }
 
@@ -37,7 +36,7 @@ async function importSchedules(crontab: string, flags: Flags = {}) {
 /** The schedules that `nl apply` reads from a file. */
 async function appliedNames(file: string): Promise<readonly string[]> {
   const world = { readInput: async () => file, err: () => {}, env: {} } as unknown as World;
-  const { sections } = await readDesiredFiles({ invocation: fakeInvocation({}), world });
+  const { sections } = await readDesiredFiles({ args: argsWith({}), world });
   return [...sections.values()].flatMap((named) => [...named.values()].map(({ name }) => name));
 }
 

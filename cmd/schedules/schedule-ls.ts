@@ -17,9 +17,9 @@ export const scheduleLs = command({
   summary: "List schedules with their next run and state",
   operation: "Schedules.ListSchedules",
   examples: ["nl schedule ls", "nl schedule ls -o json"],
-  run: usingScheduleClient(async (client, { invocation, world }) => {
+  run: usingScheduleClient(async (client, { args, world }) => {
     const { schedules } = orFail(await client.listSchedules());
-    printRows(schedules, PRINTING, { invocation, world });
+    printRows(schedules, PRINTING, { args, world });
     if (schedules.some(({ nextAt }) => nextAt > 0)) {
       const status = await client.getStatus();
       if (status.ok && status.value.pause)

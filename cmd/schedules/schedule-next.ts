@@ -1,5 +1,6 @@
 import { parseInstant } from "../../engine/documents/parse-time.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withScheduleClient } from "../connection/with-schedule-client.ts";
@@ -18,16 +19,16 @@ export const scheduleNext = command({
     after: valueFlag("DATE", "Show run times after this date (UTC)"),
   },
   positionals: { name: "NAME [N]", min: 1, max: 2 },
-  run: (invocation, world) => {
-    const [name = "", count = String(COUNT)] = invocation.positionals;
+  run: (args, world) => {
+    const [name = "", count = String(COUNT)] = args.positionals;
     const nextCount = /^\d{1,4}$/.test(count) ? Number(count) : 0;
     if (nextCount < 1 || nextCount > COUNT_MAX) {
       throw new UsageError(`N must be an integer from 1 to ${COUNT_MAX}, not "${count}"`);
     }
-    const after = parseStartTime(invocation.text("after"), world.now());
-    return withScheduleClient({ invocation, world }, async (client) => {
+    const after = parseStartTime(args.after ?? null, world.now());
+    return withScheduleClient({ args, world }, async (client) => {
       const { schedule, next } = orFail(await client.getSchedule(name, { nextCount, after }));
-      printRows(next, printing(schedule?.definition?.timezone ?? "UTC"), { invocation, world });
+      printRows(next, printing(schedule?.definition?.timezone ?? "UTC"), { args, world });
     });
   },
 });

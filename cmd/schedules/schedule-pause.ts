@@ -5,22 +5,28 @@ import type { Result } from "../../engine/lib/result.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 import { counted } from "../../engine/ui/view/format.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { type Args, switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { promptLine } from "../cli/input/prompt-line.ts";
 import { Interrupted } from "../cli/interrupted.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { usingScheduleClient } from "../connection/with-schedule-client.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 
-type Context = { readonly invocation: Invocation; readonly world: World };
+type SchedulePauseArgs = Args<typeof SCHEDULE_PAUSE_FLAGS & typeof SCHEDULE_RESUME_FLAGS>;
+type Context = { readonly args: SchedulePauseArgs; readonly world: World };
 type Schedules = ReadonlyMap<string, Schedule>;
 /** Returns the lines to print. */
 type Change = (name: string) => Promise<Result<readonly string[], NlError>>;
 
-const NAMES = { name: "NAME", min: 1, max: Infinity, orFlags: ["all"] };
+const NAMES = { name: "NAME", min: 1, max: Infinity, orFlags: ["all"] } as const;
+
+const SCHEDULE_PAUSE_FLAGS = {
+  all: switchFlag("Pause every schedule that you may pause"),
+  until: valueFlag("TIME", "Resume at this time or after this duration; no paused time starts"),
+};
 
 export const schedulePause = command({
   name: "pause",
@@ -31,18 +37,15 @@ export const schedulePause = command({
     "nl schedule pause --all --until 2h",
   ],
   positionals: NAMES,
-  args: {
-    all: switchFlag("Pause every schedule that you may pause"),
-    until: valueFlag("TIME", "Resume at this time or after this duration; no paused time starts"),
-  },
+  args: SCHEDULE_PAUSE_FLAGS,
   run: usingScheduleClient(async (client, context) => {
-    const { invocation, world } = context;
-    const { schedules, names } = await select(client, invocation);
+    const { args, world } = context;
+    const { schedules, names } = await select(client, args);
     const now = world.now();
-    const ends = new Map(names.map((name) => [name, endOf(schedules.get(name), invocation, now)]));
+    const ends = new Map(names.map((name) => [name, endOf(schedules.get(name), args, now)]));
     // With --all, nobody has chosen to shorten a colleague's pause.
     const isKept = (name: string): boolean =>
-      invocation.isSet("all") && activeFrom(schedules.get(name)) > (ends.get(name) ?? Infinity);
+      args.all === true && activeFrom(schedules.get(name)) > (ends.get(name) ?? Infinity);
     // A run of a dependent would be stuck as soon as its need is paused.
     const paused = await changeEach(names.toReversed(), context, async (name) => {
       const schedule = schedules.get(name);
@@ -57,8 +60,8 @@ export const schedulePause = command({
     });
     const dependents = activeDependents(schedules, paused);
     if (dependents.length === 0) return;
-    const until = invocation.text("until");
-    const flag = until === null ? "" : ` --until ${/\s/.test(until) ? `"${until}"` : until}`;
+    const { until } = args;
+    const flag = until === undefined ? "" : ` --until ${/\s/.test(until) ? `"${until}"` : until}`;
     const [verb, them] = dependents.length === 1 ? ["needs", "it"] : ["need", "them"];
     world.err(
       `warning: ${dependents.join(", ")} ${verb} a paused schedule, and will wait and raise the alert stuck; ` +
@@ -72,26 +75,26 @@ const backfillLines = (name: string, schedule: Schedule | undefined): readonly s
     ? [`  its backfill still starts runs; to stop it: nl schedule backfill ${name} --cancel`]
     : [];
 
+const SCHEDULE_RESUME_FLAGS = {
+  all: switchFlag("Resume every paused schedule that you may resume"),
+  "catch-up": {
+    type: "boolean",
+    description: "Start the paused times that catch_up keeps, without asking",
+    negativeDescription: "Start none of the paused times",
+  },
+} as const;
+
 export const scheduleResume = command({
   name: "resume",
   summary: "Resume schedules; the paused times follow catch_up",
   operation: "Schedules.PauseSchedule",
   examples: ["nl schedule resume nightly", "nl schedule resume --all --no-catch-up"],
   positionals: NAMES,
-  args: {
-    all: switchFlag("Resume every paused schedule that you may resume"),
-    "catch-up": {
-      type: "boolean",
-      description: "Start the paused times that catch_up keeps, without asking",
-      negativeDescription: "Start none of the paused times",
-    },
-  },
+  args: SCHEDULE_RESUME_FLAGS,
   run: usingScheduleClient(async (client, context) => {
-    const { invocation } = context;
-    const { schedules, names } = await select(client, invocation);
-    const chosen = names.filter(
-      (name) => !invocation.isSet("all") || isPaused(schedules.get(name)),
-    );
+    const { args } = context;
+    const { schedules, names } = await select(client, args);
+    const chosen = names.filter((name) => !args.all || isPaused(schedules.get(name)));
     const missed = await withoutCatchUp(client, chosen, context);
     await changeEach(chosen, context, async (name) => {
       const end = missed.includes(name) ? { noCatchUp: true } : {};
@@ -111,10 +114,10 @@ export const scheduleResume = command({
 async function withoutCatchUp(
   client: Client,
   names: readonly string[],
-  { invocation, world }: Context,
+  { args, world }: Context,
 ): Promise<readonly string[]> {
-  const given = invocation.toggle("catch-up");
-  if (given !== null || !world.inIsTerminal) return given === false ? names : [];
+  const given = args["catch-up"];
+  if (given !== undefined || !world.inIsTerminal) return given === false ? names : [];
   const due: string[] = [];
   for (const name of names) {
     const { schedule, startsOnResume } = orFail(await client.getSchedule(name));
@@ -133,16 +136,16 @@ async function withoutCatchUp(
 /** Each of `names` follows those that it needs. An unknown name fails before anything changes. */
 async function select(
   client: Client,
-  invocation: Invocation,
+  args: SchedulePauseArgs,
 ): Promise<{ readonly schedules: Schedules; readonly names: readonly string[] }> {
-  const given = invocation.positionals;
-  if (invocation.isSet("all") && given.length > 0)
+  const given = args.positionals;
+  if (args.all && given.length > 0)
     throw new UsageError("--all cannot be combined with names", "omit --all or the names");
   const listed = orFail(await client.listSchedules()).schedules;
   const schedules = new Map(listed.map((one) => [one.definition?.name ?? "", one]));
   for (const name of given.filter((one) => !schedules.has(one)))
     orFail(await client.getSchedule(name));
-  const wanted = new Set(invocation.isSet("all") ? schedules.keys() : given);
+  const wanted = new Set(args.all ? schedules.keys() : given);
   const order = orderByNeeds(wanted, (name) => needsOf(schedules.get(name)));
   return {
     schedules,
@@ -153,7 +156,7 @@ async function select(
 /** A schedule that the caller may not change does not stop the others. Returns the changed names. */
 async function changeEach(
   names: readonly string[],
-  { invocation, world }: Context,
+  { args, world }: Context,
   change: Change,
 ): Promise<ReadonlySet<string>> {
   const changed = new Set<string>();
@@ -171,23 +174,23 @@ async function changeEach(
   }
   const [first, ...others] = forbidden;
   if (first === undefined) return changed;
-  if (invocation.isSet("all") && changed.size > 0) {
+  if (args.all && changed.size > 0) {
     world.err(`not changed: ${counted(forbidden.length, "schedule")} of other users\n`);
     return changed;
   }
   const failure = new NlFailure(first);
-  if (!invocation.isSet("all")) failure.others.push(...others);
+  if (!args.all) failure.others.push(...others);
   throw failure;
 }
 
 /** Like the other times of a schedule, the end of its pause is in its own time zone. */
 function endOf(
   schedule: Schedule | undefined,
-  invocation: Invocation,
+  args: SchedulePauseArgs,
   now: number,
 ): number | undefined {
-  const text = invocation.text("until");
-  if (text === null) return undefined;
+  const text = args.until;
+  if (text === undefined) return undefined;
   // With a time of day, `monday` on a Monday is the next one.
   const instant = /^[a-z]+$/i.test(text) ? `${text} 00:00` : text;
   const end = parseInstant(instant, { now, timezone: zoneOf(schedule), isFuture: true });

@@ -14,8 +14,8 @@ export const scheduleRm = command({
   operation: "Schedules.RemoveSchedule",
   examples: ["nl schedule rm nightly", "nl schedule rm report etl"],
   positionals: { name: "NAME", min: 1, max: Number.POSITIVE_INFINITY },
-  run: usingClient(async (client, { invocation, world }) => {
-    const names = new Set(invocation.positionals);
+  run: usingClient(async (client, { args, world }) => {
+    const names = new Set(args.positionals);
     // A mistyped name must fail before the first removal.
     if (names.size > 1) for (const name of names) orFail(await client.getSchedule(name));
     for (const name of names) await remove(client, name, world);

@@ -1,12 +1,13 @@
 import type { Client } from "../../engine/client/client.ts";
 import { alertText } from "../../engine/ui/view/schedule-text.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { firstArgument, switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { newId } from "../jobs/new-id.ts";
-import { readParameters, TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
+import { readParameters, TYPE_ARGS } from "../templates/type-flags.ts";
 import { printRemarksOfJobs } from "./print-remarks.ts";
 import { awaitRun } from "./wait-for-run.ts";
 
@@ -32,24 +33,23 @@ export const scheduleRun = command({
     wait: switchFlag("Wait for the run to finish; exit 0 if it completed"),
     follow: switchFlag("Like --wait, and print the output of its jobs"),
   },
-  repeat: TYPE_REPEAT,
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    const name = invocation.first();
+  run: usingClient(async (client, { args, world }) => {
+    const name = firstArgument(args);
     const jobId = newId();
-    const parameters = readParameters(invocation.list("param"));
-    const previousResult = invocation.text("previous-result") ?? undefined;
-    const unsetPreviousResult = invocation.isSet("unset-previous-result") || undefined;
+    const parameters = readParameters(args.param ?? []);
+    const previousResult = args["previous-result"] ?? undefined;
+    const unsetPreviousResult = args["unset-previous-result"] === true || undefined;
     const { jobIds, queuedAt } = orFail(
       await client.runSchedule(name, jobId, parameters, { previousResult, unsetPreviousResult }),
     );
     for (const id of jobIds) world.out(`${id}\n`);
     await noteStuckDependents(client, name, world);
-    if (invocation.isSet("wait") || invocation.isSet("follow")) {
+    if (args.wait || args.follow) {
       const at = queuedAt ?? (await scheduledTime(client, name, jobIds));
-      return awaitRun(client, { name, at }, { invocation, world });
+      return awaitRun(client, { name, at }, { args, world });
     }
-    if (invocation.isGiven("param")) await printRemarksOfJobs(client, jobIds.slice(0, 1), world);
+    if (args.param !== undefined) await printRemarksOfJobs(client, jobIds.slice(0, 1), world);
     if (jobIds.length === 0) {
       const history = asTyped(`nl schedule history ${name}`, world.env);
       world.err(`no job has started yet; for the reason, see: ${history}\n`);

@@ -3,13 +3,15 @@ import { pause } from "../../engine/client/pause.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { flowRecord } from "../../engine/records/flow-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
-import { createWaitLimit, type WaitLimit } from "../cli/input/wait-timeout.ts";
+import type { Args } from "../cli/args.ts";
+import { createWaitLimit, type TIMEOUT_ARG, type WaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED, EXIT_NOT_MET } from "../cli/report-error.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { flowLine } from "../flows/flow-lines.ts";
 import { followFlow } from "../flows/follow-flow.ts";
+import type { START_ARGS } from "../flows/started-flow.ts";
 import { finishedFlow, flowExitCode } from "../flows/wait-for-flow.ts";
 import { LIVE_STATES } from "../jobs/select/job-states.ts";
 import { reportWaiting } from "../jobs/submit/report-waiting.ts";
@@ -21,6 +23,10 @@ import { fetchRun, type NamedRun, onlyJob, runName } from "./named-run.ts";
 import { printRemarks } from "./print-remarks.ts";
 import { printFailures } from "./run-failures.ts";
 
+type WaitForRunArgs = Args<
+  Pick<typeof START_ARGS, "wait" | "follow"> & { timeout: typeof TIMEOUT_ARG }
+>;
+
 type Waiting = { readonly world: World; readonly limit: WaitLimit; readonly follow?: boolean };
 
 const POLL_MILLIS = 500;
@@ -29,10 +35,10 @@ const POLL_MILLIS = 500;
 export async function awaitRun(
   client: Client,
   { name, at }: { readonly name: string; readonly at: number },
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<WaitForRunArgs>,
 ): Promise<number> {
-  const follow = invocation.isSet("follow");
-  if (!follow && !invocation.isSet("wait")) return 0;
+  const follow = args.follow === true;
+  if (!follow && !args.wait) return 0;
   const run = await fetchRun(client, name, new Date(at).toISOString());
   const limit = createWaitLimit(world.interrupted);
   return flowExitCode(await finishedRun(client, run, { world, limit, follow }));
@@ -42,7 +48,7 @@ export async function awaitRun(
 export async function waitForRun(
   client: Client,
   run: NamedRun | null,
-  { invocation, world, limit }: CommandContext & { readonly limit: WaitLimit },
+  { args, world, limit }: CommandContext<WaitForRunArgs> & { readonly limit: WaitLimit },
 ): Promise<number> {
   let flow = run && (await finishedRun(client, run, { world, limit }));
   // A partial rerun belongs to the run, and may fail where this flow has succeeded.
@@ -50,11 +56,11 @@ export async function waitForRun(
     flow = await finishedFlow(client, flow.newerRun, { world, limit });
   if (flow === null) {
     if (world.interrupted.aborted) return EXIT_INTERRUPTED;
-    world.err(`nl: not finished after ${invocation.text("timeout")}\n`);
+    world.err(`nl: not finished after ${args.timeout}\n`);
     return EXIT_NOT_MET;
   }
-  if (!isForPeople(outputFormat(invocation)))
-    printData(versioned(flowRecord(flow)), [flow.id], { invocation, world });
+  if (!isForPeople(outputFormat(args)))
+    printData(versioned(flowRecord(flow)), [flow.id], { args, world });
   return flowExitCode(flow);
 }
 

@@ -10,9 +10,9 @@ export const secretLs = command({
   summary: "List the secrets you own or can use (values are not shown)",
   operation: "Secrets.ListSecrets",
   examples: ["nl secret ls", "nl secret ls -o json"],
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingClient(async (client, { args, world }) => {
     const { secrets } = orFail(await client.listSecrets());
-    printRows(secrets, PRINTING, { invocation, world });
+    printRows(secrets, PRINTING, { args, world });
   }),
 });
 

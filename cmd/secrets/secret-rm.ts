@@ -1,3 +1,4 @@
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -8,8 +9,8 @@ export const secretRm = command({
   operation: "Secrets.RemoveSecret",
   examples: ["nl secret rm db-password"],
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    const name = invocation.first();
+  run: usingClient(async (client, { args, world }) => {
+    const name = firstArgument(args);
     const { usedBy } = orFail(await client.removeSecret(name));
     world.err(`secret ${name} removed; running jobs keep their copy\n`);
     if (usedBy.length > 0) {

@@ -1,6 +1,7 @@
 import { createReadStream, existsSync } from "node:fs";
 import { SECRET_BYTES_MAX } from "../../engine/model/job-spec.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { readUpTo } from "../cli/input/read-up-to.ts";
 import { newNameNote, unknownUserWarnings } from "../cli/name-notes.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -24,11 +25,11 @@ export const secretSet = command({
     ),
   },
   positionals: { name: "NAME [FILE]", min: 1, max: 2 },
-  run: async (invocation, world) => {
-    const [name = "", file = "-"] = invocation.positionals;
-    const users = (invocation.text("users") ?? "").split(",").filter((user) => user !== "");
+  run: async (args, world) => {
+    const [name = "", file = "-"] = args.positionals;
+    const users = (args.users ?? "").split(",").filter((user) => user !== "");
     const value = await readValue(file, world);
-    return withClient({ invocation, world }, async (client) => {
+    return withClient({ args, world }, async (client) => {
       const listed = await client.listSecrets();
       const before = listed.ok ? listed.value.secrets : null;
       const { existed } = orFail(await client.setSecret({ name, value, users }));

@@ -1,11 +1,11 @@
+import type { Args } from "../cli/args.ts";
 import { requireUtf8Arguments } from "../cli/input/invalid-utf8.ts";
-import { Invocation } from "../cli/invocation.ts";
 import type { SlurmCommand } from "../cli/program-name.ts";
 import { VERSION } from "../cli/version.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { inContext } from "../connection/contexts.ts";
 
-/** `context.invocation` has only what selects the cluster. */
+/** `context.args` has only what selects the cluster. */
 export type SlurmRun = (words: readonly string[], context: CommandContext) => Promise<number>;
 
 const COMMANDS: Readonly<Record<SlurmCommand, () => Promise<SlurmRun>>> = {
@@ -28,7 +28,7 @@ export async function runSlurmCommand(
     return 0;
   }
   requireUtf8Arguments(words);
-  const empty = new Invocation({ flags: new Map(), positionals: [], command: [] });
-  const invocation = name === "srun" || name === "scontrol" ? empty : inContext(empty, world.env);
-  return (await COMMANDS[name]())(words, { invocation, world });
+  const empty: Args = { positionals: [], jobCommand: [] };
+  const args = name === "srun" || name === "scontrol" ? empty : inContext(empty, world.env);
+  return (await COMMANDS[name]())(words, { args, world });
 }

@@ -19,11 +19,11 @@ import type { SlurmRun } from "./run-slurm-command.ts";
 /** An id is rejected only if its reservation has been forgotten, or the ids have wrapped around. */
 const TRIES_MAX = 10;
 
-export const sbatch: SlurmRun = async (words, { invocation, world }) => {
+export const sbatch: SlurmRun = async (words, { args, world }) => {
   // batchtools takes the fourth word of both streams as the id, so warnings go to the job's log.
   const isMerged = sharesOnePipe(world);
   const quiet = isMerged ? { ...world, err: () => {} } : world;
-  return withClient({ invocation, world: quiet }, async (client) => {
+  return withClient({ args, world: quiet }, async (client) => {
     const { spec, reserved, warnings, switches } = await readSbatchJob(words, world, {
       resolveId: (text) => resolveDependency(client, text, world),
       nodeSizes: (job) => nodeSizes(client, job),

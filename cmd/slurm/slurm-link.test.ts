@@ -2,7 +2,6 @@ import { afterAll, expect, test } from "bun:test";
 import { lstatSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { slurmLink } from "./slurm-link.ts";
 
@@ -16,8 +15,8 @@ function directoryWith(name: string, ...files: readonly string[]): string {
 }
 
 function link(directory: string, PATH: string): Promise<number> {
-  const invocation = new Invocation({ flags: new Map(), positionals: [directory], command: [] });
-  return slurmLink.start(invocation, { env: { PATH }, out() {}, err() {} } as unknown as World);
+  const args = { positionals: [directory], jobCommand: [] };
+  return slurmLink.start(args, { env: { PATH }, out() {}, err() {} } as unknown as World);
 }
 
 test("creates the links, also a second time with them on the PATH", async () => {

@@ -1,5 +1,6 @@
 import { lstatSync, mkdirSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { selfProgram } from "../cli/process/self-command.ts";
@@ -12,8 +13,8 @@ export const slurmLink = command({
   examples: ["nl slurm link ~/.local/bin"],
   positionals: { name: "DIR", min: 1, max: 1 },
   ignoresContext: true,
-  async run(invocation, world) {
-    const directory = resolve(invocation.first());
+  async run(args, world) {
+    const directory = resolve(firstArgument(args));
     const searched = (world.env["PATH"] ?? "").split(":").map((one) => resolve(one));
     const slurm = searched.map((one) => join(one, "sbatch")).find(isAnotherProgram);
     if (slurm !== undefined) {

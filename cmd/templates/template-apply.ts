@@ -1,7 +1,8 @@
 import { basename } from "node:path";
 import { mapping } from "../../engine/documents/flows/each-job.ts";
 import { withWrittenValues } from "../../engine/documents/templates/written-values.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
@@ -24,23 +25,23 @@ export const templateApply = command({
     name: valueFlag("NAME", "Template name (default: taken from the file name)"),
   },
   positionals: { name: "FILE", min: 1, max: 1_000 },
-  run: (invocation, world) => {
-    const files = invocation.positionals;
-    const name = invocation.text("name");
-    if (name !== null && files.length > 1) {
+  run: (args, world) => {
+    const files = args.positionals;
+    const { name } = args;
+    if (name !== undefined && files.length > 1) {
       throw new UsageError(
         "--name applies to a single template",
         "omit it: each template is named after its file",
       );
     }
-    if (name === null && files.includes("-")) {
+    if (name === undefined && files.includes("-")) {
       throw new UsageError("a template from standard input needs a name", "--name NAME");
     }
-    return withClient({ invocation, world }, async (client) => {
+    return withClient({ args, world }, async (client) => {
       for (const file of files) {
-        const uploads = new Uploads({ invocation, world }, "fixed-times");
+        const uploads = new Uploads({ args, world }, "fixed-times");
         const read = await readDocumentFile(file, world);
-        checkDocument(read, inputName(file), invocation);
+        checkDocument(read, inputName(file), args);
         const document = await uploads.packDocument(read, file);
         const called = name ?? basename(file).replace(/\.(?:ya?ml|json)$/, "");
         const definition = JSON.stringify(withWrittenValues(document.value, document.written));

@@ -9,9 +9,9 @@ export const templateLs = command({
   summary: "List your templates and the built-in ones",
   operation: "Templates.ListTemplates",
   examples: ["nl template ls", "nl template ls -o wide"],
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingClient(async (client, { args, world }) => {
     const { templates } = orFail(await client.listTemplates());
-    printRows(templates, PRINTING, { invocation, world });
+    printRows(templates, PRINTING, { args, world });
   }),
 });
 

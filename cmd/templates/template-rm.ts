@@ -1,3 +1,4 @@
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { usingClient } from "../connection/with-client.ts";
@@ -8,8 +9,8 @@ export const templateRm = command({
   operation: "Templates.RemoveTemplate",
   examples: ["nl template rm resize"],
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    const name = invocation.first();
+  run: usingClient(async (client, { args, world }) => {
+    const name = firstArgument(args);
     orFail(await client.removeTemplate(name));
     world.err(`template ${name} removed\n`);
   }),

@@ -10,8 +10,8 @@ import { specOfType } from "./type-flags.ts";
 function render(payload: string, err = (_text: string): void => {}) {
   const spec = specToMessage({ ...plainSpec(["cat"]), env: { NL_PARAM_guest: "ann" } });
   const client = { renderTemplate: () => ok({ spec, payloadPlace: "stdin" }) };
-  const invocation = { command: [], isSet: () => false, isGiven: () => false };
-  const context = { invocation, world: { err }, uploads: new Set() } as unknown as UploadContext;
+  const args = { jobCommand: [] };
+  const context = { args, world: { err }, uploads: new Set() } as unknown as UploadContext;
   const typed = { name: "greet", parameters: {}, payload };
   return specOfType(client as unknown as Client, typed, context);
 }

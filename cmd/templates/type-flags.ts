@@ -1,28 +1,33 @@
 import { type Stats, statSync } from "node:fs";
-import type { ArgsDef } from "citty";
 import type { Client } from "../../engine/client/client.ts";
 import { checkLargePayload } from "../../engine/documents/templates/check-large-payload.ts";
 import { type JobSpec, SPEC_FILES_BYTES_MAX } from "../../engine/model/job-spec.ts";
 import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
-import { valueFlag } from "../cli/command.ts";
+import {
+  givenFlag,
+  listFlag,
+  type SwitchFlag,
+  type ValueFlag,
+  type Values,
+  valueFlag,
+} from "../cli/args.ts";
 import { describeSystemError, unreadableInput } from "../cli/fs-failure.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import type { Inherited } from "../jobs/submit/here.ts";
-import { specFlags } from "../jobs/submit/spec-flags.ts";
+import { type SpecArgs, specFlags } from "../jobs/submit/spec-flags.ts";
 import { pairs } from "../jobs/submit/spec-values.ts";
 import type { UploadContext } from "../uploads/uploads.ts";
 
 /** Flags that create a job from a template. */
 export const TYPE_ARGS = {
   type: valueFlag("NAME", "Create the job from this template (nl template ls)"),
-  param: valueFlag("NAME=VALUE", "Set a template parameter; may be repeated", "p"),
+  param: listFlag("NAME=VALUE", "Set a template parameter; may be repeated", "p"),
   payload: valueFlag("FILE|-|TEXT", "Data passed unchanged to the template's job"),
-} as const satisfies ArgsDef;
+};
 
-export const TYPE_REPEAT: readonly string[] = ["param"];
+type TypeArgs = SpecArgs & Values<{ file: ValueFlag; interactive: SwitchFlag }>;
 
 export type TypedJob = {
   readonly name: string;
@@ -31,16 +36,16 @@ export type TypedJob = {
 };
 
 /** Returns null if the job does not use a template. */
-export function readType(invocation: Invocation): TypedJob | null {
-  const name = invocation.text("type");
-  if (name !== null) {
-    if (invocation.isGiven("file")) {
+export function readType(args: TypeArgs): TypedJob | null {
+  const name = args.type;
+  if (name !== undefined) {
+    if (args.file !== undefined) {
       throw new UsageError("--type cannot be used with --file", "nl template apply FILE");
     }
-    const parameters = readParameters(invocation.list("param"));
-    return { name, parameters, payload: invocation.text("payload") };
+    const parameters = readParameters(args.param ?? []);
+    return { name, parameters, payload: args.payload ?? null };
   }
-  const stray = ["param", "payload"].find((flag) => invocation.isGiven(flag));
+  const stray = givenFlag(args, ["param", "payload"]);
   if (stray !== undefined) throw new UsageError(`--${stray} requires --type`, "nl template ls");
   return null;
 }
@@ -52,12 +57,12 @@ export const readParameters = (texts: readonly string[]) => pairs("-p", texts, "
  * and validated before any request.
  */
 export async function wantedSpec(
-  context: UploadContext & { readonly own: () => JobSpec | Promise<JobSpec> },
+  context: UploadContext<TypeArgs> & { readonly own: () => JobSpec | Promise<JobSpec> },
   inherited: Inherited = "listed",
 ): Promise<(client: Client) => Promise<JobSpec>> {
-  const { invocation, world, own } = context;
-  const change = specFlags(invocation, world, inherited);
-  const typed = readType(invocation);
+  const { args, world, own } = context;
+  const change = specFlags(args, world, inherited);
+  const typed = readType(args);
   if (typed !== null) return async (client) => change(await specOfType(client, typed, context));
   const spec = change(await own());
   return () => Promise.resolve(spec);
@@ -67,7 +72,7 @@ export async function wantedSpec(
 export async function specOfType(
   client: Client,
   typed: TypedJob,
-  { invocation, world, uploads }: UploadContext,
+  { args, world, uploads }: UploadContext<TypeArgs>,
 ): Promise<JobSpec> {
   const { name, parameters } = typed;
   const payload = typed.payload === null ? null : await readPayload(typed.payload, world);
@@ -79,14 +84,14 @@ export async function specOfType(
     const sentence = spec?.error ?? "the cluster returned no job spec";
     throw nlFailure("refused", sentence, "use the same nl version as the cluster");
   }
-  const { command } = invocation;
+  const { jobCommand: command } = args;
   const whole = {
     ...spec.value,
     command: command.length === 0 ? spec.value.command : command,
-    interactive: invocation.isSet("interactive"),
+    interactive: args.interactive === true,
   };
   if (payload === null || !isLarge) return whole;
-  if (invocation.isGiven("upload")) {
+  if (args.upload !== undefined) {
     throw new UsageError(
       "a payload of this size is sent as an upload and cannot be combined with --upload",
       "put the payload in the uploaded directory",

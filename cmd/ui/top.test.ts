@@ -3,12 +3,11 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
-import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { pageOutput } from "./page-output.ts";
 import { top } from "./top.ts";
 
-const NO_FLAGS = new Invocation({ flags: new Map(), positionals: [], command: [] });
+const NO_FLAGS = { positionals: [], jobCommand: [] };
 
 test.each([
   [{ outIsTerminal: false, inIsTerminal: true, env: {} }, "nl top needs a terminal"],

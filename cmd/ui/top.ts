@@ -1,7 +1,8 @@
 import type { Job } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { definitionOf } from "../../engine/records/definition.ts";
-import { command, switchFlag } from "../cli/command.ts";
+import { switchFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { memberCache, openClient } from "../connection/connect.ts";
@@ -21,7 +22,7 @@ export const top = command({
     "read-only": switchFlag("Disable the keys that change the cluster or open a shell"),
     "no-mouse": switchFlag("Leave the mouse to the terminal, for selecting text"),
   },
-  async run(invocation, world) {
+  async run(args, world) {
     if (!(world.outIsTerminal && world.inIsTerminal)) {
       throw new UsageError("nl top needs a terminal", "use: nl status, or nl ps -o jsonl");
     }
@@ -29,20 +30,20 @@ export const top = command({
       throw new UsageError("a dumb terminal cannot show nl top", "use: nl status, or nl ps");
     }
     // The screen shows the connection state itself, and any other output would corrupt it.
-    const client = await openClient(invocation, world, () => {});
+    const client = await openClient(args, world, () => {});
     try {
       const { runTop } = await import("../../tui/run-top.tsx");
-      const useColor = invocation.toggle("color") ?? world.useColor;
+      const useColor = args.color ?? world.useColor;
       const wanted = { command: SHELL, reads: true, wantsTerminal: true };
       const openShell = (jobId: string) => runExecSession(client, world, { jobId, ...wanted });
       const specText = ({ spec }: Job): string => (spec ? yamlText(definitionOf(spec)) : "");
-      const isReadOnly = invocation.isSet("read-only");
-      const hasMouse = !invocation.isSet("no-mouse");
+      const isReadOnly = args["read-only"] === true;
+      const hasMouse = !args["no-mouse"];
       const openPager = (output: PagedOutput) =>
         pageOutput(client, world, { ...output, isReadOnly });
       const options = { useColor, isReadOnly, hasMouse, specText, newId, openShell, openPager };
       const code = await runTop(client, { ...options, exitReport: exitReport(world) });
-      await noteMembers(memberCache(invocation, world), client, world);
+      await noteMembers(memberCache(args, world), client, world);
       return code;
     } finally {
       client.close();

@@ -12,11 +12,11 @@ export const ui = command({
   summary: "Print a login URL for the web dashboard",
   operation: "Access.CreateLogin",
   examples: ["nl ui"],
-  run: usingClient(async (client, { invocation, world }) => {
+  run: usingClient(async (client, { args, world }) => {
     const login = orFail(await client.createLogin());
-    const { url, note } = await chooseLink(login, givenAddresses(invocation, world));
+    const { url, note } = await chooseLink(login, givenAddresses(args, world));
     const data = { url, expiresAt: new Date(login.expiresAt).toISOString() };
-    printValue(url, data, { invocation, world });
+    printValue(url, data, { args, world });
     world.err(`this link works once and expires in two minutes\n${note}`);
   }),
 });

@@ -10,6 +10,7 @@ import { isOwnHost } from "../data-root/ports.ts";
 import { bootLog } from "./at-boot/cron-line.ts";
 import { listenHint } from "./listen-host.ts";
 import { savedSettings } from "./saved-settings.ts";
+import type { UpArgs } from "./up.ts";
 
 const POLL_MILLIS = 500;
 /** After this time, a user or a script gets the error. */
@@ -20,7 +21,7 @@ const LIMIT_MILLIS = 60_000;
  * cron's command, so that one waits without a limit. The caller must not hold the cluster's lock,
  * so that another `nl up` can save a new address, which also ends the wait.
  */
-export async function awaitSavedHost(root: string, context: CommandContext): Promise<void> {
+export async function awaitSavedHost(root: string, context: CommandContext<UpArgs>): Promise<void> {
   const { world } = context;
   const host = await missingHost(root, context);
   if (host === null) return;
@@ -35,12 +36,12 @@ export async function awaitSavedHost(root: string, context: CommandContext): Pro
 
 async function missingHost(
   root: string,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<UpArgs>,
 ): Promise<string | null> {
   const read = readClusterFile(root);
   if (!read.ok || read.value === null || read.value.nodes.length === 0) return null;
   const { host = LOOPBACK_HOST, settings } = read.value;
-  const isReplaced = invocation.isSet("fresh") || (invocation.text("listen") ?? host) !== host;
+  const isReplaced = args.fresh === true || (args.listen ?? host) !== host;
   if (isReplaced || host === LOOPBACK_HOST || "NL_BIND" in savedSettings(world.env, settings))
     return null;
   return (await isOwnHost(hostOf(`${host}:`))) ? null : host;

@@ -6,7 +6,7 @@ import { createCluster } from "../../engine/node/create-cluster.ts";
 import type { RestoreSource } from "../../engine/node/restore-cluster.ts";
 import { certificateUser } from "../access/user-name.ts";
 import { HTTP_OFFSET } from "../agent/settings/listen-addresses.ts";
-import type { Invocation } from "../cli/invocation.ts";
+import { integerValue } from "../cli/args.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
@@ -19,13 +19,14 @@ import {
 import { nearestExisting } from "../data-root/data-root.ts";
 import { PORT_STEP, reserveFreePorts, reservePorts } from "../data-root/ports.ts";
 import type { Steps } from "../print/steps.ts";
+import type { UpArgs } from "./up.ts";
 
 export const DEFAULT_PORT = 7171;
 
 type Creation = {
   readonly root: string;
   readonly count: number;
-  readonly invocation: Invocation;
+  readonly args: UpArgs;
   readonly steps: Steps;
   readonly world: World;
   /** The initial state and name. Without it the cluster is empty and named "dev". */
@@ -66,8 +67,8 @@ export function checkNewDirectory(root: string): void {
 }
 
 async function create(options: Creation, nodes: readonly LocalNode[]): Promise<LocalCluster> {
-  const { root, invocation, world, saved } = options;
-  const driver = invocation.text("driver");
+  const { root, args, world, saved } = options;
+  const driver = args.driver ?? null;
   const name = saved?.state.clusterName ?? "dev";
   const describe = (clusterId: string): LocalCluster => ({
     format: 1,
@@ -90,19 +91,19 @@ async function create(options: Creation, nodes: readonly LocalNode[]): Promise<L
   return describe(clusterId);
 }
 
-export function nodeCount(invocation: Invocation): number {
-  const text = invocation.text("nodes") ?? "3";
+export function nodeCount(args: UpArgs): number {
+  const text = args.nodes ?? "3";
   if (["1", "3", "5"].includes(text)) return Number(text);
   throw new UsageError(`--nodes takes 1, 3 or 5, not "${text}"`);
 }
 
 /** The value of `--port-base`, or null. */
-export const portBase = (invocation: Invocation): number | null =>
-  invocation.integer("port-base", 1024, 32_700);
+export const portBase = (args: UpArgs): number | null =>
+  integerValue("port-base", args["port-base"], { min: 1024, max: 32_700 }) ?? null;
 
 async function choosePorts(options: Creation): Promise<number> {
-  const { count, invocation, steps, preferredPort = DEFAULT_PORT } = options;
-  const requestedBase = portBase(invocation);
+  const { count, args, steps, preferredPort = DEFAULT_PORT } = options;
+  const requestedBase = portBase(args);
   const first = requestedBase ?? preferredPort;
   const obstacle = await reservePorts(first, count);
   if (obstacle === null) return first;

@@ -1,8 +1,8 @@
 import { SHUTDOWN_MILLIS_MAX } from "../../engine/model/node/shutdown.ts";
-import { command, switchFlag } from "../cli/command.ts";
+import { type Args, switchFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, nlFailure } from "../cli/nl-failure.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
 import { EXIT_FAILED } from "../cli/report-error.ts";
@@ -18,21 +18,25 @@ import { findLocalNode } from "./local-node.ts";
 import { reportOtherNodes } from "./other-nodes.ts";
 import { type Stopped, stopCluster } from "./stop-cluster.ts";
 
+const FLAGS = {
+  now: switchFlag("Stop running jobs immediately, without a grace period"),
+};
+
+type DownArgs = Args<typeof FLAGS>;
+
 export const down = command({
   name: "down",
   summary: "Stop the local cluster and keep its data for the next nl up",
   operation: "local",
   examples: ["nl down", "nl down n2", "nl down --now"],
-  args: {
-    now: switchFlag("Stop running jobs immediately, without a grace period"),
-  },
+  args: FLAGS,
   positionals: { name: "NODE", min: 0, max: 1 },
   run: runDown,
 });
 
-async function runDown(invocation: Invocation, world: World): Promise<number> {
-  const root = dataRoot(invocation.text("data"), world.env);
-  const [name] = invocation.positionals;
+async function runDown(args: DownArgs, world: World): Promise<number> {
+  const root = dataRoot(args.data, world.env);
+  const [name] = args.positionals;
   const read = readClusterFile(root);
   // Stop the processes even if the file is unreadable: they can be found without it.
   const cluster = read.ok ? read.value : null;
@@ -40,7 +44,7 @@ async function runDown(invocation: Invocation, world: World): Promise<number> {
   const stopping = withRootLock(root, world, async () => {
     if (cluster !== null) await reportOtherNodes({ root, cluster, only, report: world.err });
     return stopCluster(root, {
-      graceMillis: invocation.isSet("now") ? 0 : SHUTDOWN_MILLIS_MAX,
+      graceMillis: args.now ? 0 : SHUTDOWN_MILLIS_MAX,
       report: world.err,
       ...(only === undefined ? {} : { only: [only] }),
     });
@@ -55,11 +59,11 @@ async function runDown(invocation: Invocation, world: World): Promise<number> {
   if (only === undefined || cluster?.nodes.length === 1) {
     noteStoppedLines(root, "while the cluster is down", world);
   }
-  if (only === undefined) reportJoinedNodes({ invocation, world });
+  if (only === undefined) reportJoinedNodes({ args, world });
   return stopped.stuck.length === 0 ? 0 : EXIT_FAILED;
 }
 
-function reportJoinedNodes(context: CommandContext): void {
+function reportJoinedNodes(context: CommandContext<DownArgs>): void {
   const { world } = context;
   for (const { nodeId, directory } of joinedNodes(context).filter(({ isRunning }) => isRunning)) {
     const stop = asTyped(nodeCommand("stop", directory, context), world.env);

@@ -14,10 +14,10 @@ import { stopCluster } from "./stop-cluster.ts";
  */
 export async function forgetLocalNode(
   nodeId: string,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext,
 ): Promise<void> {
-  if (addressesNamed(invocation, world)) return;
-  await forgetNodesIn(dataRoot(invocation.text("data"), world.env), [nodeId], world);
+  if (addressesNamed(args, world)) return;
+  await forgetNodesIn(dataRoot(args.data, world.env), [nodeId], world);
 }
 
 /** Returns those of these former members that `nl up` has managed until now. */

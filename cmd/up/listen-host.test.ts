@@ -1,9 +1,12 @@
 import { expect, test } from "bun:test";
-import { Invocation } from "../cli/invocation.ts";
+import type { Args } from "../cli/args.ts";
 import { checkHost, splitListenFlag } from "./listen-host.ts";
 
-const given = (flags: Readonly<Record<string, string>>): Invocation =>
-  new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] });
+const given = (flags: Readonly<Record<string, string>>): Args => ({
+  ...flags,
+  positionals: [],
+  jobCommand: [],
+});
 
 const NO_WARNING = { err: (): never => expect.unreachable("a warning was printed") };
 
@@ -16,7 +19,7 @@ test.each([
 ])("--listen %s is host %s and port %s", (listen, host, port) => {
   const split = splitListenFlag(given({ listen }), NO_WARNING);
 
-  expect([split.text("listen"), split.text("port-base")]).toEqual([host, port]);
+  expect([split.listen, split["port-base"] ?? null]).toEqual([host, port]);
 });
 
 test.each([
@@ -32,7 +35,7 @@ test.each(["127.0.0.2", "[::1]"])("--listen %s becomes 127.0.0.1, with a warning
   const warnings: unknown[] = [];
   const split = splitListenFlag(given({ listen }), { err: (text) => void warnings.push(text) });
 
-  expect(split.text("listen")).toBe("127.0.0.1");
+  expect(split.listen).toBe("127.0.0.1");
   expect(warnings).toEqual([expect.stringContaining(`not on ${listen}`)]);
 });
 

@@ -1,3 +1,4 @@
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
@@ -14,9 +15,9 @@ export const nodeKill = command({
   operation: "local",
   examples: ["nl node kill n2", "nl node start n2"],
   positionals: { name: "NODE", min: 1, max: 1 },
-  async run(invocation, world) {
-    const root = dataRoot(invocation.text("data"), world.env);
-    const { id } = requireLocalNode(root, invocation.first());
+  async run(args, world) {
+    const root = dataRoot(args.data, world.env);
+    const { id } = requireLocalNode(root, firstArgument(args));
     const pid = agentPid(root, id);
     if (pid === null) {
       throw nlFailure("wrong_state", `${id} is not running`, `start it: nl node start ${id}`);

@@ -1,10 +1,10 @@
 import { needsConsent } from "../../engine/task-host/drivers/driver-fallback.ts";
 import { promptYesNo } from "../cli/input/prompt-yes-no.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { asTyped } from "../cli/program-name.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { type LocalCluster, readClusterFile } from "../data-root/cluster-file.ts";
 import { ownDrivers } from "../data-root/own-drivers.ts";
+import type { UpArgs } from "./up.ts";
 
 const VARIABLE = "NL_PLAIN_FALLBACK";
 
@@ -17,9 +17,9 @@ const QUESTION =
  */
 export async function promptForConsent(
   known: LocalCluster | null,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<UpArgs>,
 ): Promise<Readonly<Record<string, string>>> {
-  const driver = invocation.text("driver") ?? world.env["NL_DRIVER"] ?? known?.driver ?? "auto";
+  const driver = args.driver ?? world.env["NL_DRIVER"] ?? known?.driver ?? "auto";
   const isAnswered = driver !== "auto" || VARIABLE in { ...known?.settings, ...world.env };
   if (isAnswered || !world.inIsTerminal || !world.errIsTerminal) return {};
   if (await confinesJobs()) return {};
@@ -37,13 +37,13 @@ async function confinesJobs(): Promise<boolean> {
 /** The command of `nl up --` needs no consent, because its author is at the machine. */
 export async function withRunnableDriver(
   root: string,
-  { invocation, world }: CommandContext,
-): Promise<Invocation> {
+  { args, world }: CommandContext<UpArgs>,
+): Promise<UpArgs> {
   const cluster = readClusterFile(root);
   const [node] = (cluster.ok && cluster.value?.nodes) || [];
   const drivers = node === undefined ? [] : await ownDrivers(root, node.id);
-  if (!needsConsent(drivers)) return invocation;
+  if (!needsConsent(drivers)) return args;
   const consent = asTyped("nl up --driver plain", world.env);
   world.err(`nl: this command runs unconfined; to let later jobs do so too: ${consent}\n`);
-  return invocation.with(new Map([["driver", "plain"]]));
+  return { ...args, driver: "plain" };
 }

@@ -60,16 +60,13 @@ function sections(cluster: LocalCluster, { root, up, world }: Printing): readonl
 }
 
 /** `nl up` selects nothing, because the user's scripts may rely on the current context. */
-export function warnOfOtherCluster(
-  cluster: LocalCluster,
-  { invocation, world }: CommandContext,
-): void {
-  const given = orNull(() => givenAddresses(invocation, world)) ?? [];
+export function warnOfOtherCluster(cluster: LocalCluster, { args, world }: CommandContext): void {
+  const given = orNull(() => givenAddresses(args, world)) ?? [];
   const own = cluster.nodes.flatMap((node) => [
     localRpcAddress(node),
     advertisedAddresses(cluster, node).rpcAddress,
   ]);
-  const isContext = hasContextAddresses(invocation);
+  const isContext = hasContextAddresses(args);
   if (given.some((address) => own.includes(address)) || !(isContext || world.env["NL_ADDR"]))
     return;
   const steps = [

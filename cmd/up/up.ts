@@ -7,9 +7,9 @@ import { nodeSettings } from "../agent/settings/node-settings.ts";
 import { allowFlag } from "../agent/settings/permission-flags.ts";
 import { settingArgs } from "../agent/settings/settings.ts";
 import { choiceFlag } from "../agent/settings/typed-settings.ts";
-import { command, switchFlag, valueFlag } from "../cli/command.ts";
+import { type Args, switchFlag, valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { Interrupted, ignoringClosedPipe } from "../cli/interrupted.ts";
-import type { Invocation } from "../cli/invocation.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { requireLinux } from "../cli/process/require-linux.ts";
 import { asTyped, shellWord } from "../cli/program-name.ts";
@@ -61,6 +61,28 @@ import {
 import { SettingsChange } from "./settings-change.ts";
 import { reportOtherBuilds, reportUpgradeByStart } from "./upgrade-nodes.ts";
 
+const FLAGS = {
+  nodes: valueFlag("1|3|5", "Number of nodes (default 3)"),
+  "port-base": valueFlag(
+    "PORT",
+    "First gRPC port (default 7171); also changes the ports of an existing cluster",
+  ),
+  listen: valueFlag(
+    "ADDRESS",
+    "Accept other machines at this address of this machine (default 127.0.0.1)",
+  ),
+  driver: valueFlag("NAME", "Task driver: auto, docker, process or plain (default auto)"),
+  ...settingArgs(["allow", "gpu"]),
+  "at-boot": switchFlag(
+    "Also start at boot and keep running after logout; --no-at-boot undoes this",
+  ),
+  upgrade: switchFlag("Restart running nodes one by one with this binary; jobs keep running"),
+  force: FORCE_ARG,
+  fresh: switchFlag("Move existing data aside and start a new cluster"),
+};
+
+export type UpArgs = Args<typeof FLAGS>;
+
 export const up = command({
   name: "up",
   summary: "Start a local cluster, and optionally run a command as its first job",
@@ -72,26 +94,7 @@ export const up = command({
     "nl up --upgrade",
     "nl up --listen 10.0.0.1",
   ],
-  args: {
-    nodes: valueFlag("1|3|5", "Number of nodes (default 3)"),
-    "port-base": valueFlag(
-      "PORT",
-      "First gRPC port (default 7171); also changes the ports of an existing cluster",
-    ),
-    listen: valueFlag(
-      "ADDRESS",
-      "Accept other machines at this address of this machine (default 127.0.0.1)",
-    ),
-    driver: valueFlag("NAME", "Task driver: auto, docker, process or plain (default auto)"),
-    ...settingArgs(["allow", "gpu"]),
-    "at-boot": switchFlag(
-      "Also start at boot and keep running after logout; --no-at-boot undoes this",
-    ),
-    upgrade: switchFlag("Restart running nodes one by one with this binary; jobs keep running"),
-    force: FORCE_ARG,
-    fresh: switchFlag("Move existing data aside and start a new cluster"),
-  },
-  repeat: ["allow", "gpu"],
+  args: FLAGS,
   foreign: SETTING_HINTS,
   takesCommand: true,
   run: runUp,
@@ -100,37 +103,37 @@ export const up = command({
 const MOVED_AWAY =
   "nothing to start: the servers of this cluster run on other machines; see nl status\n";
 
-async function runUp(typed: Invocation, world: World): Promise<number> {
+async function runUp(typed: UpArgs, world: World): Promise<number> {
   requireLinux();
-  const invocation = splitListenFlag(typed, world);
-  checkFlags(invocation);
-  const root = dataRoot(invocation.text("data"), world.env);
+  const args = splitListenFlag(typed, world);
+  checkFlags(args);
+  const root = dataRoot(args.data, world.env);
   const starting = ignoringClosedPipe(world);
   rejectClusterElsewhere(root);
-  await awaitSavedHost(root, { invocation, world: starting });
+  await awaitSavedHost(root, { args, world: starting });
   await withRootLock(root, starting, async () => {
     rejectClusterElsewhere(root);
-    const isFresh = invocation.isSet("fresh");
+    const isFresh = args.fresh === true;
     // A fresh cluster takes the old one's setup.
-    const isAtBoot = invocation.toggle("at-boot") ?? (isFresh && readBootFile(root) !== null);
-    if (invocation.toggle("at-boot") === false) {
+    const isAtBoot = args["at-boot"] ?? (isFresh && readBootFile(root) !== null);
+    if (args["at-boot"] === false) {
       disableAtBoot(new NodeUnits(root, world.env), starting);
       noteStoppedLines(root, "after a reboot", starting);
     }
     if (isFresh) await moveAside(root, starting);
     const known = orFail(readClusterFile(root));
-    if (known?.nodes.length === 0) return reportMovedAway(invocation, starting);
-    return start({ invocation, world: starting, root, known, isAtBoot });
+    if (known?.nodes.length === 0) return reportMovedAway(args, starting);
+    return start({ args, world: starting, root, known, isAtBoot });
   });
-  return invocation.command.length === 0 ? 0 : runFirst(root, { invocation, world });
+  return args.jobCommand.length === 0 ? 0 : runFirst(root, { args, world });
 }
 
-function reportMovedAway(invocation: Invocation, world: World): void {
+function reportMovedAway(args: UpArgs, world: World): void {
   world.err(asTyped(MOVED_AWAY, world.env));
   const ignored = [
     ...Object.keys(world.env).filter(isSetting),
-    ...["listen", "port-base", "driver", "allow", "gpu"]
-      .filter((name) => invocation.isGiven(name))
+    ...(["listen", "port-base", "driver", "allow", "gpu"] as const)
+      .filter((name) => args[name] !== undefined)
       .map((name) => `--${name}`),
   ];
   if (ignored.length === 0) return;
@@ -140,46 +143,46 @@ function reportMovedAway(invocation: Invocation, world: World): void {
   );
 }
 
-function checkFlags(invocation: Invocation): void {
-  nodeCount(invocation);
-  choiceFlag(invocation, "driver", { values: DRIVERS });
-  if (invocation.isSet("upgrade") && invocation.isSet("fresh")) {
+function checkFlags(args: UpArgs): void {
+  nodeCount(args);
+  choiceFlag("driver", args.driver, { values: DRIVERS });
+  if (args.upgrade && args.fresh) {
     throw new UsageError("--upgrade cannot be used with --fresh", "remove one of the two flags");
   }
-  portBase(invocation);
-  allowFlag(invocation);
-  gpuFlag(invocation);
+  portBase(args);
+  allowFlag(args);
+  gpuFlag(args);
 }
 
 async function start(options: {
-  readonly invocation: Invocation;
+  readonly args: UpArgs;
   readonly world: World;
   readonly root: string;
   readonly known: LocalCluster | null;
   readonly isAtBoot: boolean;
 }): Promise<void> {
-  const { invocation, world, root, known } = options;
+  const { args, world, root, known } = options;
   const { interrupted } = world;
   const steps = new Steps(world, COLUMNS_MAX);
-  const gpus = invocation.isGiven("gpu") ? { NL_GPU: gpuFlag(invocation).join(",") } : {};
-  const consent = await promptForConsent(known, { invocation, world });
+  const gpus = args.gpu !== undefined ? { NL_GPU: gpuFlag(args).join(",") } : {};
+  const consent = await promptForConsent(known, { args, world });
   const settings = savedSettings({ ...world.env, ...gpus, ...consent }, known?.settings);
   requireFile(settings, world.env);
   const configured = { ...world, env: { ...world.env, ...settings } };
   // Invalid settings are reported before a node starts or they are saved.
-  const { config } = await nodeSettings(invocation, configured);
+  const { config } = await nodeSettings(args, configured);
   const hasStore = config.objectStore !== null && config.objectStore !== "off";
-  const flags = await readChoices(invocation, configured);
-  const host = invocation.text("listen") ?? known?.host ?? LOOPBACK_HOST;
+  const flags = await readChoices(args, configured);
+  const host = args.listen ?? known?.host ?? LOOPBACK_HOST;
   await checkHost(host, settings);
-  const count = known?.nodes.length ?? nodeCount(invocation);
+  const count = known?.nodes.length ?? nodeCount(args);
   const running = ifRunning(root, known);
   if (running === null) printHeading(known, count, { root, steps, world });
-  requireSameSize(known, invocation);
-  const found = known ?? (await createLocalCluster({ root, count, invocation, steps, world }));
-  const nodes = await nodesOnPorts({ root, cluster: found }, portBase(invocation));
+  requireSameSize(known, args);
+  const found = known ?? (await createLocalCluster({ root, count, args, steps, world }));
+  const nodes = await nodesOnPorts({ root, cluster: found }, portBase(args));
   if (interrupted.aborted) throw new Interrupted("the cluster was created but not started: nl up");
-  await checkIfUpgrade({ root, cluster: found, steps }, { host, invocation });
+  await checkIfUpgrade({ root, cluster: found, steps }, { host, args });
   const before = adoptBootVariables(root, found);
   const variables = neededVariables(mergeVariables(world.env, before.variables ?? {}), hasStore);
   const choices = { ...flags, settings: unlessEmpty(settings), variables: unlessEmpty(variables) };
@@ -190,30 +193,30 @@ async function start(options: {
   const keepsDriver = running !== null && running.driver === change.cluster.driver;
   const applying = { root, change, isNew, keepsDriver, steps, world };
   const restarting = change.pending;
-  const result = await applySettings(applying, invocation.isSet("upgrade"));
+  const result = await applySettings(applying, args.upgrade === true);
   const { cluster } = change;
-  const isNamed = invocation.text("data") !== null;
+  const isNamed = args.data !== undefined;
   const data = isNamed ? ` --data ${shellWord(root)}` : "";
   reportOtherBuilds({ ...applying, cluster }, result, `nl up --upgrade${data}`);
   await reportUpgradeByStart({ ...applying, cluster }, result);
   reportUnapplied({ ...applying, cluster }, hasStore, `nl cluster restart${data}`);
   const started = [...restarting, ...result.started];
-  await warnOfOutdatedServers({ ...applying, cluster }, { config, invocation, started });
+  await warnOfOutdatedServers({ ...applying, cluster }, { config, args, started });
   printEndpoints({ root, isNamed, isNew, running, cluster, up: result, world });
-  warnOfOtherCluster(cluster, { invocation, world });
+  warnOfOtherCluster(cluster, { args, world });
 }
 
 /** New settings alone restart no agent of another build. */
 async function checkIfUpgrade(
   local: Pick<BringUp, "root" | "cluster" | "steps">,
-  { host, invocation }: { readonly host: string; readonly invocation: Invocation },
+  { host, args }: { readonly host: string; readonly args: UpArgs },
 ): Promise<void> {
   const { root, cluster } = local;
   const startsAgent =
-    invocation.isSet("upgrade") ||
+    args.upgrade === true ||
     host !== (cluster.host ?? LOOPBACK_HOST) ||
     cluster.nodes.some(({ id }) => agentPid(root, id) === null);
-  if (startsAgent) await checkUpgrade(local, invocation.isSet("force"));
+  if (startsAgent) await checkUpgrade(local, args.force === true);
 }
 
 /** These restart nothing: variables differ from shell to shell, and nl cannot undo an edit. */
@@ -232,27 +235,27 @@ async function warnOfOutdatedServers(
   options: BringUp,
   applied: {
     readonly config: NodeConfig;
-    readonly invocation: Invocation;
+    readonly args: UpArgs;
     readonly started: readonly string[];
   },
 ): Promise<void> {
-  const { config, invocation, started } = applied;
+  const { config, args, started } = applied;
   if (options.isNew || started.length === 0) return;
   await withLocalClient(options, (client) =>
-    reportOutdatedServers(client, changeOfUp(config), { invocation, world: options.world }),
+    reportOutdatedServers(client, changeOfUp(config), { args, world: options.world }),
   );
 }
 
 /** The settings that are saved as flags. */
-async function readChoices(typed: Invocation, world: World): Promise<Choices> {
-  const { invocation } = await mergeSettings(typed, {
+async function readChoices(typed: UpArgs, world: World): Promise<Choices> {
+  const { args } = await mergeSettings(typed, {
     ...world,
     env: { ...world.env, NL_CONFIG: "" },
   });
-  const driver = invocation.text("driver");
+  const driver = args.driver ?? null;
   return {
     ...(driver === null ? {} : { driver }),
-    ...(invocation.isGiven("allow") ? { allow: allowFlag(invocation) } : {}),
+    ...(args.allow !== undefined ? { allow: allowFlag(args) } : {}),
   };
 }
 
@@ -273,9 +276,9 @@ function printHeading(
   world.err("\n");
 }
 
-function requireSameSize(known: LocalCluster | null, invocation: Invocation): void {
-  const nodes = invocation.text("nodes");
-  if (known !== null && nodes !== null && Number(nodes) !== known.nodes.length) {
+function requireSameSize(known: LocalCluster | null, args: UpArgs): void {
+  const { nodes } = args;
+  if (known !== null && nodes !== undefined && Number(nodes) !== known.nodes.length) {
     throw nlFailure(
       "wrong_state",
       `the local cluster has ${counted(known.nodes.length, "node")}, and nl up cannot resize it`,
@@ -285,10 +288,10 @@ function requireSameSize(known: LocalCluster | null, invocation: Invocation): vo
   }
 }
 
-async function runFirst(root: string, context: CommandContext): Promise<number> {
+async function runFirst(root: string, context: CommandContext<UpArgs>): Promise<number> {
   const { world } = context;
   const { runJob } = await import("../jobs/submit/run-job.ts");
   world.err("\n");
-  const invocation = await withRunnableDriver(root, context);
-  return runJob({ invocation, world, detach: false });
+  const args = await withRunnableDriver(root, context);
+  return runJob({ args, world, detach: false });
 }

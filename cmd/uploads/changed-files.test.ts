@@ -9,7 +9,6 @@ import { failWith } from "../../engine/model/error-code.ts";
 import { UploadFiles } from "../../engine/storage/job-data/upload-files.ts";
 import { JobsService, type PutUploadRequest } from "../../proto/gen/nl/v1/jobs.ts";
 import { runsTier } from "../../tests/support/tier.ts";
-import { Invocation } from "../cli/invocation.ts";
 import { realWorld } from "../cli/real-world.ts";
 import { packUpload } from "./pack-upload.ts";
 import { Uploads } from "./uploads.ts";
@@ -52,9 +51,9 @@ const archivesOf = (hash: string): readonly string[] =>
     .filter((path) => fs.existsSync(path));
 
 async function upload(client: Sender, afterPacking = () => {}) {
-  const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+  const args = { positionals: [], jobCommand: [] };
   const env = { PATH: process.env["PATH"], HOME: home };
-  const uploads = new Uploads({ invocation, world: { ...realWorld(), env, err: () => {} } });
+  const uploads = new Uploads({ args, world: { ...realWorld(), env, err: () => {} } });
   const hash = await uploads.pack(at());
   afterPacking();
   let sentBytes = 0;

@@ -24,7 +24,7 @@ export function observeLargeUpload(path: string, context: CommandContext): ReadO
     async onPlanned(totalBytes, largestBytes = totalBytes) {
       [readBytes, plannedBytes] = [0, totalBytes];
       if (largestBytes <= LARGE_BYTES) return;
-      const client = await openClient(context.invocation, context.world).catch(() => null);
+      const client = await openClient(context.args, context.world).catch(() => null);
       if (client) await requireFit(client, path, largestBytes).finally(() => client.close());
     },
     onRead(bytes) {

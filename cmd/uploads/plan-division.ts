@@ -4,6 +4,7 @@ import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import type { WholeArchive } from "./pack-directory.ts";
+import type { UploadArgs } from "./uploads.ts";
 
 type Directory = WholeArchive & {
   readonly path: string;
@@ -23,14 +24,14 @@ const UNDIVIDED: readonly ErrorCode[] = ["no_cluster", "unauthenticated", "forbi
  */
 export async function planDivision(
   directory: Directory,
-  context: CommandContext,
+  context: CommandContext<UploadArgs>,
 ): Promise<boolean> {
   try {
     return await withClient(context, (client) => requestDivision(client, directory));
   } catch (cause) {
     if (!(cause instanceof NlFailure) || cause.error.code === "too_large") throw cause;
     // A dry run may need no cluster.
-    if (UNDIVIDED.includes(cause.error.code) || context.invocation.isSet("dry-run")) return false;
+    if (UNDIVIDED.includes(cause.error.code) || context.args["dry-run"]) return false;
     throw cause;
   }
 }

@@ -21,7 +21,6 @@ import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import { failWith } from "../../engine/model/error-code.ts";
 import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
 import { UploadFiles } from "../../engine/storage/job-data/upload-files.ts";
-import { Invocation } from "../cli/invocation.ts";
 import { asFailure } from "../cli/nl-failure.ts";
 import { realWorld } from "../cli/real-world.ts";
 import type { World } from "../cli/world.ts";
@@ -58,13 +57,13 @@ function node() {
 }
 
 async function upload(client: Pick<Client, "putUpload">, path: string, own: Partial<World> = {}) {
-  const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+  const args = { positionals: [], jobCommand: [] };
   const env = { PATH: process.env["PATH"], HOME: root, NL_DATA_DIR: at("data") };
   const err = (text: string | Uint8Array) => {
     printed += text;
   };
   const world = { ...realWorld(), env, err, errIsTerminal: false, ...own };
-  const uploads = new Uploads({ invocation, world });
+  const uploads = new Uploads({ args, world });
   const hash = await uploads.pack(path);
   await uploads.send({
     ...client,
@@ -329,7 +328,7 @@ test("an archive is sent as it is, unless it is damaged or holds a key of nl", a
   await expect(sent(at("source/a"))).rejects.toThrow("is not a directory, .tar or .tar.gz");
 });
 
-const LINT = new Map([["lint", true]]);
+const LINT = { lint: true };
 
 describe("the hint for an ignored path", () => {
   async function hints(value: unknown): Promise<string> {
@@ -337,13 +336,13 @@ describe("the hint for an ignored path", () => {
     const names = [".venv/pyvenv.cfg", "api/env/pyvenv.cfg", "api/env/bin/python", "target/app"];
     for (const name of [...names, "out.log"]) write(name, "");
     write("api/env/.gitignore", "*\n");
-    const invocation = new Invocation({ flags: LINT, positionals: [], command: [] });
+    const args = { ...LINT, positionals: [], jobCommand: [] };
     const err = (text: string | Uint8Array) => {
       printed += text;
     };
     const world = { ...realWorld(), env: { HOME: root, NL_DATA_DIR: at("data") }, err };
     const document: SpecDocument = { value, lineOf: () => 0, written: () => null };
-    const uploads = new Uploads({ invocation, world });
+    const uploads = new Uploads({ args, world });
     await uploads.packDocument(document, at("source", "job.yaml")).catch((cause: unknown) => {
       const { error, others } = asFailure(cause);
       for (const { message } of [error, ...others]) err(`${message}\n`);
@@ -427,11 +426,11 @@ test.each([
 ] as const)("for a %s, the hint about file times for %s is %p", async (kind, run, isPrinted) => {
   for (const name of ["src/Makefile", "Snakefile"]) write(name, "");
   write("build.sh", "cd src\nmake\n");
-  const invocation = new Invocation({ flags: LINT, positionals: [], command: [] });
+  const args = { ...LINT, positionals: [], jobCommand: [] };
   const env = { PATH: process.env["PATH"], HOME: root, NL_DATA_DIR: at("data") };
   const lines: unknown[] = [];
   const world = { ...realWorld(), env, err: (text: unknown) => void lines.push(text) };
-  const uploads = new Uploads({ invocation, world }, "unread");
+  const uploads = new Uploads({ args, world }, "unread");
 
   const job = { upload: at("source"), run };
   const value = kind === "schedule" ? { schedules: { a: job } } : job;

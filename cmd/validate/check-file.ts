@@ -48,7 +48,7 @@ export async function checkFile(
     given ?? (parts[0] === undefined ? "apply" : detectFileKind(parts[0].document.value));
   if (kind === "node") {
     // Standard input can be read only once.
-    await validateNodeFile(file, context.invocation, {
+    await validateNodeFile(file, context.args, {
       ...world,
       readInput: () => Promise.resolve(text),
     });
@@ -57,7 +57,7 @@ export async function checkFile(
   const resolved = (source: FileDocument): Promise<FileDocument> => {
     return withPaths(source, {
       uploads: new Uploads(context, "unread"),
-      invocation: context.invocation,
+      args: context.args,
     });
   };
   if (kind === "apply") return { kind, sources: await Array.fromAsync(parts, resolved) };

@@ -12,6 +12,7 @@ import { readEach } from "./all-errors.ts";
 import { builtInTemplates, checkFile, withoutCluster } from "./check-file.ts";
 import { checkSchedules, reviewedOf } from "./check-schedules.ts";
 import type { FileKind } from "./file-kind.ts";
+import type { ValidateArgs } from "./validate.ts";
 
 type Valid = { readonly file: string; readonly kind: FileKind };
 type Read = Valid & { readonly sources: readonly FileDocument[] };
@@ -22,7 +23,7 @@ type Options = { readonly kind: FileKind | null; readonly onFailure: (failure: u
  * is passed to `onFailure` and does not stop the others, so that one run reports them all.
  */
 export async function checkFiles(
-  context: CommandContext,
+  context: CommandContext<ValidateArgs>,
   options: Options,
 ): Promise<readonly Valid[]> {
   const files = inputFiles(context);
@@ -47,8 +48,8 @@ export async function checkFiles(
       return false;
     }
   });
-  const isLint = context.invocation.isSet("lint");
-  const isSet = context.invocation.isGiven("file") || files.some((one) => one.isInDirectory);
+  const isLint = context.args.lint === true;
+  const isSet = context.args.file !== undefined || files.some((one) => one.isInDirectory);
   const warn = (sentence: string): void => context.world.err(`warning: ${cleanLine(sentence)}\n`);
   if (isLint) resources.flatMap(reviewedOf).flatMap(lintWarnings).forEach(warn);
   try {
@@ -65,7 +66,7 @@ export async function checkFiles(
 
 async function readOffline(
   files: readonly InputFile[],
-  context: CommandContext,
+  context: CommandContext<ValidateArgs>,
   { kind, onFailure }: Options,
 ): Promise<readonly Read[]> {
   const read: Read[] = [];

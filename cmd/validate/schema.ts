@@ -1,4 +1,5 @@
 import { SCHEMA_KINDS, schemaText } from "../../engine/documents/schema-files.ts";
+import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { oneOf } from "../jobs/submit/spec-values.ts";
 
@@ -8,7 +9,7 @@ export const schema = command({
   operation: "local",
   examples: ["nl schema job >job.schema.json", "nl schema node"],
   positionals: { name: "KIND", min: 1, max: 1 },
-  run: async (invocation, world) => {
-    world.out(await schemaText(oneOf("KIND", invocation.first(), SCHEMA_KINDS)));
+  run: async (args, world) => {
+    world.out(await schemaText(oneOf("KIND", firstArgument(args), SCHEMA_KINDS)));
   },
 });

@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { orNull } from "../../engine/lib/result.ts";
 import { machineName } from "../agent/service-unit.ts";
-import { valueFlag } from "../cli/command.ts";
+import { type Args, valueFlag } from "../cli/args.ts";
 import { shellWord } from "../cli/program-name.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { SIGNS_OF_THIS_MACHINE } from "../cluster/add/installation.ts";
@@ -28,9 +28,12 @@ export function defaultWorkerDirectory(env: World["env"]): string {
   return SIGNS_OF_THIS_MACHINE.flatMap((holds) => others.filter(holds))[0] ?? named;
 }
 
-export function workerDirectory({ invocation, world }: CommandContext): string {
-  const given = invocation.text("dir");
-  return given === null ? defaultWorkerDirectory(world.env) : withoutLinks(resolve(given));
+export function workerDirectory({
+  args,
+  world,
+}: CommandContext<Args<{ dir: typeof WORKER_DIR_ARG }>>): string {
+  const given = args.dir;
+  return given === undefined ? defaultWorkerDirectory(world.env) : withoutLinks(resolve(given));
 }
 
 /** The command that starts or stops the worker in a directory. */

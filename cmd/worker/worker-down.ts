@@ -1,6 +1,7 @@
 import type { Client } from "../../engine/client/client.ts";
 import { SHUTDOWN_MILLIS_MAX } from "../../engine/model/node/shutdown.ts";
-import { command, switchFlag } from "../cli/command.ts";
+import { type Args, switchFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { createWaitLimit } from "../cli/input/wait-timeout.ts";
 import { ignoringClosedPipe } from "../cli/interrupted.ts";
 import { NlFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
@@ -18,25 +19,29 @@ import { WORKER_DIR_ARG, workerCommand, workerDirectory } from "./worker-directo
 const STOPPED_JOBS =
   "a stopped job can stay listed as running until your worker returns; to end it now: nl cancel JOB";
 
+const FLAGS = {
+  dir: WORKER_DIR_ARG,
+  remove: switchFlag("Also remove the worker from the cluster"),
+};
+
+type WorkerDownArgs = Args<typeof FLAGS>;
+
 export const workerDown = command({
   name: "down",
   summary: "Stop your worker on this machine with its jobs, and no longer start it at boot",
   operation: { "--remove": "Cluster.RemoveMember" },
   examples: ["nl worker down", "nl worker down --remove"],
-  args: {
-    dir: WORKER_DIR_ARG,
-    remove: switchFlag("Also remove the worker from the cluster"),
-  },
-  async run(invocation, baseWorld) {
+  args: FLAGS,
+  async run(args, baseWorld) {
     const world = ignoringClosedPipe(baseWorld);
-    const context = { invocation, world };
+    const context = { args, world };
     const host = HostNode.personal({ dir: workerDirectory(context) }, world);
     await withRootLock(host.directory, world, () => takeDown(host, context));
   },
 });
 
-async function takeDown(host: HostNode, context: CommandContext): Promise<void> {
-  const { invocation, world } = context;
+async function takeDown(host: HostNode, context: CommandContext<WorkerDownArgs>): Promise<void> {
+  const { args, world } = context;
   const { directory } = host;
   const local = findLocalWorker(host);
   if (local === null) {
@@ -45,7 +50,7 @@ async function takeDown(host: HostNode, context: CommandContext): Promise<void> 
     const hint = "if nl worker up was given --dir, give it here too; to list workers: nl node ls";
     throw nlFailure("not_found", `${directory} contains no worker`, hint);
   }
-  if (!invocation.isSet("remove")) {
+  if (!args.remove) {
     await stop(host, local, context);
     world.err(`to start it: ${asTyped(workerCommand("up", directory, world.env), world.env)}\n`);
     return;
@@ -73,7 +78,11 @@ async function stop(host: HostNode, local: LocalWorker, { world }: CommandContex
   noteStoppedLines(host.directory, "without your worker", world);
 }
 
-async function leave(client: Client, local: LocalWorker, context: CommandContext): Promise<void> {
+async function leave(
+  client: Client,
+  local: LocalWorker,
+  context: CommandContext<WorkerDownArgs>,
+): Promise<void> {
   if (orFail(await client.getStatus()).clusterId !== local.clusterId) {
     const hint = "run the command against that cluster: nl context use NAME";
     throw nlFailure("wrong_state", `it belongs to another cluster (${local.clusterId})`, hint);

@@ -135,11 +135,11 @@ export class WorkerStart {
   }
 
   async #requireConsent(clusterName: string): Promise<void> {
-    const { invocation, world } = this.#options;
+    const { args, world } = this.#options;
     const risk = cleanLine(
       `administrators of "${clusterName}" will be able to run commands as ${ownUser().name} on ${hostname()}`,
     );
-    if (invocation.isSet("yes")) return world.err(`The ${risk}.\n`);
+    if (args.yes) return world.err(`The ${risk}.\n`);
     if (!world.inIsTerminal) {
       throw new UsageError(`this needs your consent: the ${risk}`, "to give it, add --yes");
     }

@@ -1,5 +1,6 @@
 import { settingArgs } from "../agent/settings/settings.ts";
-import { command, valueFlag } from "../cli/command.ts";
+import { valueFlag } from "../cli/args.ts";
+import { command } from "../cli/command.ts";
 import { givenDuration } from "../cli/input/duration-flag.ts";
 import { ignoringClosedPipe } from "../cli/interrupted.ts";
 import { requireLinux } from "../cli/process/require-linux.ts";
@@ -13,9 +14,8 @@ import { findMissingGroups } from "../doctor/check-groups.ts";
 import { WORKER_DIR_ARG, workerDirectory } from "./worker-directory.ts";
 import { WorkerStart } from "./worker-start.ts";
 
-const REPEATED = ["label", "shared", "allow"];
 /** The settings that matter to jobs with `here`. */
-const SETTINGS = ["slots", "min-free", ...REPEATED];
+const SETTINGS = ["slots", "min-free", "label", "shared", "allow"] as const;
 
 export const workerUp = command({
   name: "up",
@@ -28,20 +28,19 @@ export const workerUp = command({
     slots: valueFlag("N", "Maximum concurrent tasks (default 1 per core)"),
     timeout: valueFlag("TIME", "Time allowed for the test job (default 2m)"),
   },
-  repeat: REPEATED,
-  async run(invocation, baseWorld) {
+  async run(args, baseWorld) {
     requireLinux();
     const world = ignoringClosedPipe(baseWorld);
-    const context = { invocation, world };
-    const timeoutMillis = givenDuration("timeout", invocation.text("timeout") ?? "2m");
-    const given = SETTINGS.filter((name) => invocation.isGiven(name)).map(
-      (name) => [name, invocation.text(name) ?? invocation.list(name)] as const,
+    const context = { args, world };
+    const timeoutMillis = givenDuration("timeout", args.timeout ?? "2m");
+    const given = SETTINGS.flatMap((name) =>
+      args[name] === undefined ? [] : [[name, args[name]]],
     );
     const dir = workerDirectory(context);
     // Its jobs use no sandbox, so the machine needs none, and none is probed.
     const host = HostNode.personal({ ...Object.fromEntries(given), dir, driver: "plain" }, world);
     // The client must outlive the loss of a server, as the worker does.
-    expireMembers(memberCache(invocation, world));
+    expireMembers(memberCache(args, world));
     await withClient(context, (client) =>
       withRootLock(dir, world, () =>
         new WorkerStart({ ...context, client, host, timeoutMillis }).run(),

@@ -1,5 +1,5 @@
-import type { ArgsDef } from "citty";
-import { GLOBAL_ARGS, isLeaf, type NlCommand } from "../../cmd/cli/command.ts";
+import { type Flags, GLOBAL_ARGS } from "../../cmd/cli/args.ts";
+import { isLeaf, type NlCommand } from "../../cmd/cli/command.ts";
 import { groupFlags } from "../../cmd/cli/flag-groups.ts";
 import { describeFlag, usageLine } from "../../cmd/cli/render-help.ts";
 import { GUIDE, REFERENCE } from "../../cmd/help/topics.ts";
@@ -86,10 +86,11 @@ function groupBody(path: string, commands: readonly TreeEntry[]): readonly strin
   ];
 }
 
-const flagList = (title: string, names: readonly string[], args: ArgsDef): readonly string[] => [
+const flagList = (title: string, names: readonly string[], args: Flags): readonly string[] => [
   heading(title),
-  ...names.map((name) => {
-    const [spelling, description] = describeFlag(name, args[name] ?? {});
+  ...names.flatMap((name) => {
+    if (args[name] === undefined) return [];
+    const [spelling, description] = describeFlag(name, args[name]);
     return definition(spelling.trim(), description);
   }),
 ];

@@ -1,5 +1,5 @@
-import type { ArgsDef, CommandDef } from "citty";
-import type { NlCommand, NlGroup } from "../../cmd/cli/command.ts";
+import type { Flags } from "../../cmd/cli/args.ts";
+import { type CommandNode, isLeaf, type NlCommand, type NlGroup } from "../../cmd/cli/command.ts";
 import { tree } from "../../cmd/tree.ts";
 
 export type TreeEntry = {
@@ -7,13 +7,13 @@ export type TreeEntry = {
   readonly path: string;
   readonly summary: string;
   readonly isHidden: boolean;
-  readonly args: ArgsDef;
+  readonly args: Flags;
   readonly definition: NlCommand | NlGroup;
 };
 
 /** Every command and group below `definition`, itself first. */
 export async function listCommands(
-  definition: CommandDef = tree,
+  definition: CommandNode = tree,
   path = "nl",
 ): Promise<readonly TreeEntry[]> {
   const meta = await resolve(definition.meta ?? {});
@@ -22,12 +22,12 @@ export async function listCommands(
       path,
       summary: meta.description ?? "",
       isHidden: meta.hidden === true,
-      args: await resolve(definition.args ?? {}),
+      args: isLeaf(definition) ? definition.args : {},
       definition: definition as NlCommand | NlGroup,
     },
   ];
   for (const [name, child] of Object.entries(await resolve(definition.subCommands ?? {}))) {
-    entries.push(...(await listCommands(await resolve<CommandDef>(child), `${path} ${name}`)));
+    entries.push(...(await listCommands(await resolve<CommandNode>(child), `${path} ${name}`)));
   }
   return entries;
 }

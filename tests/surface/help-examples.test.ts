@@ -25,7 +25,7 @@ async function errorIn(words: readonly string[]): Promise<string> {
   try {
     const found = await dispatch(tree, words);
     if (found.kind !== "run") return "it is not a command";
-    outputFormat(found.invocation);
+    outputFormat(found.args);
     return "";
   } catch (error) {
     return String(error);

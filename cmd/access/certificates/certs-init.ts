@@ -2,7 +2,8 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { bunClock } from "../../../engine/node/bun-platform.ts";
-import { command, valueFlag } from "../../cli/command.ts";
+import { firstArgument, listFlag, requiredValue, valueFlag } from "../../cli/args.ts";
+import { command } from "../../cli/command.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
@@ -13,14 +14,13 @@ export const certsInit = command({
   examples: ["nl certs init --cluster prod --node n1=10.0.0.1 --node n2=10.0.0.2 ./certs"],
   args: {
     cluster: valueFlag("ID", "Cluster id to issue the certificates for"),
-    node: valueFlag("ID=HOST", "Node id and its address; may be repeated"),
+    node: listFlag("ID=HOST", "Node id and its address; may be repeated"),
     user: valueFlag("NAME", "Name of the administrator (default admin)"),
   },
-  repeat: ["node"],
   positionals: { name: "DIR", min: 1, max: 1 },
-  async run(invocation, world) {
-    const directory = resolve(invocation.first());
-    const clusterId = invocation.required("cluster", "for example: --cluster prod");
+  async run(args, world) {
+    const directory = resolve(firstArgument(args));
+    const clusterId = requiredValue("cluster", args.cluster, "for example: --cluster prod");
     if (existsSync(join(directory, "ca.pem"))) {
       throw nlFailure(
         "wrong_state",
@@ -33,8 +33,8 @@ export const certsInit = command({
       await certificateSet({
         directory,
         clusterId,
-        nodes: invocation.list("node").map(parseNode),
-        user: invocation.text("user") ?? "admin",
+        nodes: (args.node ?? []).map(parseNode),
+        user: args.user ?? "admin",
         now: bunClock().now(),
       }),
     );

@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import type { Client } from "../../../engine/client/client.ts";
-import { command, switchFlag, valueFlag } from "../../cli/command.ts";
+import { type Args, listFlag, switchFlag } from "../../cli/args.ts";
+import { command } from "../../cli/command.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { asTyped, shellWord } from "../../cli/program-name.ts";
 import { UsageError } from "../../cli/usage-error.ts";
@@ -13,6 +14,14 @@ import { type Printing, printRows } from "../../print/print.ts";
 import { describePersonal } from "../../worker/describe-personal.ts";
 import { saveOrigin, teamContextWith } from "../teams/team-context.ts";
 import { obtainTeamCertificate } from "../teams/team-use.ts";
+
+const FLAGS = {
+  node: listFlag("ID", "Rotate this node's certificate without a restart; may be repeated"),
+  authority: switchFlag("Start a CA rotation; both CAs are trusted until --finish"),
+  finish: switchFlag("With --authority: finish the rotation and stop trusting the old CA"),
+};
+
+type CertsRotateArgs = Args<typeof FLAGS>;
 
 export const certsRotate = command({
   name: "rotate",
@@ -28,19 +37,14 @@ export const certsRotate = command({
     "nl certs rotate --authority",
     "nl certs rotate --authority --finish",
   ],
-  args: {
-    node: valueFlag("ID", "Rotate this node's certificate without a restart; may be repeated"),
-    authority: switchFlag("Start a CA rotation; both CAs are trusted until --finish"),
-    finish: switchFlag("With --authority: finish the rotation and stop trusting the old CA"),
-  },
-  repeat: ["node"],
-  run: (invocation, world) => {
-    const nodes = invocation.list("node");
-    const [isForAll, finish] = [invocation.isSet("authority"), invocation.isSet("finish")];
+  args: FLAGS,
+  run: (args, world) => {
+    const nodes = args.node ?? [];
+    const [isForAll, finish] = [args.authority === true, args.finish === true];
     if (finish && !isForAll) throw new UsageError("--finish needs --authority");
     if (isForAll && nodes.length > 0)
       throw new UsageError("--authority applies to all nodes and cannot be used with --node");
-    return withClient({ invocation, world }, async (client) => {
+    return withClient({ args, world }, async (client) => {
       const rows = isForAll ? [await rotateAuthority(client, { finish, world })] : [];
       for (const name of nodes) {
         const id = await resolveNodeId(client, name);
@@ -48,8 +52,8 @@ export const certsRotate = command({
         rows.push({ holder: `node/${nodeId}`, id: serial, expiresAt });
       }
       // Also rotate the caller's certificate with the CA, or they would be locked out first.
-      if (nodes.length === 0) rows.push(...(await rotateSelected(client, { invocation, world })));
-      printRows(rows, PRINTING, { invocation, world });
+      if (nodes.length === 0) rows.push(...(await rotateSelected(client, { args, world })));
+      printRows(rows, PRINTING, { args, world });
     });
   },
 });
@@ -94,13 +98,16 @@ async function rotateAuthority(
 }
 
 /** A team's context also rotates the personal certificate, which would end with the old CA. */
-async function rotateSelected(client: Client, io: CommandContext): Promise<readonly Row[]> {
-  const { invocation, world } = io;
+async function rotateSelected(
+  client: Client,
+  io: CommandContext<CertsRotateArgs>,
+): Promise<readonly Row[]> {
+  const { args, world } = io;
   const selected = teamContextWith(pathsOf(io).cert, world.env);
   if (selected === null) return [await rotateOwn(client, io, [])];
   const { name, team, directory, origin } = selected;
   const flags = Object.entries(origin.context);
-  const personal = { invocation: invocation.with(new Map(flags)), world };
+  const personal = { args: { ...args, ...origin.context }, world };
   const words = origin.name
     ? ["--context", origin.name]
     : flags.flatMap(([flag, value]) => [`--${flag}`, value]);
@@ -115,16 +122,16 @@ async function rotateSelected(client: Client, io: CommandContext): Promise<reado
   return [own, { holder: `user/${user}`, id, expiresAt }];
 }
 
-const pathsOf = ({ invocation, world }: CommandContext) =>
-  credentialPaths(invocation, world, dataRoot(invocation.text("data"), world.env));
+const pathsOf = ({ args, world }: CommandContext<CertsRotateArgs>) =>
+  credentialPaths(args, world, dataRoot(args.data, world.env));
 
 /** Overwrites the credential files that were used for the request. In a hint, `flags` select them. */
 async function rotateOwn(
   client: Client,
-  io: CommandContext,
+  io: CommandContext<CertsRotateArgs>,
   flags: readonly string[],
 ): Promise<Row> {
-  const { invocation, world } = io;
+  const { args, world } = io;
   const { ca, cert: certificate, key } = pathsOf(io);
   const before = new X509Certificate(await readPem(certificate)).serialNumber.toLowerCase();
   const { createKeyRequest } = await import(
@@ -143,7 +150,7 @@ async function rotateOwn(
     const sentence = `cannot write ${saved.error.path}: the existing certificate is unchanged`;
     throw nlFailure("refused", sentence, "free some disk space, then run the command again");
   }
-  if (!invocation.isSet("authority")) {
+  if (!args.authority) {
     const revoke = asTyped(
       ["nl certs revoke", before, ...flags.map(shellWord)].join(" "),
       world.env,

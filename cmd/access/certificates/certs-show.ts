@@ -14,9 +14,9 @@ export const certsShow = command({
   summary: "Show the identity and expiry of your client certificate",
   operation: "local",
   examples: ["nl certs show", "nl certs show --cert alice/client.pem"],
-  run: async (invocation, world) => {
-    const root = dataRoot(invocation.text("data"), world.env);
-    const { cert: file, ca } = credentialPaths(invocation, world, root);
+  run: async (args, world) => {
+    const root = dataRoot(args.data, world.env);
+    const { cert: file, ca } = credentialPaths(args, world, root);
     const pem = await readPem(file);
     const certificate = orNull(() => new X509Certificate(pem));
     if (certificate === null) throw notAUser(file);
@@ -34,7 +34,7 @@ export const certsShow = command({
       ...[["until", until.slice(0, 10)] as const, ["serial", serial] as const],
       ...[["authority", fingerprint] as const, ["file", file] as const],
     ];
-    printRecord({ fields, data, name: serial }, { invocation, world });
+    printRecord({ fields, data, name: serial }, { args, world });
   },
 });
 

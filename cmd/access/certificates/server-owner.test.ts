@@ -100,9 +100,8 @@ async function outcomeOn(machine: Machine, work = identify): Promise<string> {
   // With NL_DATA_DIR, nl does not search the rest of the machine for nodes.
   const env = { ...machine.env, NL_DATA_DIR: root };
   const world = { env, now: () => Date.now(), err: () => {} } as unknown as World;
-  return await withCredentialsOrServerKey({ invocation: found.invocation, world }, work).catch(
-    (cause) =>
-      cause instanceof NlFailure ? `${cause.error.message}; ${cause.error.hint}` : `${cause}`,
+  return await withCredentialsOrServerKey({ args: found.args, world }, work).catch((cause) =>
+    cause instanceof NlFailure ? `${cause.error.message}; ${cause.error.hint}` : `${cause}`,
   );
 }
 

@@ -18,6 +18,7 @@ import { credentialDirectory, loginDirectory } from "../../connection/remote-clu
 import { withClient } from "../../connection/with-client.ts";
 import { dataRoot } from "../../data-root/data-root.ts";
 import { type MachineNode, machineServers } from "../../nodes/machine-nodes.ts";
+import type { CertsIssueArgs } from "./certs-issue.ts";
 
 /** The audit log names this user. It is the same on every server, so an administrator can find it. */
 const OWNER_USER = "nl-server-owner";
@@ -29,7 +30,7 @@ const LIFETIME_MILLIS = 24 * 3_600_000;
  * administrator by the CA key of a server on this machine. `server` is then that server.
  */
 export async function withCredentialsOrServerKey<T>(
-  context: CommandContext,
+  context: CommandContext<CertsIssueArgs>,
   work: (client: Client, server: MachineNode | null) => Promise<T>,
 ): Promise<T> {
   const server = await chooseServer(context);
@@ -47,11 +48,11 @@ export async function withCredentialsOrServerKey<T>(
 }
 
 /** Credentials that the user has selected are never replaced by more powerful ones. */
-async function chooseServer(context: CommandContext): Promise<MachineNode | null> {
-  const { invocation, world } = context;
-  const isNamed = invocation.isGiven("dir");
+async function chooseServer(context: CommandContext<CertsIssueArgs>): Promise<MachineNode | null> {
+  const { args, world } = context;
+  const isNamed = args.dir !== undefined;
   const hasSelected =
-    addressesNamed(invocation, world) || invocation.isGiven("cert") || world.env["NL_CERT"];
+    addressesNamed(args, world) || args.cert !== undefined || world.env["NL_CERT"];
   if (!isNamed && (hasSelected || (await hasCredentials(context)))) return null;
   const servers = machineServers(context);
   const server = servers.find(({ isRunning }) => isRunning);
@@ -65,12 +66,12 @@ async function chooseServer(context: CommandContext): Promise<MachineNode | null
   throw nlFailure("wrong_state", "a worker node has no CA key", "run this on a server");
 }
 
-async function hasCredentials({ invocation, world }: CommandContext): Promise<boolean> {
-  const root = dataRoot(invocation.text("data"), world.env);
+async function hasCredentials({ args, world }: CommandContext<CertsIssueArgs>): Promise<boolean> {
+  const root = dataRoot(args.data, world.env);
   // A login selects its cluster even when it has expired.
   if (credentialDirectory(root) === loginDirectory(root)) return true;
   try {
-    (await openClient(invocation, world)).close();
+    (await openClient(args, world)).close();
     return true;
   } catch (cause) {
     if (!(cause instanceof NlFailure)) throw cause;
@@ -81,7 +82,7 @@ async function hasCredentials({ invocation, world }: CommandContext): Promise<bo
 /** The certificate exists only in memory. What it issues passes the API, and is listed and audited. */
 async function connectAsOwner(
   { directory }: MachineNode,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<CertsIssueArgs>,
 ): Promise<Client> {
   const [certificates, now] = [certificateDirectory(directory), world.now() as UnixMillis];
   const authority = await loadAuthority(certificates, now);
@@ -97,7 +98,7 @@ async function connectAsOwner(
     // A server behind NAT may not reach its own public address.
     addresses: [rpcAddress, `127.0.0.1:${splitAddress(rpcAddress).port}`],
     credentials: { ca: node.value.caPem, cert, key },
-    requestTimeoutMillis: await requestTimeout(invocation),
+    requestTimeoutMillis: await requestTimeout(args),
     onDelay: (why) => world.err(`nl: ${cleanLine(why.message)}; still trying\n`),
   });
 }

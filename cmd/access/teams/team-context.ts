@@ -2,7 +2,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { tryParseJson } from "../../../engine/lib/text/try-parse-json.ts";
 import { replaceFile } from "../../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
-import type { Invocation } from "../../cli/invocation.ts";
+import type { Args } from "../../cli/args.ts";
 import { nlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
 import { credentialPaths, givenAddresses } from "../../connection/connect.ts";
@@ -29,17 +29,17 @@ export const certificateIn = (directory: string) => ({
 });
 
 /** The connection that the command line selects. A team's context stands for its origin. */
-export function personalContext(given: Invocation, world: World) {
+export function personalContext(given: Args, world: World) {
   const { env } = world;
   const selected = contextName(given, env);
   const origin = readOrigin(selected, env);
-  const invocation = origin ? withContext(given, origin.context, env) : inContext(given, env);
-  const data = dataRoot(invocation.text("data"), env);
-  const addr = givenAddresses(invocation, world).join(",");
-  const { ca, cert, key } = credentialPaths(invocation, world, data);
+  const args = origin ? withContext(given, origin.context, env) : inContext(given, env);
+  const data = dataRoot(args.data, env);
+  const addr = givenAddresses(args, world).join(",");
+  const { ca, cert, key } = credentialPaths(args, world, data);
   const files = { "ca-cert": resolve(ca), cert: resolve(cert), key: resolve(key) };
   const context: Context = { ...(addr === "" ? { data } : { addr }), ...files };
-  return { invocation, name: origin?.name ?? selected, context };
+  return { args, name: origin?.name ?? selected, context };
 }
 
 /** Null unless `name` is a team's context. */

@@ -1,3 +1,4 @@
+import { firstArgument } from "../../cli/args.ts";
 import { command } from "../../cli/command.ts";
 import { orFail } from "../../cli/nl-failure.ts";
 import { usingClient } from "../../connection/with-client.ts";
@@ -9,8 +10,8 @@ export const teamRm = command({
   operation: "Access.RemoveTeam",
   examples: ["nl team rm data"],
   positionals: { name: "TEAM", min: 1, max: 1 },
-  run: usingClient(async (client, { invocation, world }) => {
-    const name = invocation.first();
+  run: usingClient(async (client, { args, world }) => {
+    const name = firstArgument(args);
     await reportFormerMembers(
       { client, world },
       (_member, team) => team.name === name,

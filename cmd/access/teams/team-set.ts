@@ -1,4 +1,5 @@
-import { command, valueFlag } from "../../cli/command.ts";
+import { firstArgument, listFlag } from "../../cli/args.ts";
+import { command } from "../../cli/command.ts";
 import { knownTeams, newNameNote, unknownUserWarnings } from "../../cli/name-notes.ts";
 import { orFail } from "../../cli/nl-failure.ts";
 import { asTyped } from "../../cli/program-name.ts";
@@ -11,15 +12,14 @@ export const teamSet = command({
   summary: "Create a team, or replace its members",
   operation: "Access.SetTeam",
   examples: ["nl team set data --members ann,bea,ci"],
-  args: { members: valueFlag("NAMES", "All members, separated by commas; may be repeated") },
-  repeat: ["members"],
+  args: { members: listFlag("NAMES", "All members, separated by commas; may be repeated") },
   foreign: { "--members": "a team needs a member; to end the team: nl team rm TEAM" },
   positionals: { name: "TEAM", min: 1, max: 1 },
-  run: async (invocation, world) => {
-    const name = invocation.first();
-    const members = invocation.list("members").flatMap((text) => text.split(","));
+  run: async (args, world) => {
+    const name = firstArgument(args);
+    const members = (args.members ?? []).flatMap((text) => text.split(","));
     if (members.length === 0) throw new UsageError("--members is missing", "see: nl help teams");
-    const notes = await withClient({ invocation, world }, async (client) => {
+    const notes = await withClient({ args, world }, async (client) => {
       const teamNote = newNameNote("team", name, await knownTeams(client));
       const warnings = await unknownUserWarnings(client, members);
       await reportFormerMembers(

@@ -2,7 +2,8 @@ import { mkdir } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Client } from "../../../engine/client/client.ts";
 import { isTeamName, teamUser } from "../../../engine/model/users/team-name.ts";
-import { command, valueFlag } from "../../cli/command.ts";
+import { firstArgument, valueFlag } from "../../cli/args.ts";
+import { command } from "../../cli/command.ts";
 import { orFail } from "../../cli/nl-failure.ts";
 import { asTyped } from "../../cli/program-name.ts";
 import { UsageError } from "../../cli/usage-error.ts";
@@ -28,13 +29,13 @@ export const teamUse = command({
   positionals: { name: "TEAM", min: 1, max: 1 },
   ignoresContext: true,
   async run(given, world) {
-    const team = given.first();
+    const team = firstArgument(given);
     if (!isTeamName(team))
       throw new UsageError(`"${team}" is not the name of a team`, "nl team ls");
-    const { invocation, ...personal } = personalContext(given, world);
-    const out = given.text("out");
-    await withClient({ invocation, world }, async (client) => {
-      if (out === null) return select(client, personal, { invocation, world });
+    const { args, ...personal } = personalContext(given, world);
+    const { out } = given;
+    await withClient({ args, world }, async (client) => {
+      if (out === undefined) return select(client, personal, { args, world });
       rejectExistingIdentity(out);
       await obtainTeamCertificate(client, team, out);
       world.out(`${resolve(out)}\n`);
@@ -45,15 +46,15 @@ export const teamUse = command({
 async function select(
   client: Client,
   personal: Omit<Origin, "serial">,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext,
 ): Promise<void> {
   const { env } = world;
-  const team = invocation.first();
+  const team = firstArgument(args);
   const name = personal.name === "" ? team : `${personal.name}.${team}`;
   const directory = teamDirectory(name, env);
   const { user, shownId: serial } = orFail(await client.whoAmI());
   const saved = {
-    invocation: invocation.with(new Map(Object.entries(certificateIn(directory)))),
+    args: { ...args, ...certificateIn(directory) },
     world,
   };
   // Every certificate counts against the member's limit until it expires, years later.

@@ -2,24 +2,24 @@ import { homedir, hostname } from "node:os";
 import type { Account, Permissions } from "../../../engine/model/node/permissions.ts";
 import { isUserId } from "../../../engine/model/users/user-ids.ts";
 import { isUserName } from "../../../engine/security/user-name.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
+import type { SettingValues } from "./settings.ts";
 
 type UnixUser = Pick<Account, "name" | "uid" | "gid" | "home">;
 
 /** `owner` gets nl's own account, unless `--account` names another. */
 export function accountFlags(
-  invocation: Invocation,
+  args: SettingValues,
   owner: string | null = null,
 ): Pick<Permissions, "accounts" | "machine" | "shared"> {
-  const accounts = invocation.list("account").map(parseAccount);
+  const accounts = (args.account ?? []).map(parseAccount);
   const principals = accounts.map(({ principal }) => principal);
   const twice = principals.find((principal, i) => principals.indexOf(principal) !== i);
   if (twice !== undefined) {
     throw new UsageError(`--account: ${twice} is listed twice`, "give each user one account");
   }
   if (owner !== null && !principals.includes(owner)) accounts.push(accountOf(owner, ownUser()));
-  return { accounts, machine: hostname(), shared: invocation.list("shared").map(parseShared) };
+  return { accounts, machine: hostname(), shared: (args.shared ?? []).map(parseShared) };
 }
 
 /** The account of this process. In a container it may have no name. */

@@ -1,11 +1,7 @@
 import { expect, test } from "bun:test";
-import { Invocation } from "../../cli/invocation.ts";
 import { compatFlags } from "./compat-flags.ts";
 
-const read = (flags: Readonly<Record<string, string>>) =>
-  compatFlags(
-    new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] }),
-  );
+const read = (flags: Readonly<Record<string, string>>) => compatFlags(flags);
 
 test("compatibility APIs are opt-in, and without TLS only on --compat-port", () => {
   const [one, both] = [["nomad-lite"], ["nomad-lite", "conductor"]] as const;

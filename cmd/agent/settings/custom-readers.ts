@@ -5,8 +5,8 @@ import { parseSize } from "../../../engine/documents/sizes.ts";
 import { DRIVERS } from "../../../engine/model/job-spec.ts";
 import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
 import type { SETTING_ROWS, SettingField } from "../../../engine/model/node/setting-rows.ts";
+import { integerValue } from "../../cli/args.ts";
 import { durationFlag } from "../../cli/input/duration-flag.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import { accountFlags } from "./account-flags.ts";
 import { compatFlags } from "./compat-flags.ts";
@@ -14,6 +14,7 @@ import { issuerFlags } from "./issuer-flags.ts";
 import { notificationFlags } from "./notification-flags.ts";
 import { objectStoreFlags } from "./object-store-flags.ts";
 import { permissionFlags } from "./permission-flags.ts";
+import type { SettingValues } from "./settings.ts";
 import { snapshotSettings } from "./snapshot-settings.ts";
 import { choiceFlag } from "./typed-settings.ts";
 import { urlFlag } from "./url-flag.ts";
@@ -24,15 +25,16 @@ type CustomField = {
 
 /** The readers of the rows that have no `type`. Null keeps the default. */
 export const CUSTOM_READERS: {
-  readonly [F in CustomField]: (given: Invocation, base: NodeConfig) => NodeConfig[F] | null;
+  readonly [F in CustomField]: (given: SettingValues, base: NodeConfig) => NodeConfig[F] | null;
 } = {
   bindHost: readBindHost,
-  webPort: (given) => (given.text("web") === "off" ? "off" : given.integer("web", 1, 65_535)),
-  proxyUrl: (given) => urlFlag(given, "proxy-url"),
+  webPort: (given) =>
+    given.web === "off" ? "off" : (integerValue("web", given.web, { min: 1, max: 65_535 }) ?? null),
+  proxyUrl: (given) => urlFlag("proxy-url", given["proxy-url"]),
   ownCertificate: readOwnCertificate,
   drivers: (given, { drivers }) => ({
     ...drivers,
-    choice: choiceFlag(given, "driver", { values: DRIVERS }) ?? drivers.choice,
+    choice: choiceFlag("driver", given.driver, { values: DRIVERS }) ?? drivers.choice,
     defaultImage: readImage(given) ?? drivers.defaultImage,
   }),
   minFreeBytes: readMinFree,
@@ -41,7 +43,7 @@ export const CUSTOM_READERS: {
   lifetimeMillis: (given) => readDepartureLimit(given, "lifetime"),
   objectStore: objectStoreFlags,
   labels: labelFlags,
-  campaigns: (given) => !given.isSet("no-campaign"),
+  campaigns: (given) => !given["no-campaign"],
   record: readRecord,
   permissions: (given) => ({ ...permissionFlags(given), ...accountFlags(given) }),
   notifications: notificationFlags,
@@ -52,33 +54,33 @@ export const CUSTOM_READERS: {
 
 const HOST = /^[A-Za-z0-9.:-]+$/;
 
-function readBindHost(given: Invocation): string | null {
-  const host = given.text("bind")?.replace(/^\[|\]$/g, "") ?? null;
+function readBindHost(given: SettingValues): string | null {
+  const host = given.bind?.replace(/^\[|\]$/g, "") ?? null;
   // The ports come from --listen and --http.
   const isHost = host === null || (HOST.test(host) && !/^[^:]*:\d+$/.test(host));
   if (isHost) return host;
   throw new UsageError(`--bind must be a host without a port, not "${host}"`, "--bind 0.0.0.0");
 }
 
-function readOwnCertificate(given: Invocation): NodeConfig["ownCertificate"] {
-  const certificate = given.text("https-cert");
-  const key = given.text("https-key");
-  if (certificate === null && key === null) return null;
-  if (certificate === null) throw new UsageError("--https-key requires --https-cert FILE");
-  if (key === null) throw new UsageError("--https-cert requires --https-key FILE");
+function readOwnCertificate(given: SettingValues): NodeConfig["ownCertificate"] {
+  const certificate = given["https-cert"];
+  const key = given["https-key"];
+  if (certificate === undefined && key === undefined) return null;
+  if (certificate === undefined) throw new UsageError("--https-key requires --https-cert FILE");
+  if (key === undefined) throw new UsageError("--https-cert requires --https-key FILE");
   return { certificate: resolve(certificate), key: resolve(key) };
 }
 
-function readImage(given: Invocation): string | null {
-  const image = given.text("image");
+function readImage(given: SettingValues): string | null {
+  const image = given.image ?? null;
   const error = image === null ? null : imageError(image);
   if (error === null) return image;
   throw new UsageError(`--image "${image}" ${error}`, "for example alpine:3.20");
 }
 
-function readMinFree(given: Invocation): number | null {
-  const text = given.text("min-free");
-  if (text === null) return null;
+function readMinFree(given: SettingValues): number | null {
+  const text = given["min-free"];
+  if (text === undefined) return null;
   const size = parseSize(text);
   if (!size.ok) throw new UsageError(`--min-free "${text}" ${size.error}`);
   return size.value;
@@ -88,9 +90,9 @@ function readMinFree(given: Invocation): number | null {
 const DRAIN_MILLIS_MAX = 7 * 24 * 3_600_000;
 
 /** A duration of 0 disables the drain. */
-function readDrainOnExit(given: Invocation): number | null {
-  const text = given.text("drain-on-exit");
-  const millis = text === null ? 0 : durationFlag("drain-on-exit", text);
+function readDrainOnExit(given: SettingValues): number | null {
+  const text = given["drain-on-exit"];
+  const millis = text === undefined ? 0 : durationFlag("drain-on-exit", text);
   if (millis <= DRAIN_MILLIS_MAX) return millis === 0 ? null : millis;
   throw new UsageError(
     `--drain-on-exit "${text}" is too long`,
@@ -99,9 +101,9 @@ function readDrainOnExit(given: Invocation): number | null {
 }
 
 /** Zero could mean "at once" as well as "never". */
-function readDepartureLimit(given: Invocation, flag: string): number | null {
-  const text = given.text(flag);
-  const millis = text === null ? null : durationFlag(flag, text);
+function readDepartureLimit(given: SettingValues, flag: "idle-exit" | "lifetime"): number | null {
+  const text = given[flag];
+  const millis = text === undefined ? null : durationFlag(flag, text);
   if (millis !== 0) return millis;
   throw new UsageError(`--${flag} must be greater than zero`, "for no limit, omit the flag");
 }
@@ -109,11 +111,11 @@ function readDepartureLimit(given: Invocation, flag: string): number | null {
 const RECORD_SIZE = "256Mi";
 const RECORD_BYTES_MIN = 1024 * 1024;
 
-function readRecord(given: Invocation): NodeConfig["record"] {
-  const path = given.text("record");
-  const size = given.text("record-bytes");
-  if (path === null) {
-    if (size !== null) throw new UsageError("--record-bytes requires --record FILE");
+function readRecord(given: SettingValues): NodeConfig["record"] {
+  const path = given.record;
+  const size = given["record-bytes"];
+  if (path === undefined) {
+    if (size !== undefined) throw new UsageError("--record-bytes requires --record FILE");
     return null;
   }
   const maxBytes = parseSize(size ?? RECORD_SIZE);
@@ -127,8 +129,8 @@ function readRecord(given: Invocation): NodeConfig["record"] {
 const RESERVED = /^(?:node$|nl\.)/;
 
 /** `KEY=VALUE`, or `KEY` alone. */
-function labelFlags(invocation: Invocation): Readonly<Record<string, string>> {
-  const labels = invocation.list("label").map((text) => {
+function labelFlags(args: SettingValues): Readonly<Record<string, string>> {
+  const labels = (args.label ?? []).map((text) => {
     const [name = "", ...value] = text.split("=");
     if (nodeLabelError("label", [text]) !== null) {
       throw new UsageError(`--label: "${text}" is not KEY=VALUE`, "--label gpu=a100");

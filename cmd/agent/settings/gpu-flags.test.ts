@@ -2,15 +2,13 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Invocation } from "../../cli/invocation.ts";
 import { gpuFlag, nodeGpusOf } from "./gpu-flags.ts";
 import { permissionFlags } from "./permission-flags.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "nl-gpus-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const declaring = (...ids: readonly string[]) =>
-  new Invocation({ flags: new Map([["gpu", ids]]), positionals: [], command: [] });
+const declaring = (...ids: readonly string[]) => ({ gpu: ids });
 
 test.each([
   ["printf '0\\n1\\n'", ["0", "1"]],

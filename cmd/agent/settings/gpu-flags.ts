@@ -1,15 +1,15 @@
 import { isGpuIndex, type NodeGpus } from "../../../engine/model/node/gpus.ts";
 import { gpuMachineKey } from "../../../engine/task-host/lease/machine-labels.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
+import type { SettingValues } from "./settings.ts";
 
 const UUID = /^(?:GPU|MIG)-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const GPUS_MAX = 128;
 const DISCOVERY_TIMEOUT_MILLIS = 20_000;
 
 /** The validated ids of `--gpu`. No two of them can name the same GPU. */
-export function gpuFlag(invocation: Invocation): readonly string[] {
-  const ids = invocation.list("gpu").flatMap((list) => list.split(","));
+export function gpuFlag(args: SettingValues): readonly string[] {
+  const ids = (args.gpu ?? []).flatMap((list) => list.split(","));
   const wrong = ids.find((id) => !isGpuIndex(id) && !UUID.test(id));
   if (wrong !== undefined) {
     const hint = "nvidia-smi -L lists both; for example --gpu 0 --gpu 1";
@@ -27,8 +27,8 @@ export function gpuFlag(invocation: Invocation): readonly string[] {
 }
 
 /** The declared GPUs, or else those that nvidia-smi finds. */
-export function nodeGpusOf(invocation: Invocation, path = process.env["PATH"] ?? ""): NodeGpus {
-  const declared = gpuFlag(invocation);
+export function nodeGpusOf(args: SettingValues, path = process.env["PATH"] ?? ""): NodeGpus {
+  const declared = gpuFlag(args);
   return { ids: declared.length > 0 ? declared : discoverGpus(path), machine: gpuMachineKey() };
 }
 

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { SHARED_SETTINGS } from "../../../engine/model/node/shared-settings.ts";
-import type { FlagValue } from "../../cli/invocation.ts";
+import type { FlagValue } from "../../cli/args.ts";
 
 type Named = { readonly name: string; readonly value: FlagValue };
 

@@ -8,16 +8,16 @@ import {
 import { SETTING_ROWS } from "../../../engine/model/node/setting-rows.ts";
 import { isRole, ROLES, type Role } from "../../../engine/security/identity.ts";
 import { isUserPrefix } from "../../../engine/security/user-name.ts";
-import { type FlagValue, Invocation } from "../../cli/invocation.ts";
+import { type FlagValue, flagNames, givenFlag } from "../../cli/args.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-import { SETTINGS_REPEAT } from "./settings.ts";
+import { SETTINGS, type SettingValues } from "./settings.ts";
 
 /** Further issuers: each is a mapping of the other flags, without `oidc-`. */
 const ISSUER_LIST = "oidc-issuers";
-const ISSUER_FLAGS = Object.keys(SETTING_ROWS.issuers.flags).filter((name) => name !== ISSUER_LIST);
+const ISSUER_FLAGS = flagNames(SETTING_ROWS.issuers.flags).filter((name) => name !== ISSUER_LIST);
 
 /** All issuers. Each has a namespace of its own, so that it cannot speak for another's users. */
-export function issuerFlags(given: Invocation): readonly IssuerSettings[] {
+export function issuerFlags(given: SettingValues): readonly IssuerSettings[] {
   const issuers = [singleIssuer(given) ?? [], ...listedIssuers(given)].flat();
   for (const [at, { url, prefix }] of issuers.entries()) {
     const earlier = issuers.slice(0, at);
@@ -35,11 +35,13 @@ export function issuerFlags(given: Invocation): readonly IssuerSettings[] {
   return issuers;
 }
 
-function listedIssuers(given: Invocation): readonly IssuerSettings[] {
-  return parseIssuerEntries(given.text(ISSUER_LIST) ?? "[]").map((entry, at) => {
+function listedIssuers(given: SettingValues): readonly IssuerSettings[] {
+  return parseIssuerEntries(given[ISSUER_LIST] ?? "[]").map((entry, at) => {
     try {
-      const flags = new Map(Object.entries(entry).map(([key, value]) => issuerFlag(key, value)));
-      const issuer = singleIssuer(new Invocation({ flags, positionals: [], command: [] }));
+      const flags = Object.fromEntries(
+        Object.entries(entry).map(([key, value]) => issuerFlag(key, value)),
+      );
+      const issuer = singleIssuer(flags);
       if (issuer === null) throw new UsageError("issuer is missing");
       return issuer;
     } catch (error) {
@@ -61,22 +63,22 @@ function parseIssuerEntries(text: string): readonly object[] {
 
 function issuerFlag(key: string, value: unknown): readonly [string, FlagValue] {
   const name = `oidc-${key}`;
-  if (!ISSUER_FLAGS.includes(name)) {
+  if (!ISSUER_FLAGS.some((known) => known === name)) {
     const known = ISSUER_FLAGS.join(", ").replaceAll("oidc-", "");
     throw new UsageError(`unknown field ${key}`, `use ${known}`);
   }
-  if (typeof value === "string") return [name, SETTINGS_REPEAT.includes(name) ? [value] : value];
+  if (typeof value === "string") return [name, SETTINGS[name]?.repeats ? [value] : value];
   const isList = Array.isArray(value) && value.every((item) => typeof item === "string");
-  if (isList && SETTINGS_REPEAT.includes(name)) return [name, value];
+  if (isList && SETTINGS[name]?.repeats) return [name, value];
   throw new UsageError(`${key} must be text`, "put a number in quotes");
 }
 
-function singleIssuer(given: Invocation): IssuerSettings | null {
-  const url = given.text("oidc-issuer");
-  const audience = given.text("oidc-audience");
+function singleIssuer(given: SettingValues): IssuerSettings | null {
+  const url = given["oidc-issuer"];
+  const audience = given["oidc-audience"] ?? null;
   const rules = readIssuerRules(given);
-  if (url === null) {
-    const stray = ISSUER_FLAGS.find((name) => given.isGiven(name));
+  if (url === undefined) {
+    const stray = givenFlag(given, ISSUER_FLAGS);
     if (stray === undefined) return null;
     throw new UsageError(`--${stray} requires --oidc-issuer URL`);
   }
@@ -89,28 +91,28 @@ function singleIssuer(given: Invocation): IssuerSettings | null {
     const hint = "without an audience, tokens issued for other applications would be accepted";
     throw new UsageError("--oidc-issuer requires --oidc-audience TEXT", hint);
   }
-  const file = given.text("oidc-web-client");
+  const file = given["oidc-web-client"] ?? null;
   return { url, audience, ...rules, ...(file && { webClientFile: resolve(file) }) };
 }
 
-function readIssuerRules(given: Invocation): typeof ISSUER_DEFAULTS {
-  const prefix = given.text("oidc-prefix") ?? ISSUER_DEFAULTS.prefix;
+function readIssuerRules(given: SettingValues): typeof ISSUER_DEFAULTS {
+  const prefix = given["oidc-prefix"] ?? ISSUER_DEFAULTS.prefix;
   if (prefix !== "" && !isUserPrefix(prefix)) {
     throw new UsageError(
       `--oidc-prefix must be a short word of a-z, 0-9 and dashes, not "${prefix}"`,
       "the prefix ci gives names such as ci:alice",
     );
   }
-  const maxRole = given.text("oidc-max-role") ?? ISSUER_DEFAULTS.maxRole;
+  const maxRole = given["oidc-max-role"] ?? ISSUER_DEFAULTS.maxRole;
   if (!isRole(maxRole)) {
     throw new UsageError(`--oidc-max-role must be a role, not "${maxRole}"`, ROLE_HINT);
   }
   return {
-    userClaim: given.text("oidc-user") ?? ISSUER_DEFAULTS.userClaim,
+    userClaim: given["oidc-user"] ?? ISSUER_DEFAULTS.userClaim,
     prefix,
-    required: requiredClaims(given.list("oidc-require")),
-    groupsClaim: given.text("oidc-groups") ?? ISSUER_DEFAULTS.groupsClaim,
-    roles: groupRoles(given.list("oidc-role")),
+    required: requiredClaims(given["oidc-require"] ?? []),
+    groupsClaim: given["oidc-groups"] ?? ISSUER_DEFAULTS.groupsClaim,
+    roles: groupRoles(given["oidc-role"] ?? []),
     maxRole,
   };
 }

@@ -1,8 +1,8 @@
 import type { NodeAddresses } from "../../../engine/node/node-addresses.ts";
-import { valueFlag } from "../../cli/command.ts";
+import { valueFlag } from "../../cli/args.ts";
 import { parseAddress } from "../../cli/input/address-flag.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
+import type { SettingValues } from "./settings.ts";
 
 /** The default HTTPS port is the gRPC port plus this offset. */
 export const HTTP_OFFSET = 10;
@@ -16,11 +16,10 @@ export const LISTEN_ARGS = {
 } as const;
 
 /** Null when `--listen` is not given. */
-export function listenAddresses(invocation: Invocation): NodeAddresses | null {
-  const listen = invocation.text("listen");
-  const http = invocation.text("http");
-  if (listen === null) {
-    if (http !== null) throw new UsageError("--http requires --listen HOST:PORT");
+export function listenAddresses(args: SettingValues): NodeAddresses | null {
+  const { listen, http } = args;
+  if (listen === undefined) {
+    if (http !== undefined) throw new UsageError("--http requires --listen HOST:PORT");
     return null;
   }
   const { host, port } = reachable("listen", listen);

@@ -1,8 +1,9 @@
 import { resolve } from "node:path";
 import type { MailSettings } from "../../../engine/model/notifications/notification-settings.ts";
 import { isMailAddress } from "../../../engine/model/notifications/receiver.ts";
-import type { Invocation } from "../../cli/invocation.ts";
+import { givenFlag } from "../../cli/args.ts";
 import { UsageError } from "../../cli/usage-error.ts";
+import type { SettingValues } from "./settings.ts";
 
 const USER = "notify-smtp-user";
 const PASSWORD_FILE = "notify-smtp-password-file";
@@ -12,18 +13,16 @@ const HELP = "nl help email";
 const SERVER = /^(?:smtps:\/\/[^/?#@]+\/?|smtp:\/\/[^/?#@]+\/?(?:\?tls=off)?)$/;
 const DEFAULT_PORTS = { starttls: 587, implicit: 465, off: 25 } as const;
 
-export function mailFlags(given: Invocation): MailSettings | null {
-  const url = given.text("notify-smtp");
-  if (url === null) {
-    const other = [USER, PASSWORD_FILE, HELO, "notify-from", "notify-domain"].find((one) =>
-      given.isGiven(one),
-    );
+export function mailFlags(given: SettingValues): MailSettings | null {
+  const url = given["notify-smtp"];
+  if (url === undefined) {
+    const other = givenFlag(given, [USER, PASSWORD_FILE, HELO, "notify-from", "notify-domain"]);
     if (other === undefined) return null;
     throw new UsageError(`--${other} requires --notify-smtp`, HELP);
   }
   const server = readServer(url);
-  const from = given.text("notify-from");
-  const domains = given.list("notify-domain").flatMap((list) => list.toLowerCase().split(","));
+  const from = given["notify-from"] ?? null;
+  const domains = (given["notify-domain"] ?? []).flatMap((list) => list.toLowerCase().split(","));
   if (from === null || domains.length === 0) {
     throw new UsageError("--notify-smtp requires --notify-from and --notify-domain", HELP);
   }
@@ -34,15 +33,15 @@ export function mailFlags(given: Invocation): MailSettings | null {
   if (wrong !== undefined) {
     throw new UsageError(`--notify-domain must be a domain, not "${wrong}"`, "example.com");
   }
-  const helo = given.text(HELO);
+  const helo = given[HELO] ?? null;
   if (helo !== null && !isMailAddress(`nl@${helo}`)) {
     throw new UsageError(`--${HELO} must be a host name, not "${helo}"`, "nl.example.com");
   }
   return { ...server, helo, login: readLogin(given, server.tls), from, domains };
 }
 
-function readLogin(given: Invocation, tls: MailSettings["tls"]): MailSettings["login"] {
-  const [user, file] = [given.text(USER), given.text(PASSWORD_FILE)];
+function readLogin(given: SettingValues, tls: MailSettings["tls"]): MailSettings["login"] {
+  const [user, file] = [given[USER] ?? null, given[PASSWORD_FILE] ?? null];
   if (user === null && file === null) return null;
   if (user === null || file === null) {
     throw new UsageError(`--${USER} and --${PASSWORD_FILE} require each other`, HELP);

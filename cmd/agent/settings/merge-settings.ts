@@ -2,14 +2,14 @@ import { existsSync } from "node:fs";
 import { assert } from "../../../engine/lib/assert.ts";
 import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { nearest } from "../../../engine/lib/text/nearest.ts";
-import { type FlagValue, Invocation } from "../../cli/invocation.ts";
+import type { FlagValue } from "../../cli/args.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { inputName } from "../../jobs/submit/locate-error.ts";
 import { parseDocument, readText } from "../../jobs/submit/spec-file.ts";
 import { applicableSettings, inheritedFile } from "./inherited-settings.ts";
 import { readSetting } from "./read-node-config.ts";
-import { envVariableName, SETTINGS, SETTINGS_REPEAT } from "./settings.ts";
+import { envVariableName, SETTINGS, type SettingValues, settingValue } from "./settings.ts";
 
 /** A setting's value and its source. */
 export type GivenSetting = {
@@ -21,11 +21,11 @@ export type GivenSetting = {
   readonly called: string;
 };
 
-export type MergedSettings = {
+export type MergedSettings<A = SettingValues> = {
   /**
    * All flags, including those that are not settings, plus values from the environment and file.
    */
-  readonly invocation: Invocation;
+  readonly args: A & SettingValues;
   readonly givenSettings: ReadonlyMap<string, GivenSetting>;
   readonly errors: readonly SettingError[];
 };
@@ -37,23 +37,24 @@ export type SettingError = { readonly sentence: string; readonly hint: string };
  * The order of precedence is: flags, the environment, the file, and inherited settings. A command
  * that needs only some settings lists their `names`.
  */
-export async function mergeSettings(
-  invocation: Invocation,
+export async function mergeSettings<A extends SettingValues>(
+  args: A,
   world: World,
   names: readonly string[] = Object.keys(SETTINGS),
-): Promise<MergedSettings> {
-  const flags = settingsFromFlags(invocation);
+): Promise<MergedSettings<A>> {
+  const flags = settingsFromFlags(args);
   const variables = settingsFromEnv(world.env);
-  const file = invocation.text("config") ?? world.env["NL_CONFIG"] ?? "";
+  const file = args.config ?? world.env["NL_CONFIG"] ?? "";
   const { fields, errors } = file === "" ? NO_FILE : await readSettingsFile(file, world);
   const own = [...flags, ...variables, ...fields].filter(({ name }) => names.includes(name));
   const inherited = await readInherited(own, world);
   const all = [...own, ...applicableSettings(inherited.fields, own)];
   const givenSettings = new Map(all.toReversed().map((given) => [given.name, given]));
   return {
-    invocation: invocation.with(
-      new Map([...givenSettings].map(([name, { value }]) => [name, value])),
-    ),
+    args: {
+      ...args,
+      ...Object.fromEntries([...givenSettings].map(([name, { value }]) => [name, value])),
+    },
     givenSettings,
     errors: [...all.flatMap(settingErrors), ...errors, ...inherited.errors].toSorted(
       (a, b) => lineIn(a) - lineIn(b),
@@ -76,12 +77,10 @@ export function failOnErrors(errors: readonly SettingError[], world: World): voi
 
 const HINT = "for all settings, see: nl help config";
 
-const settingsFromFlags = (invocation: Invocation): readonly GivenSetting[] =>
-  Object.entries(SETTINGS).flatMap(([name, { repeats }]) => {
-    if (!invocation.isGiven(name)) return [];
-    const value = repeats
-      ? invocation.list(name)
-      : (invocation.text(name) ?? invocation.isSet(name));
+const settingsFromFlags = (args: SettingValues): readonly GivenSetting[] =>
+  Object.keys(SETTINGS).flatMap((name) => {
+    const value = settingValue(args, name);
+    if (value === undefined) return [];
     return [{ name, value, origin: `--${name}`, called: `--${name}` }];
   });
 
@@ -183,7 +182,7 @@ function read(name: string, content: unknown, written: Written): Read {
 }
 
 function readTexts(name: string, content: unknown, written: Written): Read {
-  const repeats = SETTINGS_REPEAT.includes(name);
+  const repeats = SETTINGS[name]?.repeats === true;
   // A LIST setting is comma-separated on the command line.
   const isList = repeats || SETTINGS[name]?.valueHint === "LIST";
   if (Array.isArray(content) && !isList) return { error: `${name} takes one value` };
@@ -213,12 +212,8 @@ function settingErrors({ name, value, origin, called }: GivenSetting): readonly 
   }
   const values: readonly FlagValue[] = Array.isArray(value) ? value.map((one) => [one]) : [value];
   return values.flatMap((one) => {
-    const flags = new Map<string, FlagValue>(Object.entries(setting.companions ?? {})).set(
-      name,
-      one,
-    );
     try {
-      readSetting(new Invocation({ flags, positionals: [], command: [] }), setting.field);
+      readSetting({ ...setting.companions, [name]: one }, setting.field);
       return [];
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;

@@ -5,7 +5,6 @@ import {
   validateNodeConfig,
 } from "../../../engine/model/node/node-config.ts";
 import { loadKeyedCertificate } from "../../../engine/security/certificates/certificate-files.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import {
@@ -16,19 +15,22 @@ import {
 } from "./merge-settings.ts";
 import { withDefaultCa } from "./private-ca.ts";
 import { readNodeConfig } from "./read-node-config.ts";
-import { envVariableName } from "./settings.ts";
+import { envVariableName, type SettingValues } from "./settings.ts";
 
-export type NodeSettings = Pick<MergedSettings, "invocation" | "givenSettings"> & {
+export type NodeSettings<A = SettingValues> = Pick<MergedSettings<A>, "args" | "givenSettings"> & {
   readonly config: NodeConfig;
   /** Settings that the production profile would reject and staging only warns about. */
   readonly warnings: readonly string[];
 };
 
 /** Reads a node's settings from flags, environment and file, or reports all errors. */
-export async function nodeSettings(typed: Invocation, world: World): Promise<NodeSettings> {
-  const { invocation, givenSettings, errors: settingErrors } = await mergeSettings(typed, world);
+export async function nodeSettings<A extends SettingValues>(
+  typed: A,
+  world: World,
+): Promise<NodeSettings<A>> {
+  const { args, givenSettings, errors: settingErrors } = await mergeSettings(typed, world);
   failOnErrors(settingErrors, world);
-  const read = together(() => readNodeConfig(invocation), givenSettings);
+  const read = together(() => readNodeConfig(args), givenSettings);
   const config = withDefaultCa(read, world.env);
   const formatConfigError = ({ setting, message }: NodeConfigError): string => {
     const origin = givenSettings.get(setting)?.origin;
@@ -44,7 +46,7 @@ export async function nodeSettings(typed: Invocation, world: World): Promise<Nod
   failOnErrors(await certificateErrors(config), world);
   const isStaging = config.profile === "staging";
   return {
-    invocation,
+    args,
     givenSettings,
     config,
     warnings: isStaging ? unsafeSettings(config).map(formatConfigError) : [],

@@ -3,7 +3,6 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { mayNotify } from "../../../engine/model/notifications/notification-settings.ts";
-import { type FlagValue, Invocation } from "../../cli/invocation.ts";
 import { notificationFlags } from "./notification-flags.ts";
 
 const root = mkdtempSync(join(tmpdir(), "nl-notify-"));
@@ -18,12 +17,9 @@ test.each([
   const parent = mkdtempSync(join(root, "data-"));
   mkdirSync(join(parent, "n1"));
   writeFileSync(join(parent, file), "{}");
-  const flags = new Map<string, FlagValue>([
-    ["dir", join(parent, "n1")],
-    ["notify-host", hosts],
-  ]);
+  const flags = { dir: join(parent, "n1"), "notify-host": hosts };
 
-  const settings = notificationFlags(new Invocation({ flags, positionals: [], command: [] }));
+  const settings = notificationFlags(flags);
 
   expect(mayNotify("https://b.example/", settings)).toMatchObject({
     error: expect.stringContaining(remedy),

@@ -1,10 +1,8 @@
 import { expect, test } from "bun:test";
-import { Invocation } from "../../cli/invocation.ts";
 import { objectStoreFlags } from "./object-store-flags.ts";
 
 function settingsOf(flags: Record<string, string>) {
-  const parsed = { flags: new Map(Object.entries(flags)), positionals: [], command: [] };
-  return objectStoreFlags(new Invocation(parsed));
+  return objectStoreFlags(flags);
 }
 
 test("object storage is off by default, and its URL loses a trailing slash", () => {

@@ -7,10 +7,10 @@ import {
   parseObjectUrl,
 } from "../../../engine/model/node/object-store-settings.ts";
 import { SETTING_ROWS } from "../../../engine/model/node/setting-rows.ts";
+import { flagNames, givenFlag, integerValue } from "../../cli/args.ts";
 import { durationFlag } from "../../cli/input/duration-flag.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
-import { settingArgs } from "./settings.ts";
+import { type SettingValues, settingArgs } from "./settings.ts";
 
 /** Also flags of the commands that read a backup from object storage. */
 export const STORE_ACCESS_ARGS = settingArgs([
@@ -24,12 +24,12 @@ const EVERY_MILLIS_MIN = 1_000;
 const KEEP_MAX = 10_000;
 
 /** No error repeats a URL or a key, because it may contain a secret. */
-export function objectStoreFlags(given: Invocation): NodeConfig["objectStore"] {
-  const text = given.text("store");
+export function objectStoreFlags(given: SettingValues): NodeConfig["objectStore"] {
+  const text = given.store ?? null;
   const settings = { ...readStoreAccess(given), backups: readBackupSettings(given) };
   if (text === "off") return text;
   if (text !== null) return { ...settings, url: readObjectUrl("--store", text) };
-  const dependent = Object.keys(SETTING_ROWS.objectStore.flags).find((name) => given.isGiven(name));
+  const dependent = givenFlag(given, flagNames(SETTING_ROWS.objectStore.flags));
   if (dependent === undefined) return null;
   throw new UsageError(`--${dependent} requires --store`, "for example s3://bucket/prefix");
 }
@@ -43,8 +43,8 @@ export function readObjectUrl(what: string, text: string): string {
   );
 }
 
-export function readStoreAccess(given: Invocation): ObjectStoreAccess {
-  const endpoint = given.text("store-endpoint");
+export function readStoreAccess(given: SettingValues): ObjectStoreAccess {
+  const endpoint = given["store-endpoint"] ?? null;
   if (
     endpoint !== null &&
     !(/^https?:\/\/[\w.:[\]/-]+$/.test(endpoint) && URL.canParse(endpoint))
@@ -52,26 +52,28 @@ export function readStoreAccess(given: Invocation): ObjectStoreAccess {
     const message = "--store-endpoint must be an http or https URL without credentials";
     throw new UsageError(message, "for example https://s3.example.com:9000");
   }
-  const region = given.text("store-region");
+  const region = given["store-region"] ?? null;
   if (region !== null && !isRegionName(region)) {
     throw new UsageError("--store-region must be the name of a region", "for example eu-west-1");
   }
-  const file = given.text("store-credentials");
-  return { endpoint, region, credentialsFile: file === null ? null : resolve(file) };
+  const file = given["store-credentials"];
+  return { endpoint, region, credentialsFile: file === undefined ? null : resolve(file) };
 }
 
-function readBackupSettings(given: Invocation): BackupSettings {
-  const recipients = given.list("backup-recipient");
+function readBackupSettings(given: SettingValues): BackupSettings {
+  const recipients = given["backup-recipient"] ?? [];
   if (!recipients.every((key) => /^age1[0-9a-z]{58,}$/.test(key))) {
     const hint = "it starts with age1; keep the private key off the nodes";
     throw new UsageError("--backup-recipient must be an age public key", hint);
   }
-  const every = given.text("backup-every");
+  const every = given["backup-every"];
   const everyMillis =
-    every === null ? BACKUP_DEFAULTS.everyMillis : durationFlag("backup-every", every);
+    every === undefined ? BACKUP_DEFAULTS.everyMillis : durationFlag("backup-every", every);
   if (everyMillis < EVERY_MILLIS_MIN) {
     throw new UsageError(`--backup-every must be at least 1s, not "${every}"`);
   }
-  const keep = given.integer("backup-keep", 1, KEEP_MAX) ?? BACKUP_DEFAULTS.keep;
+  const keep =
+    integerValue("backup-keep", given["backup-keep"], { min: 1, max: KEEP_MAX }) ??
+    BACKUP_DEFAULTS.keep;
   return { recipients, everyMillis, keep };
 }

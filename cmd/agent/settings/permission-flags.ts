@@ -9,10 +9,10 @@ import {
 } from "../../../engine/model/node/permissions.ts";
 import { isUserId, USER_ID_MAX } from "../../../engine/model/users/user-ids.ts";
 import { isUserName } from "../../../engine/security/user-name.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import { clientDirectory } from "../../data-root/cluster-file.ts";
 import { gpuFlag } from "./gpu-flags.ts";
+import type { SettingValues } from "./settings.ts";
 
 type NodeVolume = { readonly name: string; readonly path: string; readonly isPerUser: boolean };
 
@@ -22,34 +22,31 @@ const PER_USER = ":per-user";
 const NOBODY_ID = 65534;
 
 /** The validated words of `--allow`. */
-export function allowFlag(invocation: Invocation): readonly string[] {
-  const words = invocation.list("allow").flatMap((list) => list.split(","));
+export function allowFlag(args: SettingValues): readonly string[] {
+  const words = (args.allow ?? []).flatMap((list) => list.split(","));
   words.reduce(allow, NO_PERMISSIONS);
   return words;
 }
 
-export function permissionFlags(invocation: Invocation): Permissions {
-  const declared = { ...NO_PERMISSIONS, gpus: gpuFlag(invocation).length > 0 };
-  const volumes = withUserCache(invocation.list("volume").map(parseVolume), invocation);
+export function permissionFlags(args: SettingValues): Permissions {
+  const declared = { ...NO_PERMISSIONS, gpus: gpuFlag(args).length > 0 };
+  const volumes = withUserCache((args.volume ?? []).map(parseVolume), args);
   return {
-    ...allowFlag(invocation).reduce(allow, declared),
+    ...allowFlag(args).reduce(allow, declared),
     volumes: Object.fromEntries(volumes.map(({ name, path }) => [name, path])),
     perUserVolumes: volumes.filter(({ isPerUser }) => isPerUser).map(({ name }) => name),
-    folders: invocation.list("folder").map((text) => {
+    folders: (args.folder ?? []).map((text) => {
       const readOnly = text.endsWith(":ro");
       return { path: absolute("folder", readOnly ? text.slice(0, -3) : text), readOnly };
     }),
-    etcPaths: invocation.list("sandbox-etc").map(parseEtcPath),
-    owner: readOwner(invocation),
+    etcPaths: (args["sandbox-etc"] ?? []).map(parseEtcPath),
+    owner: readOwner(args),
   };
 }
 
-function withUserCache(
-  given: readonly NodeVolume[],
-  invocation: Invocation,
-): readonly NodeVolume[] {
-  const directory = invocation.text("dir");
-  if (directory === null || invocation.text("owner") === null) return given;
+function withUserCache(given: readonly NodeVolume[], args: SettingValues): readonly NodeVolume[] {
+  const directory = args.dir;
+  if (directory === undefined || args.owner === undefined) return given;
   const root = dirname(resolve(directory));
   if (!existsSync(clientDirectory(root)) || given.some(({ name }) => name === USER_CACHE))
     return given;
@@ -116,9 +113,9 @@ function absolute(flag: string, path: string): string {
   throw new UsageError(`--${flag}: ${path} is not an absolute path`, "for example /srv/data");
 }
 
-function readOwner(invocation: Invocation): Owner | null {
-  const name = invocation.text("owner");
-  if (name === null) return null;
+function readOwner(args: SettingValues): Owner | null {
+  const name = args.owner;
+  if (name === undefined) return null;
   if (!isUserName(name)) throw new UsageError(`--owner: "${name}" is not a valid user name`);
   const uid = process.getuid?.() || NOBODY_ID;
   return { principal: `user/${name}`, uid, gid: process.getgid?.() || NOBODY_ID };

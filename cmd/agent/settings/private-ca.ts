@@ -4,16 +4,16 @@ import { succeeds } from "../../../engine/lib/result.ts";
 import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
 import { PRIVATE_CA, PRIVATE_CA_FILE } from "../../../engine/model/node/shared-settings.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
+import type { SettingValues } from "./settings.ts";
 
 /** The file may also contain a private key, which must not leave the machine. */
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[\s\w+/=]+-----END CERTIFICATE-----/g;
 
-export function privateCaFlag(given: Invocation): readonly string[] | null {
-  const file = given.text(PRIVATE_CA);
-  if (file === null) return null;
+export function privateCaFlag(given: SettingValues): readonly string[] | null {
+  const file = given[PRIVATE_CA];
+  if (file === undefined) return null;
   const ca = certificatesIn(file);
   if (ca.length > 0 && ca.every((pem) => succeeds(() => new X509Certificate(pem)))) return ca;
   const problem = tryReadFile(file) === null ? "cannot be read" : "is not a PEM certificate";

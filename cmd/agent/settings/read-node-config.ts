@@ -8,14 +8,14 @@ import {
   type SettingRow,
 } from "../../../engine/model/node/setting-rows.ts";
 import { parseAddresses } from "../../cli/input/address-flag.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { accountFlags } from "./account-flags.ts";
 import { CUSTOM_READERS } from "./custom-readers.ts";
 import { nodeGpusOf } from "./gpu-flags.ts";
+import { type SettingValues, settingValue } from "./settings.ts";
 import { typedFlag } from "./typed-settings.ts";
 
 /** Applies the given settings over the profile's defaults. Throws a UsageError for an invalid one. */
-export function readNodeConfig(given: Invocation): NodeConfig {
+export function readNodeConfig(given: SettingValues): NodeConfig {
   const profile = readSetting(given, "profile");
   const base = defaultNodeConfig({ cores: availableParallelism(), profile });
   const fields = Object.keys(SETTING_ROWS) as SettingField[];
@@ -31,14 +31,14 @@ export function readNodeConfig(given: Invocation): NodeConfig {
 
 /** The value of one row, or else its value in `base`. Errors are worded for the flag. */
 export function readSetting<F extends SettingField>(
-  given: Invocation,
+  given: SettingValues,
   field: F,
   base: NodeConfig = defaultNodeConfig({ cores: 1, profile: "development" }),
 ): NodeConfig[F] {
   const row: SettingRow = SETTING_ROWS[field];
   const value =
     "type" in row
-      ? typedFlag(given, row.flag, row.type)
+      ? typedFlag(row.flag, settingValue(given, row.flag)?.toString(), row.type)
       : CUSTOM_READERS[field as keyof typeof CUSTOM_READERS](given, base);
   return (value ?? base[field]) as NodeConfig[F];
 }
@@ -47,7 +47,7 @@ export function readSetting<F extends SettingField>(
  * The plain driver needs permission in every profile. `--driver plain` grants it, except on a node
  * with an owner.
  */
-function readPlainAccess(given: Invocation, config: NodeConfig): PlainAccess {
+function readPlainAccess(given: SettingValues, config: NodeConfig): PlainAccess {
   const { plain, plainAsRoot, owner } = config.permissions;
   const isChosen = config.drivers.choice === "plain";
   if (plain || (owner === null && (isChosen || plainAsRoot))) {
@@ -56,12 +56,12 @@ function readPlainAccess(given: Invocation, config: NodeConfig): PlainAccess {
   }
   const isLocal = config.profile === "development";
   if (owner !== null && (isLocal || isChosen)) return owner.principal;
-  return isLocal && given.isSet("ephemeral") ? "admins" : "nobody";
+  return isLocal && given.ephemeral ? "admins" : "nobody";
 }
 
 /** Only in development does the owner get nl's own account without asking for it. */
 function readPermissions(
-  given: Invocation,
+  given: SettingValues,
   { profile, permissions }: NodeConfig,
 ): NodeConfig["permissions"] {
   const owner = profile === "development" ? permissions.owner : null;
@@ -70,7 +70,7 @@ function readPermissions(
 }
 
 /** With a join token `--addr` is where to join; later it locates the members if they all moved. */
-function readMemberAddresses(given: Invocation): readonly string[] {
-  const text = given.text("addr");
-  return text === null || given.isGiven("join") ? [] : parseAddresses(text);
+function readMemberAddresses(given: SettingValues): readonly string[] {
+  const text = given.addr;
+  return text === undefined || given.join !== undefined ? [] : parseAddresses(text);
 }

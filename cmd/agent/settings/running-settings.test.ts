@@ -3,7 +3,6 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ok } from "../../../engine/lib/result.ts";
-import { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
 import { nodeSettings } from "./node-settings.ts";
 import { runningSettings } from "./running-settings.ts";
@@ -11,8 +10,7 @@ import { runningSettings } from "./running-settings.ts";
 test("reload applies live settings, lists the others, and rejects a bad file", async () => {
   const directory = await mkdtemp(join(tmpdir(), "nl-reload-"));
   const file = join(directory, "node.yaml");
-  const flags = new Map(Object.entries({ config: file, "keep-jobs": "3h" }));
-  const typed = new Invocation({ flags, positionals: [], command: [] });
+  const typed = { config: file, "keep-jobs": "3h" };
   const world = { env: {}, err: () => {} } as unknown as World;
   await writeFile(file, "slots: 4\ndriver: plain\n");
   const { config, reload } = runningSettings(typed, world, await nodeSettings(typed, world));

@@ -4,22 +4,21 @@ import { failWith } from "../../../engine/model/error-code.ts";
 import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
 import { SHARED_SETTINGS } from "../../../engine/model/node/shared-settings.ts";
 import type { NodeParts } from "../../../engine/node/server.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { type NodeSettings, nodeSettings } from "./node-settings.ts";
-import { SETTINGS } from "./settings.ts";
+import { SETTINGS, type SettingValues, settingValue } from "./settings.ts";
 
 export type ReloadSettings = NodeParts["reload"];
 
 /** The settings of a running node, and a reload function that applies all changes or none. */
 export function runningSettings(
-  typed: Invocation,
+  typed: SettingValues,
   world: World,
   started: NodeSettings,
 ): { readonly config: NodeConfig; readonly reload: ReloadSettings } {
-  const flagNames = Object.keys(SETTINGS).filter((name) => typed.isGiven(name));
+  const flagNames = Object.keys(SETTINGS).filter((name) => settingValue(typed, name) !== undefined);
   const config = { ...started.config, given: givenOf(started), flagNames };
   let known = started;
   const reload: ReloadSettings = async () => {

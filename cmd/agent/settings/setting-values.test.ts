@@ -5,7 +5,6 @@ import { dirname, join, resolve } from "node:path";
 import { NO_PERMISSIONS, USER_CACHE } from "../../../engine/model/node/permissions.ts";
 import { PRIVATE_CA_FILE } from "../../../engine/model/node/shared-settings.ts";
 import { createCertificates } from "../../../engine/notifications/testing/mail-server.ts";
-import { Invocation } from "../../cli/invocation.ts";
 import { INSTALLATION_FILE } from "../../cluster/add/installation.ts";
 import { clientDirectory } from "../../data-root/cluster-file.ts";
 import { listenAddresses } from "./listen-addresses.ts";
@@ -306,10 +305,7 @@ describe("a private CA", async () => {
 });
 
 describe("the addresses of a node", () => {
-  const read = (flags: Readonly<Record<string, string>>) =>
-    listenAddresses(
-      new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] }),
-    );
+  const read = (flags: Readonly<Record<string, string>>) => listenAddresses(flags);
 
   test("are those given, and HTTPS is ten ports higher by default", () => {
     expect(read({})).toBeNull();

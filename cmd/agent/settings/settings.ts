@@ -1,15 +1,50 @@
-import type { ArgDef, ArgsDef } from "citty";
 import {
   SETTING_ROWS,
   type SettingField,
   type SettingFlag,
   type SettingRow,
 } from "../../../engine/model/node/setting-rows.ts";
-import { switchFlag, valueFlag } from "../../cli/command.ts";
+import {
+  type FlagValue,
+  type ListFlag,
+  listFlag,
+  type SwitchFlag,
+  switchFlag,
+  type ValueFlag,
+  type Values,
+  valueFlag,
+} from "../../cli/args.ts";
 import type { World } from "../../cli/world.ts";
 
 /** One flag, with what it inherits from its row. */
 export type Setting = SettingFlag & Pick<SettingRow, "reloads"> & { readonly field: SettingField };
+
+/** Each flag of a row, with its name. */
+type Declared<Row> = Row extends { readonly flags: infer Members }
+  ? { [Name in keyof Members & string]: [Name, Members[Name]] }[keyof Members & string]
+  : Row extends { readonly flag: infer Name extends string }
+    ? [Name, Row]
+    : never;
+
+type Kind<F> = F extends { readonly repeats: true }
+  ? ListFlag
+  : F extends { readonly valueHint: string }
+    ? ValueFlag
+    : SwitchFlag;
+
+type SettingArgs = {
+  readonly [Entry in Declared<(typeof SETTING_ROWS)[SettingField]> as Entry[0]]: Kind<Entry[1]>;
+};
+
+type SettingName = keyof SettingArgs;
+
+/** The flags of `nl agent` that are no settings, but that settings depend on. */
+type StartArgs = Record<"config" | "join" | "addr" | "listen" | "http", ValueFlag> & {
+  readonly ephemeral: SwitchFlag;
+};
+
+/** The settings of a node as they are written, from flags, variables or a file. */
+export type SettingValues = Values<SettingArgs & StartArgs>;
 
 /** By the name of the flag, in the order of the manual. */
 export const SETTINGS: Readonly<Record<string, Setting>> = Object.fromEntries(
@@ -21,21 +56,22 @@ export const SETTINGS: Readonly<Record<string, Setting>> = Object.fromEntries(
   ),
 );
 
-export const SETTING_ARGS: ArgsDef = settingArgs(Object.keys(SETTINGS));
-export const SETTINGS_REPEAT: readonly string[] = Object.keys(SETTINGS).filter(
-  (name) => SETTINGS[name]?.repeats,
-);
+export const SETTING_ARGS = Object.fromEntries(
+  Object.entries(SETTINGS).map(([name, { valueHint, description, repeats }]) => {
+    if (valueHint === undefined) return [name, switchFlag(description)];
+    return [name, (repeats ? listFlag : valueFlag)(valueHint, description)];
+  }),
+) as SettingArgs;
 
-/** These settings as flag definitions. */
-export function settingArgs(names: readonly string[]): ArgsDef {
-  const args = Object.entries(SETTINGS)
-    .filter(([name]) => names.includes(name))
-    .map(([name, { valueHint, description }]): [string, ArgDef] => [
-      name,
-      valueHint === undefined ? switchFlag(description) : valueFlag(valueHint, description),
-    ]);
-  return Object.fromEntries(args);
-}
+/** The declarations of some settings, in the order of the manual. */
+export const settingArgs = <Name extends SettingName>(names: readonly Name[]) =>
+  Object.fromEntries(
+    Object.entries(SETTING_ARGS).filter(([name]) => names.some((one) => one === name)),
+  ) as Pick<SettingArgs, Name>;
+
+/** For code that walks the table of settings. */
+export const settingValue = (given: SettingValues, name: string): FlagValue | undefined =>
+  given[name as SettingName];
 
 /** An environment without the variables that configure a node. */
 export function withoutSettings(env: World["env"]): World["env"] {

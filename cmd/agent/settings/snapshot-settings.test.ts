@@ -1,13 +1,11 @@
 import { describe, expect, test } from "bun:test";
 import { defaultNodeConfig } from "../../../engine/model/node/default-node-config.ts";
-import { Invocation } from "../../cli/invocation.ts";
 import { snapshotSettings } from "./snapshot-settings.ts";
 
 const base = defaultNodeConfig({ cores: 2, profile: "development" }).snapshots;
 
 function settingsOf(flags: Record<string, string>) {
-  const parsed = { flags: new Map(Object.entries(flags)), positionals: [], command: [] };
-  return snapshotSettings(new Invocation(parsed), base);
+  return snapshotSettings(flags, base);
 }
 
 describe("the snapshot threshold", () => {

@@ -6,26 +6,25 @@ import {
   type SettingRow,
   type SettingType,
 } from "../../../engine/model/node/setting-rows.ts";
+import { integerValue } from "../../cli/args.ts";
 import { durationFlag } from "../../cli/input/duration-flag.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { Setting } from "./settings.ts";
 
 /** Null when the flag was not given. */
 export function typedFlag(
-  given: Invocation,
   name: string,
+  text: string | undefined,
   type: SettingType,
 ): string | number | null {
-  const text = given.text(name);
-  if (text === null) return null;
+  if (text === undefined) return null;
   switch (type.kind) {
     case "text":
       return text;
     case "integer":
-      return given.integer(name, type.min, type.max);
+      return integerValue(name, text, type) ?? null;
     case "choice":
-      return choiceFlag(given, name, type);
+      return choiceFlag(name, text, type);
     case "duration":
       return durationFlag(name, text);
     case "size": {
@@ -39,14 +38,13 @@ export function typedFlag(
 }
 
 export function choiceFlag<T extends string>(
-  given: Invocation,
   name: string,
+  text: string | undefined,
   choice: { readonly values: readonly T[]; readonly noun?: string; readonly hint?: string },
 ): T | null {
   const { values, noun = name, hint = `one of: ${values.join(", ")}` } = choice;
-  const text = given.text(name);
   const found = values.find((value) => value === text) ?? null;
-  if (found !== null || text === null) return found;
+  if (found !== null || text === undefined) return found;
   throw new UsageError(`unknown ${noun} "${text}"`, hint);
 }
 

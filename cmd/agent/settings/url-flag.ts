@@ -1,12 +1,10 @@
-import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
 const PUBLIC_URL = /^https?:\/\/[\w.:[\]-]{1,200}(?:\/[\w.~-]{1,64}){0,8}\/?$/;
 
 /** The address at which browsers open the dashboard, without a trailing slash. */
-export function urlFlag(given: Invocation, name: string): string | null {
-  const text = given.text(name);
-  if (text === null) return null;
+export function urlFlag(name: string, text: string | undefined): string | null {
+  if (text === undefined) return null;
   const url = PUBLIC_URL.test(text) ? URL.parse(text) : null;
   if (url !== null) return url.href.replace(/\/$/, "");
   throw new UsageError(

@@ -9,7 +9,6 @@ import type { Logger } from "../../../engine/platform/logger.ts";
 import { saveIdentity } from "../../../engine/security/certificates/certificate-files.ts";
 import { issueClientCertificate } from "../../../engine/security/certificates/certificates.ts";
 import type { Role } from "../../../engine/security/identity.ts";
-import { Invocation } from "../../cli/invocation.ts";
 import { type Ran, runInProcess } from "../../cli/testing/run-in-process.ts";
 import type { World } from "../../cli/world.ts";
 import { withClient } from "../../connection/with-client.ts";
@@ -79,10 +78,9 @@ export class Repository {
   /** Reads the cluster without the code of `nl apply`. */
   async call(work: (client: Client) => Promise<void>, user: Options["user"] = "ci"): Promise<void> {
     const data = join(this.root, `.${user}`);
-    const flags = new Map(Object.entries({ ...this.connection(), data }));
-    const invocation = new Invocation({ flags, positionals: [], command: [] });
+    const args = { ...this.connection(), data };
     const world = { env: {}, interrupted: new AbortController().signal } as World;
-    await withClient({ invocation, world }, work);
+    await withClient({ args, world }, work);
   }
 
   async stop(): Promise<void> {

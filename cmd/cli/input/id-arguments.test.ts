@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { Invocation } from "../invocation.ts";
 import { UsageError } from "../usage-error.ts";
 import type { World } from "../world.ts";
 import { idArguments } from "./id-arguments.ts";
@@ -10,7 +9,7 @@ function given(lines: readonly string[]): Promise<readonly string[]> {
       yield* lines;
     },
   } as unknown as World;
-  return idArguments(new Invocation({ flags: new Map(), positionals: ["-"], command: [] }), world);
+  return idArguments({ positionals: ["-"], jobCommand: [] }, world);
 }
 
 test("reads one or more ids per line, ignoring quotes and commas", async () => {

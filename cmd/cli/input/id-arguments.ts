@@ -1,4 +1,4 @@
-import type { Invocation } from "../invocation.ts";
+import type { Args } from "../args.ts";
 import { UsageError } from "../usage-error.ts";
 import type { World } from "../world.ts";
 
@@ -6,12 +6,9 @@ import type { World } from "../world.ts";
 const IDS_MAX = 1_000_000;
 
 /** The ids on the command line; `-` reads them from standard input, one or more per line. */
-export async function idArguments(
-  invocation: Invocation,
-  world: World,
-): Promise<readonly string[]> {
+export async function idArguments(args: Args, world: World): Promise<readonly string[]> {
   const ids = new Set<string>();
-  for (const word of invocation.positionals) {
+  for (const word of args.positionals) {
     if (word === "-") for await (const line of world.inputLines()) addAll(ids, idsIn(line));
     else ids.add(word);
     if (ids.size > IDS_MAX)

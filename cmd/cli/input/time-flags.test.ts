@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { Invocation } from "../invocation.ts";
 import { periodFlags } from "./time-flags.ts";
 
 const local = (day: number, hour: number): number => new Date(2026, 11, day, hour).getTime();
@@ -11,8 +10,7 @@ test.each([
   [9, "yesterday", "03:00", local(23, 0), local(24, 3)],
 ])("at %d o'clock, --since %s --until %s is the latest such period", (...row) => {
   const [hour, from, to, since, until] = row;
-  const flags = new Map(Object.entries({ since: from, until: to }));
-  const invocation = new Invocation({ flags, positionals: [], command: [] });
+  const args = { since: from, until: to };
 
-  expect(periodFlags(invocation, { now: () => local(24, hour) })).toEqual({ since, until });
+  expect(periodFlags(args, { now: () => local(24, hour) })).toEqual({ since, until });
 });

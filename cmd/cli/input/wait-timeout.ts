@@ -1,8 +1,7 @@
 import type { Result } from "../../../engine/lib/result.ts";
 import type { NlError } from "../../../engine/model/error-code.ts";
-import { valueFlag } from "../command.ts";
+import { type Values, valueFlag } from "../args.ts";
 import { Interrupted } from "../interrupted.ts";
-import type { Invocation } from "../invocation.ts";
 import { nlFailure, orFail } from "../nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../report-error.ts";
 import type { World } from "../world.ts";
@@ -22,9 +21,9 @@ export type WaitLimit = {
 export const TIMEOUT_ARG = valueFlag("TIME", "Stop waiting after this time and exit 9");
 
 /** Call before any request, so that an invalid timeout is rejected before anything changes. */
-export function waitLimit(invocation: Invocation, world: World): WaitLimit {
-  const text = invocation.text("timeout");
-  const limits = text === null ? [] : [AbortSignal.timeout(durationFlag("timeout", text))];
+export function waitLimit(args: Values<{ timeout: typeof TIMEOUT_ARG }>, world: World): WaitLimit {
+  const text = args.timeout;
+  const limits = text === undefined ? [] : [AbortSignal.timeout(durationFlag("timeout", text))];
   return createWaitLimit(AbortSignal.any([world.interrupted, ...limits]));
 }
 

@@ -1,7 +1,6 @@
 import { afterEach, expect, test } from "bun:test";
 import { agent } from "../../agent/agent.ts";
 import { up } from "../../up/up.ts";
-import { Invocation } from "../invocation.ts";
 import type { World } from "../world.ts";
 
 const { platform } = process;
@@ -9,9 +8,9 @@ afterEach(() => Object.defineProperty(process, "platform", { value: platform }))
 
 test.each([up, agent])("$name is rejected outside Linux and creates nothing", async (command) => {
   Object.defineProperty(process, "platform", { value: "darwin" });
-  const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+  const args = { positionals: [], jobCommand: [] };
 
-  const starting = command.start(invocation, { env: {} } as unknown as World);
+  const starting = command.start(args, { env: {} } as unknown as World);
 
   await expect(starting).rejects.toThrow("nl nodes run only on Linux");
 });

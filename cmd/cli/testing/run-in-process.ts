@@ -28,8 +28,8 @@ export async function runInProcess(
   } as unknown as World;
   const found = await dispatch(tree, words);
   if (found.kind !== "run") throw new Error(`not a command: ${words.join(" ")}`);
-  const { command, invocation } = found;
-  const selected = command.strict.ignoresContext ? invocation : inContext(invocation, world.env);
+  const { command, args } = found;
+  const selected = command.strict.ignoresContext ? args : inContext(args, world.env);
   const code = await Promise.resolve(command.start(selected, world)).catch((error: unknown) =>
     report(error, world, { exitsAsJob: false, format: null }),
   );

@@ -4,8 +4,7 @@ import { err, ok, type Result } from "../../../engine/lib/result.ts";
 import { isTemporaryWorker } from "../../../engine/node/known-servers.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import { type AgentStart, findAgentPid, readAgentStart } from "../../agent/agent-process.ts";
-import { envVariableName, SETTINGS } from "../../agent/settings/settings.ts";
-import type { FlagValue } from "../../cli/invocation.ts";
+import { envVariableName, SETTINGS, settingValue } from "../../agent/settings/settings.ts";
 import { runTool } from "../../cli/process/run-tool.ts";
 import { isJoined } from "../../nodes/machine-nodes.ts";
 import type { HostObstacle, NodeFlags } from "./messages.ts";
@@ -49,7 +48,9 @@ export function planAdoption(
     return reject("whose settings cannot be read", "stop it, and give them as flags");
   // A variable may hold a password, which must not move to a command line unasked.
   const variables = Object.keys(SETTINGS)
-    .filter((name) => name !== "dir" && !(name in given) && !start.invocation.isGiven(name))
+    .filter(
+      (name) => name !== "dir" && !(name in given) && settingValue(start.args, name) === undefined,
+    )
     .flatMap((name) => [envVariableName(name), ...(STANDARD_VARIABLES[name] ?? [])])
     .filter((variable) => start.env[variable]);
   if (variables.length === 0) return ok(flagsOf(start));
@@ -75,17 +76,14 @@ function unitOf(pid: number): string | null {
 }
 
 /** The service has another working directory, so paths become absolute. */
-function flagsOf({ invocation, env, workingDirectory }: AgentStart): NodeFlags {
-  const config = invocation.text("config") ?? env["NL_CONFIG"];
-  const settings = Object.entries(SETTINGS)
-    .filter(([name]) => name !== "dir" && invocation.isGiven(name))
-    .map(([name, { repeats, valueHint }]): [string, FlagValue] => {
-      const text = invocation.text(name);
-      if (repeats) return [name, invocation.list(name)];
-      if (text === null) return [name, invocation.isSet(name) || ""];
-      return [name, valueHint === "FILE" ? resolve(workingDirectory, text) : text];
-    })
-    .filter(([, value]) => value !== "");
+function flagsOf({ args, env, workingDirectory }: AgentStart): NodeFlags {
+  const config = args.config ?? env["NL_CONFIG"];
+  const settings = Object.entries(SETTINGS).flatMap(([name, { valueHint }]) => {
+    const value = settingValue(args, name);
+    if (name === "dir" || !value) return [];
+    const isPath = valueHint === "FILE" && typeof value === "string";
+    return [[name, isPath ? resolve(workingDirectory, value) : value]];
+  });
   return {
     ...Object.fromEntries(settings),
     ...(config && { config: resolve(workingDirectory, config) }),

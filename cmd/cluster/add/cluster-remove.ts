@@ -1,7 +1,8 @@
 import type { Client } from "../../../engine/client/client.ts";
 import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
-import { command, valueFlag } from "../../cli/command.ts";
+import { type Args, firstArgument, valueFlag } from "../../cli/args.ts";
+import { command } from "../../cli/command.ts";
 import { TIMEOUT_ARG, waitLimit } from "../../cli/input/wait-timeout.ts";
 import { Interrupted } from "../../cli/interrupted.ts";
 import { NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
@@ -16,22 +17,26 @@ import { checkDestination, SshSession } from "./ssh-session.ts";
 
 const LEAVE_HINT = "to remove a node that was installed in another way: nl cluster leave NODE";
 
+const FLAGS = {
+  dir: valueFlag("DIR", "Data directory on the host, if nl cluster add was given one"),
+  deadline: DEADLINE_ARG,
+  timeout: TIMEOUT_ARG,
+};
+
+type ClusterRemoveArgs = Args<typeof FLAGS>;
+
 export const clusterRemove = command({
   name: "remove",
   summary: "Remove a machine that nl cluster add added: drain, leave, then uninstall",
   operation: "Cluster.ListNodeHosts",
   examples: ["nl cluster remove me@box", "nl cluster remove --deadline 5m root@two"],
-  args: {
-    dir: valueFlag("DIR", "Data directory on the host, if nl cluster add was given one"),
-    deadline: DEADLINE_ARG,
-    timeout: TIMEOUT_ARG,
-  },
+  args: FLAGS,
   positionals: { name: "HOST", min: 1, max: 1 },
-  run(invocation, world) {
-    checkDestination(invocation.first());
+  run(args, world) {
+    checkDestination(firstArgument(args));
     requireSsh(world, "nl cluster leave");
-    return withClient({ invocation, world }, async (client) => {
-      await new HostRemoval(client, { invocation, world }).run();
+    return withClient({ args, world }, async (client) => {
+      await new HostRemoval(client, { args, world }).run();
     });
   },
 });
@@ -39,15 +44,15 @@ export const clusterRemove = command({
 /** Removes the node of one host. After a failure, running it again continues where it stopped. */
 class HostRemoval {
   readonly #client: Client;
-  readonly #context: CommandContext;
+  readonly #context: CommandContext<ClusterRemoveArgs>;
   readonly #host: string;
   readonly #progress: HostProgress;
   #session: SshSession | null = null;
 
-  constructor(client: Client, context: CommandContext) {
+  constructor(client: Client, context: CommandContext<ClusterRemoveArgs>) {
     this.#client = client;
     this.#context = context;
-    this.#host = context.invocation.first();
+    this.#host = firstArgument(context.args);
     this.#progress = new HostProgress(context.world);
   }
 
@@ -75,12 +80,12 @@ class HostRemoval {
   }
 
   async #remove(): Promise<void> {
-    const { invocation, world } = this.#context;
-    const deadlineMillis = leaveDeadline(invocation);
-    const limit = waitLimit(invocation, world);
+    const { args, world } = this.#context;
+    const deadlineMillis = leaveDeadline(args);
+    const limit = waitLimit(args, world);
     const { clusterId } = orFail(await this.#client.getStatus());
     const session = await this.#open();
-    const dir = invocation.text("dir");
+    const dir = args.dir ?? null;
     await session.send("find", { flags: dir === null ? {} : { dir } });
     const found = await session.receive("inspected");
     const { nodeId } = requireOwnNode(found, clusterId);

@@ -15,8 +15,7 @@ import { machineName } from "../../agent/service-unit.ts";
 import { findUser } from "../../agent/settings/account-flags.ts";
 import { listenAddresses } from "../../agent/settings/listen-addresses.ts";
 import { nodeSettings } from "../../agent/settings/node-settings.ts";
-import { withoutSettings } from "../../agent/settings/settings.ts";
-import { Invocation } from "../../cli/invocation.ts";
+import { type SettingValues, withoutSettings } from "../../agent/settings/settings.ts";
 import { nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { selfProgram } from "../../cli/process/self-command.ts";
 import type { World } from "../../cli/world.ts";
@@ -88,7 +87,7 @@ export class HostNode {
 
   /** Throws unless the node can start with its flags and the settings that it has copied. */
   async checkSettings(): Promise<void> {
-    await nodeSettings(invocationWith({ ...this.#flags(), dir: this.directory }), this.#world);
+    await nodeSettings({ ...this.#flags(), dir: this.directory }, this.#world);
   }
 
   /** The node in the directory. Throws if that belongs to another machine, or is a copy. */
@@ -161,7 +160,7 @@ export class HostNode {
       ? Infinity
       : measureQuotaBytes(nearestExisting(this.directory));
     this.#requireFreeSpace(minFreeWithin(quotaBytes, config.minFreeBytes));
-    const own = listenAddresses(invocationWith(this.#identity)) ?? (await ownAddresses(addresses));
+    const own = listenAddresses(this.#identity) ?? (await ownAddresses(addresses));
     await requireServer(rpcAddresses);
     await this.#moveAside();
     onAddress(own.rpcAddress);
@@ -173,8 +172,8 @@ export class HostNode {
       // A configuration file may set it.
       ...withoutEmpty({ bind: config.bindHost ?? "" }),
     };
-    const invocation = beforeCopy({ ...flags, ...this.#identity, ...joining });
-    await joinOrMove(this.directory, invocation, { ...this.#world, err: () => {} });
+    const args = beforeCopy({ ...flags, ...this.#identity, ...joining });
+    await joinOrMove(this.directory, args, { ...this.#world, err: () => {} });
     saveInstallation(this.directory, { machine: machineName(), flags, how: "", warning: "" });
     return orFail(directoryOwner(this.directory)).nodeId;
   }
@@ -331,8 +330,4 @@ const withoutEmpty = (flags: NodeFlags): NodeFlags =>
   Object.fromEntries(Object.entries(flags).filter(([, value]) => String(value) !== ""));
 
 /** Until a server has copied the settings, its mail flags may lack those that they require. */
-const beforeCopy = (flags: NodeFlags): Invocation =>
-  invocationWith({ ...MAIL_COMPANIONS, ...flags });
-
-const invocationWith = (flags: NodeFlags): Invocation =>
-  new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] });
+const beforeCopy = (flags: NodeFlags): SettingValues => ({ ...MAIL_COMPANIONS, ...flags });

@@ -6,7 +6,6 @@ import type { Client } from "../../../engine/client/client.ts";
 import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
 import type { GivenSettings } from "../../../engine/model/wire/backup-manifest.ts";
 import { nodeSettings } from "../../agent/settings/node-settings.ts";
-import { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
 import { awaitEqualSettings, chooseSource } from "./copy-settings.ts";
 import { HostNode } from "./host-node.ts";
@@ -38,8 +37,7 @@ const store = (settings: GivenSettings, mailPassword?: string): Promise<Replies[
   storeSettings({ settings, mailPassword, contents: {} }, heir());
 
 async function configWith(given: NodeFlags = {}, env: World["env"] = {}): Promise<NodeConfig> {
-  const flags = new Map(Object.entries({ dir, ...given }));
-  const typed = new Invocation({ flags, positionals: [], command: [] });
+  const typed = { dir, ...given };
   return (await nodeSettings(typed, { env } as World)).config;
 }
 

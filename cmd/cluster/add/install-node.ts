@@ -3,6 +3,7 @@ import { basename, dirname } from "node:path";
 import { succeeds } from "../../../engine/lib/result.ts";
 import { tryParseJson } from "../../../engine/lib/text/try-parse-json.ts";
 import { FEATURE_LEVEL } from "../../../engine/model/feature-level.ts";
+import { firstArgument } from "../../cli/args.ts";
 import { command } from "../../cli/command.ts";
 import { createWaitLimit } from "../../cli/input/wait-timeout.ts";
 import { EXIT_FAILED } from "../../cli/report-error.ts";
@@ -27,7 +28,7 @@ export const installNode = command({
   examples: [],
   positionals: { name: "PROGRAM", min: 1, max: 1 },
   hidden: true,
-  async run(invocation, world) {
+  async run(args, world) {
     const lines = world.inputLines()[Symbol.asyncIterator]();
     const next: NextRequest = async () => {
       const line = await createWaitLimit(AbortSignal.timeout(SILENCE_MILLIS)).within(lines.next());
@@ -42,7 +43,7 @@ export const installNode = command({
     });
     const first = await next();
     if (first?.kind !== "inspect" && first?.kind !== "find") return EXIT_FAILED;
-    const node = new HostNode(invocation.first(), first.flags, { world });
+    const node = new HostNode(firstArgument(args), first.flags, { world });
     if (first.kind === "find") {
       await withRootLock(node.directory, world, () => uninstall(node, next));
       return 0;

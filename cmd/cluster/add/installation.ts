@@ -5,7 +5,7 @@ import { personalOwner } from "../../../engine/node/known-servers.ts";
 import { replaceFile } from "../../../engine/storage/small-files/replace-file.ts";
 import { tryReadFile } from "../../../engine/storage/small-files/try-read-file.ts";
 import { machineName } from "../../agent/service-unit.ts";
-import type { FlagValue } from "../../cli/invocation.ts";
+import type { FlagValue } from "../../cli/args.ts";
 import { agentFile } from "../../data-root/cluster-file.ts";
 import { agentPid, taskHosts } from "../../data-root/node-process.ts";
 import { recordedHostName } from "../../data-root/process-file.ts";

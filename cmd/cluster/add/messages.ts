@@ -1,6 +1,6 @@
 import type { NodeId } from "../../../engine/model/ids.ts";
 import type { DriverStatus } from "../../../engine/platform/task-host.ts";
-import type { FlagValue } from "../../cli/invocation.ts";
+import type { FlagValue } from "../../cli/args.ts";
 import type { AddingUser, DefaultAccount } from "./default-account.ts";
 
 /** The messages between `nl cluster add` and a host: one line of JSON each, in strict turns. */

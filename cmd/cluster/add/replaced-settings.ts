@@ -1,4 +1,4 @@
-import type { FlagValue } from "../../cli/invocation.ts";
+import type { FlagValue } from "../../cli/args.ts";
 import type { NodeFlags } from "./messages.ts";
 
 /** One sentence for each saved flag whose value `next` changes or removes. */

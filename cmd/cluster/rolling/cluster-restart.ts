@@ -1,8 +1,18 @@
-import { command, switchFlag, valueFlag } from "../../cli/command.ts";
+import { type Args, switchFlag, valueFlag } from "../../cli/args.ts";
+import { command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import { deadlineFlag } from "../../nodes/drain.ts";
 import { HOSTS_MAX } from "../add/open-host.ts";
 import { DRY_RUN_ARG, runRolling } from "./run-rolling.ts";
+
+const FLAGS = {
+  reboot: switchFlag("Drain each node, and reboot its machine"),
+  deadline: valueFlag("TIME", "Time for running jobs to finish before a reboot (default none)"),
+  timeout: valueFlag("TIME", "Time for a node to return (default 2m, or 15m with --reboot)"),
+  "dry-run": DRY_RUN_ARG,
+};
+
+export type ClusterRestartArgs = Args<typeof FLAGS>;
 
 export const clusterRestart = command({
   name: "restart",
@@ -13,20 +23,15 @@ export const clusterRestart = command({
     "nl cluster restart --reboot --dry-run",
     "nl cluster restart --reboot --deadline 2h w1 w2",
   ],
-  args: {
-    reboot: switchFlag("Drain each node, and reboot its machine"),
-    deadline: valueFlag("TIME", "Time for running jobs to finish before a reboot (default none)"),
-    timeout: valueFlag("TIME", "Time for a node to return (default 2m, or 15m with --reboot)"),
-    "dry-run": DRY_RUN_ARG,
-  },
+  args: FLAGS,
   positionals: { name: "NODE", min: 0, max: HOSTS_MAX },
-  run(invocation, world) {
-    const goal = invocation.isSet("reboot") ? "rebooted" : "restarted";
-    const deadline = deadlineFlag(invocation.text("deadline"));
+  run(args, world) {
+    const goal = args.reboot ? "rebooted" : "restarted";
+    const deadline = deadlineFlag(args.deadline ?? null);
     if (deadline !== null && goal !== "rebooted") {
       throw new UsageError("--deadline requires --reboot", "jobs keep running during a restart");
     }
-    const names = invocation.positionals;
-    return runRolling({ goal, deadline, names, binary: null, given: [] }, { invocation, world });
+    const names = args.positionals;
+    return runRolling({ goal, deadline, names, binary: null, given: [] }, { args, world });
   },
 });

@@ -5,10 +5,10 @@ import type { HostResult } from "./roll.ts";
 
 /** Prints a row for each host, and then the errors. Returns the exit code. */
 export function reportResults(results: readonly HostResult[], context: CommandContext): number {
-  const { invocation, world } = context;
+  const { args, world } = context;
   printRows(results, PRINTING, context);
   const errors = results.flatMap(({ error }) => error ?? []);
-  for (const error of errors) reportError(error, world, outputFormat(invocation));
+  for (const error of errors) reportError(error, world, outputFormat(args));
   if (errors.length === 0) return 0;
   return world.interrupted.aborted ? EXIT_INTERRUPTED : EXIT_FAILED;
 }

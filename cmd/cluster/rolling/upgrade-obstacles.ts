@@ -4,7 +4,7 @@ import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import { removedFieldText } from "../../../engine/model/jobs/removed-fields.ts";
 import { specFromMessage } from "../../../engine/model/wire/spec-message.ts";
 import { counted } from "../../../engine/ui/view/format.ts";
-import { switchFlag } from "../../cli/command.ts";
+import { switchFlag } from "../../cli/args.ts";
 import { asFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { jobPages } from "../../jobs/select/job-pages.ts";
 import { storedDefinitions } from "../../schedules/stored-definitions.ts";

@@ -20,9 +20,9 @@ export class DebugSession implements AsyncDisposable {
   }
 
   /** False if the job has finished without running, or the user has interrupted the wait. */
-  async start({ invocation, world }: CommandContext): Promise<boolean> {
+  async start({ args, world }: CommandContext): Promise<boolean> {
     const { interrupted } = world;
-    const stopReporting = reportWaiting(this.#client, { jobId: this.#jobId, world, invocation });
+    const stopReporting = reportWaiting(this.#client, { jobId: this.#jobId, world, args });
     try {
       while (!interrupted.aborted) {
         const response = await this.#sendKeepalive(interrupted);

@@ -5,6 +5,7 @@ import type { CommandContext } from "../../cli/world.ts";
 import { noteOutcome } from "../../schedules/named-run.ts";
 import { collectJobs } from "../select/job-pages.ts";
 import { type JobSelector, jobsOf, selectJobs } from "../select/select-jobs.ts";
+import type { SelectionArgs } from "../select/selection.ts";
 
 type RunFinder = JobSelector & Pick<Client, "getJob">;
 
@@ -13,7 +14,10 @@ const CANDIDATES_MAX = 1_000;
 const NAMES_MAX = 5;
 
 /** The job that the command line specifies. A failed element stands for its array. */
-export async function debugTarget(client: RunFinder, context: CommandContext): Promise<Job> {
+export async function debugTarget(
+  client: RunFinder,
+  context: CommandContext<SelectionArgs>,
+): Promise<Job> {
   const job = await wholeJob(client, await targetId(client, context));
   if (job.elements === undefined) return job;
   const failed = await newestJobs(client, { array: job.id, states: ["failed"] });
@@ -21,7 +25,10 @@ export async function debugTarget(client: RunFinder, context: CommandContext): P
   return element === undefined ? job : wholeJob(client, element.id);
 }
 
-async function targetId(client: RunFinder, context: CommandContext): Promise<string> {
+async function targetId(
+  client: RunFinder,
+  context: CommandContext<SelectionArgs>,
+): Promise<string> {
   const wanted = { states: [], selects: { latestRuns: true }, limit: CANDIDATES_MAX };
   const selections = await selectJobs(client, context, wanted);
   const { run, isListed } = selections[0] ?? {};

@@ -1,7 +1,8 @@
 import type { Client, Job } from "../../../engine/client/client.ts";
 import { cleanLine, clip } from "../../../engine/lib/text/clean-text.ts";
 import { quoteWord } from "../../../engine/model/job-fields/item-values.ts";
-import { command, switchFlag } from "../../cli/command.ts";
+import { type Args, flagNames, switchFlag } from "../../cli/args.ts";
+import { command } from "../../cli/command.ts";
 import { orFail } from "../../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../../cli/report-error.ts";
 import type { CommandContext } from "../../cli/world.ts";
@@ -10,12 +11,21 @@ import { DATE_ARGS } from "../../schedules/named-run.ts";
 import { runExecSession, SHELL, TERMINAL_ARGS } from "../exec-session.ts";
 import { newId } from "../new-id.ts";
 import { reportEnd } from "../notes/report-end.ts";
-import { SELECT_ARGS, SELECT_REPEAT } from "../select/selection.ts";
+import { SELECT_ARGS } from "../select/selection.ts";
 import { DebugSession } from "./debug-session.ts";
 import { debugTarget } from "./debug-target.ts";
 
 const COMMAND_LENGTH_MAX = 200;
 const { all: _, ...FILTER_ARGS } = SELECT_ARGS;
+
+const FLAGS = {
+  secrets: switchFlag("Provide the job's secrets"),
+  ...TERMINAL_ARGS,
+  ...FILTER_ARGS,
+  ...DATE_ARGS,
+};
+
+type DebugArgs = Args<typeof FLAGS>;
 
 export const debug = command({
   name: "debug",
@@ -27,21 +37,15 @@ export const debug = command({
     "nl debug etl --date yesterday",
     "nl debug --secrets 01j9xk5a/3 -- sh -x ./load.sh",
   ],
-  args: {
-    secrets: switchFlag("Provide the job's secrets"),
-    ...TERMINAL_ARGS,
-    ...FILTER_ARGS,
-    ...DATE_ARGS,
-  },
-  repeat: SELECT_REPEAT,
-  positionals: { name: "ID", min: 1, max: 1, orFlags: Object.keys(FILTER_ARGS) },
+  args: FLAGS,
+  positionals: { name: "ID", min: 1, max: 1, orFlags: flagNames(FILTER_ARGS) },
   takesCommand: true,
   run: usingClient(async (client, context) => {
-    const { invocation, world } = context;
+    const { args, world } = context;
     const original = await debugTarget(client, context);
     // Catch interrupts from here on: the job may exist before the response arrives.
     const { interrupted } = world;
-    const withSecrets = invocation.isSet("secrets");
+    const withSecrets = args.secrets === true;
     const request = { jobId: original.id, newJobId: newId(), withSecrets };
     const { jobId, command: words } = orFail(await client.debugJob(request));
     await using session = new DebugSession(client, jobId);
@@ -56,14 +60,14 @@ export const debug = command({
 function introduction(
   { id, array, arrayIndex, spec }: Job,
   words: readonly string[],
-  { invocation }: CommandContext,
+  { args }: CommandContext<DebugArgs>,
 ): readonly string[] {
   const element = array === "" ? "" : `, element ${arrayIndex}`;
   const lines = [`debugging ${spec?.name || "job"} (${id}${element})`];
-  if (invocation.command.length === 0) {
+  if (args.jobCommand.length === 0) {
     lines.push(`its command was: ${clip(shellLine(words), COMMAND_LENGTH_MAX)}`);
   }
-  if (spec?.secrets.length && !invocation.isSet("secrets")) {
+  if (spec?.secrets.length && !args.secrets) {
     lines.push("its secrets are left out; to provide them, use --secrets");
   }
   return lines.map(cleanLine);
@@ -79,20 +83,20 @@ function shellLine(words: readonly string[]): string {
 async function runInJob(
   client: Client,
   { jobId, original }: { readonly jobId: string; readonly original: Job },
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<DebugArgs>,
 ): Promise<number> {
   const before = imageDigest(original);
   const now = before && imageDigest(orFail(await client.getJob(jobId)).job);
   if (now !== undefined && now !== before) {
     world.err("nl: the image has changed since the job ran\n");
   }
-  const isShell = invocation.command.length === 0;
+  const isShell = args.jobCommand.length === 0;
   return orFail(
     await runExecSession(client, world, {
       jobId,
-      command: isShell ? SHELL : invocation.command,
-      reads: isShell || invocation.isSet("interactive"),
-      wantsTerminal: invocation.isSet("tty"),
+      command: isShell ? SHELL : args.jobCommand,
+      reads: isShell || args.interactive === true,
+      wantsTerminal: args.tty === true,
       storedInput: Buffer.from(original.spec?.stdin ?? "", "base64"),
     }),
   );

@@ -1,4 +1,3 @@
-import type { ArgsDef } from "citty";
 import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
 import { inWaves, withJobs } from "../../../engine/client/in-waves.ts";
 import type { Result } from "../../../engine/lib/result.ts";
@@ -6,10 +5,10 @@ import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import type { ErrorCode, NlError } from "../../../engine/model/error-code.ts";
 import type { OperationName } from "../../../engine/model/operations.ts";
 import { counted } from "../../../engine/ui/view/format.ts";
+import type { Args, Flags, NoFlags } from "../../cli/args.ts";
 import { command, type NlCommand } from "../../cli/command.ts";
 import { promptYesNo } from "../../cli/input/prompt-yes-no.ts";
 import { interruptible } from "../../cli/input/wait-timeout.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { EXIT_FAILED } from "../../cli/report-error.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { CommandContext, World } from "../../cli/world.ts";
@@ -19,28 +18,29 @@ import { callEach, listLine } from "./call-each.ts";
 import { isCurrent } from "./current-jobs.ts";
 import { collectJobs } from "./job-pages.ts";
 import { jobsOf, type Selection, selectJobs } from "./select-jobs.ts";
-import { SELECT_ARGS, SELECT_REPEAT, type Selected, SOME_JOBS } from "./selection.ts";
+import { SELECT_ARGS, type Selected, type SelectionArgs, SOME_JOBS } from "./selection.ts";
 import { unknownFilterWarnings } from "./unknown-filters.ts";
+
+type ChangeArgs<D> = Args<NoInfer<D>> & SelectionArgs;
 
 type Note = (job: Job) => string | null;
 
-type ChangeOptions<T> = {
+type ChangeOptions<T, D> = {
   /** Also the verb of the prompt: "cancel 312 jobs?" */
   readonly name: string;
   readonly summary: string;
   readonly operation: OperationName;
   readonly examples: readonly string[];
-  readonly args?: ArgsDef;
-  readonly repeat?: readonly string[];
+  readonly args?: D;
   readonly foreign?: Readonly<Record<string, string>>;
   /** The states that the command applies to; the default filter when --state is not given. */
   readonly states: readonly string[];
   /** An additional server-side filter for selections. `--node` selects elements only if it says so. */
-  readonly selects?: (invocation: Invocation) => JobSelection;
+  readonly selects?: (args: ChangeArgs<D>) => JobSelection;
   /** A filter omits the jobs that a rerun has replaced. */
   readonly omitsReplaced?: boolean;
   /** Flags of `args` that count as a selection on their own. */
-  readonly selecting?: readonly string[];
+  readonly selecting?: readonly NoInfer<keyof D & string>[];
   /** An additional client-side filter for selections. */
   readonly takes?: (job: Job) => boolean;
   /** Like `takes`, for a decision that depends on the other jobs. */
@@ -58,7 +58,7 @@ type ChangeOptions<T> = {
   readonly call: (
     client: Client,
     id: string,
-    context: CommandContext,
+    context: CommandContext<ChangeArgs<D>>,
   ) => Promise<Result<T, NlError>>;
   /** A remark on a job that is about to be changed, for standard error. */
   readonly note?: Note;
@@ -67,44 +67,45 @@ type ChangeOptions<T> = {
   readonly word: (answer: T) => string;
 };
 
-type Change<T> = Omit<ChangeOptions<T>, "summary" | "operation" | "examples"> & {
+type Change<T, D> = Omit<ChangeOptions<T, D>, "summary" | "operation" | "examples"> & {
   /** What the command line selects, if the command has read that already. */
   readonly selections?: readonly Selection[];
 };
 
-type Run = (client: Client, context: CommandContext) => Promise<number>;
+type Run<D> = (client: Client, context: CommandContext<ChangeArgs<D>>) => Promise<number>;
 
 /** Defines a command that changes each job of a set: ids, names, `-`, or a selection. */
-export const changeCommand = <T>(options: ChangeOptions<T>): NlCommand =>
+export const changeCommand = <T, D extends Flags = NoFlags>(
+  options: ChangeOptions<T, D>,
+): NlCommand =>
   selectingCommand(options, (client, context) => changeJobs(client, context, options));
 
 /** Like `changeCommand`, for a command that has work to do before or after `changeJobs`. */
-export function selectingCommand<T>(
-  options: Omit<ChangeOptions<T>, "call" | "word">,
-  run: Run,
+export function selectingCommand<T, D extends Flags = NoFlags>(
+  options: Omit<ChangeOptions<T, D>, "call" | "word">,
+  run: Run<D>,
 ): NlCommand {
-  const { name, summary, examples, args = {}, repeat = [], selecting = [] } = options;
+  const { name, summary, examples, args, selecting = [] } = options;
   const { positionals } = SOME_JOBS;
-  return command({
+  return command<D & typeof SELECT_ARGS>({
     name,
     summary,
     operation: options.operation,
     examples,
     positionals: { ...positionals, orFlags: [...positionals.orFlags, ...selecting] },
-    args: { ...args, ...SELECT_ARGS, ...args },
-    repeat: [...repeat, ...SELECT_REPEAT],
+    args: { ...args, ...SELECT_ARGS, ...args } as D & typeof SELECT_ARGS,
     foreign: options.foreign ?? {},
     run: usingClient((client, context) => interruptible(run(client, context), context.world)),
   });
 }
 
-export async function changeJobs<T>(
+export async function changeJobs<T, D = NoFlags>(
   client: Client,
-  context: CommandContext,
-  options: Change<T>,
+  context: CommandContext<ChangeArgs<D>>,
+  options: Change<T, D>,
 ): Promise<number> {
-  const { invocation, world } = context;
-  const format = outputFormat(invocation);
+  const { args, world } = context;
+  const format = outputFormat(args);
   const { takes = () => true } = options;
   const selections = options.selections ?? (await selectForChange(client, context, options));
   const current = (await jobsOf(selections)).filter(isCurrent);
@@ -114,7 +115,7 @@ export async function changeJobs<T>(
   );
   const selected = options.narrow?.(matching) ?? matching;
   if (isFiltered && matching.length === 0)
-    world.err(`no jobs match the selection\n${await unknownFilterWarnings(client, invocation)}`);
+    world.err(`no jobs match the selection\n${await unknownFilterWarnings(client, args)}`);
   const needsConfirmation = isFiltered && options.isFinal && selected.length > 0;
   if (needsConfirmation && !(await confirm(options.name, selected.length, context))) {
     return EXIT_FAILED;
@@ -165,26 +166,26 @@ async function printNotes(
 }
 
 /** What the command line selects for a change. */
-export function selectForChange(
+export function selectForChange<D = NoFlags>(
   client: Client,
-  context: CommandContext,
+  context: CommandContext<ChangeArgs<D>>,
   {
     states,
     selects,
     omitsReplaced = false,
-  }: Pick<Change<unknown>, "states" | "selects" | "omitsReplaced">,
+  }: Pick<Change<unknown, D>, "args" | "states" | "selects" | "omitsReplaced">,
 ): Promise<readonly Selection[]> {
   return selectJobs(client, context, {
     states,
-    selects: { withElements: false, ...selects?.(context.invocation) },
+    selects: { withElements: false, ...selects?.(context.args) },
     marksReplaced: omitsReplaced,
   });
 }
 
 /** Asks for confirmation with the job count, which the user of a selection does not know. */
 async function confirm(verb: string, count: number, context: CommandContext): Promise<boolean> {
-  const { invocation, world } = context;
-  if (invocation.isSet("yes")) return true;
+  const { args, world } = context;
+  if (args.yes) return true;
   const jobs = counted(count, "job");
   if (!world.inIsTerminal) {
     throw new UsageError(

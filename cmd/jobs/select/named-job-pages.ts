@@ -5,21 +5,22 @@ import type { CommandContext } from "../../cli/world.ts";
 import { outputFormat } from "../../print/print.ts";
 import type { JobPage } from "./job-pages.ts";
 import { jobsOf, type Selection } from "./select-jobs.ts";
+import type { SelectionArgs } from "./selection.ts";
 
 const AT_ONCE = 128;
 
 /** Reports the given ids that match no job. */
 export class Missing {
   readonly #codes = new Set<number>();
-  readonly #context: CommandContext;
+  readonly #context: CommandContext<SelectionArgs>;
 
-  constructor(context: CommandContext) {
+  constructor(context: CommandContext<SelectionArgs>) {
     this.#context = context;
   }
 
   readonly add = (error: NlError): void => {
     this.#codes.add(ERROR_CODES[error.code].exit);
-    reportError(error, this.#context.world, outputFormat(this.#context.invocation));
+    reportError(error, this.#context.world, outputFormat(this.#context.args));
   };
 
   /** `count` is the number of jobs that were found. */

@@ -13,8 +13,14 @@ import { orFail } from "../../cli/nl-failure.ts";
 import type { CommandContext } from "../../cli/world.ts";
 import { type NamedRun, requireJobs } from "../../schedules/named-run.ts";
 import { noteOmittedElements, withNodeId } from "./node-filter.ts";
-import { hasFilter, rejectFilter, type Selected, selectionOf } from "./selection.ts";
-import { checked, checkStepName, dateOf, findTargets, runOfTarget } from "./targets.ts";
+import {
+  hasFilter,
+  rejectFilter,
+  type Selected,
+  type SelectionArgs,
+  selectionOf,
+} from "./selection.ts";
+import { checked, checkStepName, findTargets, runOfTarget } from "./targets.ts";
 
 export type JobSelector = Pick<Client, "selectJobs" | "listJobs" | "listNodes">;
 
@@ -52,14 +58,14 @@ const PAGE = 1_000;
 /** Has the server decide what a command line selects. One word takes one call. */
 export async function selectJobs(
   client: JobSelector,
-  context: CommandContext,
+  context: CommandContext<SelectionArgs>,
   wanted: Wanted,
 ): Promise<readonly Selection[]> {
-  const { invocation, world } = context;
-  const { positionals } = invocation;
+  const { args, world } = context;
+  const { positionals } = args;
   if (positionals.length === 0) return [await select(client, context, wanted, [])];
-  if (positionals.length > 1 || positionals[0] === "-") rejectFilter(invocation);
-  const words = await idArguments(invocation, world);
+  if (positionals.length > 1 || positionals[0] === "-") rejectFilter(args);
+  const words = await idArguments(args, world);
   // Standard input has no names, and only a short list is searched for the ids of flows.
   const isTyped = new Set(positionals);
   const mayBeRun = (word: string) =>
@@ -67,7 +73,8 @@ export async function selectJobs(
   const [only, other] = words;
   if (only !== undefined && other === undefined && mayBeRun(only))
     return [await select(client, context, wanted, words)];
-  const targets = await findTargets(client, words.filter(mayBeRun), invocation);
+  const options = { date: args.date, stale: wanted.selects?.stale };
+  const targets = await findTargets(client, words.filter(mayBeRun), options);
   const parts = targets.map((target) =>
     checked(target).kind === "flow" || target.kind === "schedule"
       ? select(client, context, wanted, [target.word])
@@ -105,17 +112,17 @@ const unlisted = (jobs: readonly Selected[], ageMillis = 0): Selection => ({
 
 async function select(
   client: JobSelector,
-  context: CommandContext,
+  context: CommandContext<SelectionArgs>,
   { states, selects, limit = Number.POSITIVE_INFINITY, ...options }: Wanted,
   words: readonly string[],
 ): Promise<Selection> {
-  const { invocation, world } = context;
-  const filter = await withNodeId(client, { ...selectionOf(invocation, world, []), ...selects });
+  const { args, world } = context;
+  const filter = await withNodeId(client, { ...selectionOf(args, world, []), ...selects });
   const first = orFail(
     await client.selectJobs({
       ...options,
       words: [...words],
-      date: dateOf(invocation),
+      date: args.date,
       defaultStates: [...states],
       filter: { ...filter, limit: Math.min(PAGE, limit) },
     }),
@@ -123,12 +130,12 @@ async function select(
   const [target] = first.targets;
   const run = target === undefined ? null : runOfTarget(checked(target), context);
   if (target !== undefined && run === null) {
-    rejectFilter(invocation);
+    rejectFilter(args);
     return unlisted([jobOfWord(target)], first.ageMillis);
   }
-  if (first.jobs.length === 0) await checkStepName(client, run, invocation);
+  if (first.jobs.length === 0) await checkStepName(client, run, args);
   const applied = first.filter ?? {};
-  const isWhole = run !== null && !hasFilter(invocation);
+  const isWhole = run !== null && !hasFilter(args);
   const isOneJob = run?.hasFlow === false;
   if (!isOneJob) await noteOmittedElements(client, applied, world);
   const isListed = !(isOneJob && isWhole);

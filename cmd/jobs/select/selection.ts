@@ -1,9 +1,14 @@
-import type { ArgsDef } from "citty";
 import type { Job, JobSelection } from "../../../engine/client/client.ts";
 import { JOB_STATES } from "../../../engine/model/jobs/run-facts.ts";
-import { switchFlag, valueFlag } from "../../cli/command.ts";
+import {
+  type Args,
+  flagNames,
+  givenFlag,
+  listFlag,
+  switchFlag,
+  valueFlag,
+} from "../../cli/args.ts";
 import { periodFlags, timeArg } from "../../cli/input/time-flags.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { DATE_ARGS } from "../../schedules/named-run.ts";
@@ -11,17 +16,17 @@ import { DATE_ARGS } from "../../schedules/named-run.ts";
 /** The flags that select jobs, shared by every command that takes a set of jobs. */
 export const SELECT_ARGS = {
   all: switchFlag("Select all jobs that the command applies to"),
-  state: valueFlag("STATE", "Filter by state; may be repeated", "s"),
+  state: listFlag("STATE", "Filter by state; may be repeated", "s"),
   node: valueFlag("NODE", "Filter by node"),
   name: valueFlag("NAME", "Filter by name; * matches any text"),
   owner: valueFlag("USER", "Filter by the user that submitted the job"),
-  label: valueFlag("KEY=VALUE", "Filter by label; may be repeated", "l"),
+  label: listFlag("KEY=VALUE", "Filter by label; may be repeated", "l"),
   since: timeArg("Select jobs submitted since this time"),
   until: timeArg("Select jobs submitted before this time"),
   command: valueFlag("TEXT", "Filter by text in the command line"),
   flow: valueFlag("FLOW", "Select the jobs of this flow"),
   array: valueFlag("ID", "Select the elements of this array"),
-} as const satisfies ArgsDef;
+};
 
 /** For commands that read one job. */
 export const STEP_ARGS = {
@@ -30,19 +35,19 @@ export const STEP_ARGS = {
     "Use the latest run of the named step in this flow, or else of all its steps",
   ),
   ...DATE_ARGS,
-} as const satisfies ArgsDef;
+};
 
-export const SELECT_REPEAT: readonly string[] = ["state", "label"];
+/** The words, the filter and the date with which a command line selects jobs. */
+export type SelectionArgs = Args<typeof SELECT_ARGS & typeof DATE_ARGS>;
 
 /** Options of a command that takes a set of jobs: ids, names, `-`, or a selection. */
 export const SOME_JOBS = {
   args: SELECT_ARGS,
-  repeat: SELECT_REPEAT,
   positionals: {
     name: "ID",
     min: 1,
     max: Number.POSITIVE_INFINITY,
-    orFlags: Object.keys(SELECT_ARGS),
+    orFlags: flagNames(SELECT_ARGS),
   },
 } as const;
 
@@ -67,58 +72,58 @@ export type Selected = {
 };
 
 /** Whether exactly one job is specified, so that the result is not a list. */
-export const isOneWord = ({ positionals }: Invocation): boolean =>
+export const isOneWord = ({ positionals }: Args): boolean =>
   positionals.length === 1 && positionals[0] !== "-";
 
 /** Whether flags select the jobs, and no word does. */
-export const isSelection = ({ positionals }: Invocation): boolean => positionals.length === 0;
+export const isSelection = ({ positionals }: Args): boolean => positionals.length === 0;
 
 /** Whether a word or a date names what the command acts on. */
-export const isNamed = (invocation: Invocation): boolean =>
-  !isSelection(invocation) || invocation.isGiven("date");
+export const isNamed = (args: SelectionArgs): boolean =>
+  !isSelection(args) || args.date !== undefined;
 
 /** Whether flags select among the jobs of a run. */
-export const hasFilter = (invocation: Invocation): boolean =>
-  Object.keys(SELECT_ARGS).some((flag) => flag !== "flow" && invocation.isGiven(flag));
+export const hasFilter = (args: SelectionArgs): boolean =>
+  flagNames(SELECT_ARGS).some((flag) => flag !== "flow" && args[flag] !== undefined);
 
 /** For a command line that names a step of `--flow`: whether it reads that job, and no list. */
-export const readsOneStep = (invocation: Invocation): boolean =>
-  invocation.isGiven("flow") && !hasFilter(invocation.without("state"));
+export const readsOneStep = (args: SelectionArgs): boolean =>
+  args.flow !== undefined && !hasFilter({ ...args, state: undefined });
 
 /** For words that are not one run, among whose jobs a filter could select. */
-export function rejectFilter(invocation: Invocation): void {
-  const flag = Object.keys(SELECT_ARGS).find((name) => invocation.isGiven(name));
+export function rejectFilter(args: SelectionArgs): void {
+  const flag = givenFlag(args, flagNames(SELECT_ARGS));
   if (flag === undefined) return;
   throw new UsageError(`ids cannot be combined with --${flag}`, "use either ids or filter flags");
 }
 
 /** Converts the flags to the filter of a list request. */
 export function selectionOf(
-  invocation: Invocation,
+  args: SelectionArgs,
   world: World,
   states: readonly string[],
 ): JobSelection {
-  const wanted = invocation.list("state").flatMap((text) => text.split(","));
+  const wanted = (args.state ?? []).flatMap((text) => text.split(","));
   for (const state of wanted) {
     if (JOB_STATES.some((known) => known === state)) continue;
     throw new UsageError(`unknown state "${state}"`, `one of: ${JOB_STATES.join(", ")}`);
   }
-  const labels = [...invocation.list("label")];
+  const labels = [...(args.label ?? [])];
   const nameless = labels.find((label) => label.startsWith("="));
   if (nameless !== undefined) throw new UsageError(`"${nameless}" is not KEY=VALUE`);
-  const owner = invocation.text("owner");
+  const { owner, node = "", name = "", command = "", flow = "", array = "" } = args;
   if (owner === "") throw new UsageError("--owner is empty", "give the name of a user");
-  const { since, until } = periodFlags(invocation, world);
+  const { since, until } = periodFlags(args, world);
   return {
     states: wanted.length > 0 ? wanted : [...states],
-    nodeId: invocation.text("node") ?? "",
-    name: invocation.text("name") ?? "",
-    ...(owner !== null && { owner }),
+    nodeId: node,
+    name,
+    ...(owner !== undefined && { owner }),
     labels,
     submittedSince: since,
     submittedBefore: until,
-    command: invocation.text("command") ?? "",
-    flow: invocation.text("flow") ?? "",
-    array: invocation.text("array") ?? "",
+    command,
+    flow,
+    array,
   };
 }

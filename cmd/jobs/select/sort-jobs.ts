@@ -1,7 +1,7 @@
 import type { Job } from "../../../engine/client/client.ts";
 import { jobDisplayName } from "../../../engine/ui/view/job-rows.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
+import type { PsArgs } from "../ps.ts";
 
 type Order = (one: Job, other: Job) => number;
 
@@ -23,9 +23,9 @@ const ORDERS: Readonly<Record<string, (now: number) => Order>> = {
 };
 
 /** The order that `--sort` specifies; null keeps the cluster's order, newest first. */
-export function readSortOrder(invocation: Invocation, now: number): Order | null {
-  const text = invocation.text("sort");
-  if (text === null) return null;
+export function readSortOrder(args: PsArgs, now: number): Order | null {
+  const text = args.sort;
+  if (text === undefined) return null;
   const isTurned = text.startsWith("-");
   const key = isTurned ? text.slice(1) : text;
   const order = Object.hasOwn(ORDERS, key) ? ORDERS[key]?.(now) : undefined;

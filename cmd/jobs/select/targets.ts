@@ -7,13 +7,14 @@ import { WORDS_MAX } from "../../../engine/model/jobs/id-words.ts";
 import { OTHER_RUN_TEXT } from "../../../engine/model/notes/run-changes.ts";
 import { newerFilesText } from "../../../engine/schedules/model/run-remarks.ts";
 import { runDate } from "../../../engine/ui/view/runs/run-text.ts";
-import type { Invocation } from "../../cli/invocation.ts";
+import { firstArgument } from "../../cli/args.ts";
 import { NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { CommandContext } from "../../cli/world.ts";
+import type { CpArgs } from "../../output/cp.ts";
 import { type NamedRun, runName } from "../../schedules/named-run.ts";
 import { isArray } from "./current-jobs.ts";
-import { selectionOf } from "./selection.ts";
+import { type SelectionArgs, selectionOf } from "./selection.ts";
 
 export type TargetFinder = Pick<Client, "selectJobs">;
 
@@ -27,17 +28,16 @@ type WantedJob = {
   readonly stepForm: string;
 };
 
-export const dateOf = (invocation: Invocation): string | undefined =>
-  invocation.text("date") ?? undefined;
-
 /** What each word means. Only a single word comes with its job or run. */
 export async function findTargets(
   client: TargetFinder,
   words: readonly string[],
-  invocation?: Invocation,
+  {
+    date,
+    stale = false,
+  }: { readonly date?: string | undefined; readonly stale?: boolean | undefined } = {},
 ): Promise<readonly Target[]> {
-  const date = invocation && dateOf(invocation);
-  const filter = { stale: invocation?.isSet("stale") ?? false, limit: 1 };
+  const filter = { stale, limit: 1 };
   const targets: Target[] = [];
   for (let at = 0; at < words.length; at += WORDS_MAX) {
     const selector = { words: words.slice(at, at + WORDS_MAX), date, filter };
@@ -63,14 +63,14 @@ export function checked(target: Target): Target {
 /** Null for a job. Prints what the user may not expect of the choice. */
 export function runOfTarget(
   { run, kind, isByName }: Target,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<SelectionArgs>,
 ): NamedRun | null {
   if (run?.flow === undefined) return null;
   const { flow, lastAt } = run;
   const using = `nl: using ${runName(flow)}`;
   if (run.mayBeAmbiguous) world.err(`${using}; ${OTHER_RUN_TEXT}\n`);
   if (run.newerFilesDate) world.err(`note: ${newerFilesText(run.newerFilesDate)}\n`);
-  if (kind === "schedule" && !invocation.isGiven("date") && lastAt !== flow.scheduledAt) {
+  if (kind === "schedule" && args.date === undefined && lastAt !== flow.scheduledAt) {
     const later = runDate(lastAt, flow.timezone);
     world.err(`${using}; that for ${later} has no jobs, or had nothing to do\n`);
   }
@@ -78,11 +78,14 @@ export function runOfTarget(
 }
 
 /** For the commands of `nl flow`. */
-export async function findRun(client: TargetFinder, context: CommandContext): Promise<NamedRun> {
-  const { invocation } = context;
-  const word = invocation.first();
+export async function findRun(
+  client: TargetFinder,
+  context: CommandContext<SelectionArgs>,
+): Promise<NamedRun> {
+  const { args } = context;
+  const word = firstArgument(args);
   if (word === "") throw new UsageError("the id or name is empty", "list flows with nl flow ls");
-  const target = await findTarget(client, { filter: { flow: word }, date: dateOf(invocation) });
+  const target = await findTarget(client, { filter: { flow: word }, date: args.date });
   const run = runOfTarget(checked(target), context);
   assert(run !== null, "a flow's word is a run or an error");
   return run;
@@ -106,10 +109,10 @@ export async function findJob(
 export async function findJobToRead(
   client: TargetFinder,
   { word, step, reads, stepForm }: WantedJob,
-  context: CommandContext,
+  context: CommandContext<SelectionArgs & Pick<CpArgs, "attempt">>,
 ): Promise<{ readonly job: Job; readonly latestRuns: boolean }> {
-  const { invocation } = context;
-  const target = await findTarget(client, oneJobSelector({ word, step, reads }, invocation));
+  const { args } = context;
+  const target = await findTarget(client, oneJobSelector({ word, step, reads }, args));
   const run = runOfTarget(target, context);
   const words = `${target.word}${run?.date ? ` --date ${run.date}` : ""}`;
   const { failure, job, incomplete } = withStepHint(
@@ -120,14 +123,13 @@ export async function findJobToRead(
   if (run === null && word !== null && step !== null)
     throw new UsageError("an id cannot be combined with --name", "use one of them");
   assert(job !== undefined, "a target without an error has its job");
-  if (invocation.isGiven("state")) requireState(job, context);
-  else if (incomplete && !invocation.isGiven("attempt"))
-    throw new NlFailure(fromFailure(incomplete));
+  if (args.state !== undefined) requireState(job, context);
+  else if (incomplete && args.attempt === undefined) throw new NlFailure(fromFailure(incomplete));
   return { job, latestRuns: target.isByName || run !== null };
 }
 
-function requireState(job: Job, { invocation, world }: CommandContext): void {
-  const { states = [] } = selectionOf(invocation, world, []);
+function requireState(job: Job, { args, world }: CommandContext<SelectionArgs>): void {
+  const { states = [] } = selectionOf(args, world, []);
   const step = cleanLine(job.spec?.name ?? "");
   if (isArray(job)) {
     const hint = `to select its elements by their state, use --name ${step} instead`;
@@ -141,10 +143,11 @@ function requireState(job: Job, { invocation, world }: CommandContext): void {
 /** With `--flow`, the word is a step. Without a word, `--name` is the name of a job. */
 function oneJobSelector(
   { word, step, reads }: Omit<WantedJob, "stepForm">,
-  invocation: Invocation,
+  args: SelectionArgs,
 ): Selector {
-  const [flow, date] = [invocation.text("flow"), dateOf(invocation)];
-  if (flow !== null) return { filter: { flow }, date, oneJob: { step: word ?? step ?? "", reads } };
+  const { flow, date } = args;
+  if (flow !== undefined)
+    return { filter: { flow }, date, oneJob: { step: word ?? step ?? "", reads } };
   const oneJob = { step: step ?? "", reads };
   return word === null
     ? { filter: { name: oneJob.step }, date, oneJob }
@@ -161,9 +164,9 @@ const withStepHint = (target: Target, hint: string): Target =>
 export async function checkStepName(
   client: TargetFinder,
   run: NamedRun | null,
-  invocation: Invocation,
+  args: SelectionArgs,
 ): Promise<void> {
-  const step = invocation.text("name") ?? "";
+  const step = args.name ?? "";
   if (run === null || step === "" || step.includes("*")) return;
   if (!run.hasFlow) {
     const names = run.steps.flatMap(({ name, job }) => [name, job?.spec?.name]);

@@ -1,16 +1,13 @@
 import type { Client } from "../../../engine/client/client.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { unknownUserWarnings, unknownWarning } from "../../cli/name-notes.ts";
+import type { SelectionArgs } from "./selection.ts";
 
 /** The nearest name is searched among this many of the newest jobs. */
 const JOBS_MAX = 200;
 
 /** Distinguishes a selection that has nothing to change from one with a mistyped name. */
-export async function unknownFilterWarnings(
-  client: Client,
-  invocation: Invocation,
-): Promise<string> {
-  const [name, owner] = [invocation.text("name"), invocation.text("owner")];
+export async function unknownFilterWarnings(client: Client, args: SelectionArgs): Promise<string> {
+  const [name, owner] = [args.name ?? null, args.owner ?? null];
   const ofOwner = await unknownUserWarnings(client, owner ? [owner.replace(/^user\//, "")] : []);
   return (name ? await unknownJobWarning(client, name) : "") + ofOwner;
 }

@@ -18,15 +18,16 @@ import {
 import { HOST_LABEL } from "../../../engine/model/jobs/constraints.ts";
 import { hasSeveralMachines } from "../../../engine/model/jobs/machine-list.ts";
 import { TO_NONE, withoutNone } from "../../../engine/model/notifications/receiver.ts";
+import { integerValue } from "../../cli/args.ts";
 import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
 import { inputText } from "../../cli/input/input-text.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { parseArrayIndexes } from "./array-indexes.ts";
 import { hereFlag, type Inherited } from "./here.ts";
+import type { SpecArgs } from "./spec-flags.ts";
 import { oneOf, orReject, pairs, rejection, type SpecChange } from "./spec-values.ts";
 
 export type Caller = Pick<World, "env" | "err">;
@@ -36,30 +37,30 @@ export type Caller = Pick<World, "env" | "err">;
  * not among them: it needs the cluster, so `cmd/uploads` handles it.
  */
 export const customFlags = (
-  invocation: Invocation,
+  args: SpecArgs,
   world: Caller,
   inherited: Inherited,
 ): readonly SpecChange[] => [
-  envFlags(invocation, world),
-  hereFlag(invocation, world, inherited),
-  machineFlag(invocation),
-  sandboxFlags(invocation),
-  relationFlags(invocation),
-  notifyFlag(invocation),
+  envFlags(args, world),
+  hereFlag(args, world, inherited),
+  machineFlag(args),
+  sandboxFlags(args),
+  relationFlags(args),
+  notifyFlag(args),
 ];
 
-function envFlags(invocation: Invocation, world: Caller): SpecChange {
-  const accept = invocation.text("accept");
-  const files = invocation.list("env-file").map((file) => readEnvFile(file, world, accept));
-  const given = invocation.list("env").map((one) => withOwnValue(one, world.env));
+function envFlags(args: SpecArgs, world: Caller): SpecChange {
+  const accept = args.accept ?? null;
+  const files = (args["env-file"] ?? []).map((file) => readEnvFile(file, world, accept));
+  const given = (args.env ?? []).map((one) => withOwnValue(one, world.env));
   const variables = { ...Object.assign({}, ...files), ...pairs("--env", given) };
   return (spec) => ({ ...spec, env: { ...spec.env, ...variables } });
 }
 
 /** Only a job with `here` has the field `machine`. Any other requires the label of the host. */
-function machineFlag(invocation: Invocation): SpecChange {
-  const machine = invocation.text("machine");
-  if (machine === null) return (spec) => spec;
+function machineFlag(args: SpecArgs): SpecChange {
+  const { machine } = args;
+  if (machine === undefined) return (spec) => spec;
   if (machine === "") throw new UsageError("--machine needs a host name", "see nl node ls");
   return (spec) => {
     if (spec.here !== "") return { ...spec, machine };
@@ -72,16 +73,16 @@ function machineFlag(invocation: Invocation): SpecChange {
   };
 }
 
-function sandboxFlags(invocation: Invocation): SpecChange {
-  const volumes = invocation.list("volume").map((one) => orReject(parseVolume(fromHere(one))));
-  const secrets = invocation.list("secret").map((one) => orReject(parseSecret(one)));
-  const files = invocation.list("copy").map(readCopied);
-  const stdin = invocation.text("stdin");
-  const input = stdin === null ? null : readSmall(stdin).toString("base64");
-  const entrypoint = invocation.text("entrypoint");
+function sandboxFlags(args: SpecArgs): SpecChange {
+  const volumes = (args.volume ?? []).map((one) => orReject(parseVolume(fromHere(one))));
+  const secrets = (args.secret ?? []).map((one) => orReject(parseSecret(one)));
+  const files = (args.copy ?? []).map(readCopied);
+  const { stdin } = args;
+  const input = stdin === undefined ? null : readSmall(stdin).toString("base64");
+  const { entrypoint } = args;
   return (spec) => ({
     ...spec,
-    entrypoint: entrypoint === null ? spec.entrypoint : [entrypoint],
+    entrypoint: entrypoint === undefined ? spec.entrypoint : [entrypoint],
     volumes: [...spec.volumes, ...volumes],
     secrets: [...spec.secrets, ...secrets],
     stdin: input ?? spec.stdin,
@@ -89,16 +90,18 @@ function sandboxFlags(invocation: Invocation): SpecChange {
   });
 }
 
-function relationFlags(invocation: Invocation): SpecChange {
-  const after = invocation.list("after").map(parseDependency);
-  const withArray = arrayFlag(invocation);
-  const maxParallel = invocation.integer("max-parallel", 0, ARRAY_COUNT_MAX);
-  const maxFailures = invocation.integer("max-failures", 1, ARRAY_COUNT_MAX);
+function relationFlags(args: SpecArgs): SpecChange {
+  const after = (args.after ?? []).map(parseDependency);
+  const withArray = arrayFlag(args);
+  const maxParallel =
+    integerValue("max-parallel", args["max-parallel"], { min: 0, max: ARRAY_COUNT_MAX }) ?? null;
+  const maxFailures =
+    integerValue("max-failures", args["max-failures"], { min: 1, max: ARRAY_COUNT_MAX }) ?? null;
   const limits = {
     ...(maxParallel !== null && { maxParallel }),
     ...(maxFailures !== null && { maxFailures }),
   };
-  const key = invocation.text("concurrency");
+  const key = args.concurrency ?? null;
   return (spec) => {
     const array = withArray(spec.array);
     if (array === null && (maxParallel ?? maxFailures) !== null) {
@@ -115,10 +118,10 @@ function relationFlags(invocation: Invocation): SpecChange {
 }
 
 /** Receivers add to those of a file. `none` replaces them, and they replace `none`. */
-function notifyFlag(invocation: Invocation): SpecChange {
-  const added = orReject(parseNotify([...new Set(invocation.list("notify"))]));
-  const when = oneOf("notify-when", invocation.text("notify-when") ?? "failure", WHENS);
-  if (invocation.isGiven("notify-when") && withoutNone(added).length === 0) {
+function notifyFlag(args: SpecArgs): SpecChange {
+  const added = orReject(parseNotify([...new Set(args.notify ?? [])]));
+  const when = oneOf("notify-when", args["notify-when"] ?? "failure", WHENS);
+  if (args["notify-when"] !== undefined && withoutNone(added).length === 0) {
     throw new UsageError("--notify-when needs a receiver", "add --notify mailto:ADDRESS, or a URL");
   }
   if (added.length === 0) return (spec) => spec;
@@ -141,13 +144,13 @@ function unreported(added: Notify, own: readonly Notify[]): readonly Notify[] {
 }
 
 /** `--array` takes a count, or indexes in Slurm's syntax, which replace the items of a file. */
-function arrayFlag(invocation: Invocation): (array: JobSpec["array"]) => JobSpec["array"] {
-  const text = invocation.text("array");
-  if (invocation.isSet("all-nodes")) {
-    if (text !== null) throw new UsageError("--all-nodes cannot be used with --array");
+function arrayFlag(args: SpecArgs): (array: JobSpec["array"]) => JobSpec["array"] {
+  const text = args.array;
+  if (args["all-nodes"]) {
+    if (text !== undefined) throw new UsageError("--all-nodes cannot be used with --array");
     return (array) => ({ count: 0, maxParallel: 0, items: [], only: [], ...array, allNodes: true });
   }
-  if (text === null) return (array) => array;
+  if (text === undefined) return (array) => array;
   const indexes = /^\d+$/.test(text) ? null : parseArrayIndexes(text);
   if (indexes !== null) {
     const { items, maxParallel } = indexes;
@@ -160,7 +163,7 @@ function arrayFlag(invocation: Invocation): (array: JobSpec["array"]) => JobSpec
       maxParallel: maxParallel ?? array?.maxParallel ?? 0,
     });
   }
-  const count = invocation.integer("array", 1, ARRAY_COUNT_MAX) ?? 1;
+  const count = integerValue("array", args.array, { min: 1, max: ARRAY_COUNT_MAX }) ?? 1;
   return (array) => {
     const listed = array?.itemsHash === undefined ? (array?.items.length ?? 0) : array.count;
     if (listed === 0 || listed === count) {

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { parseJobSpec } from "../../../engine/documents/jobs/parse-job-spec.ts";
 import { plainSpec } from "../../../engine/documents/jobs/plain-spec.ts";
-import { Invocation } from "../../cli/invocation.ts";
+import type { Args } from "../../cli/args.ts";
 import { hereFlag, withHere } from "./here.ts";
 import { specFlags } from "./spec-flags.ts";
 
@@ -11,8 +11,11 @@ beforeEach(() => {
 });
 afterEach(() => void process.umask(original));
 
-const given = (flags: Readonly<Record<string, boolean | string[]>>): Invocation =>
-  new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] });
+const given = (flags: Readonly<Record<string, boolean | string[]>>): Args => ({
+  ...flags,
+  positionals: [],
+  jobCommand: [],
+});
 
 function callerWith(env: Readonly<Record<string, string>>) {
   const printed: string[] = [];
@@ -20,7 +23,7 @@ function callerWith(env: Readonly<Record<string, string>>) {
 }
 
 const located = (document: unknown, flags = {}) =>
-  withHere(document, "/srv/job.yaml", { invocation: given(flags), world: callerWith({}) });
+  withHere(document, "/srv/job.yaml", { args: given(flags), world: callerWith({}) });
 
 const JOB = plainSpec(["true"]);
 
@@ -71,7 +74,7 @@ test.each([{ umask: "77" }, { umask: "088" }, { umask: "u=rwx" }, { umask: 77 },
 
 test("a step lists the values that it took from the caller, and none that were written", async () => {
   const jobs = { a: { run: "true" }, b: { run: "true", umask: "002", env: { TZ: "UTC" } } };
-  const context = { invocation: given({}), world: callerWith({ PATH: "/bin", TZ: "CET" }) };
+  const context = { args: given({}), world: callerWith({ PATH: "/bin", TZ: "CET" }) };
 
   const flow = await withHere({ defaults: { here: "." }, jobs }, "/srv/flow.yaml", context);
 
@@ -89,10 +92,10 @@ test.each(["http://ann:hunter2@proxy.test", "ann:hunter2@proxy.test:3128"])(
   "--here passes proxy variables, and names --secret once for %s",
   async (ALL_PROXY) => {
     const world = callerWith({ ...PROXIES, ALL_PROXY });
-    const invocation = given({ here: true });
+    const args = given({ here: true });
 
-    const spec = specFlags(invocation, world)(JOB);
-    const job = await withHere({ run: "true" }, "/srv/job.yaml", { invocation, world });
+    const spec = specFlags(args, world)(JOB);
+    const job = await withHere({ run: "true" }, "/srv/job.yaml", { args, world });
 
     for (const one of [spec, job]) expect(one).toHaveProperty("env", PROXIES);
     expect(world.printed).toEqual([expect.stringContaining("--secret proxy:ALL_PROXY")]);
@@ -103,12 +106,12 @@ test.each(["http://ann:hunter2@proxy.test", "ann:hunter2@proxy.test:3128"])(
 test("a submission that sets a proxy itself takes none from the shell", async () => {
   const world = callerWith({ ...PROXIES, ALL_PROXY: "ann:hunter2@proxy.test" });
   const secrets = ["proxy:https_proxy"];
-  const invocation = given({ here: true, secret: secrets });
+  const args = given({ here: true, secret: secrets });
   const flow = { defaults: { here: "." }, jobs: { a: { run: "true", secrets } } };
 
-  const spec = specFlags(invocation, world)(JOB);
-  const job = await withHere({ run: "true" }, "/job.yaml", { invocation, world });
-  const steps = await withHere(flow, "/flow.yaml", { invocation: given({}), world });
+  const spec = specFlags(args, world)(JOB);
+  const job = await withHere({ run: "true" }, "/job.yaml", { args, world });
+  const steps = await withHere(flow, "/flow.yaml", { args: given({}), world });
 
   expect(JSON.stringify([spec, job, steps])).not.toMatch(/proxy\.test|NO_PROXY/);
   expect(world.printed).toEqual([]);
@@ -129,7 +132,7 @@ test("names the variables of a conda environment that the job does not get", asy
   const file = { run: "true", here: ".", env: { PROJ_DATA: "x" } };
 
   const spec = specFlags(given({ here: true, env: ["PROJ_DATA"] }), byFlag)(JOB);
-  await withHere(file, "job.yaml", { invocation: given({}), world: byFile });
+  await withHere(file, "job.yaml", { args: given({}), world: byFile });
   specFlags(given({}), sandboxed)(JOB);
 
   expect(byFlag.printed.join()).toContain("not get CFLAGS, GDAL_DATA, JAVA_HOME, which");

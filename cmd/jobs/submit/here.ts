@@ -19,10 +19,10 @@ import {
 } from "../../../engine/model/jobs/script-file.ts";
 import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
 import { typedPath } from "../../cli/input/typed-path.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
 import { type CallerContext, callerProxies, writtenVariables } from "./caller-proxies.ts";
 import { warnOfOmittedVariables } from "./omitted-variables.ts";
+import type { SpecArgs } from "./spec-flags.ts";
 import { rejection, type SpecChange } from "./spec-values.ts";
 import { wholeEnvironment } from "./whole-environment.ts";
 
@@ -32,27 +32,27 @@ type Fields = Readonly<Record<string, unknown>>;
 type Shell = { readonly variables: Fields; readonly umask: string };
 
 /** The directories of a command's jobs that have taken their machine from the caller. */
-const callersDirectories = new WeakMap<Invocation, Set<string>>();
+const callersDirectories = new WeakMap<SpecArgs, Set<string>>();
 /** How many of them were checked. The lines of `--jsonl` mostly have one directory. */
-const checkedCounts = new WeakMap<Invocation, number>();
+const checkedCounts = new WeakMap<SpecArgs, number>();
 
-export const noteCallersMachine = (invocation: Invocation, directory: string): void =>
-  void callersDirectories.getOrInsert(invocation, new Set()).add(directory);
+export const noteCallersMachine = (args: SpecArgs, directory: string): void =>
+  void callersDirectories.getOrInsert(args, new Set()).add(directory);
 
 /** Whether a job of this command has taken its variables and its machine from the caller. */
-export const hasUsedShell = (invocation: Invocation): boolean => callersDirectories.has(invocation);
+export const hasUsedShell = (args: SpecArgs): boolean => callersDirectories.has(args);
 
 /** Throws if a job that took its machine from the caller would run on another with that name. */
 export async function checkCallersMachine(
   client: Pick<Client, "listNodes" | "whoAmI">,
-  invocation: Invocation,
+  args: SpecArgs,
 ): Promise<void> {
-  if (invocation.isGiven("machine")) return;
-  const directories = [...(callersDirectories.get(invocation) ?? [])];
-  if (directories.length === (checkedCounts.get(invocation) ?? 0)) return;
+  if (args.machine !== undefined) return;
+  const directories = [...(callersDirectories.get(args) ?? [])];
+  if (directories.length === (checkedCounts.get(args) ?? 0)) return;
   const { rejectNamesake } = await import("./reject-namesake.ts");
   await rejectNamesake(client, directories);
-  checkedCounts.set(invocation, directories.length);
+  checkedCounts.set(args, directories.length);
 }
 
 function inheritedVariables(own: World["env"]): Readonly<Record<string, string>> {
@@ -77,7 +77,7 @@ export function ownUmask(): string {
   return umask === DEFAULT_UMASK ? "" : umask;
 }
 
-const LIMIT_FLAGS: Readonly<Record<Limit, string>> = {
+const LIMIT_FLAGS: Readonly<Record<Limit, keyof SpecArgs>> = {
   cpuMillis: "cpu",
   memoryBytes: "memory",
   pids: "pids",
@@ -88,25 +88,25 @@ const LIMIT_FLAGS: Readonly<Record<Limit, string>> = {
 export type Inherited = "all" | "listed";
 
 export function hereFlag(
-  invocation: Invocation,
+  args: SpecArgs,
   world: CallerContext["world"],
   inherited: Inherited = "listed",
 ): SpecChange {
   // A rendered template does not show which limits it specified, so all of them apply.
   const isGiven = (limit: Limit): boolean =>
-    invocation.isGiven(LIMIT_FLAGS[limit]) || invocation.isGiven("type");
-  const isHere = invocation.isSet("here");
+    args[LIMIT_FLAGS[limit]] !== undefined || args.type !== undefined;
+  const isHere = args.here === true;
   return (before) => {
     if (!isHere && before.here === "") return before;
-    if (invocation.text("network") === "none") throw rejection(HERE_HAS_NETWORK);
+    if (args.network === "none") throw rejection(HERE_HAS_NETWORK);
     const spec = isHere && before.umask === "" ? { ...before, umask: ownUmask() } : before;
     if (before.here !== "") return withGivenLimits(spec, isGiven);
     const written = [...Object.keys(spec.env), ...spec.secrets.map(({ variable }) => variable)];
     const variables =
       inherited === "all"
         ? { callerEnv: wholeEnvironment(world.env) }
-        : { env: { ...callerVariables({ invocation, world }, written), ...before.env } };
-    noteCallersMachine(invocation, process.cwd());
+        : { env: { ...callerVariables({ args, world }, written), ...before.env } };
+    noteCallersMachine(args, process.cwd());
     return withGivenLimits(
       { ...spec, here: process.cwd(), machine: hostname(), ...variables },
       isGiven,
@@ -123,7 +123,7 @@ export async function withHere(
   file: string,
   { umask = ownUmask(), ...context }: CallerContext & { readonly umask?: string },
 ): Promise<unknown> {
-  const isFlagged = context.invocation.isSet("here");
+  const isFlagged = context.args.here === true;
   const names: string[] = [];
   await eachJob(document, (job) => {
     for (const name of writtenVariables(job)) names.push(name);
@@ -148,7 +148,7 @@ export async function withHere(
     const here = directoryOf(written, file, path[0] === "schedules" ? context.world.env : {});
     // Next to `jobs`, every added field would be reported as misplaced.
     if ("machine" in job || "machine" in defaults || "jobs" in job) return { ...job, here };
-    noteCallersMachine(context.invocation, here);
+    noteCallersMachine(context.args, here);
     const own = fromCaller(defaults, shell());
     return { ...own, ...job, here, env: { ...own.env, ...env } };
   });

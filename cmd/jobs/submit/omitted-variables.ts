@@ -10,7 +10,7 @@ const SEARCH_PATH = /^(?:PYTHONPATH|R_LIBS(?:_USER|_SITE)?|PERL5LIB|LD_LIBRARY_P
 /** Names the caller's variables that a job with `here` lacks, and that can change its result. */
 export function warnOfOmittedVariables(context: CallerContext, written: readonly string[]): void {
   const { env } = context.world;
-  const given = new Set([...written, ...flagVariables(context.invocation)]);
+  const given = new Set([...written, ...flagVariables(context.args)]);
   const omitted = Object.keys(env)
     .filter((name) => env[name] && !given.has(name) && !INHERITED_VARIABLE.test(name))
     .sort();

@@ -6,16 +6,16 @@ import {
   settingFlags,
 } from "../../../engine/model/node/node-change.ts";
 import { envVariableName } from "../../agent/settings/settings.ts";
-import type { Invocation } from "../../cli/invocation.ts";
+import type { Args } from "../../cli/args.ts";
 import type { World } from "../../cli/world.ts";
 import { addressesNamed } from "../../connection/connect.ts";
 import { type LocalCluster, readClusterFile } from "../../data-root/cluster-file.ts";
 import { dataRoot } from "../../data-root/data-root.ts";
 
 /** The cluster of `nl up`, if the command targets it. */
-export function targetedCluster(invocation: Invocation, world: World): LocalCluster | null {
-  if (addressesNamed(invocation, world)) return null;
-  const cluster = readClusterFile(dataRoot(invocation.text("data"), world.env));
+export function targetedCluster(args: Args, world: World): LocalCluster | null {
+  if (addressesNamed(args, world)) return null;
+  const cluster = readClusterFile(dataRoot(args.data, world.env));
   return cluster.ok ? cluster.value : null;
 }
 

@@ -2,7 +2,7 @@ import type { Client } from "../../../engine/client/client.ts";
 import { pause } from "../../../engine/client/pause.ts";
 import { cleanLine } from "../../../engine/lib/text/clean-text.ts";
 import type { NodeChange } from "../../../engine/model/node/node-change.ts";
-import type { Invocation } from "../../cli/invocation.ts";
+import type { Args } from "../../cli/args.ts";
 import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import { asTyped } from "../../cli/program-name.ts";
 import type { World } from "../../cli/world.ts";
@@ -12,7 +12,7 @@ type ReportOptions = {
   readonly jobId: string;
   readonly world: World;
   /** Selects the cluster, for a hint that fits how its nodes are started. */
-  readonly invocation?: Invocation;
+  readonly args?: Args;
   /** Nothing is printed if the job starts within this time. */
   readonly quietMillis?: number;
   readonly pollMillis?: number;
@@ -97,7 +97,7 @@ async function print(
 /** The reason for a wait, and a second line with its remedy. */
 export async function withHint(
   { words, remedy, nodeChange }: Omit<Waiting, "state">,
-  options: Pick<ReportOptions, "invocation" | "world">,
+  options: Pick<ReportOptions, "args" | "world">,
 ): Promise<string> {
   const hint = asTyped(await remedyFor({ remedy, nodeChange }, options), options.world.env);
   return `${words.replace(`: ${remedy}`, "")}\nhint: ${hint}\n`;
@@ -105,10 +105,10 @@ export async function withHint(
 
 async function remedyFor(
   { remedy, nodeChange }: Pick<Waiting, "remedy" | "nodeChange">,
-  { invocation, world }: Pick<ReportOptions, "invocation" | "world">,
+  { args, world }: Pick<ReportOptions, "args" | "world">,
 ): Promise<string> {
   const { remedyHint, targetedCluster } = await import("./remedy-hint.ts");
-  const local = invocation === undefined ? null : targetedCluster(invocation, world);
+  const local = args === undefined ? null : targetedCluster(args, world);
   return nodeChange === undefined ? remedy : cleanLine(remedyHint(nodeChange, local));
 }
 

@@ -8,9 +8,9 @@ import {
 import { isJobId, type JobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { versioned } from "../../../engine/records/versioned.ts";
+import { isAnyGiven } from "../../cli/args.ts";
 import { whenAborted } from "../../cli/input/wait-timeout.ts";
 import { Interrupted, UNREAD } from "../../cli/interrupted.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure, orFail } from "../../cli/nl-failure.ts";
 import { EXIT_INTERRUPTED } from "../../cli/report-error.ts";
 import { UsageError } from "../../cli/usage-error.ts";
@@ -25,6 +25,7 @@ import { Uploads } from "../../uploads/uploads.ts";
 import { cancelOnInterrupt } from "../cancel-on-interrupt.ts";
 import { newId } from "../new-id.ts";
 import { reportEnd } from "../notes/report-end.ts";
+import type { RunArgs } from "../run.ts";
 import { BufferedInput } from "./buffered-input.ts";
 import { compareInput } from "./compare-input.ts";
 import { withFullIds } from "./full-ids.ts";
@@ -37,31 +38,31 @@ import { fitTeamEnvironment } from "./team-environment.ts";
 import { warnOfMemory } from "./warn-of-memory.ts";
 import { fitEnvironment } from "./whole-environment.ts";
 
-export type RunJob = CommandContext & {
+export type RunJob = CommandContext<RunArgs> & {
   readonly detach: boolean;
 };
 
 /** Runs the command as a job, streams its output and returns its exit code. */
-export async function runJob({ invocation, world, detach }: RunJob): Promise<number> {
+export async function runJob({ args, world, detach }: RunJob): Promise<number> {
   // Catch interrupts from here on: the job may exist before the response arrives.
   const { interrupted } = world;
-  const format = outputFormat(invocation);
-  const interactive = invocation.isSet("interactive");
+  const format = outputFormat(args);
+  const interactive = args.interactive === true;
   if (interactive && detach) {
     throw new UsageError(
       "-i cannot be used with --detach",
       "to store the input with the job, use --stdin FILE",
     );
   }
-  const own = () => ({ ...typedSpec(invocation.command), interactive });
-  const uploads = new Uploads({ invocation, world });
-  const wanted = await wantedSpec({ invocation, world, uploads, own }, "all");
-  const client = await openClient(invocation, world);
+  const own = () => ({ ...typedSpec(args.jobCommand), interactive });
+  const uploads = new Uploads({ args, world });
+  const wanted = await wantedSpec({ args, world, uploads, own }, "all");
+  const client = await openClient(args, world);
   try {
-    const jobId = await idFor(invocation, client);
-    const whole = await completeSpec(await wanted(client), client, { invocation, world, uploads });
+    const jobId = await idFor(args, client);
+    const whole = await completeSpec(await wanted(client), client, { args, world, uploads });
     if (!detach) rejectArray(whole);
-    const spec = await withLackingInput(whole, client, { invocation, world });
+    const spec = await withLackingInput(whole, client, { args, world });
     await uploads.send(client);
     const submission = {
       jobId,
@@ -74,7 +75,7 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
       graceMillis: 5_000,
       accept: uploads.accept,
     });
-    await noteMembers(memberCache(invocation, world), client, world);
+    await noteMembers(memberCache(args, world), client, world);
     if (detach) {
       printId(jobId, format, world);
       return interrupted.aborted ? EXIT_INTERRUPTED : 0;
@@ -82,13 +83,13 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
     if (whole.array !== null) {
       const { followArray } = await import("../../map/follow-array.ts");
       const printing = { inOrder: false, isTagged: true, cancels: true };
-      const code = await followArray({ client, invocation, world, jobId, ...printing });
+      const code = await followArray({ client, args, world, jobId, ...printing });
       return await acknowledgeFailure(code, { client, jobId, world });
     }
-    const expectsRestart = whole.retries.count > 0 || invocation.text("on-lost") === "rerun";
+    const expectsRestart = whole.retries.count > 0 || args["on-lost"] === "rerun";
     const output = new RunOutput({ client, jobId, world, expectsRestart });
     const awaitsNode = whole.pendingTimeoutMillis > 0;
-    const following = { client, jobId, world, output, invocation, awaitsNode };
+    const following = { client, jobId, world, output, args, awaitsNode };
     const job = await followWithInput(following, existed);
     const code = await reportExit(job, client, world);
     if (!interrupted.aborted) output.end();
@@ -127,9 +128,9 @@ async function reportExit(job: Job, client: Client, world: World): Promise<numbe
 async function withLackingInput(
   spec: JobSpec,
   client: Pick<Client, "getStatus">,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<RunArgs>,
 ): Promise<JobSpec> {
-  const isPassed = ["stdin", "payload"].some((flag) => invocation.isGiven(flag));
+  const isPassed = isAnyGiven(args, ["stdin", "payload"]);
   if (isPassed || spec.interactive || spec.stdin !== "" || !world.inIsUnread) return spec;
   const { featureLevel } = orFail(await client.getStatus());
   return { ...spec, lacksInput: featureLevel >= LACKING_INPUT_LEVEL };
@@ -147,13 +148,13 @@ function rejectArray({ array }: JobSpec): void {
 export async function completeSpec(
   spec: JobSpec,
   client: Client,
-  { invocation, world, uploads }: Omit<RunJob, "detach"> & { readonly uploads: Uploads },
+  { args, world, uploads }: Omit<RunJob, "detach"> & { readonly uploads: Uploads },
 ): Promise<JobSpec> {
-  const path = invocation.text("upload");
-  const forOwner = await fitTeamEnvironment(spec, client, { invocation, world });
+  const path = args.upload;
+  const forOwner = await fitTeamEnvironment(spec, client, { args, world });
   const whole = await withFullIds(await fitEnvironment(forOwner, client), client);
   await noteDeletedDependencies(whole, client, world);
-  if (path === null) return whole;
+  if (path === undefined) return whole;
   const packed = orReject(validateSpec({ ...whole, upload: await uploads.pack(path) }));
   uploads.checkContents(packed);
   return packed;
@@ -193,9 +194,9 @@ export function printId(id: JobId, format: Format, world: World): void {
   else world.out(`${id}\n`);
 }
 
-export function chosenId(invocation: Invocation): JobId {
-  const given = invocation.text("id");
-  if (given === null) return newId();
+export function chosenId(args: RunArgs): JobId {
+  const given = args.id;
+  if (given === undefined) return newId();
   if (isJobId(given)) return given;
   throw new UsageError(
     `"${given}" is not a job id`,
@@ -204,18 +205,18 @@ export function chosenId(invocation: Invocation): JobId {
 }
 
 /** The id from `--id` or `--idempotency-key`, or a new one. */
-export async function idFor(invocation: Invocation, client: Client): Promise<JobId> {
-  return (await keyedIds(invocation, client))?.("") ?? chosenId(invocation);
+export async function idFor(args: RunArgs, client: Client): Promise<JobId> {
+  return (await keyedIds(args, client))?.("") ?? chosenId(args);
 }
 
 /** Derives ids from `--idempotency-key` followed by a suffix. Null without that flag. */
 export async function keyedIds(
-  invocation: Invocation,
+  args: RunArgs,
   client: Client,
 ): Promise<((suffix: string) => JobId) | null> {
-  const key = invocation.text("idempotency-key");
-  if (key === null) return null;
-  if (invocation.isGiven("id")) throw new UsageError("--id cannot be used with --idempotency-key");
+  const key = args["idempotency-key"];
+  if (key === undefined) return null;
+  if (args.id !== undefined) throw new UsageError("--id cannot be used with --idempotency-key");
   if (key === "" || key.length > KEY_LENGTH_MAX) {
     throw new UsageError(`--idempotency-key must have 1 to ${KEY_LENGTH_MAX} characters`);
   }
@@ -224,7 +225,7 @@ export async function keyedIds(
   return (suffix) => idFromKey(author, key + suffix);
 }
 
-type Following = CommandContext & {
+type Following = CommandContext<RunArgs> & {
   readonly client: Client;
   readonly jobId: JobId;
   readonly output: RunOutput;
@@ -234,10 +235,10 @@ type Following = CommandContext & {
 
 /** A job that has already finished is compared first, so that no wrong output is printed. */
 async function followWithInput(following: Following, existed: boolean): Promise<Job> {
-  const { client, jobId, world, invocation } = following;
-  if (!invocation.isSet("interactive")) return follow(following, null);
+  const { client, jobId, world, args } = following;
+  if (!args.interactive) return follow(following, null);
   const input = new BufferedInput(world.input());
-  if (!isIdGiven(invocation)) return follow(following, input);
+  if (!isIdGiven(args)) return follow(following, input);
   const known = existed ? orFail(await client.getJob(jobId)).job : undefined;
   if (known !== undefined && known.finishedAt > 0) {
     await compareInput(known, { input, existed, world });
@@ -250,9 +251,9 @@ async function followWithInput(following: Following, existed: boolean): Promise<
 
 /** Follows the job until it finishes, also while it is being cancelled. */
 async function follow(following: Following, input: BufferedInput | null): Promise<Job> {
-  const { client, jobId, world, output, invocation } = following;
+  const { client, jobId, world, output, args } = following;
   const letGo = new AbortController();
-  const sending = { client, jobId, world, signal: letGo.signal, hasGivenId: isIdGiven(invocation) };
+  const sending = { client, jobId, world, signal: letGo.signal, hasGivenId: isIdGiven(args) };
   if (input !== null) void sendInput(input, sending);
   const interrupts = cancelOnInterrupt(client, jobId, world);
   const waiting = client.waitJob(jobId, letGo.signal);
@@ -262,7 +263,7 @@ async function follow(following: Following, input: BufferedInput | null): Promis
     await client.cancelJob(jobId);
   };
   const givingUp = !following.awaitsNode && { onUnrunnable };
-  const hasStarted = reportWaiting(client, { jobId, world, invocation, ...givingUp });
+  const hasStarted = reportWaiting(client, { jobId, world, args, ...givingUp });
   const copying = copyOutput({ client, jobId, output, hasStarted }, letGo.signal);
   try {
     const ended = await Promise.race([waiting, copying.then(() => waiting)]);

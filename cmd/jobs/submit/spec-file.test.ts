@@ -1,14 +1,13 @@
 import { expect, test } from "bun:test";
-import { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
 import { readFlowFile } from "../../flows/flow-file.ts";
 import { Uploads } from "../../uploads/uploads.ts";
 import { parseSpec, readSpecFile } from "./spec-file.ts";
 
-const invocation = new Invocation({ flags: new Map(), positionals: ["-"], command: [] });
+const args = { positionals: ["-"], jobCommand: [] };
 const contextWithInput = (text: string) => ({
-  invocation,
-  uploads: new Uploads({ invocation, world: { env: {} } } as never),
+  args,
+  uploads: new Uploads({ args, world: { env: {} } } as never),
   world: { readInput: async () => text, env: {} } as unknown as World,
 });
 

@@ -13,7 +13,6 @@ import { nameOfProgram } from "../../../engine/model/jobs/default-name.ts";
 import { describeSystemError, unreadableInput } from "../../cli/fs-failure.ts";
 import { inputText } from "../../cli/input/input-text.ts";
 import { readUpTo } from "../../cli/input/read-up-to.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import type { CommandContext, World } from "../../cli/world.ts";
 import { withTypes } from "../../templates/typed-jobs.ts";
@@ -24,6 +23,7 @@ import { hasDirectives } from "./batch/directives.ts";
 import { callerProxies, writtenVariables } from "./caller-proxies.ts";
 import { batchScriptHere, noteCallersMachine } from "./here.ts";
 import { inputName, locateError } from "./locate-error.ts";
+import type { SpecArgs } from "./spec-flags.ts";
 import { rejection } from "./spec-values.ts";
 
 const FILE_BYTES_MAX = 256 * 1024;
@@ -40,7 +40,7 @@ export type SpecFields = {
 /** A spec document from a file, or from standard input with `-`. */
 export async function readSpecFile(
   file: string,
-  context: { readonly invocation: Invocation; readonly world: World; readonly uploads: Uploads },
+  context: { readonly args: SpecArgs; readonly world: World; readonly uploads: Uploads },
 ): Promise<SpecFields> {
   const name = inputName(file);
   const text = await readText(file, context.world);
@@ -48,7 +48,7 @@ export async function readSpecFile(
   const read = await readDocument(text, name);
   rejectOtherKind(read.value, file, ["schedules", "templates", "jobs"]);
   const { checkDocument } = await import("../../validate/check-document.ts");
-  checkDocument(read, name, context.invocation);
+  checkDocument(read, name, context.args);
   const typed = await withTypes(read, { ...context, where: name });
   const document = await context.uploads.packDocument(typed, file);
   const { value, written } = document;
@@ -72,15 +72,15 @@ export async function isBatchScript(text: string): Promise<boolean> {
 export function batchFields(
   text: string,
   file: string,
-  { invocation, world }: CommandContext,
+  { args, world }: CommandContext<SpecArgs>,
 ): SpecFields {
   const where = inputName(file);
   const toFailure = (error: SpecError) => locateError({ lineOf: () => 0 }, [], { where, error });
-  const isHere = invocation.isSet("here");
-  const script = readBatchScript(text, nameOfProgram(file), { args: invocation.command, isHere });
+  const isHere = args.here === true;
+  const script = readBatchScript(text, nameOfProgram(file), { args: args.jobCommand, isHere });
   if (!script.ok) throw toFailure(script.error);
   for (const sentence of script.value.left) world.err(`${cleanLine(`${where}: ${sentence}`)}\n`);
-  const count = Number(invocation.text("array") ?? Number.NaN);
+  const count = Number(args.array ?? Number.NaN);
   if (count > 0 && script.value.fields["array"] === undefined) {
     world.err(
       `--array ${count} runs the indexes 0 to ${count - 1}; for others: --array 1-${count}\n`,
@@ -88,14 +88,14 @@ export function batchFields(
   }
   if (isHere) {
     const own = script.value.fields;
-    const proxies = callerProxies({ invocation, world }, writtenVariables(own));
+    const proxies = callerProxies({ args, world }, writtenVariables(own));
     const env = Object.assign({}, proxies, own["env"]);
     const fields = batchScriptHere({ ...own, env }, world.env, script.value.directory);
-    noteCallersMachine(invocation, String(fields["here"]));
+    noteCallersMachine(args, String(fields["here"]));
     return { fields, written: () => null, toFailure, isScript: true };
   }
   // A batch script expects the programs of the host.
-  const driver = invocation.isGiven("image") ? "docker" : "process";
+  const driver = args.image !== undefined ? "docker" : "process";
   return {
     fields: { ...script.value.fields, driver },
     written: () => null,

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { parseJobSpec } from "../../../engine/documents/jobs/parse-job-spec.ts";
 import { plainSpec } from "../../../engine/documents/jobs/plain-spec.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
-import { Invocation } from "../../cli/invocation.ts";
+import type { Args } from "../../cli/args.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import { SPEC_ARGS, specFlags } from "./spec-flags.ts";
 
@@ -10,8 +10,7 @@ type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
 
 const callerWith = (env: Readonly<Record<string, string>>) => ({ env, err: () => {} });
 
-const given = (flags: Flags): Invocation =>
-  new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] });
+const given = (flags: Flags): Args => ({ ...flags, positionals: [], jobCommand: [] });
 
 function fromDocument(document: unknown): JobSpec {
   const parsed = parseJobSpec(document);

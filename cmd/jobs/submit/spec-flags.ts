@@ -1,4 +1,3 @@
-import type { ArgsDef } from "citty";
 import { errorsAmong } from "../../../engine/documents/checks.ts";
 import { parseNumberField } from "../../../engine/documents/jobs/field-rules.ts";
 import { PLAIN_HAS_NETWORK, validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
@@ -6,7 +5,7 @@ import { unexpandedText } from "../../../engine/documents/unexpanded-text.ts";
 import { withExplicit } from "../../../engine/model/job-fields/explicit-fields.ts";
 import {
   type Field,
-  type Flag,
+  type Flag as FieldFlag,
   isNumeric,
   type Values,
 } from "../../../engine/model/job-fields/field.ts";
@@ -18,12 +17,51 @@ import {
   withValue,
 } from "../../../engine/model/job-fields/field-list.ts";
 import { describeField } from "../../../engine/model/job-fields/format-value.ts";
-import { switchFlag, valueFlag } from "../../cli/command.ts";
-import type { Invocation } from "../../cli/invocation.ts";
+import type { JOB_FIELDS } from "../../../engine/model/job-fields/job-fields.ts";
+import {
+  type Args,
+  type Flag,
+  type FlagValue,
+  integerValue,
+  type ListFlag,
+  listFlag,
+  type SwitchFlag,
+  switchFlag,
+  type ValueFlag,
+  valueFlag,
+} from "../../cli/args.ts";
+import type { TYPE_ARGS } from "../../templates/type-flags.ts";
 import { throwChecks } from "../../validate/throw-checks.ts";
 import { type Caller, customFlags } from "./custom-flags.ts";
 import type { Inherited } from "./here.ts";
 import { oneOf, orReject, pairs, rejection, type SpecChange } from "./spec-values.ts";
+
+/** The rows of the table of job fields, with those inside of groups. */
+type Rows<Table> = Table[keyof Table] extends infer Row
+  ? Row | (Row extends { readonly fields: infer Members } ? Rows<Members> : never)
+  : never;
+
+/** What `flagDefinition` returns for each flag of a row, with the flag's name. */
+type Declared<Row> = Row extends { readonly flag: infer F; readonly type: infer Type }
+  ? Definition<F, Type>
+  : Row extends { readonly customFlags: readonly (infer F)[]; readonly type: infer Type }
+    ? Definition<F, Type extends "list" ? "text" : Type>
+    : never;
+
+type Definition<F, Type> = F extends { readonly name: infer Name extends string }
+  ? [Name, Kind<F & { readonly type: Type }>]
+  : never;
+
+type Kind<F> = F extends { readonly isSwitch: true } | { readonly type: "boolean" }
+  ? SwitchFlag
+  : F extends { readonly repeats: true } | { readonly type: "list" | "mapping" }
+    ? ListFlag
+    : ValueFlag;
+
+type FieldArgs = { readonly [Entry in Declared<Rows<typeof JOB_FIELDS>> as Entry[0]]: Entry[1] };
+
+/** The flags that describe a job. */
+export type SpecArgs = Args<typeof SPEC_ARGS & typeof TYPE_ARGS>;
 
 const VALUE_HINTS: Readonly<Partial<Record<Field["type"], string>>> = {
   number: "N",
@@ -34,17 +72,12 @@ const VALUE_HINTS: Readonly<Partial<Record<Field["type"], string>>> = {
   mapping: "KEY=VALUE",
 };
 
-export const FIELD_ARGS: ArgsDef = {};
-const REPEATABLE: string[] = [];
-for (const { field, flag } of FIELD_FLAGS) {
-  const repeats =
-    flag.repeats ?? (field.type === "mapping" || (field.type === "list" && flag === field.flag));
-  FIELD_ARGS[flag.name] = flagDefinition(field, flag, repeats);
-  if (repeats) REPEATABLE.push(flag.name);
-}
+export const FIELD_ARGS = Object.fromEntries(
+  FIELD_FLAGS.map(({ field, flag }) => [flag.name, flagDefinition(field, flag)]),
+) as FieldArgs;
 
 /** The flags of the table of job fields, and those of a submission. */
-export const SPEC_ARGS: ArgsDef = {
+export const SPEC_ARGS = {
   ...FIELD_ARGS,
   accept: valueFlag("NAME,…", "Skip these checks (nl help warnings)"),
   id: valueFlag("ID", "Job id; reuse it to retry the same submission safely"),
@@ -54,65 +87,60 @@ export const SPEC_ARGS: ArgsDef = {
   ),
 };
 
-export const SPEC_REPEAT: readonly string[] = REPEATABLE;
-
 /** Parses the flags once, for any number of specs. Unlike a job file, this does not load zod. */
 export function specFlags(
-  invocation: Invocation,
+  args: SpecArgs,
   world: Caller,
   inherited: Inherited = "listed",
 ): SpecChange {
-  checkFlagTexts(invocation);
-  const given = ALL_FIELDS.filter(({ field: { flag } }) => flag && invocation.isGiven(flag.name));
+  checkFlagTexts(args);
+  const values = new Map<string, FlagValue | undefined>(Object.entries(args));
   const changes = [
-    ...customFlags(invocation, world, inherited),
-    ...given.map((entry) => flagChange(entry, invocation)),
+    ...customFlags(args, world, inherited),
+    ...ALL_FIELDS.flatMap((entry) => {
+      const value = values.get(entry.field.flag?.name ?? "");
+      return value === undefined ? [] : flagChange(entry, value);
+    }),
   ];
   return (before) => {
     const spec = changes.reduce((changed, change) => change(changed), before);
-    if (spec.driver === "plain" && invocation.text("network") === "none") {
+    if (spec.driver === "plain" && args.network === "none") {
       throw rejection(PLAIN_HAS_NETWORK);
     }
-    const isGiven = (field: string): boolean => invocation.isGiven(field.replace("_", "-"));
+    const isGiven = (field: string): boolean => values.get(field.replace("_", "-")) !== undefined;
     return orReject(validateSpec(withExplicit(spec, isGiven)));
   };
 }
 
 /** Variables that are copied from the caller or from a file may be any text. */
-function checkFlagTexts(invocation: Invocation): void {
-  const written = invocation.list("env").filter((one) => one.includes("="));
+function checkFlagTexts(args: SpecArgs): void {
+  const written = (args.env ?? []).filter((one) => one.includes("="));
   const fields = {
     env: pairs("--env", written),
-    artifacts: invocation.list("artifact"),
-    run: invocation.command.join(" "),
+    artifacts: args.artifact ?? [],
+    run: args.jobCommand.join(" "),
   };
-  const errors = errorsAmong(unexpandedText(fields, new Set()), invocation.text("accept"));
+  const errors = errorsAmong(unexpandedText(fields, new Set()), args.accept ?? null);
   throwChecks(errors, ({ path: [, name] }) =>
     name === undefined ? "--artifact" : `--env ${name}`,
   );
 }
 
 /** Flags add to lists and mappings, and replace other values. */
-function flagChange(entry: FieldEntry, invocation: Invocation): SpecChange {
+function flagChange(entry: FieldEntry, given: FlagValue): SpecChange {
   const { field } = entry;
-  const name = field.flag?.name ?? "";
-  if (field.type === "list") {
-    const items = invocation.list(name);
-    return (spec) => withValue(spec, entry, [...(valueIn(spec, entry) as string[]), ...items]);
+  if (typeof given !== "object") {
+    const value = typeof given === "string" ? parseValue(entry, given) : given;
+    return (spec) => withValue(spec, entry, value);
   }
-  if (field.type === "mapping") {
-    const added = pairs(`--${name}`, invocation.list(name));
-    return (spec) => withValue(spec, entry, { ...(valueIn(spec, entry) as Values), ...added });
-  }
-  const value = parseValue(entry, name, invocation);
-  return (spec) => (value === null ? spec : withValue(spec, entry, value));
+  if (field.type === "list")
+    return (spec) => withValue(spec, entry, [...(valueIn(spec, entry) as string[]), ...given]);
+  const added = pairs(`--${field.flag?.name}`, given);
+  return (spec) => withValue(spec, entry, { ...(valueIn(spec, entry) as Values), ...added });
 }
 
-function parseValue({ field, path }: FieldEntry, name: string, invocation: Invocation): unknown {
-  if (field.type === "boolean") return invocation.toggle(name);
-  if (field.type === "number") return invocation.integer(name, field.min, field.max);
-  const text = invocation.text(name);
-  if (text === null) return null;
+function parseValue({ field, path }: FieldEntry, text: string): unknown {
+  if (field.type === "number") return integerValue(field.flag?.name ?? "", text, field);
   if (field.type === "choice") return oneOf(path, text, field.choices.filter(Boolean));
   if (!isNumeric(field)) return text;
   return orReject(parseNumberField(path, field, field.type === "size" ? inNlUnits(text) : text));
@@ -122,13 +150,16 @@ function parseValue({ field, path }: FieldEntry, name: string, invocation: Invoc
 const inNlUnits = (size: string): string =>
   size.replace(/(?<=\d)([kmgt])b?$/, (_, unit: string) => `${unit.toUpperCase()}i`);
 
-function flagDefinition(field: Field, flag: Flag, repeats: boolean): ArgsDef[string] {
+function flagDefinition(field: Field, flag: FieldFlag): Flag {
+  const repeats =
+    flag.repeats ?? (field.type === "mapping" || (field.type === "list" && flag === field.flag));
   const description = flagHelp(field, flag) + (repeats ? "; may be repeated" : "");
   if (field.type === "boolean" || flag.isSwitch) return switchFlag(description, flag.alias);
-  return valueFlag(flag.value ?? VALUE_HINTS[field.type] ?? "TEXT", description, flag.alias);
+  const declare = repeats ? listFlag : valueFlag;
+  return declare(flag.value ?? VALUE_HINTS[field.type] ?? "TEXT", description, flag.alias);
 }
 
-function flagHelp(field: Field, flag: Flag): string {
+function flagHelp(field: Field, flag: FieldFlag): string {
   const text = describeField(field, flag.description ?? field.description.replaceAll("`", ""));
   if (field.type !== "choice") return text;
   const choices = field.choices

@@ -1,9 +1,9 @@
 import { notOneOf, type SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
-import type { Invocation } from "../../cli/invocation.ts";
 import { type NlFailure, nlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
+import type { SpecArgs } from "./spec-flags.ts";
 
 /** Applies flags to a spec, leaving the other fields unchanged. */
 export type SpecChange = (spec: JobSpec) => JobSpec;
@@ -38,5 +38,5 @@ export function pairs(
   return Object.fromEntries(table);
 }
 
-export const isIdGiven = (invocation: Invocation): boolean =>
-  invocation.isGiven("id") || invocation.isGiven("idempotency-key");
+export const isIdGiven = (args: Pick<SpecArgs, "id" | "idempotency-key">): boolean =>
+  args.id !== undefined || args["idempotency-key"] !== undefined;

@@ -3,6 +3,7 @@ import type { Values } from "../../../engine/model/job-fields/field.ts";
 import { hasHiddenValue } from "../../../engine/model/jobs/redacted.ts";
 import { type FieldChange, fieldChanges } from "../../apply/field-changes.ts";
 import { fieldsOf } from "../../apply/schedules.ts";
+import { firstArgument } from "../../cli/args.ts";
 import { command } from "../../cli/command.ts";
 import { orFail } from "../../cli/nl-failure.ts";
 import { usingScheduleClient } from "../../connection/with-schedule-client.ts";
@@ -21,8 +22,8 @@ export const scheduleChanges = command({
   operation: "Schedules.GetSchedule",
   examples: ["nl schedule changes nightly", "nl schedule changes nightly -o json"],
   positionals: { name: "NAME", min: 1, max: 1 },
-  run: usingScheduleClient(async (client, { invocation, world }) => {
-    const { schedule, changes } = orFail(await client.getScheduleChanges(invocation.first()));
+  run: usingScheduleClient(async (client, { args, world }) => {
+    const { schedule, changes } = orFail(await client.getScheduleChanges(firstArgument(args)));
     const items = changes?.items ?? [];
     const versions: readonly Version[] = [
       ...items.map(({ principal, before }) => ({ principal, schedule: before })),
@@ -36,7 +37,7 @@ export const scheduleChanges = command({
           : [],
     }));
     const timezone = versions.at(-1)?.schedule?.definition?.timezone ?? "UTC";
-    printRows(rows.reverse(), printing(timezone), { invocation, world });
+    printRows(rows.reverse(), printing(timezone), { args, world });
   }),
 });
 

@@ -12,6 +12,7 @@ import { plan } from "../../apply/plan.ts";
 import { printSteps } from "../../apply/print-steps.ts";
 import { schedules } from "../../apply/schedules.ts";
 import { withZones } from "../../apply/with-zones.ts";
+import { firstArgument } from "../../cli/args.ts";
 import { command } from "../../cli/command.ts";
 import { findEditor } from "../../cli/input/run-editor.ts";
 import { NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";
@@ -42,9 +43,9 @@ export const scheduleEdit = command({
   operation: "Schedules.PutSchedule",
   examples: ["nl schedule edit nightly"],
   positionals: { name: "NAME", min: 1, max: 1 },
-  async run(invocation, world) {
-    const name = invocation.first();
-    const context = { invocation, world };
+  async run(args, world) {
+    const name = firstArgument(args);
+    const context = { args, world };
     const { schedule, isTimesOnly } = await withClient(context, (client) => open(client, name));
     const opened = orFail(readableDefinition(name, schedule, "edit"));
     const edit = findEditor(world);
@@ -118,7 +119,7 @@ async function editUntilValid(
 }
 
 async function applyEdit(editing: Editing): Promise<void> {
-  const { invocation, world, name, file } = editing;
+  const { args, world, name, file } = editing;
   const text = await readStream(file.path, world);
   const files = await readDesiredText({ file: `${name}.yaml`, text }, editing);
   requireOnly(name, files);
@@ -135,7 +136,7 @@ async function applyEdit(editing: Editing): Promise<void> {
     const isSame = step === undefined || step.change === "same";
     const steps = isSame ? planned : [{ ...step, effects: await step.take() }];
     printSteps(steps, { ...editing, withValues: true });
-    if (!isForPeople(outputFormat(invocation))) return;
+    if (!isForPeople(outputFormat(args))) return;
     const outcome = isSame ? "nothing to change" : `applied; to undo: nl schedule undo ${name}`;
     world.err(`${asTyped(outcome, world.env)}\n`);
   });

@@ -21,10 +21,10 @@ type BootState = Result<string, string>;
 const CRON = "cron (@reboot)";
 
 /** Null unless the command targets the local cluster. */
-export function localBootState({ invocation, world }: CommandContext): BootState | null {
-  const ids = localNodeIds(invocation, world);
+export function localBootState({ args, world }: CommandContext): BootState | null {
+  const ids = localNodeIds(args, world);
   if (ids.length === 0) return null;
-  return bootState(new NodeUnits(dataRoot(invocation.text("data"), world.env), world.env), ids);
+  return bootState(new NodeUnits(dataRoot(args.data, world.env), world.env), ids);
 }
 
 /** The line of `nl status`. */
@@ -44,9 +44,9 @@ export function cronDoubt(): string {
   return hasDaemon ? "" : ", but no running cron daemon was found";
 }
 
-export function atBootCommand({ invocation }: CommandContext): string {
-  const data = invocation.text("data");
-  return `nl up --at-boot${data === null ? "" : ` --data ${shellWord(data)}`}`;
+export function atBootCommand({ args }: CommandContext): string {
+  const { data } = args;
+  return `nl up --at-boot${data === undefined ? "" : ` --data ${shellWord(data)}`}`;
 }
 
 /** Only for a cluster's first schedules. After that, `nl status` and `nl doctor` report it. */

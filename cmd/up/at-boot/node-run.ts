@@ -1,5 +1,6 @@
 import { nodeEnvironment } from "../../../engine/model/node/runtime-environment.ts";
 import { EXECUTABLE_PATH } from "../../../engine/task-host/executable.ts";
+import { firstArgument } from "../../cli/args.ts";
 import { command } from "../../cli/command.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import { selfCommand } from "../../cli/process/self-command.ts";
@@ -22,9 +23,9 @@ export const nodeRun = command({
   examples: [],
   positionals: { name: "NODE", min: 1, max: 1 },
   hidden: true,
-  async run(invocation, world) {
-    const root = dataRoot(invocation.text("data"), world.env);
-    const { cluster, ...node } = requireLocalNode(root, invocation.first());
+  async run(args, world) {
+    const root = dataRoot(args.data, world.env);
+    const { cluster, ...node } = requireLocalNode(root, firstArgument(args));
     const pid = agentPid(root, node.id) ?? process.pid;
     if (pid !== process.pid) {
       world.err(`${node.id} is already running (pid ${pid})\n`);

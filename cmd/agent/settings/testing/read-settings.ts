@@ -1,7 +1,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Invocation } from "../../../cli/invocation.ts";
 import { UsageError } from "../../../cli/usage-error.ts";
 import type { World } from "../../../cli/world.ts";
 import { nodeSettings } from "../node-settings.ts";
@@ -20,11 +19,10 @@ export async function readSettings(given: GivenSettings) {
   const path = join(directory, "node.yaml");
   if (given.file !== undefined) writeFileSync(path, given.file);
   const file = given.file === undefined ? {} : { config: path };
-  const flags = new Map(Object.entries({ ...given.flags, ...file }));
-  const typed = new Invocation({ flags, positionals: [], command: [] });
+  const flags = { ...given.flags, ...file };
   const world = { env: given.env ?? {}, err: (text: string) => printed.push(text) };
   try {
-    return { ...(await nodeSettings(typed, world as unknown as World)), printed: "", hint: "" };
+    return { ...(await nodeSettings(flags, world as unknown as World)), printed: "", hint: "" };
   } catch (error) {
     printed.push(String(error));
     return {
