@@ -134,21 +134,22 @@ class Walk {
 
   /** In an ignored directory only tracked files count. Returns the number of its entries. */
   directory(directory: string, scope: Scope, isInIgnored: boolean): number {
-    const entries = readdirSync(directory, "buffer").map((entry) => Buffer.from(entry));
-    for (const entry of entries.sort(Buffer.compare)) {
-      this.#entry(Buffer.concat([Buffer.from(directory), entry]), scope, isInIgnored);
-    }
+    // Latin-1 keeps the bytes of each name, and sorts by them.
+    const entries = readdirSync(directory, "latin1");
+    for (const name of entries.sort()) this.#entry(pathIn(directory, name), scope, isInIgnored);
     return entries.length;
   }
 
-  #entry(bytes: Buffer, scope: Scope, isInIgnored: boolean): void {
-    const path = bytes.toString();
-    const stats = lstatSync(bytes, { throwIfNoEntry: false });
+  #entry(exact: string | Buffer, scope: Scope, isInIgnored: boolean): void {
+    const path = exact.toString();
+    const stats = lstatSync(exact, { throwIfNoEntry: false });
     if (stats === undefined) return; // Deleted a moment ago.
-    const matches = isInIgnored || isIgnored(scope.rules, path, stats.isDirectory());
     const isTracked = scope.repository.tracked.has(path);
+    // No rule applies to a tracked file, and most files are tracked.
+    const isExempt = isTracked && !stats.isDirectory();
+    const matches = !isExempt && (isInIgnored || isIgnored(scope.rules, path, stats.isDirectory()));
     if (path.endsWith("/.git") || (matches && !isTracked)) this.#ignored.push(this.#nameOf(path));
-    else if (!isUtf8(bytes)) this.#omit(path, "the name is not UTF-8");
+    else if (typeof exact !== "string") this.#omit(path, "the name is not UTF-8");
     else if (stats.isDirectory()) this.#subdirectory({ path, stats }, scope, matches);
     else if (stats.isSymbolicLink()) this.#link({ path, stats });
     else if (stats.isFile()) this.#add({ path, stats });
@@ -197,6 +198,13 @@ class Walk {
   #nameOf(path: string): string {
     return path.slice(this.#top.length);
   }
+}
+
+/** Bytes only if the name is not UTF-8, because a buffer for each entry slows a large listing. */
+function pathIn(directory: string, latin1Name: string): string | Buffer {
+  if (/^\p{ASCII}*$/u.test(latin1Name)) return directory + latin1Name;
+  const bytes = Buffer.concat([Buffer.from(directory), Buffer.from(latin1Name, "latin1")]);
+  return isUtf8(bytes) ? bytes.toString() : bytes;
 }
 
 function isSubmodule(directory: string): boolean {
