@@ -52,3 +52,17 @@ test("an inner file includes a directory again, and the outer patterns still app
 
   expect(names).toEqual([".gitignore", "a/.gitignore", "a/[b] */x.c"]);
 });
+
+test.each([
+  ["lines that end with CR", Buffer.from("# keys\r.env\r")],
+  ["UTF-16", Buffer.from("\uFEFF.env\r\n", "utf16le")],
+])("a file with %s, which git misreads, still keeps files out", (name, bytes) => {
+  const top = join(root, name);
+  mkdirSync(join(top, ".git"), { recursive: true });
+  writeFileSync(join(top, ".gitignore"), bytes);
+  for (const file of [".env", "x.c"]) writeFileSync(join(top, file), "");
+
+  const { names } = directoryFiles(top, { env: { HOME: root }, certificates: [] });
+
+  expect(names).toEqual([".gitignore", "x.c"]);
+});

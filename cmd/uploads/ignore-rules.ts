@@ -15,7 +15,9 @@ const ANY_NAME = "\u0001";
 
 /** Returns no rules for an empty text. */
 export function parseIgnoreRules(text: string, base: string, ignoreCase: boolean): IgnoreRules[] {
-  return text === "" ? [] : [compile({ base, ignoreCase }, text.split(/\r?\n/))];
+  // Between line feeds, a CR can be part of a name, as in `Icon[\r]` for macOS.
+  const lines = text.split(text.includes("\n") ? /\r?\n/ : "\r");
+  return text === "" ? [] : [compile({ base, ignoreCase }, lines)];
 }
 
 /** The last file with a matching pattern decides. The rules must be `within` the parent of `path`. */

@@ -66,6 +66,7 @@ test("flags override a line's own fields", async () => {
 test.each([
   ["[]", "is not a JSON job spec"],
   // In YAML, one line of a multi-line spec would parse as a job of its own.
+  ['{"run":"a"}\r{"run":"b"}', "has several specs with carriage returns between them"],
   ['  "run": "true"', "is not a JSON job spec; write one spec per line"],
   ["  {", "is an incomplete job spec"],
   ["{bad", "has an unclosed {"],

@@ -12,5 +12,8 @@ export const withoutComma = (text: string): string => text.replace(/(?<=\}),\s*$
 export function specLineError(text: string): string | null {
   // If YAML were accepted, each line of a multi-line spec would become a separate job.
   if (!text.trimStart().startsWith("{")) return `is not a JSON job spec${ONE_A_LINE}`;
+  if (text.includes("}\r{")) {
+    return "has several specs with carriage returns between them; convert them with tr '\\r' '\\n'";
+  }
   return text.trim() === "{" ? `is an incomplete job spec${ONE_A_LINE}` : null;
 }
