@@ -5,7 +5,7 @@ import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { MACHINE_LABEL, machineName, offersAccount } from "../../engine/model/jobs/here.ts";
 import { hasSeveralMachines, listedMachines } from "../../engine/model/jobs/machine-list.ts";
 import type { MachineLoss } from "../../engine/model/node/losses.ts";
-import type { ScheduleDefinition } from "../../engine/schedules/model/schedule.ts";
+import type { ScheduleDefinition } from "../../engine/schedules/model-definition.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { newId } from "../jobs/new-id.ts";
 import type { Step } from "./plan.ts";

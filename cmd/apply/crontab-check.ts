@@ -1,5 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
-import type { ScheduleDefinition } from "../../engine/schedules/model/schedule.ts";
+import type { ScheduleDefinition } from "../../engine/schedules/model-definition.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { ApplyOptions } from "./desired-resource.ts";
 

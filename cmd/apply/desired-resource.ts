@@ -7,7 +7,7 @@ import type {
 import type { Result } from "../../engine/lib/result.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
 import type { RunEffect } from "../../engine/records/schedule-record.ts";
-import type { ScheduleDefinition, When } from "../../engine/schedules/model/schedule.ts";
+import type { ScheduleDefinition, When } from "../../engine/schedules/model-definition.ts";
 import type { Failover } from "./check-machines.ts";
 
 export type Change = {

@@ -7,8 +7,8 @@ import { USER_LIMITS } from "../../engine/model/users/user-limits.ts";
 import { withoutEmpty } from "../../engine/records/definition.ts";
 import { scheduleDefinition } from "../../engine/records/schedule-definition.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
-import type { ScheduleDefinition } from "../../engine/schedules/model/schedule.ts";
-import { whenFromWire } from "../../engine/schedules/model/schedule-message.ts";
+import type { ScheduleDefinition } from "../../engine/schedules/model-definition.ts";
+import { whenFromWire } from "../../engine/schedules/model-definition.ts";
 import { counted } from "../../engine/ui/view/format.ts";
 import { withTriggers } from "../../engine/ui/view/schedule-text.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -22,7 +22,7 @@ export const schedules: Section = {
   noun: "schedule",
   limits: { cluster: LIMITS.schedules, user: USER_LIMITS.schedules },
   read: async (name, value, reading) => {
-    const { readSchedule } = await import("../../engine/schedules/documents/read-schedule.ts");
+    const { readSchedule } = await import("../../engine/schedules/documents-parser.ts");
     const read = await readSchedule(name, value, reading);
     if (!read.ok) return read;
     return (await rejectDependencies(read.value)) ?? ok(desiredFor(read.value));

@@ -1,6 +1,6 @@
 import type { Client } from "../../engine/client/client.ts";
 import { mapping } from "../../engine/documents/flows/each-job.ts";
-import { dependsOnZone, lacksZone } from "../../engine/schedules/documents/omitted-zone.ts";
+import { dependsOnZone, lacksZone } from "../../engine/schedules/documents-checks.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { failureAt } from "../jobs/submit/locate-error.ts";

@@ -1,7 +1,7 @@
 import type { Client } from "../../engine/client/client.ts";
 import { ERROR_CODES, type NlError } from "../../engine/model/error-code.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
-import { parseSchedule } from "../../engine/schedules/documents/schedule-document.ts";
+import { parseSchedule } from "../../engine/schedules/documents-parser.ts";
 import { asFailure, nlFailure, orFail } from "../cli/nl-failure.ts";
 import { rejection } from "../jobs/submit/spec-values.ts";
 import type { Fields } from "../schedules/crontab/read-crontab.ts";

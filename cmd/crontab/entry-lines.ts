@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { machineTimezone } from "../../engine/node/zones/machine-timezone.ts";
-import { uncommonField } from "../../engine/schedules/documents/uncommon-field.ts";
+import { uncommonField } from "../../engine/schedules/documents-parser.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
 import { type CrontabOwner, scheduleOfLine } from "../schedules/crontab/cron-rules.ts";
 import {

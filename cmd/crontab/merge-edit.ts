@@ -1,5 +1,5 @@
 import { mapping } from "../../engine/documents/flows/each-job.ts";
-import { SCHEDULE_FIELDS } from "../../engine/schedules/model/schedule-fields.ts";
+import { SCHEDULE_FIELDS } from "../../engine/schedules/model-definition.ts";
 import type { Fields } from "../schedules/crontab/read-crontab.ts";
 
 /** The fields of a line, as they were last applied and as they are now. */

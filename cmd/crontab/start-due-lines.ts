@@ -1,5 +1,5 @@
 import type { Client } from "../../engine/client/client.ts";
-import { isDueBetween } from "../../engine/schedules/documents/is-due-between.ts";
+import { isDueBetween } from "../../engine/schedules/documents-parser.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { newId } from "../jobs/new-id.ts";
 import type { Adoption, AppliedLine } from "./adoption.ts";

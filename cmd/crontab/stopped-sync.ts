@@ -1,6 +1,6 @@
 import { hostname, uptime } from "node:os";
 import { assert } from "../../engine/lib/assert.ts";
-import { parseSchedule } from "../../engine/schedules/documents/schedule-document.ts";
+import { parseSchedule } from "../../engine/schedules/documents-parser.ts";
 import { ownUser } from "../agent/settings/account-flags.ts";
 import { asFailure } from "../cli/nl-failure.ts";
 import type { CommandContext } from "../cli/world.ts";

@@ -1,5 +1,5 @@
 import { FIELD_DESCRIPTIONS } from "../../engine/documents/jobs/field-descriptions.ts";
-import { SCHEDULE_FIELDS } from "../../engine/schedules/model/schedule-fields.ts";
+import { SCHEDULE_FIELDS } from "../../engine/schedules/model-definition.ts";
 import { markdownTable } from "./markdown-table.ts";
 
 export const jobFieldTable = (): string => fieldTable(Object.entries(FIELD_DESCRIPTIONS));

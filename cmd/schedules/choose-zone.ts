@@ -1,8 +1,10 @@
 import { machineTimezone } from "../../engine/node/zones/machine-timezone.ts";
-import { hasOtherTimes, type Unzoned } from "../../engine/schedules/documents/omitted-zone.ts";
-import { SCHEDULE_DEFAULTS } from "../../engine/schedules/model/schedule.ts";
-import { zonedFromWire } from "../../engine/schedules/model/schedule-message.ts";
-import { keptZone } from "../../engine/schedules/model/schedule-zone.ts";
+import { hasOtherTimes, type Unzoned } from "../../engine/schedules/documents-checks.ts";
+import {
+  keptZone,
+  SCHEDULE_DEFAULTS,
+  zonedFromWire,
+} from "../../engine/schedules/model-definition.ts";
 import { promptLine } from "../cli/input/prompt-line.ts";
 import { nlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";

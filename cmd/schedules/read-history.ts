@@ -1,5 +1,5 @@
 import type { Client, Job, ScheduleFiring } from "../../engine/client/client.ts";
-import { HISTORY_PAGE_MAX } from "../../engine/schedules/model/schedule.ts";
+import { HISTORY_PAGE_MAX } from "../../engine/schedules/model-definition.ts";
 import { runState } from "../../engine/ui/view/schedule-text.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { failedJobs } from "./run-failures.ts";

@@ -7,12 +7,10 @@ import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import {
   SCHEDULE_DEFAULTS,
-  type ScheduleDefinition,
-} from "../../engine/schedules/model/schedule.ts";
-import {
   SCHEDULE_FIELDS,
+  type ScheduleDefinition,
   type ScheduleField,
-} from "../../engine/schedules/model/schedule-fields.ts";
+} from "../../engine/schedules/model-definition.ts";
 import { rejectReplacedLine } from "../apply/crontab-check.ts";
 import { effectLines } from "../apply/run-effects.ts";
 import { willBePaused } from "../apply/schedules.ts";
@@ -215,7 +213,7 @@ async function readTiming(
     return [[field, options && /^\d+$/.test(text) ? Number(text) : text]];
   });
   const document = { ...Object.fromEntries(fields), timezone: zone, run: "true" };
-  const { parseSchedule } = await import("../../engine/schedules/documents/schedule-document.ts");
+  const { parseSchedule } = await import("../../engine/schedules/documents-parser.ts");
   return orReject(parseSchedule(firstArgument(args), document));
 }
 

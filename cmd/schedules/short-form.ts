@@ -1,7 +1,7 @@
 import { mapping, STEP_PARTS } from "../../engine/documents/flows/each-job.ts";
 import type { Values } from "../../engine/model/job-fields/field.ts";
 import { withoutEmpty } from "../../engine/records/definition.ts";
-import { SCHEDULE_FIELDS } from "../../engine/schedules/model/schedule-fields.ts";
+import { SCHEDULE_FIELDS } from "../../engine/schedules/model-definition.ts";
 
 /** Where the steps run. A step's value replaces the default. */
 const LOCATION_FIELDS = ["here", "machine", "umask", "upload", "image"];

@@ -4,9 +4,8 @@ import { ok, type Result } from "../../engine/lib/result.ts";
 import { failWith, type NlError } from "../../engine/model/error-code.ts";
 import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
-import type { ReviewedSchedule } from "../../engine/schedules/documents/outcome-checks.ts";
-import { SCHEDULE_DEFAULTS } from "../../engine/schedules/model/schedule.ts";
-import { whenFromWire } from "../../engine/schedules/model/schedule-message.ts";
+import type { ReviewedSchedule } from "../../engine/schedules/documents-checks.ts";
+import { SCHEDULE_DEFAULTS, whenFromWire } from "../../engine/schedules/model-definition.ts";
 
 export type StoredDefinition = ReviewedSchedule & {
   readonly timezone: string;

@@ -1,11 +1,11 @@
 import { errorsAmong, type FailedCheck } from "../../engine/documents/checks.ts";
 import { fieldErrors } from "../../engine/documents/field-checks.ts";
-import { emptySandbox } from "../../engine/schedules/documents/empty-sandbox.ts";
 import {
+  emptySandbox,
   type FindNeed,
   needsAmong,
   scheduleErrors,
-} from "../../engine/schedules/documents/schedule-errors.ts";
+} from "../../engine/schedules/documents-checks.ts";
 import { missingHere } from "../uploads/local-paths.ts";
 import type { StoredDefinition } from "./stored-definitions.ts";
 

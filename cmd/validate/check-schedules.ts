@@ -1,7 +1,10 @@
 import { errorsAmong } from "../../engine/documents/checks.ts";
-import { emptySandbox } from "../../engine/schedules/documents/empty-sandbox.ts";
-import type { ReviewedSchedule } from "../../engine/schedules/documents/outcome-checks.ts";
-import { needsAmong, scheduleErrors } from "../../engine/schedules/documents/schedule-errors.ts";
+import type { ReviewedSchedule } from "../../engine/schedules/documents-checks.ts";
+import {
+  emptySandbox,
+  needsAmong,
+  scheduleErrors,
+} from "../../engine/schedules/documents-checks.ts";
 import { type NamedResource, subjectOf } from "../apply/desired-resource.ts";
 import { throwChecks } from "./throw-checks.ts";
 

@@ -1,8 +1,7 @@
 import { z } from "zod";
 import { CRON_EXPRESSIONS_MAX } from "../lib/time/cron-list.ts";
-import { OPTION_SCHEMAS } from "../schedules/documents/option-syntax.ts";
-import { TRIGGER_SCHEMAS } from "../schedules/documents/trigger-fields.ts";
-import { SCHEDULE_FIELDS } from "../schedules/model/schedule-fields.ts";
+import { OPTION_SCHEMAS, TRIGGER_SCHEMAS } from "../schedules/documents-parser.ts";
+import { SCHEDULE_FIELDS } from "../schedules/model-definition.ts";
 import { ACCEPT_SCHEMA } from "./accept-field.ts";
 import { jobFileSchema, NUMBER_SCHEMAS } from "./jobs/job-file-schema.ts";
 import { parameterSchema } from "./templates/template.ts";

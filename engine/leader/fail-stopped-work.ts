@@ -1,7 +1,6 @@
 import { BACKGROUND_LEVEL } from "../model/feature-level.ts";
 import { parseAttemptId } from "../model/ids.ts";
 import { BACKGROUND_REMEDY, needsBackgroundWork } from "../model/jobs/background-work.ts";
-import { upgradedSpec } from "../schedules/state/runs/upgraded-spec.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";
 
@@ -16,7 +15,7 @@ export function failStoppedWork(view: ClusterView, given: AttemptReport): Attemp
   // An older personal worker also names daemons.
   const isExact = (view.nodes.get(report.nodeId)?.featureLevel ?? 0) >= BACKGROUND_LEVEL;
   const isSuccess = report.end === "exited" && report.exitCode === 0;
-  if (!isSuccess || !isExact || !job || !needsBackgroundWork(upgradedSpec(view, job)))
+  if (!isSuccess || !isExact || !job || !needsBackgroundWork(view.upward.upgradedSpec(view, job)))
     return report;
   const cause = `the command exited with 0, but nl had to stop ${killedProcesses}: ${BACKGROUND_REMEDY}`;
   const detail = [cause, report.detail].filter((part) => part !== "").join("; ");

@@ -11,9 +11,8 @@ import type { ResultReader } from "../platform/result-reader.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Plan } from "../scheduler/plan.ts";
-import type { FindAwaitedNeed } from "../schedules/state/advance-backfill.ts";
-import type { PlanBackfillRun } from "../schedules/state/backfill-steps.ts";
 import type { CommandBody } from "../state/command.ts";
+import type { LeaderScheduleCalls } from "./schedule-calls.ts";
 import type { LeaderSettings } from "./settings.ts";
 
 export type LeaderDutiesOptions = {
@@ -33,10 +32,6 @@ export type LeaderDutiesOptions = {
   readonly settings: LeaderSettings;
   readonly notifier: Notifier;
   readonly results: ResultReader;
-  /** Plans the next run of a backfill that reruns steps. If absent, such a backfill waits. */
-  readonly planBackfillRun?: PlanBackfillRun;
-  /** If absent, a backfill does not wait for its needs. */
-  readonly awaitedNeed?: FindAwaitedNeed;
   /** The default strategy for choosing among nodes with capacity. If absent, the least loaded. */
   readonly placement?: Placement;
   /** When the oldest trusted CA was made. If absent, no CA has been rotated out. */
@@ -57,12 +52,14 @@ export type LeaderDutiesOptions = {
 export class Leadership {
   readonly term: Term;
   readonly options: LeaderDutiesOptions;
+  readonly schedules: LeaderScheduleCalls;
   readonly #cancellations = new Set<() => void>();
   #hasEnded = false;
 
-  constructor(term: Term, options: LeaderDutiesOptions) {
+  constructor(term: Term, options: LeaderDutiesOptions, schedules: LeaderScheduleCalls) {
     this.term = term;
     this.options = options;
+    this.schedules = schedules;
   }
 
   get hasEnded(): boolean {

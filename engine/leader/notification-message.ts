@@ -2,7 +2,6 @@ import { err, ok, type Result } from "../lib/result.ts";
 import { clip } from "../lib/text/clean-text.ts";
 import { localDate } from "../lib/time/local-time.ts";
 import type { JobId } from "../model/ids.ts";
-import { withoutFileNames } from "../model/legacy/without-file-names.ts";
 import type { EndedJob, Subject } from "../model/notifications/notification-subject.ts";
 import { TO_COMMAND, urlSecretOf } from "../model/notifications/receiver.ts";
 import type {
@@ -12,12 +11,6 @@ import type {
   SealedSecret,
   TargetSecrets,
 } from "../platform/notifier.ts";
-import { remarkText } from "../schedules/model/run-remarks.ts";
-import { detailWithWorker } from "../schedules/scheduler/awaited-worker.ts";
-import { isRunReplaced, runForJob } from "../schedules/state/runs/read-runs.ts";
-import { zoneOfJob } from "../schedules/state/runs/recorded-time.ts";
-import { changesOfJob } from "../schedules/state/runs/run-changes.ts";
-import { SCHEDULE } from "../schedules/state/schedule.ts";
 import { mayStillUse } from "../state/access/owner-rights.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { flowById } from "../state/flows/flow.ts";
@@ -27,6 +20,7 @@ import { flowState } from "../state/lineage/flow-outcome.ts";
 import type { NotificationContent } from "../state/notifications/notification.ts";
 import { SECRET } from "../state/secrets/secret.ts";
 import { receivedSecrets } from "../state/tasks/received-secrets.ts";
+import type { LeaderScheduleCalls } from "./schedule-calls.ts";
 
 const FAILED_ELEMENTS_MAX = 3;
 /** Each lookup of an element computes a hash, so one message makes at most this many. */
@@ -40,11 +34,13 @@ const EVENTS = {
   approval: "approvals.requested",
 } as const;
 
+type Reading = { readonly view: ClusterView; readonly schedules: LeaderScheduleCalls };
+
 type Contents = readonly [NotificationContent, ...NotificationContent[]];
 
 /** One message for notifications with the same owner and receiver. */
 export function buildMessage(
-  view: ClusterView,
+  { view, schedules }: Reading,
   contents: Contents,
   alreadyReported?: Message["alreadyReported"],
 ): Result<Message, string> {
@@ -54,7 +50,8 @@ export function buildMessage(
   const subjects = contents.map((content) => withZoneOfRun(view, content.subject));
   const nodes = subjects.flatMap((one) => (one.kind === "node" ? dated(view, one) : []));
   const budget = { lookups: LOOKUPS_MAX };
-  const report = (job: EndedJob) => (alreadyReported ? brief(job) : reported(view, job, budget));
+  const report = (job: EndedJob) =>
+    alreadyReported ? brief(job) : reported({ view, schedules }, job, budget);
   return ok({
     ...target,
     event: EVENTS[subject.kind],
@@ -63,10 +60,7 @@ export function buildMessage(
     jobs: subjects.flatMap(({ job }) => (job === undefined ? [] : report(job))),
     alerts: subjects
       .flatMap((one) => (one.kind === "alert" ? dated(view, one) : []))
-      .map((alert) => ({ ...alert, detail: referToFiles(alert.schedule, alert.detail) }))
-      .map((alert) =>
-        alert.state === "firing" ? { ...alert, detail: detailWithWorker(view, alert) } : alert,
-      ),
+      .map((alert) => ({ ...alert, detail: schedules.alertDetail(view, alert) })),
     ...(nodes.length > 0 && { nodes }),
     ...(alreadyReported && { alreadyReported }),
   });
@@ -77,7 +71,7 @@ function withZoneOfRun(view: ClusterView, subject: Subject): Subject {
   const { job } = subject;
   const stored = job && view.jobs.get(job.id as JobId);
   if (!job?.scheduled || stored?.scheduled?.at !== job.scheduled.at) return subject;
-  const timezone = zoneOfJob(view, stored) ?? job.scheduled.timezone;
+  const timezone = view.upward.zoneOfJob(view, stored) ?? job.scheduled.timezone;
   return { ...subject, job: { ...job, scheduled: { ...job.scheduled, timezone } } };
 }
 
@@ -85,7 +79,8 @@ function dated<One extends Extract<Subject, { alert: object }>>(
   view: ClusterView,
   { alert, job }: One,
 ): One["alert"] & { readonly day: string } {
-  const schedule = "schedule" in alert ? view.records(SCHEDULE).get(alert.schedule) : undefined;
+  const schedule =
+    "schedule" in alert ? view.upward.schedules(view).get(alert.schedule) : undefined;
   const { at, timezone } = job?.scheduled ?? { at: alert.since, timezone: schedule?.timezone };
   return { ...alert, day: localDate(at, timezone ?? "UTC") };
 }
@@ -121,7 +116,7 @@ export function targetSecrets(
 
 type Budget = { lookups: number };
 
-function reported(view: ClusterView, ended: EndedJob, budget: Budget): ReportedJob {
+function reported({ view, schedules }: Reading, ended: EndedJob, budget: Budget): ReportedJob {
   const flow = flowById(view, ended.flow?.id ?? "");
   const job = view.jobs.get(ended.id as JobId);
   const isStored = job?.principal === ended.by;
@@ -129,30 +124,10 @@ function reported(view: ClusterView, ended: EndedJob, budget: Budget): ReportedJ
   return {
     ...ended,
     flowState: flow === undefined ? null : flowState(view, flow),
-    runChanges: isStored && job.state === "failed" ? changesOfJob(view, job) : undefined,
-    run: isStored ? reportedRun(view, job) : undefined,
+    ...(isStored && schedules.reportedRun(view, job)),
     failedElements: elements,
     secrets: isStored ? secretsToMask(view, job, elements) : [],
   };
-}
-
-function reportedRun(view: ClusterView, job: Job): ReportedJob["run"] {
-  const run = isRunReplaced(view, job) ? undefined : runForJob(view, job);
-  if (!run?.isEmpty && !run?.remarks) return undefined;
-  const { schedule, isEmpty: empty = false, isCursorHeld: cursorHeld = false, remarks = [] } = run;
-  const texts = remarks
-    .map((one) => remarkText(schedule, one))
-    .map((text) => ({ ...text, message: referToFiles(schedule, text.message) }));
-  return { empty, cursorHeld, remarks: texts };
-}
-
-/**
- * A file's name can contain a secret, as after `wget URL?key=…`. A remark or alert cannot be masked,
- * because it may be about any step, and outlives the job and its secrets.
- */
-function referToFiles(schedule: string, text: string): string {
-  const rest = withoutFileNames(text);
-  return rest === text ? text : `${rest}; to list the files: nl schedule history ${schedule}`;
 }
 
 /** The cluster keeps only the current value of a secret, so an earlier one cannot be masked. */

@@ -1,5 +1,4 @@
 import { FEATURE_LEVEL } from "../model/feature-level.ts";
-import { awaitedWork } from "../schedules/state/legacy/awaited-work.ts";
 import { isLevelHeld } from "../state/cluster/level-hold.ts";
 import type { Fact } from "../state/fact.ts";
 import type { Leadership } from "./leadership.ts";
@@ -38,7 +37,7 @@ export class RaiseLevel {
       this.#pollLater();
       return;
     }
-    const awaited = awaitedWork(view);
+    const awaited = view.upward.awaitedWork(view);
     if (awaited !== null) {
       if (awaited !== this.#awaited)
         logger.log("warn", `the feature level cannot rise yet: ${awaited}`);

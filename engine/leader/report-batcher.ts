@@ -4,7 +4,6 @@ import { type NlError, nlError } from "../model/error-code.ts";
 import type { Index, JobId } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import { withAvailableMemory } from "../scheduler/available-memory.ts";
-import { failDoubtfulWork } from "../schedules/leader/fail-doubtful-work.ts";
 import type { AttemptReport } from "../state/command.ts";
 import type { ManageBlobs } from "./blobs/manage-blobs.ts";
 import { failStoppedWork } from "./fail-stopped-work.ts";
@@ -103,7 +102,10 @@ export class ReportBatcher {
       batch.push(next);
       for (const report of next.reports)
         reports.push(
-          failDoubtfulWork(view, failStoppedWork(view, withAvailableMemory(view, report))),
+          this.#leadership.schedules.failDoubtfulWork(
+            view,
+            failStoppedWork(view, withAvailableMemory(view, report)),
+          ),
         );
     }
     this.#waitingCount -= reports.length;

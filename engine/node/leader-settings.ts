@@ -2,7 +2,7 @@ import { LEADER_DEFAULTS, type LeaderSettings } from "../leader/settings.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { longestKeepMillis } from "../model/node/server-settings.ts";
 import type { Replica } from "../replica/replica.ts";
-import { retentionSettings } from "../schedules/state/retention/retention-rule.ts";
+import { retentionSettings } from "../state/jobs/retention.ts";
 
 type HasView = Pick<Replica, "view">;
 

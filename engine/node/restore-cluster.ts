@@ -7,8 +7,12 @@ import { UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
 import type { Backup } from "../offline/backup-file.ts";
 import type { SavedSnapshot } from "../offline/snapshot-file.ts";
 import type { UploadStore } from "../platform/upload-store.ts";
-import { undecidedInstant } from "../schedules/calendar/planned-time.ts";
-import { SCHEDULE } from "../schedules/state/schedule.ts";
+import {
+  isOwnerRestricted,
+  pauseSchedules,
+  SCHEDULE,
+  undecidedInstant,
+} from "../schedules/node-restore.ts";
 import { certificatesIn, isPair, keysIn } from "../security/certificates/certificate-files.ts";
 import { type Authority, madeAt } from "../security/certificates/certificates.ts";
 import { ownerRights } from "../state/access/owner-rights.ts";
@@ -23,8 +27,6 @@ import { NOTIFICATION } from "../state/notifications/notification.ts";
 import { readNextToBackup } from "../state/snapshot/restore-objects.ts";
 import { restoreState } from "../state/snapshot/restore-state.ts";
 import {
-  isOwnerRestricted,
-  pauseSchedules,
   type RestoredJob,
   restoredJobs,
   type SuspendedWork,
@@ -114,7 +116,7 @@ export function restoreCluster(
 }
 
 function boundSchedules(view: ClusterView): RestoreReport["boundSchedules"] {
-  return [...view.records(SCHEDULE).values()].flatMap(({ id: name, jobs }) => {
+  return [...view.upward.schedules(view).values()].flatMap(({ id: name, jobs }) => {
     const specs = jobs
       .map(({ spec }) => decodeSpec(spec))
       .flatMap((one) => (one.ok ? one.value : []));

@@ -4,7 +4,7 @@ import { rejectionText } from "../model/notes/rejection-text.ts";
 import { REPLACED_TEXT, withVersions } from "../model/notes/run-changes.ts";
 import { topicOfAlert, topicOfJob } from "../model/notifications/topic.ts";
 import type { FailedElement, Message, ReportedAlert, ReportedJob } from "../platform/notifier.ts";
-import { qualifier } from "../schedules/model/schedule-state.ts";
+import { qualifier } from "../schedules/model-outcomes.ts";
 
 /** A message with what only the sending node can add. */
 export type Report = Message & {

@@ -6,7 +6,6 @@ import type {
   NodeAlert,
   ScheduleAlert,
 } from "../model/notifications/notification-subject.ts";
-import type { WordedRemark } from "../schedules/model/run-remarks.ts";
 
 /** One request to a receiver. */
 export type Message = Pick<Notify, "to" | "format" | "stderr" | "output"> & {
@@ -47,7 +46,12 @@ export type SealedSecret = {
 type ReportedRun = {
   readonly empty: boolean;
   readonly cursorHeld: boolean;
-  readonly remarks: readonly WordedRemark[];
+  readonly remarks: readonly {
+    readonly kind: string;
+    readonly step?: string | undefined;
+    readonly message: string;
+    readonly remedy: string;
+  }[];
 };
 
 /** A finished job, with what is known about its flow and elements when the message is sent. */

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { CHANGE_KINDS } from "../model/notes/change-text.ts";
-import { SCHEDULE_STATUSES } from "../schedules/model/schedule-status.ts";
+import { SCHEDULE_STATUSES } from "../schedules/model-outcomes.ts";
 import { flow } from "./flow-schema.ts";
 import { job } from "./job-schema.ts";
 import { schedule } from "./schedule-schema.ts";

@@ -3,11 +3,13 @@ import { isMapping } from "../lib/collections/is-mapping.ts";
 import type { Values } from "../model/job-fields/field.ts";
 import { formatNumber } from "../model/job-fields/format-value.ts";
 import { REDACTED } from "../model/jobs/redacted.ts";
-import { SCHEDULE_DEFAULTS } from "../schedules/model/schedule.ts";
-import { whenFromWire } from "../schedules/model/schedule-message.ts";
-import { optionFields } from "../schedules/model/schedule-options.ts";
-import { namesLocalTimes } from "../schedules/model/schedule-zone.ts";
-import { pickTriggers } from "../schedules/model/triggers.ts";
+import {
+  namesLocalTimes,
+  optionFields,
+  pickTriggers,
+  SCHEDULE_DEFAULTS,
+  whenFromWire,
+} from "../schedules/model-definition.ts";
 import { definitionOf, withoutEmpty } from "./definition.ts";
 import type { ScheduleSettings, SourceRecord } from "./schedule-schema.ts";
 

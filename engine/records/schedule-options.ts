@@ -1,5 +1,5 @@
-import type { ScheduleOptions } from "../schedules/model/schedule.ts";
-import { OPTION_ROWS, pickOptions } from "../schedules/model/schedule-options.ts";
+import type { ScheduleOptions } from "../schedules/model-definition.ts";
+import { OPTION_ROWS, pickOptions } from "../schedules/model-definition.ts";
 
 type Nullable = "noSuccessForMillis" | "runningForMillis";
 

@@ -7,7 +7,7 @@ import type {
   WaitingRun,
 } from "../../proto/gen/nl/v1/schedules.ts";
 import { localDate } from "../lib/time/local-time.ts";
-import { triggersToWire } from "../schedules/model/triggers.ts";
+import { triggersToWire } from "../schedules/model-definition.ts";
 import { remarkFields } from "./flow-record.ts";
 import { knownTimes, timeOrNull } from "./job-record.ts";
 import { renderedDigest, scheduleDefinition } from "./schedule-definition.ts";

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { OPTION_ROWS, type OptionRow } from "../schedules/model/schedule-options.ts";
-import { SCHEDULE_STATES } from "../schedules/model/schedule-state.ts";
+import { OPTION_ROWS, type OptionRow } from "../schedules/model-definition.ts";
+import { SCHEDULE_STATES } from "../schedules/model-outcomes.ts";
 import type { OptionsRecord } from "./schedule-options.ts";
 import { boolean, number, RUN_NOTES_SHAPE, runCause, text, time } from "./schema-parts.ts";
 import { spec } from "./spec-schema.ts";

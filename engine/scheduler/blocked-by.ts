@@ -1,6 +1,5 @@
 import type { JobId } from "../model/ids.ts";
 import { awaitsApproval } from "../model/jobs/approval.ts";
-import { jobAhead } from "../schedules/state/delivery-turns.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { runningStep } from "../state/flows/advance-flow.ts";
 import { isStepFinished, type Step, stepDependencies } from "../state/flows/flow-progress.ts";
@@ -11,7 +10,7 @@ import { specOf } from "../state/jobs/spec-of.ts";
 export function blockedBy(view: ClusterView, job: Job): string {
   const { after, concurrency, approve } = specOf(job.spec);
   if (awaitsApproval(job)) return `waits for approval (nl approve ${job.id}): ${approve}`;
-  const ahead = jobAhead(view, job);
+  const ahead = view.upward.jobAhead(view, job);
   if (ahead !== undefined) return `waits for ${named(ahead)}, an earlier run of its schedule`;
   const open = after.flatMap(({ job: id }) => {
     const before = view.jobs.get(id as JobId);

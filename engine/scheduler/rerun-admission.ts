@@ -1,5 +1,4 @@
 import { secretsOf } from "../model/job-spec.ts";
-import { rejectOverlap } from "../schedules/state/overlap.ts";
 import { mayStillUse, ownerRights } from "../state/access/owner-rights.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
@@ -19,7 +18,7 @@ export function rerunObstacle(view: ClusterView, job: Job): string | null {
   if (excess !== null) {
     return `${subjectName(excess.principal)} has reached the job quota of ${excess.limit}`;
   }
-  const overlap = rejectOverlap(view, job);
+  const overlap = view.upward.rejectOverlap(view, job);
   if (overlap !== null) return `schedule ${overlap.name} is still running job ${overlap.jobId}`;
   for (const name of secretsOf({ ...specOf(job.spec), notify: [] })) {
     const secret = view.records(SECRET).get(name);

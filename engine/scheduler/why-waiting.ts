@@ -1,7 +1,6 @@
 import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
 import type { NodeChange } from "../model/node/node-change.ts";
 import { pauseText } from "../model/notes/pause-text.ts";
-import { workerCause } from "../schedules/scheduler/awaited-worker.ts";
 import { freeParallel } from "../state/arrays/max-parallel.ts";
 import { currentPause } from "../state/cluster/pause.ts";
 import type { ClusterView, Job, SpecRecord } from "../state/cluster-state.ts";
@@ -39,6 +38,7 @@ import { startPosition } from "./order/next-starts.ts";
 import { PLAN_LIMITS, reservationsAgainst } from "./plan.ts";
 import { reasonFor } from "./reason-for.ts";
 import { tenureCause } from "./tenure-obstacle.ts";
+import { workerCause } from "./worker-cause.ts";
 
 /** Why a job is waiting: a summary, and the obstacle on each node. */
 export type Waiting = {

@@ -1,4 +1,4 @@
-import { SCHEDULE_CALLS } from "../schedules/state/schedule-calls.ts";
+import { SCHEDULE_CALLS, SCHEDULE_QUERIES } from "../schedules/state-plugin.ts";
 import { isGated } from "./approvals/is-gated.ts";
 import { cancelArray } from "./arrays/arrays.ts";
 import { freeParallel } from "./arrays/max-parallel.ts";
@@ -30,4 +30,5 @@ export const UPWARD_CALLS: UpwardCalls = {
   deleteEmptyFlows,
   evictTombstones,
   ...SCHEDULE_CALLS,
+  ...SCHEDULE_QUERIES,
 };

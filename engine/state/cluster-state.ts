@@ -1,7 +1,7 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
 import type { Approval } from "../model/jobs/approval.ts";
+import type { RunCause } from "../model/jobs/run-cause.ts";
 import type { JOB_STATES, RunFacts } from "../model/jobs/run-facts.ts";
-import type { RunCause } from "../schedules/model/triggers.ts";
 import type { BlobIndex } from "./blobs/blob-index.ts";
 import type { StateMark } from "./hash/state-marks.ts";
 import type { JobLinks } from "./jobs/job-fields.ts";

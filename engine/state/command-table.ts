@@ -1,4 +1,4 @@
-import { SCHEDULE_COMMANDS } from "../schedules/state/schedule-commands.ts";
+import { SCHEDULE_COMMANDS } from "../schedules/state-plugin.ts";
 import { ADD_CREDENTIAL } from "./access/add-credential.ts";
 import { REMOVE_TEAM } from "./access/remove-team.ts";
 import { REMOVE_USER } from "./access/remove-user.ts";

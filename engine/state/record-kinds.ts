@@ -1,11 +1,14 @@
-import { SCHEDULE_HEALTH } from "../schedules/state/alerts/schedule-health.ts";
-import { BACKFILL } from "../schedules/state/backfill.ts";
-import { SCHEDULE_CHANGE } from "../schedules/state/changes/schedule-change.ts";
-import { UNSTARTED_RUN } from "../schedules/state/legacy/unstarted-run.ts";
-import { CARRIED_VALUE } from "../schedules/state/runs/carried-value.ts";
-import { RUN_HISTORY } from "../schedules/state/runs/run-history.ts";
-import { EARLIER_SUCCESS, SCHEDULED_RUN } from "../schedules/state/runs/scheduled-run.ts";
-import { SCHEDULE } from "../schedules/state/schedule.ts";
+import {
+  BACKFILL,
+  CARRIED_VALUE,
+  EARLIER_SUCCESS,
+  RUN_HISTORY,
+  SCHEDULE,
+  SCHEDULE_CHANGE,
+  SCHEDULE_HEALTH,
+  SCHEDULED_RUN,
+  UNSTARTED_RUN,
+} from "../schedules/state-plugin.ts";
 import { CREDENTIAL } from "./access/credential.ts";
 import { FORMER_ADMIN } from "./access/former-admin.ts";
 import { REMOVED_USER } from "./access/removed-user.ts";

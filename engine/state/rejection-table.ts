@@ -1,5 +1,5 @@
 import type { NlError } from "../model/error-code.ts";
-import { SCHEDULE_REJECTIONS } from "../schedules/state/rejection.ts";
+import { SCHEDULE_REJECTIONS } from "../schedules/state-plugin.ts";
 import { ACCESS_REJECTIONS } from "./access/rejection.ts";
 import { APPROVAL_REJECTIONS } from "./approvals/rejection.ts";
 import { CLUSTER_REJECTIONS } from "./cluster/rejection.ts";

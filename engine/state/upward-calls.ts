@@ -5,6 +5,7 @@ import type { Applying } from "./applying.ts";
 import type { KeepNote } from "./blobs/keep-note.ts";
 import type { ClusterView, Job, SpecRecord } from "./cluster-state.ts";
 import type { Rejection, SubmittedJob } from "./command.ts";
+import type { ScheduleQueries } from "./schedule-queries.ts";
 import type { ExpiredJob } from "./store/expired-jobs.ts";
 import type { StateStore, StoredJob } from "./store/state-store.ts";
 
@@ -12,7 +13,7 @@ import type { StateStore, StoredJob } from "./store/state-store.ts";
  * All that a floor may call on a higher one (ADR-0210). Each function has one implementation, in
  * `call-table.ts`. The order of the calls within an entry is frozen, like any other rule of apply.
  */
-export type UpwardCalls = FlowCalls & ScheduleCalls;
+export type UpwardCalls = FlowCalls & ScheduleCalls & ScheduleQueries;
 
 /** The rules of flows, arrays, lineages and approvals, for the core. */
 export type FlowCalls = {
@@ -50,13 +51,11 @@ export type FlowCalls = {
 /** The rules of schedules, runs and alerts. They leave a job alone unless it belongs to a run. */
 export type ScheduleCalls = {
   /** Rejects a rerun that would overlap another run of its schedule. */
-  readonly rejectOverlap: (view: ClusterView, submitted: SubmittedJob) => Rejection | null;
+  readonly rejectRerun: (view: ClusterView, submitted: SubmittedJob) => Rejection | null;
   /** Before a job is added. */
   readonly joinRun: (applying: Applying, submitted: SubmittedJob, spec: SpecRecord) => JoinedRun;
   /** After a single rerun was added, or with one job after all those of a flow. */
   readonly onRerun: (applying: Applying, jobId: JobId) => void;
-  /** Whether the job stays blocked until an earlier run has finished. */
-  readonly awaitsTurn: (view: ClusterView, job: Job) => boolean;
   /** A job on hold has been released. */
   readonly onRelease: (applying: Applying, job: Job) => void;
 
@@ -83,10 +82,6 @@ export type ScheduleCalls = {
     notes: readonly KeepNote[],
     wasLost: (id: string) => boolean,
   ) => void;
-  /** The specs of all schedules, whose uploads are needed. */
-  readonly scheduledSpecs: (view: ClusterView) => readonly Uint8Array[];
-  /** The specs that an undo may bring back, whose uploads do not expire. */
-  readonly recentSpecs: (view: ClusterView, now: number) => readonly Uint8Array[];
 
   /** The receivers that will get further messages from an owner's schedules. */
   readonly receiversOfSchedules: (

@@ -1,5 +1,5 @@
 import { Counter, Gauge, type Registry } from "prom-client";
-import { SCHEDULE_HEALTH } from "../schedules/state/alerts/schedule-health.ts";
+import { SCHEDULE_HEALTH } from "../schedules/state-reads.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 
 /** Read from the replicated state, so they are identical on every server and survive restarts. */

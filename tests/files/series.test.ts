@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { keptBy } from "../../engine/api/jobs/kept-by.ts";
+import { keptBy } from "../../engine/schedules/state/retention/kept-by.ts";
 import { SimRandom } from "../sim/world/sim-random.ts";
 import { runsTier } from "../support/tier.ts";
 import {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { rerunJob } from "../../engine/api/jobs/rerun-job.ts";
+import { rerunJob } from "../../engine/api/reruns/rerun-job.ts";
 import { value } from "../../engine/api/testing/live-cluster.ts";
 import { taskRequest } from "../../engine/executor/task-request.ts";
 import { failStoppedWork } from "../../engine/leader/fail-stopped-work.ts";

@@ -1,6 +1,6 @@
 import { rerunFlow } from "../../engine/api/flows/rerun-flow.ts";
 import { removeJob } from "../../engine/api/jobs/remove-job.ts";
-import { rerunJob } from "../../engine/api/jobs/rerun-job.ts";
+import { rerunJob } from "../../engine/api/reruns/rerun-job.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import type { JobId } from "../../engine/model/ids.ts";
 import { awaitsApproval } from "../../engine/model/jobs/approval.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { rerunJob } from "../../engine/api/jobs/rerun-job.ts";
+import { rerunJob } from "../../engine/api/reruns/rerun-job.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import type { JobId } from "../../engine/model/ids.ts";
 import { inputObstacle } from "../../engine/scheduler/inputs/input-obstacle.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { rerunJob } from "../../engine/api/jobs/rerun-job.ts";
 import { planRerun } from "../../engine/api/reruns/plan-rerun.ts";
+import { rerunJob } from "../../engine/api/reruns/rerun-job.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import type { JobId } from "../../engine/model/ids.ts";
 import type { Dependency, JobSpec } from "../../engine/model/job-spec.ts";

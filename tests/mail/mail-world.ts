@@ -5,6 +5,7 @@ import type { Term, UnixMillis } from "../../engine/model/ids.ts";
 import { type Mail, mailOf } from "../../engine/notifications/mail-text.ts";
 import type { DeliveryError, Message } from "../../engine/platform/notifier.ts";
 import { FakeWorld } from "../../engine/replica/testing/fake-world.ts";
+import { LEADER_SCHEDULE_CALLS } from "../../engine/schedules/leader-plugin.ts";
 import type { CommandBody } from "../../engine/state/command.ts";
 import { NOTIFICATION } from "../../engine/state/notifications/notification.ts";
 import { START, TestCluster } from "../../engine/state/testing/test-cluster.ts";
@@ -71,7 +72,11 @@ export class MailWorld {
     const replica = { view: this.cluster.state, time: () => this.now, propose };
     const options = { replica, timers, clock, notifier: { send }, logger: { log: () => {} } };
     // The duty uses no other option.
-    const leadership = new Leadership(term as Term, options as unknown as LeaderDutiesOptions);
+    const leadership = new Leadership(
+      term as Term,
+      options as unknown as LeaderDutiesOptions,
+      LEADER_SCHEDULE_CALLS,
+    );
     return { leadership, duty: new NotifyDuty(leadership) };
   }
 }

@@ -1,11 +1,11 @@
 import type { Client } from "../../../engine/client/client.ts";
+import { leavesDriverOpen } from "../../../engine/model/jobs/open-choices.ts";
 import { DRIVER_EVIDENCE_JOBS, ranUnconfined } from "../../../engine/model/node/ran-unconfined.ts";
 import { specFromMessage } from "../../../engine/model/wire/spec-message.ts";
 import {
   FORMER_SCHEDULE_DEFAULTS,
   FORMER_STEP_DEFAULTS,
-  leavesDriverOpen,
-} from "../../../engine/schedules/model/former-defaults.ts";
+} from "../../../engine/schedules/model-definition.ts";
 import { orFail } from "../../cli/nl-failure.ts";
 import { collectJobs } from "../../jobs/select/job-pages.ts";
 import { type StoredDefinition, storedDefinitions } from "../../schedules/stored-definitions.ts";

@@ -1,7 +1,7 @@
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { scriptOf } from "../../../engine/model/jobs/default-name.ts";
 import { hasOwnMailRule } from "../../../engine/model/notifications/account-mail.ts";
-import { queuesDeliveries } from "../../../engine/schedules/model/former-defaults.ts";
+import { queuesDeliveries } from "../../../engine/schedules/model-definition.ts";
 import type { StoredDefinition } from "../../schedules/stored-definitions.ts";
 import { storedErrors } from "../../schedules/stored-errors.ts";
 

@@ -5,7 +5,7 @@ import { fromFailure } from "../../../engine/model/error-code.ts";
 import { isJobId } from "../../../engine/model/ids.ts";
 import { WORDS_MAX } from "../../../engine/model/jobs/id-words.ts";
 import { OTHER_RUN_TEXT } from "../../../engine/model/notes/run-changes.ts";
-import { newerFilesText } from "../../../engine/schedules/model/run-remarks.ts";
+import { newerFilesText } from "../../../engine/schedules/model-outcomes.ts";
 import { runDate } from "../../../engine/ui/view/runs/run-text.ts";
 import { firstArgument } from "../../cli/args.ts";
 import { NlFailure, nlFailure, orFail } from "../../cli/nl-failure.ts";

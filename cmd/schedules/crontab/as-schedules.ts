@@ -1,7 +1,7 @@
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { checkTokens } from "../../../engine/documents/yaml/yaml-tokens.ts";
 import { cleanLine, escapeControls } from "../../../engine/lib/text/clean-text.ts";
-import { parseSchedule } from "../../../engine/schedules/documents/schedule-document.ts";
+import { parseSchedule } from "../../../engine/schedules/documents-parser.ts";
 import { isOwnLine } from "../../up/at-boot/cron-line.ts";
 import type { Fields, Item, SourceLine } from "./read-crontab.ts";
 import { scheduleName } from "./schedule-name.ts";

@@ -4,9 +4,12 @@ import { isMapping } from "../../../engine/lib/collections/is-mapping.ts";
 import type { Values } from "../../../engine/model/job-fields/field.ts";
 import { timingFields } from "../../../engine/records/schedule-definition.ts";
 import { scheduleRecord } from "../../../engine/records/schedule-record.ts";
-import type { ScheduleDefinition } from "../../../engine/schedules/model/schedule.ts";
-import { whenFromWire, whenToWire } from "../../../engine/schedules/model/schedule-message.ts";
-import { pickTriggers } from "../../../engine/schedules/model/triggers.ts";
+import type { ScheduleDefinition } from "../../../engine/schedules/model-definition.ts";
+import {
+  pickTriggers,
+  whenFromWire,
+  whenToWire,
+} from "../../../engine/schedules/model-definition.ts";
 import { fieldChanges } from "../../apply/field-changes.ts";
 import { printSteps } from "../../apply/print-steps.ts";
 import { orFail } from "../../cli/nl-failure.ts";
@@ -89,9 +92,7 @@ async function readTimes(
     const message = `only ${userOf(schedule.principal)} can change this`;
     throw reject(specError(other, message, `remove it: you can set ${LISTED}`));
   }
-  const { parseSchedule } = await import(
-    "../../../engine/schedules/documents/schedule-document.ts"
-  );
+  const { parseSchedule } = await import("../../../engine/schedules/documents-parser.ts");
   const stored = schedule.definition;
   const { needs, webhook } = pickTriggers(stored?.triggers);
   const parse = (times: Values): ScheduleDefinition => {

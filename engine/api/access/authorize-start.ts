@@ -1,10 +1,9 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import type { Schedule } from "../../schedules/state/schedule.ts";
-import { sharingTeam } from "../../schedules/state/shared-schedule.ts";
 import type { Owned } from "../../security/ownership.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import type { ScheduleOutline } from "../../state/schedule-queries.ts";
 import { authorOf, type Caller, mayUseByRole, sharedFor } from "../pipeline/caller.ts";
 import { permissionDenied } from "../pipeline/permission-denied.ts";
 import { inNameOf, isOwner, ownerName, type Submitter, startAsOwner } from "./as-owner.ts";
@@ -17,7 +16,7 @@ type Start = {
   /** The rights that the caller's role gives the work. */
   readonly byRole: () => Result<Submitter, NlError>;
   /** Why the work is not the present definition of the shared schedule; null if it is. */
-  readonly rejectOtherWork: (schedule: Schedule) => NlError | null;
+  readonly rejectOtherWork: (schedule: ScheduleOutline) => NlError | null;
 };
 
 /**
@@ -46,7 +45,7 @@ function withTeamHint(
   { object, error }: { readonly object: Owned; readonly error: NlError },
 ): NlError {
   if (error.code !== "forbidden" || !isAdmin(caller) || isOwner(caller, object)) return error;
-  const team = sharingTeam(view, object);
+  const team = view.upward.sharingTeam(view, object);
   const self = ownerName({ principal: authorOf(caller.principal) });
   if (team === undefined || team.members.includes(self)) return error;
   const join = `nl team set ${team.id} --members ${[...team.members, self].join(",")}`;
@@ -57,13 +56,13 @@ function withTeamHint(
 function withScheduleRights(
   view: ClusterView,
   caller: Caller,
-  schedule: Schedule,
+  schedule: ScheduleOutline,
 ): Result<Submitter, NlError> {
   const asAdmin = schedule.mayUseAll && ownerRights(view, schedule.principal).mayBeAdmin;
   return startAsOwner(view, inNameOf(caller, schedule, asAdmin), workOf(schedule));
 }
 
-export const workOf = ({ id, principal, mayUseAll, jobs }: Schedule) => ({
+export const workOf = ({ id, principal, mayUseAll, jobs }: ScheduleOutline) => ({
   subject: `schedule ${id}`,
   principal,
   mayUseAll,
@@ -77,7 +76,7 @@ export function rejectNewRuns(
   {
     schedule,
     ...start
-  }: Pick<Start, "method" | "rejectOtherWork"> & { readonly schedule: Schedule },
+  }: Pick<Start, "method" | "rejectOtherWork"> & { readonly schedule: ScheduleOutline },
 ): NlError | null {
   const byRole = (): Result<Submitter, NlError> => {
     const rejection = rejectStart(caller, view, workOf(schedule));

@@ -16,10 +16,10 @@ import { nodeInfo, reportOf, specWith } from "../../state/testing/test-cluster.t
 import { submitFlow } from "../flows/submit-flow.ts";
 import { exec } from "../jobs/exec.ts";
 import { jobMessage } from "../jobs/job-message.ts";
-import { rerunJob } from "../jobs/rerun-job.ts";
 import { submitJob } from "../jobs/submit/submit-job.ts";
 import { writeInput } from "../jobs/write-input.ts";
 import type { Caller } from "../pipeline/caller.ts";
+import { rerunJob } from "../reruns/rerun-job.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 
 const id = (number: number) => `${number}`.padStart(12, "0") as JobId;

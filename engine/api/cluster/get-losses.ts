@@ -1,6 +1,5 @@
 import { ok } from "../../lib/result.ts";
 import type { NodeContact } from "../../platform/leader-calls.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
 import { withView } from "../operations/handler.ts";
 
@@ -15,7 +14,7 @@ export const getLosses = withView<"getLosses">(({ context, caller, view }) => {
     unreachable: context.digests.unreachable(),
   });
   const stopped = losses.stopped.map(({ name, reason }) => {
-    const schedule = view.records(SCHEDULE).get(name);
+    const schedule = view.upward.schedules(view).get(name);
     return { name, reason: schedule && maySeeValues(caller, schedule) ? reason : "" };
   });
   return ok({ ...losses, stopped });

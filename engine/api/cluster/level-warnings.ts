@@ -2,7 +2,6 @@ import type { PeerStatus } from "../../../proto/gen/nl/v1/cluster.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../model/feature-level.ts";
 import type { NodeId } from "../../model/ids.ts";
-import { awaitedWork } from "../../schedules/state/legacy/awaited-work.ts";
 import { isLevelHeld } from "../../state/cluster/level-hold.ts";
 import { type OldRaisePlan, planOldRaise } from "../../state/cluster/plan-old-raise.ts";
 import { isOldNode } from "../../state/nodes/old-nodes.ts";
@@ -51,7 +50,7 @@ function heldBackBy(context: ApiContext): string | null {
   }
   return isLevelHeld(view, validityOf(context))
     ? "an unfinished upgrade holds it back (nl help upgrades)"
-    : awaitedWork(view);
+    : view.upward.awaitedWork(view);
 }
 
 function describe(plan: OldRaisePlan): string {

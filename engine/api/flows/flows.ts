@@ -3,16 +3,16 @@ import { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
-import { remarksOfFlow } from "../../schedules/api/remark-messages.ts";
-import { isEmptyFlow } from "../../schedules/state/runs/empty-flow.ts";
+import { remarksOfFlow } from "../../schedules/api-reruns.ts";
 import {
+  changesOfFlow,
   hasEmptyRuns,
+  isEmptyFlow,
   isOfEmptyRun,
   lastStoredWork,
-} from "../../schedules/state/runs/read-runs.ts";
-import { zoneOfJob } from "../../schedules/state/runs/recorded-time.ts";
-import { changesOfFlow } from "../../schedules/state/runs/run-changes.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
+  SCHEDULE,
+  zoneOfJob,
+} from "../../schedules/state-reads.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import {
   DELETED_FLOW,

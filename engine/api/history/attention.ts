@@ -1,10 +1,8 @@
 import type { GetAttentionResponse, ScheduleAttention } from "../../../proto/gen/nl/v1/history.ts";
 import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
-import { healthMessage } from "../../schedules/api/alerts.ts";
-import { failureText, standingFailure } from "../../schedules/api/schedule-state.ts";
-import { allJobsOf } from "../../schedules/state/runs/run-jobs.ts";
-import type { ScheduledRun } from "../../schedules/state/runs/scheduled-run.ts";
-import { SCHEDULE, type Schedule } from "../../schedules/state/schedule.ts";
+import { failureText, healthMessage, standingFailure } from "../../schedules/api-reports.ts";
+import type { ScheduledRun } from "../../schedules/state-reads.ts";
+import { allJobsOf, SCHEDULE, type Schedule } from "../../schedules/state-reads.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { mayFailRun } from "./failed-jobs.ts";

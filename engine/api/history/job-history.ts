@@ -10,7 +10,7 @@ import {
   isRecorded,
   type NamedRun,
   recordedRuns,
-} from "../../schedules/api/history/recorded-runs.ts";
+} from "../../schedules/api-reports.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { allFlows, type Flow } from "../../state/flows/flow.ts";
 import { isPartialRerun, lastFlow } from "../../state/lineage/flow-chain.ts";

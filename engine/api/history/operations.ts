@@ -19,7 +19,7 @@ import {
   scheduleSummaries,
   timeline,
 } from "../../records/history-schema.ts";
-import { SCHEDULE_RUNS_MAX } from "../../schedules/api/history/schedule-runs.ts";
+import { SCHEDULE_RUNS_MAX } from "../../schedules/api-reports.ts";
 import { getChanges } from "../changes/get-changes.ts";
 import { count, flag, since } from "../http/input.ts";
 import { type Operation, read } from "../operations/declare.ts";

@@ -7,15 +7,15 @@ import type {
 import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { ScheduleAlert } from "../../../proto/gen/nl/v1/schedules.ts";
 import { utcTime } from "../../lib/time/local-time.ts";
-import { healthMessage } from "../../schedules/api/alerts.ts";
 import {
+  healthMessage,
   isLongRun,
   isLongWait,
   OVERDUE_MILLIS,
   overdueTime,
   USUAL_RUNS,
-} from "../../schedules/api/history/lateness.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
+} from "../../schedules/api-reports.ts";
+import { SCHEDULE } from "../../schedules/state-reads.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/jobs/job-kinds.ts";
 import { isCurrentFailure } from "../reruns/latest-row.ts";

@@ -1,6 +1,5 @@
-import { isRunReplaced, runForJob } from "../../schedules/state/runs/read-runs.ts";
-import { allJobsOf } from "../../schedules/state/runs/run-jobs.ts";
-import type { ScheduledRun } from "../../schedules/state/runs/scheduled-run.ts";
+import type { ScheduledRun } from "../../schedules/state-reads.ts";
+import { allJobsOf, isRunReplaced, runForJob } from "../../schedules/state-reads.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/jobs/job-kinds.ts";
 import { newerRun, ownRuns } from "../../state/lineage/latest-runs.ts";

@@ -3,18 +3,20 @@ import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
-import { type CarriedReader, carriedReader } from "../../schedules/api/carried-reader.ts";
-import { scheduleRuns } from "../../schedules/api/history/schedule-runs.ts";
-import { scheduleSummaries } from "../../schedules/api/history/schedule-summaries.ts";
-import { mayListFiles } from "../../schedules/api/remark-messages.ts";
+import {
+  type CarriedReader,
+  carriedReader,
+  mayListFiles,
+  scheduleRuns,
+  scheduleSummaries,
+} from "../../schedules/api-reports.ts";
 import {
   ANY_STATE,
   isScheduleState,
   SCHEDULE_STATES,
-} from "../../schedules/model/schedule-state.ts";
-import { SCHEDULE_STATUSES } from "../../schedules/model/schedule-status.ts";
-import { unknownSchedule } from "../../schedules/state/rejection.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
+  SCHEDULE_STATUSES,
+} from "../../schedules/model-outcomes.ts";
+import { SCHEDULE, unknownSchedule } from "../../schedules/state-reads.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { findFlow } from "../flows/flows.ts";
 import { jobSummaryMessage } from "../jobs/job-message.ts";

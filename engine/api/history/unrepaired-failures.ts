@@ -1,8 +1,6 @@
 import type { JobId } from "../../model/ids.ts";
-import { outlastsLaterRuns } from "../../schedules/api/past-failures.ts";
-import { standingFailure } from "../../schedules/api/schedule-state.ts";
-import { runForJob } from "../../schedules/state/runs/read-runs.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
+import { outlastsLaterRuns, standingFailure } from "../../schedules/api-reports.ts";
+import { runForJob, SCHEDULE } from "../../schedules/state-reads.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { type Flow, flowById } from "../../state/flows/flow.ts";
 import { isElement } from "../../state/jobs/job-kinds.ts";

@@ -3,9 +3,6 @@ import { JobSpec_LabelsEntry as LabelMessage } from "../../../proto/gen/nl/v1/sp
 import { patternTest } from "../../lib/text/text-pattern.ts";
 import { localTime } from "../../lib/time/local-time.ts";
 import { type Filterable, type JobFilter, matches } from "../../model/jobs/job-filter.ts";
-import { zoneOfJob } from "../../schedules/state/runs/recorded-time.ts";
-import { historyKey } from "../../schedules/state/runs/run-history.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -37,7 +34,7 @@ export function jobMatcher(view: ClusterView, request: ListJobsRequest, maySee: 
     const owner = `user/${request.owner.replace(/^user\//, "")}`;
     tests.push(({ principal }) => principal === owner);
   }
-  if (request.schedule) tests.push(scheduleTest(view, request.schedule));
+  if (request.schedule) tests.push(view.upward.scheduleTest(view, request.schedule));
   if (name !== "") tests.push(nameTest(name));
   if (submittedBefore > 0) tests.push(({ submittedAt }) => submittedAt < submittedBefore);
   if (command !== "")
@@ -122,7 +119,7 @@ export function searchTest(view: ClusterView, filter: JobFilter | null, maySee: 
 function scheduledDate(view: ClusterView, job: Job): string {
   const at = job.scheduled?.at;
   if (at === undefined) return "";
-  return localTime(at, zoneOfJob(view, job) || "UTC").replace("T", " ");
+  return localTime(at, view.upward.zoneOfJob(view, job) || "UTC").replace("T", " ");
 }
 
 function rowFacts(
@@ -144,14 +141,6 @@ function rowFacts(
     state,
     hasFailedElements: Boolean(elements?.failed),
   };
-}
-
-/** A present schedule does not have the jobs of another user's removed one with the same name. */
-function scheduleTest(view: ClusterView, name: string): Test {
-  const present = view.records(SCHEDULE).get(name);
-  return ({ scheduled }) =>
-    scheduled?.schedule === name &&
-    (present === undefined || historyKey(scheduled).createdIndex === present.createdIndex);
 }
 
 function nameTest(name: string): Test {

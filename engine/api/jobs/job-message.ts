@@ -13,7 +13,6 @@ import { parseEnforcement } from "../../model/node/limit-enforcement.ts";
 import { parseReceiver, TO_NONE } from "../../model/notifications/receiver.ts";
 import { elementSpec } from "../../records/element-spec.ts";
 import { startProgress } from "../../scheduler/why-waiting.ts";
-import { zoneOfJob } from "../../schedules/state/runs/recorded-time.ts";
 import { arraySize } from "../../state/arrays/arrays.ts";
 import type { Attempt, ClusterView, Job, JobRun, SpecRecord } from "../../state/cluster-state.ts";
 import { RECALLED_DETAIL } from "../../state/jobs/attempts/report-attempts.ts";
@@ -177,7 +176,7 @@ function row(view: ClusterView, job: Job, spec: SpecMessage): JobMessage {
     elements: progressOf(job, spec),
     schedule: job.scheduled?.schedule,
     scheduledAt: job.scheduled?.at,
-    scheduleTimezone: zoneOfJob(view, job),
+    scheduleTimezone: view.upward.zoneOfJob(view, job),
     runCause: job.runCause,
     approval: job.approval,
     cancelledBy: job.cancelledBy,

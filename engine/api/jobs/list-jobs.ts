@@ -19,7 +19,6 @@ import { latestRow } from "../reruns/latest-row.ts";
 import { usedBy } from "../usage/used-by.ts";
 import { jobMatcher, searchTest } from "./job-matcher.ts";
 import { jobListMessage, jobSummaryMessage } from "./job-message.ts";
-import { keptBy } from "./kept-by.ts";
 import { maySeeItems, redactJob } from "./redact-job.ts";
 import { whyWaiting } from "./why-waiting.ts";
 
@@ -87,7 +86,7 @@ export function listedJob(
       used: usedBy(job, view),
       newerRun: newerRun(view, job)?.id,
       standing: request.withStanding
-        ? { ...jobStanding(view, job), keptBy: keptBy(view, job) }
+        ? { ...jobStanding(view, job), keptBy: view.upward.keptBy(view, job) }
         : undefined,
     };
     const then = activeAt === undefined ? null : stateAt(view, job, activeAt);

@@ -21,6 +21,7 @@ import {
 } from "../operations/declare.ts";
 import { OWNERS, OWNERS_ONLY, OWNERS_OR_ADMINS, SUBMITTERS, USERS } from "../operations/grants.ts";
 import { rerunRoute } from "../reruns/job-rerun-route.ts";
+import { rerunJob } from "../reruns/rerun-job.ts";
 import { cancelJob } from "./cancel-job.ts";
 import { exec } from "./exec.ts";
 import { execRoute } from "./exec-route.ts";
@@ -30,7 +31,6 @@ import { inputRoute } from "./input-route.ts";
 import { listJobs } from "./list-jobs.ts";
 import { explainJob, listQueue } from "./queue.ts";
 import { removeJob } from "./remove-job.ts";
-import { rerunJob } from "./rerun-job.ts";
 import { signalJob } from "./signal-job.ts";
 import { decodeSubmission, readNewer, readSubmissions } from "./submit/submission.ts";
 import { submitJob, submitJobs, submitNewer } from "./submit/submit-job.ts";

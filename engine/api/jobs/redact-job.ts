@@ -3,10 +3,10 @@ import { fileReportToWire } from "../../model/files/file-report.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import { attemptNotes } from "../../model/notes/job-notes.ts";
 import { HIDDEN_NAME, withNames } from "../../model/notes/private-names.ts";
-import type { Schedule } from "../../schedules/state/schedule.ts";
 import type { Owned } from "../../security/ownership.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import type { ScheduleOutline } from "../../state/schedule-queries.ts";
 import { isOwner } from "../access/as-owner.ts";
 import { type Caller, mayUse, mayUseByRole } from "../pipeline/caller.ts";
 import { hiddenSecrets } from "../secrets/hidden-secrets.ts";
@@ -40,7 +40,7 @@ export function maySeeItems(
 }
 
 /** The caller sees the carried values of the runs that started after this log index. */
-export function valuesSince(caller: Caller, schedule: Schedule): number {
+export function valuesSince(caller: Caller, schedule: ScheduleOutline): number {
   if (mayUseByRole(caller, JobsService.readOutput.path, schedule)) return 0;
   return maySeeValues(caller, schedule) ? (schedule.ownedSince ?? 0) : Number.POSITIVE_INFINITY;
 }

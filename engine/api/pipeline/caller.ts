@@ -4,7 +4,6 @@ import { type ErrorCode, type NlError, nlError } from "../../model/error-code.ts
 import type { NodeId } from "../../model/ids.ts";
 import { isSharedOperation } from "../../model/users/shared-operations.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
-import type { Schedule } from "../../schedules/state/schedule.ts";
 import type { Principal } from "../../security/identity.ts";
 import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
 import { matchesRecord } from "../../security/personal-binding.ts";
@@ -14,6 +13,7 @@ import { wasRemoved } from "../../state/cluster/worker-names.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { outlastsDrain } from "../../state/jobs/attempts/restart-rules.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
+import type { ScheduleOutline } from "../../state/schedule-queries.ts";
 import { permissionDenied } from "./permission-denied.ts";
 
 /** The caller's identity and deadline. */
@@ -24,7 +24,7 @@ export type Caller = {
   /** The real caller, if `principal` is a team (`withPerson`) or another owner (`inNameOf`). */
   readonly person?: string;
   /** Set for an authorized member of any team: the schedule that now shares an object with them. */
-  readonly sharedBy?: ((object: Owned) => Schedule | undefined) | undefined;
+  readonly sharedBy?: ((object: Owned) => ScheduleOutline | undefined) | undefined;
   /** Set for an admitted user: credentials from before this time say nothing about her role. */
   readonly trustedSince?: number;
   /** The deadline on this node's monotonic clock. */
@@ -82,7 +82,11 @@ export const mayUseByRole = (caller: Caller, method: string, object: Owned): boo
   accessOf(caller.principal, method) !== "none" && mayAccess(actorOf(caller, method), object);
 
 /** The schedule whose `team` allows the caller `method` on this object. */
-export const sharedFor = (caller: Caller, method: string, object: Owned): Schedule | undefined =>
+export const sharedFor = (
+  caller: Caller,
+  method: string,
+  object: Owned,
+): ScheduleOutline | undefined =>
   mayCallAsMember(caller, method) ? caller.sharedBy?.(object) : undefined;
 
 const mayCallAsMember = ({ principal, sharedBy }: Caller, method: string): boolean =>

@@ -1,6 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { formatPrincipal } from "../../security/identity.ts";
 import type { Owned } from "../../security/ownership.ts";
 import type { Fact } from "../../state/fact.ts";
@@ -38,7 +37,7 @@ export class LongLivedCalls {
 
   onFacts(facts: readonly Fact[]): void {
     if (facts.some(isAboutAccess)) this.reauthorizeAll();
-    else if (facts.some(isAboutSchedule)) {
+    else if (facts.some(this.#context.replica.view.upward.isScheduleFact)) {
       for (const one of [...this.#open.keys()].filter(mayRelyOnSharing)) this.#reauthorize(one);
     }
   }
@@ -199,9 +198,6 @@ function rejectUses(caller: Caller, { uses }: LongLived): NlError | null {
 
 const isAboutAccess = (fact: Fact): boolean =>
   fact.kind === "record-changed" && ACCESS_KINDS.some(({ name }) => name === fact.recordKind);
-
-const isAboutSchedule = (fact: Fact): boolean =>
-  fact.kind === "record-changed" && fact.recordKind === SCHEDULE.name;
 
 const mayRelyOnSharing = ({ caller, uses }: LongLived): boolean =>
   uses.some(({ object }) => object.principal !== authorOf(caller.principal));

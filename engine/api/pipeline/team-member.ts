@@ -1,6 +1,5 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
-import { sharedSchedule } from "../../schedules/state/shared-schedule.ts";
 import { credentialOf } from "../../security/presented-credential.ts";
 import { CREDENTIAL, type TeamMember } from "../../state/access/credential.ts";
 import { teamOf, teamsWith } from "../../state/access/team.ts";
@@ -32,7 +31,7 @@ export function withSharing<C extends Caller>(
   if (principal.kind !== "user" || teamsWith(replica.view, principal.name).length === 0)
     return caller;
   const sharedBy: Caller["sharedBy"] = (object) =>
-    sharedSchedule(replica.view, principal.name, object);
+    replica.view.upward.sharedSchedule(replica.view, principal.name, object);
   return { ...caller, sharedBy };
 }
 

@@ -1,6 +1,5 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { USER_LIMITS } from "../../model/users/user-limits.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { CommandBody } from "../../state/command.ts";
@@ -25,7 +24,7 @@ const TABLES = {
   "put-schedule": {
     noun: "schedule",
     limit: USER_LIMITS.schedules,
-    records: (view) => view.records(SCHEDULE),
+    records: (view) => view.upward.schedules(view),
   },
   "put-template": {
     noun: "template",

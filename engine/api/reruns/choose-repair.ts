@@ -1,7 +1,7 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import { keepsFiles, OLDER_FILES_REASON } from "../../model/files/outputs.ts";
-import { isOvertaken } from "../../schedules/state/runs/overtaken-run.ts";
+import { isOvertaken } from "../../schedules/state-reads.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";

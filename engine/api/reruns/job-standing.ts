@@ -1,5 +1,5 @@
 import type { JobStanding, OutOfDate } from "../../../proto/gen/nl/v1/jobs.ts";
-import { changesOfJob } from "../../schedules/state/runs/run-changes.ts";
+import { changesOfJob } from "../../schedules/state-reads.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { familyOf, memberOf } from "../../state/lineage/find-lineage.ts";
 import { isDue, type StepOutcome, stepOf } from "../../state/lineage/flow-outcome.ts";

@@ -1,6 +1,5 @@
 import type { Job as JobMessage, JobOrigin } from "../../../proto/gen/nl/v1/jobs.ts";
-import { isRunReplaced } from "../../schedules/state/runs/read-runs.ts";
-import { zoneOfJob } from "../../schedules/state/runs/recorded-time.ts";
+import { isRunReplaced, zoneOfJob } from "../../schedules/state-reads.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";

@@ -18,12 +18,12 @@ import { RunGroup } from "../history/run-group.ts";
 import type { Sliced } from "../history/slices.ts";
 import { flowTimeline, periodTimeline } from "../history/timeline.ts";
 import { jobMatcher } from "../jobs/job-matcher.ts";
-import { rerunSpec } from "../jobs/rerun-job.ts";
 import { lastRevisionAt } from "../watch/revision.ts";
 import { SnapshotWalk } from "../watch/snapshot.ts";
 import { WatchedRuns } from "../watch/watched-runs.ts";
 import { isCurrentFailure } from "./latest-row.ts";
 import { planRerun } from "./plan-rerun.ts";
+import { rerunSpec } from "./rerun-job.ts";
 
 const FLOW = job(100);
 const [LOAD, MERGE] = [elementId(FLOW, 0), elementId(FLOW, 1)];

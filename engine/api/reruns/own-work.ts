@@ -1,14 +1,15 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import type { ScheduledRun } from "../../schedules/state-reads.ts";
 import {
   changedSteps,
   deletedRerun,
   isDefinedWork,
   isOwnWork,
-} from "../../schedules/state/runs/own-definition.ts";
-import { isRunReplaced, runForJob } from "../../schedules/state/runs/read-runs.ts";
-import type { ScheduledRun } from "../../schedules/state/runs/scheduled-run.ts";
+  isRunReplaced,
+  runForJob,
+} from "../../schedules/state-reads.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Flow } from "../../state/flows/flow.ts";
 import { decodeSpec, encodeSpec } from "../../state/jobs/spec-codec.ts";

@@ -1,7 +1,7 @@
 import type { Remainder } from "../../../proto/gen/nl/v1/jobs.ts";
 import { REDACTED } from "../../model/jobs/redacted.ts";
 import { flowParameters } from "../../model/jobs/run-parameters.ts";
-import { isChosenParameter } from "../../schedules/state/runs/chosen-parameters.ts";
+import { isChosenParameter } from "../../schedules/state-reads.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { NamedSpec } from "../../state/flows/bind-flow.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";

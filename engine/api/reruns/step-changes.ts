@@ -1,6 +1,6 @@
 import { fieldChanges } from "../../model/job-fields/same-work.ts";
 import type { Dependency, JobSpec } from "../../model/job-spec.ts";
-import { withFormerFields } from "../../schedules/model/former-defaults.ts";
+import { withFormerFields } from "../../schedules/model-definition.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { EarlierStep } from "./earlier-steps.ts";
 

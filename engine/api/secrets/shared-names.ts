@@ -1,7 +1,6 @@
 import { ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
 import { secretsOfTarget } from "../../model/job-spec.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { roleOfUser } from "../../state/access/role-of-user.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { NODE_RECEIVER } from "../../state/events/node-receiver.ts";
@@ -40,7 +39,7 @@ export function usesOfSecret(view: ClusterView, name: string): string[] {
 type SecretUse = Record<"subject" | "principal", string> & { readonly names: readonly string[] };
 
 function* secretUses(view: ClusterView): Generator<SecretUse> {
-  for (const { id, principal, webhook, jobs } of view.records(SCHEDULE).values()) {
+  for (const { id, principal, webhook, jobs } of view.upward.schedules(view).values()) {
     const names = jobs.flatMap(({ secrets }) => secrets).concat(webhook?.secret ?? []);
     yield { subject: `schedule ${id}`, principal, names };
   }

@@ -1,7 +1,5 @@
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { recentDefinitions } from "../../schedules/state/changes/schedule-change.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
@@ -27,7 +25,9 @@ export function uploadsNamedBy(view: ClusterView, body: CommandBody): readonly s
   if (body.kind !== "put-schedule") return [];
   // A new owner needs its own permission for every upload. An administrator can read them anyway.
   const before =
-    body.takeOver && !body.mayUseAll ? [] : (view.records(SCHEDULE).get(body.name)?.jobs ?? []);
+    body.takeOver && !body.mayUseAll
+      ? []
+      : (view.upward.schedules(view).get(body.name)?.jobs ?? []);
   const earlier = body.mayUseAll ? earlierUploads(view, body.name) : [];
   const kept = new Set([...before.flatMap(({ spec }) => blobsOf(spec)), ...earlier]);
   return body.order.jobs.flatMap(({ spec }) => blobsOf(spec)).filter((hash) => !kept.has(hash));
@@ -35,7 +35,8 @@ export function uploadsNamedBy(view: ClusterView, body: CommandBody): readonly s
 
 /** The uploads of a schedule's recent definitions that are still stored, whoever owned them. */
 function earlierUploads(view: ClusterView, name: string): readonly string[] {
-  return recentDefinitions(view, view.appliedAt)
+  return view.upward
+    .recentDefinitions(view, view.appliedAt)
     .filter(({ id }) => id === name)
     .flatMap(({ jobs }) => jobs.flatMap(({ spec }) => blobsOf(spec)))
     .filter((hash) =>
@@ -88,8 +89,8 @@ function removeOwn(view: ClusterView, actor: Actor, hashes: Set<string>): void {
     for (const hash of named) if (mayAccess(actor, object)) hashes.delete(hash);
   };
   for (const hash of templateUploads(view)) hashes.delete(hash);
-  const earlier = recentDefinitions(view, view.appliedAt);
-  for (const schedule of [...view.records(SCHEDULE).values(), ...earlier]) {
+  const earlier = view.upward.recentDefinitions(view, view.appliedAt);
+  for (const schedule of [...view.upward.schedules(view).values(), ...earlier]) {
     for (const { spec } of schedule.jobs) note(schedule, blobsOf(spec));
   }
   for (const job of view.newestFirst()) {

@@ -1,7 +1,6 @@
 import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { FLOW_JOBS_MAX } from "../../model/job-spec.ts";
-import { SCHEDULE_JOBS_MAX } from "../../schedules/model/schedule.ts";
 import type { Fields, Written } from "../document-error.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { fixedFieldError } from "../templates/fixed-fields.ts";
@@ -83,6 +82,8 @@ export async function expandFlow(
     locate: (error) => ({ ...error, field: fieldOrigin(document, error.field) }),
   });
 }
+
+export const SCHEDULE_JOBS_MAX = 100;
 
 /** Checked before the steps are expanded, which takes time for each. */
 function stepCountError(document: Fields, noun: FlowReading["noun"]): SpecError | null {

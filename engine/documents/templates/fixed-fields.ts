@@ -1,4 +1,4 @@
-import { OPTION_ROWS } from "../../schedules/model/schedule-options.ts";
+import { OPTION_ROWS } from "../../schedules/model-definition.ts";
 import { mapping } from "../flows/each-job.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { parameterizedJobs } from "./parameterized-jobs.ts";

@@ -3,6 +3,7 @@ import type { AttemptId, Index, NodeId, Term } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { NOTHING_RAN } from "../../model/jobs/run-facts.ts";
 import { FakeCluster } from "../../replica/testing/fake-cluster.ts";
+import { LEADER_SCHEDULE_CALLS } from "../../schedules/leader-plugin.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { lineageOf } from "../../state/lineage/find-lineage.ts";
@@ -56,7 +57,7 @@ function waiting(
   };
   const options = { nodeId, replica, ...world, ...others, settings: LEADER_DEFAULTS };
   const suspects: ReadonlySet<NodeId> = new Set([node(1)]);
-  const leadership = new Leadership(1 as Term, options);
+  const leadership = new Leadership(1 as Term, options, LEADER_SCHEDULE_CALLS);
   const inputs = new AwaitInputs(leadership, { suspects: () => suspects, onChange: () => {} });
   inputs.start();
   const dependent = replica.view.element(job(2), 0) ?? replica.view.jobs.get(job(2));

@@ -6,6 +6,7 @@ import type { Index, NodeId, Term } from "../../model/ids.ts";
 import { attemptId } from "../../model/ids.ts";
 import { HOST_LABEL } from "../../model/jobs/constraints.ts";
 import { FakeCluster } from "../../replica/testing/fake-cluster.ts";
+import { LEADER_SCHEDULE_CALLS } from "../../schedules/leader-plugin.ts";
 import { BLOB } from "../../state/blobs/blob.ts";
 import { EVACUATION } from "../../state/blobs/evacuation.ts";
 import { UNUSED_OBJECT_STORE } from "../../state/blobs/object-store.ts";
@@ -62,20 +63,24 @@ function startLeader(holders: readonly Holder[], machines = "aaa") {
   for (const holder of holders) {
     run({ kind: "record-blobs", ...noChanges(holder), uploads: [UPLOAD] });
   }
-  const leadership = new Leadership(1 as Term, {
-    nodeId,
-    replica,
-    clock,
-    timers,
-    random,
-    settings: LEADER_DEFAULTS,
-    version: "test",
-    logger: { log: () => {} },
-    notifier: { send: () => {} },
-    leaderLink: { greet: () => {} },
-    results: { read: () => {}, readBlob: () => {} },
-    isDiskLow: () => false,
-  });
+  const leadership = new Leadership(
+    1 as Term,
+    {
+      nodeId,
+      replica,
+      clock,
+      timers,
+      random,
+      settings: LEADER_DEFAULTS,
+      version: "test",
+      logger: { log: () => {} },
+      notifier: { send: () => {} },
+      leaderLink: { greet: () => {} },
+      results: { read: () => {}, readBlob: () => {} },
+      isDiskLow: () => false,
+    },
+    LEADER_SCHEDULE_CALLS,
+  );
   const [suspects, lowOnDisk] = [new Set<NodeId>(), new Set<NodeId>()];
   const health = { suspects: () => suspects, lowOnDisk: () => lowOnDisk };
   const blobs = new ManageBlobs(leadership, health);

@@ -1,8 +1,8 @@
 import type { BlobId, Holder } from "../../model/blobs/blob-id.ts";
-import { keptTest, type RetentionInput } from "../../schedules/state/retention/retention-rule.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { sourceName, sourceOf } from "../../state/jobs/job-source.ts";
+import type { RetentionInput } from "../../state/jobs/retention.ts";
 import { jobOfBlob } from "./holdings.ts";
 
 /** Blobs of each tier that are examined for one report. */
@@ -58,6 +58,8 @@ export function keptFilesTest(input: RetentionInput): (blob: BlobRecord) => bool
     const job = blob.content === "files" ? jobOfBlob(input.view, blob) : undefined;
     if (job === undefined) return false;
     const source = sourceOf(job);
-    return tests.getOrInsertComputed(sourceName(source), () => keptTest(input, source))(job);
+    return tests.getOrInsertComputed(sourceName(source), () =>
+      input.view.upward.keptTest(input, source),
+    )(job);
   };
 }

@@ -1,7 +1,6 @@
 import { bytesOnDisk } from "../../model/blobs/store-limits.ts";
 import { admits } from "../../model/disk/new-artifacts.ts";
 import type { StoreLimit } from "../../model/disk/store-items.ts";
-import { keptTest } from "../../schedules/state/retention/retention-rule.ts";
 import type { BlobRecord } from "../../state/blobs/blob.ts";
 import { BlobLifetime } from "../../state/blobs/blob-lifetime.ts";
 import { sourceOf } from "../../state/jobs/job-source.ts";
@@ -19,7 +18,7 @@ export function unfittingArtifacts(
   return blobs.filter((blob) => {
     const job = jobOfBlob(view, blob);
     if (job === undefined || lifetime.isNeeded(blob)) return false;
-    const isKept = keptTest(input, sourceOf(job))(job);
+    const isKept = view.upward.keptTest(input, sourceOf(job))(job);
     const bytes = bytesOnDisk(blob.sizeBytes);
     return !admits(store, input, { id: blob.id, owner: job.principal, bytes, isKept });
   });

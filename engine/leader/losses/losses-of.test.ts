@@ -9,6 +9,7 @@ import { ISSUER_DEFAULTS } from "../../model/node/issuer-settings.ts";
 import type { Losses, MachineLoss } from "../../model/node/losses.ts";
 import type { NodeConfig } from "../../model/node/node-config.ts";
 import { settingsLabels } from "../../model/node/server-settings.ts";
+import { LEADER_SCHEDULE_CALLS } from "../../schedules/leader-plugin.ts";
 import type { ScheduleSpec } from "../../schedules/state/schedule.ts";
 import { addPersonalWorker } from "../../state/testing/personal-worker.ts";
 import { blobId } from "../../state/testing/stored-data.ts";
@@ -84,6 +85,7 @@ class Fleet extends TestCluster {
         lowOnDisk: new Set(full.map(node)),
         unreachable: new Map(cut && [[node(cut[0]), cut.slice(1).map(node)]]),
       },
+      LEADER_SCHEDULE_CALLS,
     );
   }
 

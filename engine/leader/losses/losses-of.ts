@@ -9,9 +9,9 @@ import {
   settingDifferences,
 } from "../../model/node/server-settings.ts";
 import type { Service } from "../../model/node/shared-settings.ts";
-import { scheduleLosses } from "../../schedules/leader/schedule-losses.ts";
-import type { RetentionInput } from "../../schedules/state/retention/retention-rule.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
+import type { RetentionInput } from "../../state/jobs/retention.ts";
+import type { LeaderScheduleCalls } from "../schedule-calls.ts";
 import { type Machine, Machines } from "./machines.ts";
 import { keptFilesWithOneCopy, type NamesByMachine, templatesWithOneCopy } from "./only-copies.ts";
 
@@ -43,7 +43,11 @@ type Findings = {
  * desk stops `backup`, and losing a or b stops nothing. Once desk is down, `backup` moves to
  * `stopped`, and losing a or b loses the quorum.
  */
-export function lossesOf(input: RetentionInput, members: Members): Losses {
+export function lossesOf(
+  input: RetentionInput,
+  members: Members,
+  { scheduleLosses }: LeaderScheduleCalls,
+): Losses {
   const { view } = input;
   const machines = new Machines(view, members);
   const { stopped, byMachine: schedules } = scheduleLosses(view, machines);

@@ -1,10 +1,10 @@
 import { addToSet } from "../../lib/collections/set-map.ts";
 import { OBJECT_STORE } from "../../model/blobs/blob-id.ts";
 import type { NodeId } from "../../model/ids.ts";
-import type { RetentionInput } from "../../schedules/state/retention/retention-rule.ts";
 import { BLOB, type BlobRecord } from "../../state/blobs/blob.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { sourceOf } from "../../state/jobs/job-source.ts";
+import type { RetentionInput } from "../../state/jobs/retention.ts";
 import { TEMPLATE } from "../../state/templates/template.ts";
 import { uploadsOfTemplate } from "../../state/uploads/pinned-uploads.ts";
 import { archivesOf } from "../../state/uploads/upload-list.ts";

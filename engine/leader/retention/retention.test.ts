@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { noChanges } from "../../model/blobs/blob-sync.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { notesOnTrimming } from "../../schedules/leader/keep-risks.ts";
+import { LEADER_SCHEDULE_CALLS } from "../../schedules/leader-plugin.ts";
 import { healthOf } from "../../schedules/state/alerts/schedule-health.ts";
 import { SCHEDULE, type Schedule, type ScheduleSpec } from "../../schedules/state/schedule.ts";
 import type { CommandBody } from "../../state/command.ts";
@@ -74,6 +75,7 @@ class Runs extends StoredData {
     };
     // Only what the duty uses.
     const leadership = {
+      schedules: LEADER_SCHEDULE_CALLS,
       options: {
         replica,
         logger: { log: () => {} },

@@ -1,10 +1,10 @@
 import type { NodeId } from "../../model/ids.ts";
-import type { Schedule } from "../../schedules/state/schedule.ts";
+import type { ScheduleOutline } from "../../state/schedule-queries.ts";
 import { readDemand } from "../../state/store/demand.ts";
 import type { Capacity } from "../capacity.ts";
 import { closedTo, permanentObstacle } from "../feasibility.ts";
 
-export type UpcomingRun = { readonly schedule: Schedule; readonly inMillis: number };
+export type UpcomingRun = { readonly schedule: ScheduleOutline; readonly inMillis: number };
 
 /**
  * The time until a run will wait for a node. A run cannot pass attempts that are assigned ahead, so

@@ -1,17 +1,13 @@
 import { cronError } from "../../calendar/cron-error.ts";
 import { nextCronTime } from "../../calendar/cron-times.ts";
 import { timezoneError } from "../../calendar/time-zones.ts";
-import { checkScheduleCarry } from "../../documents/jobs/carry-rules.ts";
+import { SCHEDULE_JOBS_MAX } from "../../documents/flows/expand-flow.ts";
 import { type SpecError, specError } from "../../documents/jobs/spec-error.ts";
 import { cronExpressions } from "../../lib/time/cron-list.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { nextInstants } from "../calendar/instants.ts";
-import {
-  CATCH_UP_ALL,
-  SCHEDULE_DEFAULTS,
-  SCHEDULE_JOBS_MAX,
-  type ScheduleDefinition,
-} from "../model/schedule.ts";
+import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../model/schedule.ts";
+import { checkScheduleCarry } from "./schedule-carry.ts";
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
 const SECOND = 1_000;

@@ -2,11 +2,12 @@ import { localDate } from "../../lib/time/local-time.ts";
 import type { KeepNote } from "../../state/blobs/keep-note.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { sourceName, sourceOf } from "../../state/jobs/job-source.ts";
+import type { RetentionInput } from "../../state/jobs/retention.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { summarize } from "../../state/log-command.ts";
 import { hasKeep, keepingSchedule } from "../state/retention/last-runs.ts";
 import { hasNewestFiles } from "../state/retention/newest-members.ts";
-import { keptTest, type RetentionInput } from "../state/retention/retention-rule.ts";
+import { keptTest } from "../state/retention/retention-rule.ts";
 
 /** The dates of the runs of these jobs. Apply cannot name them, because it has no time zones. */
 export function runDates(jobs: readonly Job[]): string {

@@ -1,5 +1,6 @@
 import { jobOfBlob } from "../../leader/blobs/holdings.ts";
 import { readStore, type StoreInput } from "../../leader/blobs/read-store.ts";
+import type { KeepReview } from "../../leader/schedule-calls.ts";
 import { formatBytes } from "../../lib/text/format-bytes.ts";
 import { keptBytes, protectedBytes } from "../../model/disk/kept-order.ts";
 import { schedulesAtRisk } from "../../model/disk/plan-store.ts";
@@ -15,13 +16,6 @@ import { newestFiles, runDates } from "./keep-notes.ts";
 const RENEWAL_MILLIS = 6 * 3_600_000;
 /** Limit on the risks in one entry. The next review continues. */
 const RISKS_MAX = 100;
-
-type KeepReview = {
-  /** The kept data of the node exceeds its protected share. */
-  readonly isCrowded: boolean;
-  /** The risks that the state does not have yet, or that are due to be renewed. */
-  readonly notes: readonly KeepNote[];
-};
 
 export function reviewKeptData(input: StoreInput & StoreLimit): KeepReview {
   const { view, now, holdings, limitBytes } = input;

@@ -21,6 +21,7 @@ import { findRun } from "../api/find-run.ts";
 import { scheduleMessage } from "../api/schedule-message.ts";
 import { nextInstant } from "../calendar/instants.ts";
 import { plannedWall, undecidedInstant } from "../calendar/planned-time.ts";
+import { LEADER_SCHEDULE_CALLS } from "../leader-plugin.ts";
 import type { FireSchedule } from "../state/fire-schedule.ts";
 import { needsStatus } from "../state/needs-status.ts";
 import { movedWall, recordedTime } from "../state/runs/recorded-time.ts";
@@ -256,7 +257,7 @@ test("jobs and notifications show a run with the time that it was given", () => 
     jobMessage(started, leader.state).scheduleTimezone,
     jobOrigin(leader.state, started)?.timezone,
   ];
-  const message = buildMessage(leader.state, [content]);
+  const message = buildMessage({ view: leader.state, schedules: LEADER_SCHEDULE_CALLS }, [content]);
   expect(zones.map((zone = "") => localTime(at, zone))).toEqual([given, given]);
   expect(message.ok && message.value.jobs.map(dayOf)).toEqual([given.slice(0, 10)]);
 });

@@ -3,10 +3,20 @@ import type { Leadership } from "../../leader/leadership.ts";
 import { mintJobId } from "../../model/ids.ts";
 import type { CommandBody } from "../../state/command.ts";
 import type { Fact } from "../../state/fact.ts";
+import type { FindAwaitedNeed } from "../state/advance-backfill.ts";
 import { canAdvance, countFinishedRuns, mayTakeNext } from "../state/advance-backfill.ts";
 import { BACKFILL, type Backfill, rerunsSteps } from "../state/backfill.ts";
+import type { PlanBackfillRun } from "../state/backfill-steps.ts";
 import { SCHEDULE, type Schedule } from "../state/schedule.ts";
 import { advanceCursor } from "./backfill-cursor.ts";
+
+/** The rules of the API that a backfill follows. The leader cannot import them. */
+export type BackfillPlanning = {
+  /** Plans the next run of a backfill that reruns steps. If absent, such a backfill waits. */
+  readonly planBackfillRun?: PlanBackfillRun;
+  /** If absent, a backfill does not wait for its needs. */
+  readonly awaitedNeed?: FindAwaitedNeed;
+};
 
 const RETRY_MILLIS = 500;
 /** Retry delay after a run was rejected for the time being, for example by a quota. */
@@ -18,13 +28,15 @@ const REJECTED_MILLIS = 5_000;
  */
 export class RunBackfills {
   readonly #leadership: Leadership;
+  readonly #planning: BackfillPlanning;
   /** The schedules with a proposal in flight, or waiting to retry one. */
   readonly #busy = new Set<string>();
   #hasRunning = false;
   #isCheckPending = false;
 
-  constructor(leadership: Leadership) {
+  constructor(leadership: Leadership, planning: BackfillPlanning) {
     this.#leadership = leadership;
+    this.#planning = planning;
   }
 
   start(): void {
@@ -57,8 +69,8 @@ export class RunBackfills {
 
   /** While a needed run is under way, only the finished runs are counted. */
   #nextCommand(schedule: Schedule, backfill: Backfill): CommandBody | null {
-    const { replica, random, awaitedNeed } = this.#leadership.options;
-    const need = awaitedNeed?.(replica.view, backfill);
+    const { replica, random } = this.#leadership.options;
+    const need = this.#planning.awaitedNeed?.(replica.view, backfill);
     if (need === undefined) return this.#command(schedule, backfill);
     const { id: name, backfillId, nextAt: instant } = backfill;
     const { running } = countFinishedRuns(replica.view, schedule, backfill);
@@ -75,7 +87,8 @@ export class RunBackfills {
   }
 
   #command(schedule: Schedule, backfill: Backfill): CommandBody {
-    const { replica, random, planBackfillRun } = this.#leadership.options;
+    const { replica, random } = this.#leadership.options;
+    const { planBackfillRun } = this.#planning;
     const { view } = replica;
     const { id: name, backfillId, nextAt: instant } = backfill;
     const { own, nextAt } = advanceCursor(view, schedule, backfill);

@@ -5,9 +5,9 @@ import {
   onlyHolder,
   uploadRecords,
 } from "../../leader/losses/only-copies.ts";
+import type { ScheduleLosses } from "../../leader/schedule-calls.ts";
 import { addToSet } from "../../lib/collections/set-map.ts";
 import { offersAccount } from "../../model/jobs/here.ts";
-import type { StoppedSchedule } from "../../model/node/losses.ts";
 import { awayNodes } from "../../scheduler/away.ts";
 import { missingWorker } from "../../scheduler/missing-worker.ts";
 import { type IdleNodes, idleNodes } from "../../scheduler/unmet-demands.ts";
@@ -23,12 +23,6 @@ import { blobsOf } from "../../state/uploads/pinned-uploads.ts";
 import { strandedJobs, strandedText } from "../scheduler/stranded-jobs.ts";
 import { needObstacle } from "../state/may-need.ts";
 import { SCHEDULE, type Schedule } from "../state/schedule.ts";
-
-type ScheduleLosses = {
-  readonly stopped: StoppedSchedule[];
-  /** Without the schedules in `stopped`. */
-  readonly byMachine: NamesByMachine;
-};
 
 /** What one step or upload depends on. `reason` is empty unless that is unavailable now. */
 type Dependency = { readonly reason: string; readonly machines: readonly Machine[] };

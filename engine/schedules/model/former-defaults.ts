@@ -1,4 +1,5 @@
 import type { JobSpec } from "../../model/job-spec.ts";
+import { hasUploadAndInputs, leavesDriverOpen } from "../../model/jobs/open-choices.ts";
 import type { RunOptions } from "./schedule.ts";
 
 /**
@@ -92,12 +93,6 @@ export const FORMER_SCHEDULE_DEFAULTS: readonly ScheduleDefault[] = [
 
 export const queuesDeliveries = ({ hasWebhook, overlap, jobs }: ScheduleFacts): boolean =>
   hasWebhook && overlap !== "allow" && jobs.every(({ spec }) => spec.concurrency === null);
-
-export const hasUploadAndInputs = ({ upload, after }: JobSpec): boolean =>
-  upload !== "" && after.length > 0;
-
-export const leavesDriverOpen = ({ driver, image, here }: JobSpec): boolean =>
-  driver === "auto" && image === "" && here === "";
 
 export const formerFields = (spec: JobSpec, facts: StepFacts): StepFields =>
   Object.assign(

@@ -34,8 +34,6 @@ export const LATE_MILLIS_MAX = 60_000;
 /** Limit on the runs that one backfill has in progress. */
 export const BACKFILL_PARALLEL_MAX = 100;
 
-export const SCHEDULE_JOBS_MAX = 100;
-
 /** How the runs of a schedule are treated. Each option has a row in `SCHEDULE_FIELDS`. */
 export type RunOptions = {
   readonly overlap: Overlap;

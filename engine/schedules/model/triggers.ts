@@ -1,6 +1,3 @@
-/** Why a run started. A rerun keeps the cause of its run. */
-export type RunCause = "time" | "manual" | "backfill" | "needs" | "webhook";
-
 export const WEBHOOK_SCHEMES = ["github", "standard", "bearer"] as const;
 
 /** `verify` is one of `WEBHOOK_SCHEMES`, and `secret` the name of the secret that it uses. */

@@ -1,9 +1,9 @@
 import { firstLack } from "../../model/jobs/constraints.ts";
-import { hostNameOf } from "../../model/node/node-labels.ts";
 import { teamNameOf } from "../../model/users/team-name.ts";
 import { namesMissingNode } from "../../scheduler/away.ts";
 import { demandOf } from "../../scheduler/capacity.ts";
 import { isOutdated } from "../../scheduler/feasibility.ts";
+import { type Cause, userName, workerCause } from "../../scheduler/worker-cause.ts";
 import type { ClusterView, Job, NodeRecord } from "../../state/cluster-state.ts";
 import { workersOf } from "../../state/nodes/personal-workers.ts";
 import { type Demand, type NodeRequirements, readDemand } from "../../state/store/demand.ts";
@@ -11,26 +11,12 @@ import { isAway } from "../state/absence.ts";
 import { scheduleJobs } from "../state/alerts/schedule-jobs.ts";
 import { SCHEDULE, type Schedule } from "../state/schedule.ts";
 
-type Cause = { readonly words: string; readonly remedy: string };
-
 type ScheduleAlert = { readonly schedule: string; readonly kind: string; readonly detail: string };
 
 /** The alerts that a waiting job can cause. */
 const WAITING_KINDS = ["stuck", "no_success_for", "done_by", "running_for"];
 
 const ADD_MACHINE = "run nl worker up on that machine, or change the schedule (nl help machines)";
-
-/** Why a job waits for a personal worker that otherwise suits it. */
-export function workerCause(node: NodeRecord, problem: "offline" | "outdated"): Cause {
-  const host = hostNameOf(node) || "its machine";
-  const subject = `waits for ${node.id}, the personal worker of ${userName(node.owner ?? "")}`;
-  return problem === "offline"
-    ? { words: `${subject}, which is offline`, remedy: `on ${host}, run nl worker up` }
-    : {
-        words: `${subject}, which is too old for this job`,
-        remedy: `on ${host}, upgrade nl and run nl worker up`,
-      };
-}
 
 /** The text of an active alert, with the personal worker that a run of its schedule waits for. */
 export function detailWithWorker(view: ClusterView, alert: ScheduleAlert): string {
@@ -82,5 +68,3 @@ function awaitedWorker(view: ClusterView, requirements: NodeRequirements): Cause
   if (first.owner === undefined || offering.some(works)) return null;
   return workerCause(first, isOutdated(first, requirements) ? "outdated" : "offline");
 }
-
-const userName = (principal: string): string => principal.replace(/^user\//, "");

@@ -1,4 +1,5 @@
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
+import type { RunCause } from "../../model/jobs/run-cause.ts";
 import { isFull } from "../../model/limits.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../../state/applying.ts";
@@ -8,7 +9,6 @@ import { rejectFlowIds } from "../../state/flows/flow-ids.ts";
 import { applyCancelJob } from "../../state/jobs/cancel-job.ts";
 import { type LogCommand, summarize } from "../../state/log-command.ts";
 import { parseEnum } from "../../state/parse-enum.ts";
-import type { RunCause } from "../model/triggers.ts";
 import { withOwedWork } from "./absence.ts";
 import { isStarved } from "./alerts/job-waits.ts";
 import { missCauseOf, noteFiring } from "./alerts/watch-schedule.ts";

@@ -1,10 +1,10 @@
 import type { JobId } from "../../model/ids.ts";
+import type { RunCause } from "../../model/jobs/run-cause.ts";
 import type { Applying } from "../../state/applying.ts";
 import type { SpecRecord } from "../../state/cluster-state.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { type Anchor, isBefore, queueKey, queuePriority } from "../../state/store/pending-queue.ts";
 import type { StateStore } from "../../state/store/state-store.ts";
-import type { RunCause } from "../model/triggers.ts";
 import type { Schedule } from "./schedule.ts";
 
 type Run = {

@@ -6,9 +6,8 @@ import { forwardUndelivered } from "./alerts/forward-undelivered.ts";
 import { applyKeepNotes } from "./alerts/keep-alert.ts";
 import { receiversOfSchedules } from "./alerts/named-receivers.ts";
 import { noteJobEnd } from "./alerts/watch-schedule.ts";
-import { recentDefinitions } from "./changes/schedule-change.ts";
 import { writeFormerDefaults } from "./changes/write-former-defaults.ts";
-import { jobAhead, passTurnOn, setFlowDeadline } from "./delivery-turns.ts";
+import { passTurnOn, setFlowDeadline } from "./delivery-turns.ts";
 import { joinRun } from "./join-run.ts";
 import { rejectOverlap } from "./overlap.ts";
 import { recordResult } from "./runs/carry.ts";
@@ -20,17 +19,14 @@ import {
   trimAfterRemoval,
 } from "./runs/follow-run.ts";
 import { isRunReplaced } from "./runs/read-runs.ts";
-import type { Schedule } from "./schedule.ts";
-import { SCHEDULE } from "./schedule.ts";
 import { dropAdminRights, scheduleOwnedBy } from "./schedule-owners.ts";
 import { wasWithdrawn } from "./withdraw-run.ts";
 
 /** Every point at which the lower floors reach schedules. `upward-calls.ts` has the contracts. */
 export const SCHEDULE_CALLS: ScheduleCalls = {
-  rejectOverlap: (view, { rerunOf }) => rejectOverlap(view, repeatedJob(view, rerunOf)),
+  rejectRerun: (view, { rerunOf }) => rejectOverlap(view, repeatedJob(view, rerunOf)),
   joinRun,
   onRerun: recordRerun,
-  awaitsTurn: (view, job) => jobAhead(view, job) !== undefined,
   onRelease(applying, { id, runCause }) {
     if (runCause === "webhook") setFlowDeadline(applying, id);
   },
@@ -52,8 +48,6 @@ export const SCHEDULE_CALLS: ScheduleCalls = {
   afterRemoval: trimAfterRemoval,
   onFilesLost: recordLostFiles,
   applyKeepNotes,
-  scheduledSpecs: (view) => specsOf([...view.records(SCHEDULE).values()]),
-  recentSpecs: (view, now) => specsOf(recentDefinitions(view, now)),
 
   receiversOfSchedules,
   onDeadReceiver: forwardUndelivered,
@@ -65,6 +59,3 @@ export const SCHEDULE_CALLS: ScheduleCalls = {
       writeFormerDefaults(applying);
   },
 };
-
-const specsOf = (definitions: readonly Pick<Schedule, "jobs">[]): readonly Uint8Array[] =>
-  definitions.flatMap(({ jobs }) => jobs.map(({ spec }) => spec));

@@ -1,6 +1,7 @@
 import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { V1_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
+import type { RunCause } from "../../model/jobs/run-cause.ts";
 import type { Applying } from "../../state/applying.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Outcome } from "../../state/command.ts";
@@ -9,7 +10,6 @@ import { rejectFlowIds } from "../../state/flows/flow-ids.ts";
 import { elementId } from "../../state/jobs/element-id.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import type { LogCommand } from "../../state/log-command.ts";
-import type { RunCause } from "../model/triggers.ts";
 import { setFlowDeadline } from "./delivery-turns.ts";
 import { isLive } from "./overlap.ts";
 import { firingAt } from "./runs/record-firing.ts";

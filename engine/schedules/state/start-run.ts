@@ -1,6 +1,7 @@
 import { assert } from "../../lib/assert.ts";
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import type { RunCause } from "../../model/jobs/run-cause.ts";
 import { newestWithin } from "../../model/limits.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import type { Applying } from "../../state/applying.ts";
@@ -13,7 +14,6 @@ import { elementId } from "../../state/jobs/element-id.ts";
 import type { StartingRun } from "../../state/jobs/schedule-link.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { submitJob } from "../../state/jobs/submit-jobs.ts";
-import type { RunCause } from "../model/triggers.ts";
 import { anchorOfRun } from "./run-anchor.ts";
 import { backfillCursor, EXPIRED_CURSOR } from "./runs/backfill-cursor.ts";
 import { carries } from "./runs/carry.ts";

@@ -107,7 +107,7 @@ export function reconsider(applying: Applying, job: StoredJob): void {
     });
     return;
   }
-  if (obstacle !== null || (job.run === null && applying.upward.awaitsTurn(state, job))) return;
+  if (obstacle !== null || (job.run === null && applying.upward.jobAhead(state, job))) return;
   if (isInUnneededBranch(state, spec.after, running)) {
     skipStep(applying, job, "all of its dependencies were skipped");
   } else if (lacksApproval(job)) requestApproval(applying, job);

@@ -44,7 +44,8 @@ function applyReleaseJob(applying: Applying, { jobId }: ReleaseJob): Outcome {
   }
   if (job.reason !== "held") return applying.done(true);
   const relates =
-    (job.spec.relates || applying.upward.awaitsTurn(applying.state, job)) && !isElement(job);
+    (job.spec.relates || applying.upward.jobAhead(applying.state, job) !== undefined) &&
+    !isElement(job);
   const reason = relates ? "blocked" : reasonToWait(job, applying.at);
   const released = { ...job, reason, updatedIndex: applying.index } as const;
   applying.putJob(released);

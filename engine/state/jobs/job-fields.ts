@@ -15,7 +15,7 @@ import {
 import type { FileGroup, FileReport, PatternFiles } from "../../model/files/file-report.ts";
 import type { Index, JobId } from "../../model/ids.ts";
 import type { Approval } from "../../model/jobs/approval.ts";
-import type { RunCause } from "../../schedules/model/triggers.ts";
+import type { RunCause } from "../../model/jobs/run-cause.ts";
 import type { Attempt } from "../cluster-state.ts";
 import { LaterFields } from "../store/later-fields.ts";
 import type { Anchor } from "../store/pending-queue.ts";

@@ -1,6 +1,6 @@
 import { PIPELINES_LEVEL } from "../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
-import type { RunCause } from "../../schedules/model/triggers.ts";
+import type { RunCause } from "../../model/jobs/run-cause.ts";
 import type { Anchor } from "../store/pending-queue.ts";
 import { type Field, group, number, type RecordOf, text, word } from "../store/record-fields.ts";
 

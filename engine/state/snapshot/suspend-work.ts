@@ -1,6 +1,5 @@
 import type { JobId } from "../../model/ids.ts";
-import { SCHEDULE, type Schedule } from "../../schedules/state/schedule.ts";
-import { ownerRights } from "../access/owner-rights.ts";
+import { type PausedSchedules, pauseSchedules } from "../../schedules/state-plugin.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import type { ClusterState } from "../create-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
@@ -10,10 +9,7 @@ import { lineageOf } from "../lineage/find-lineage.ts";
 import { producersOf, unfinishedJobs } from "./lost-outputs.ts";
 
 /** What a restore has paused and held. What users had paused or held before is not listed. */
-export type SuspendedWork = {
-  readonly schedules: readonly string[];
-  /** By schedule, the end that its pause had. The restore has removed it. */
-  readonly pauseEnds?: Readonly<Record<string, number>>;
+export type SuspendedWork = PausedSchedules & {
   /** To be released first and one by one, or they could overtake each other. */
   readonly orderedJobs: readonly JobId[];
   readonly jobs: readonly JobId[];
@@ -50,31 +46,6 @@ export function suspendAll(state: ClusterState): SuspendedWork {
     orderedJobs: ordered.map(({ id }) => id),
     jobs: pending.filter((job) => !isOrdered(job)).map(({ id }) => id),
   };
-}
-
-/** Pauses the schedules that match. None resumes by itself, because the old cluster may still run. */
-export function pauseSchedules(
-  state: ClusterState,
-  matches: (schedule: Schedule) => boolean,
-): Pick<SuspendedWork, "schedules" | "pauseEnds"> {
-  const table = state.table(SCHEDULE);
-  const matching = [...table.values()].filter(matches);
-  const active = matching.filter(({ paused }) => !paused);
-  const ending = matching.filter(({ pausedUntil }) => pausedUntil !== undefined);
-  for (const schedule of [...active, ...ending]) {
-    table.put({ ...schedule, paused: true, pausedUntil: undefined, revision: state.appliedIndex });
-  }
-  const ends = ending.map(({ id, pausedUntil = 0 }) => [id, pausedUntil] as const);
-  return {
-    schedules: active.map(({ id }) => id),
-    ...(ends.length > 0 && { pauseEnds: Object.fromEntries(ends) }),
-  };
-}
-
-/** Whether the owner's user record takes away rights that the schedule was created with. */
-export function isOwnerRestricted(view: ClusterView, { principal, mayUseAll }: Schedule): boolean {
-  const { maySubmit, mayBeAdmin } = ownerRights(view, principal);
-  return !maySubmit || (mayUseAll && !mayBeAdmin);
 }
 
 /** Describes a state that `restoreState` has returned. */

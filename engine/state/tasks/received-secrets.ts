@@ -1,5 +1,4 @@
 import type { JobId } from "../../model/ids.ts";
-import { SCHEDULE } from "../../schedules/state/schedule.ts";
 import type { Attempt, ClusterView, Job } from "../cluster-state.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { SECRET, type Secret } from "../secrets/secret.ts";
@@ -56,7 +55,7 @@ function ownSecrets(view: ClusterView, job: Job, attempt: Attempt | undefined): 
 
 /** An earlier run, or a step that has been deleted, can have passed on the secret of any step. */
 function ofSchedule(view: ClusterView, { scheduled }: Job): ReceivedSecret[] {
-  const schedule = scheduled ? view.records(SCHEDULE).get(scheduled.schedule) : undefined;
+  const schedule = scheduled ? view.upward.schedules(view).get(scheduled.schedule) : undefined;
   return (schedule?.jobs ?? [])
     .flatMap(({ secrets }) => secrets)
     .flatMap((name) => {

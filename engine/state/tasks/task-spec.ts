@@ -4,11 +4,6 @@ import { hasLayout } from "../../model/job-fields/item-values.ts";
 import { type JobSpec, STDOUT_RESULT } from "../../model/job-spec.ts";
 import { REDACTED } from "../../model/jobs/redacted.ts";
 import { isRestricted, restricted } from "../../model/jobs/restricted.ts";
-import {
-  lacksAdminMark,
-  withPreviousRun,
-  withSchedule,
-} from "../../schedules/state/runs/task-of-run.ts";
 import { ownerRights } from "../access/owner-rights.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { itemOf } from "../jobs/element-id.ts";
@@ -33,10 +28,13 @@ export function elementError(job: Job, spec: JobSpec): string | null {
 export function taskSpec(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
   const keepsRights = isRestricted(spec) || hasAdminRights(view, job);
   const allowed = withUnitVariables(view, job, fenced(keepsRights ? spec : restricted(spec)));
-  const linked = withLinks(job, withFlowState(view, job, withPreviousRun(view, job, allowed)));
+  const linked = withLinks(
+    job,
+    withFlowState(view, job, view.upward.withPreviousRun(view, job, allowed)),
+  );
   // A task host journals the spec of each element. It receives the environment as a secret.
   const brief = spec.callerEnv === undefined ? linked : { ...linked, callerEnv: REDACTED };
-  return withSchedule(view, job, brief);
+  return view.upward.withSchedule(view, job, brief);
 }
 
 /** A `finally` step that is rerun by itself gets the present state of the run that it came from. */
@@ -55,7 +53,7 @@ const fenced = (spec: JobSpec): JobSpec =>
 
 /** False after a demotion. */
 const hasAdminRights = (view: ClusterView, job: Job): boolean =>
-  ownerRights(view, job.principal).mayBeAdmin && !lacksAdminMark(view, job);
+  ownerRights(view, job.principal).mayBeAdmin && !view.upward.lacksAdminMark(view, job);
 
 /** Adds the values that distinguish the job from others with the same spec. */
 function withLinks(job: Job, spec: JobSpec): JobSpec {

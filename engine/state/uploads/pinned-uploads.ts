@@ -4,6 +4,7 @@ import type { ClusterView, SpecRecord } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { SPEC_FIELD, wireFields } from "../jobs/spec-wire-fields.ts";
+import type { ScheduleOutline } from "../schedule-queries.ts";
 import { TEMPLATE } from "../templates/template.ts";
 
 const IN_DEFINITION = /"(?:upload|items_hash)"\s*:\s*"([0-9a-f]{64})"/g;
@@ -37,7 +38,7 @@ export const templateUploads = (view: ClusterView): readonly string[] =>
 
 /** The uploads that schedules and templates reference. A job may need them at any time. */
 export function definedUploads(view: ClusterView): Set<string> {
-  const hashes = new Set(view.upward.scheduledSpecs(view).flatMap(blobsOf));
+  const hashes = new Set(specsOf([...view.upward.schedules(view).values()]).flatMap(blobsOf));
   for (const hash of templateUploads(view)) hashes.add(hash);
   return hashes;
 }
@@ -47,7 +48,7 @@ export function pinnedUploads(
   view: ClusterView,
   now: number = view.appliedAt,
 ): ReadonlySet<string> {
-  const earlier = view.upward.recentSpecs(view, now);
+  const earlier = specsOf(view.upward.recentDefinitions(view, now));
   return definedUploads(view).union(new Set(earlier.flatMap(blobsOf)));
 }
 
@@ -59,3 +60,6 @@ export function neededUploads(view: ClusterView): ReadonlySet<string> {
   }
   return hashes;
 }
+
+const specsOf = (definitions: readonly ScheduleOutline[]): readonly Uint8Array[] =>
+  definitions.flatMap(({ jobs }) => jobs.map(({ spec }) => spec));

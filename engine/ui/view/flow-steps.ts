@@ -2,7 +2,7 @@ import type { FlowInfo, FlowStep, Job } from "../../client/client.ts";
 import { cleanLine, clip } from "../../lib/text/clean-text.ts";
 import { formatDuration } from "../../lib/time/format-duration.ts";
 import { awaitsApproval } from "../../model/jobs/approval.ts";
-import { qualifier } from "../../schedules/model/schedule-state.ts";
+import { qualifier } from "../../schedules/model-outcomes.ts";
 import { cellWidth, fit, fitRight, type Tone } from "./format.ts";
 import { approvalText, stateText, stateTone } from "./job-rows.ts";
 import type { Qualified } from "./runs/run-outcome.ts";

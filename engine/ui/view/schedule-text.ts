@@ -1,8 +1,8 @@
 import type { Backfill, Schedule, ScheduleFiring } from "../../client/client.ts";
 import { cleanLine, clip } from "../../lib/text/clean-text.ts";
 import { rejectionText } from "../../model/notes/rejection-text.ts";
-import { qualifier } from "../../schedules/model/schedule-state.ts";
-import type { Triggers } from "../../schedules/model/triggers.ts";
+import type { Triggers } from "../../schedules/model-definition.ts";
+import { qualifier } from "../../schedules/model-outcomes.ts";
 import type { Mark } from "./format.ts";
 import { stateTone } from "./job-rows.ts";
 import { type Qualified, remarkMessages } from "./runs/run-outcome.ts";

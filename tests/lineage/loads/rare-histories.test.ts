@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import { rerunJob } from "../../../engine/api/reruns/rerun-job.ts";
 import { ALICE } from "../api-cluster.ts";
 import { HOUR } from "../weeks/definition.ts";
 import { FRIDAYS, ZONE } from "./calendar.ts";

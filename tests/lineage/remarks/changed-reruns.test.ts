@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { debugJob } from "../../../engine/api/debug/debug-job.ts";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
-import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import { rerunJob } from "../../../engine/api/reruns/rerun-job.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
-import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import { rerunJob } from "../../../engine/api/reruns/rerun-job.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { backfillText } from "../../../engine/ui/view/schedule-text.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";

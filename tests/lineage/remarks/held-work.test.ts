@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import { rerunJob } from "../../../engine/api/reruns/rerun-job.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";
 import { backfillSchedule } from "../../../engine/schedules/api/backfill-schedule.ts";
 import { removeSchedule } from "../../../engine/schedules/api/change-schedule.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
-import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import { rerunJob } from "../../../engine/api/reruns/rerun-job.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
 import { RerunJobRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ALICE } from "../api-cluster.ts";

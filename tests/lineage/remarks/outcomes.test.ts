@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { history } from "../../../engine/api/history/job-history.ts";
-import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import { rerunJob } from "../../../engine/api/reruns/rerun-job.ts";
 import { FEATURE_LEVEL, OLDEST_LEVEL } from "../../../engine/model/feature-level.ts";
 import type { JobId } from "../../../engine/model/ids.ts";
 import { overrideLimits } from "../../../engine/model/limits.ts";

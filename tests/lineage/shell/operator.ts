@@ -1,6 +1,6 @@
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { getJob } from "../../../engine/api/jobs/get-job.ts";
-import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import { rerunJob } from "../../../engine/api/reruns/rerun-job.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import { backfillSchedule } from "../../../engine/schedules/api/backfill-schedule.ts";
 import { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";

@@ -1,6 +1,6 @@
 import { rerunFlow } from "../../../engine/api/flows/rerun-flow.ts";
 import { removeJob } from "../../../engine/api/jobs/remove-job.ts";
-import { rerunJob } from "../../../engine/api/jobs/rerun-job.ts";
+import { rerunJob } from "../../../engine/api/reruns/rerun-job.ts";
 import { backfillSchedule } from "../../../engine/schedules/api/backfill-schedule.ts";
 import { removeSchedule, runSchedule } from "../../../engine/schedules/api/change-schedule.ts";
 import { getRun } from "../../../engine/schedules/api/get-run.ts";

@@ -11,6 +11,7 @@ import { FireSchedules } from "../../../engine/schedules/leader/fire-schedules.t
 import { maintainRunRecords } from "../../../engine/schedules/leader/maintain-run-records.ts";
 import { RunBackfills } from "../../../engine/schedules/leader/run-backfills.ts";
 import { WatchSchedules } from "../../../engine/schedules/leader/watch-schedules.ts";
+import { LEADER_SCHEDULE_CALLS } from "../../../engine/schedules/leader-plugin.ts";
 import { pausedMillis } from "../../../engine/state/cluster/pause.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import type { ApiCluster } from "../api-cluster.ts";
@@ -59,10 +60,8 @@ export class Leader {
         ...settings,
       },
       random,
-      planBackfillRun,
-      awaitedNeed,
     } as unknown as LeaderDutiesOptions;
-    const leadership = new Leadership(1 as Term, options);
+    const leadership = new Leadership(1 as Term, options, LEADER_SCHEDULE_CALLS);
     const sleeps = {
       inactiveMillis: (millis: number) =>
         pausedMillis(nl.state, nl.now - millis, nl.now) +
@@ -71,7 +70,7 @@ export class Leader {
     this.#schedules = new FireSchedules(leadership, this.#nodes, sleeps);
     this.#duties = [
       this.#schedules,
-      new RunBackfills(leadership),
+      new RunBackfills(leadership, { planBackfillRun, awaitedNeed }),
       new WatchSchedules(leadership, sleeps),
     ];
     after(0, () => {

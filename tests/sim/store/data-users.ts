@@ -1,5 +1,5 @@
-import { rerunSpec } from "../../../engine/api/jobs/rerun-job.ts";
 import { planRerun } from "../../../engine/api/reruns/plan-rerun.ts";
+import { rerunSpec } from "../../../engine/api/reruns/rerun-job.ts";
 import { type JobId, mintJobId } from "../../../engine/model/ids.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";

@@ -5,16 +5,13 @@ import type { UnixMillis } from "../../../model/ids.ts";
 import { LIMITS } from "../../../model/limits.ts";
 import { longestKeepMillis } from "../../../model/node/server-settings.ts";
 import type { ClusterView, Job } from "../../../state/cluster-state.ts";
+import type { RetentionInput } from "../../../state/jobs/retention.ts";
+import { retentionSettings } from "../../../state/jobs/retention.ts";
 import { summarize } from "../../../state/log-command.ts";
 import type { SeriesName } from "../../../state/store/series-index.ts";
 import { hasKeep, unfinishedTimes } from "../../state/retention/last-runs.ts";
 import { newestMembers } from "../../state/retention/newest-members.ts";
-import {
-  keptTest,
-  type RetentionInput,
-  retentionRule,
-  retentionSettings,
-} from "../../state/retention/retention-rule.ts";
+import { keptTest, retentionRule } from "../../state/retention/retention-rule.ts";
 import type { Schedule } from "../../state/schedule.ts";
 import { scheduledSpecs } from "../../state/start-run.ts";
 import { type Edit, effectOn } from "./run-effect.ts";

@@ -7,14 +7,18 @@ import { type NlError, nlError } from "../../../model/error-code.ts";
 import { currentCommand } from "../../../model/notes/run-changes.ts";
 import type { ClusterView, Job } from "../../../state/cluster-state.ts";
 import { stepOf } from "../../../state/lineage/flow-outcome.ts";
+import type { ScheduleOutline } from "../../../state/schedule-queries.ts";
 import { changesOfFlow, hasPresentDefinition } from "../../state/runs/run-changes.ts";
-import type { Schedule } from "../../state/schedule.ts";
 import { scheduledSpecs } from "../../state/start-run.ts";
 
 /** What keeps a rerun by a member of a schedule's team to the schedule's present definition. */
 
 /** For a rerun that repeats a stored job. */
-export function rejectEarlierJob(view: ClusterView, job: Job, schedule: Schedule): NlError | null {
+export function rejectEarlierJob(
+  view: ClusterView,
+  job: Job,
+  schedule: ScheduleOutline,
+): NlError | null {
   if (hasPresentDefinition(view, job)) return null;
   const found = stepOf(view, job);
   const step = { flowId: found?.flow.id ?? "", step: found?.step.name ?? "" };
@@ -25,7 +29,7 @@ export function rejectEarlierJob(view: ClusterView, job: Job, schedule: Schedule
 export function rejectEarlierSteps(
   view: ClusterView,
   plan: Plan,
-  schedule: Schedule,
+  schedule: ScheduleOutline,
 ): NlError | null {
   const isPresent =
     (changesOfFlow(view, plan.earlier)?.changedSteps.length ?? 0) === 0 &&
@@ -35,7 +39,7 @@ export function rejectEarlierSteps(
   return isPresent ? null : needsCurrent(schedule, "add --current to use the present one");
 }
 
-const needsCurrent = (schedule: Schedule, hint: string): NlError =>
+const needsCurrent = (schedule: ScheduleOutline, hint: string): NlError =>
   nlError(
     "forbidden",
     `the run has another definition or other parameters than schedule ${schedule.id}, so only ${ownerName(schedule)} can repeat it unchanged`,

@@ -1,17 +1,13 @@
 import { isMapping } from "../../../lib/collections/is-mapping.ts";
 import { tryParseJson } from "../../../lib/text/try-parse-json.ts";
 import { JOB_FIELDS } from "../../../model/job-fields/job-fields.ts";
+import { leavesDriverOpen } from "../../../model/jobs/open-choices.ts";
 import { DRIVER_EVIDENCE_JOBS, ranUnconfined } from "../../../model/node/ran-unconfined.ts";
 import type { Applying } from "../../../state/applying.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { decodeSpec, encodeSpec } from "../../../state/jobs/spec-codec.ts";
 import { specOf } from "../../../state/jobs/spec-of.ts";
-import {
-  formerFields,
-  formerOptions,
-  leavesDriverOpen,
-  type StepFields,
-} from "../../model/former-defaults.ts";
+import { formerFields, formerOptions, type StepFields } from "../../model/former-defaults.ts";
 import { SCHEDULE, type Schedule } from "../schedule.ts";
 import { SCHEDULE_CHANGE } from "./schedule-change.ts";
 

@@ -1,6 +1,6 @@
 import type { UnixMillis } from "../../../model/ids.ts";
+import type { RunCause } from "../../../model/jobs/run-cause.ts";
 import type { ClusterView, Job } from "../../../state/cluster-state.ts";
-import type { RunCause } from "../../model/triggers.ts";
 import type { Schedule } from "../schedule.ts";
 import { outcomeAt8, type RunOutcome } from "./run-outcome-8.ts";
 

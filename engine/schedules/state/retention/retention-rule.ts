@@ -1,7 +1,8 @@
 import type { UnixMillis } from "../../../model/ids.ts";
 import { LIMITS } from "../../../model/limits.ts";
-import type { ClusterView, Job } from "../../../state/cluster-state.ts";
+import type { Job } from "../../../state/cluster-state.ts";
 import type { JobSource } from "../../../state/jobs/job-source.ts";
+import type { RetentionInput, RetentionRule } from "../../../state/jobs/retention.ts";
 import { finishTime, mayExpire } from "../../../state/lineage/retention.ts";
 import { hasEmptyRuns } from "../runs/read-runs.ts";
 import { historyOf } from "../runs/run-history.ts";
@@ -16,39 +17,21 @@ import {
   unfinishedTimes,
 } from "./last-runs.ts";
 
-type RetentionSettings = { readonly jobsKeptMillis: number; readonly keepsLastRuns: boolean };
-
-export type RetentionInput = {
-  readonly view: ClusterView;
-  readonly now: number;
-  readonly settings: RetentionSettings;
+type RuleInput = RetentionInput & {
   /** For a preview: it replaces the stored definition of the source. */
   readonly edited?: Schedule;
 };
 
-/** Which finished jobs of one source have expired. Valid until the state changes. */
-export type RetentionRule = {
-  /** No job has expired that finished at this time or later. */
-  readonly before: number;
-  readonly hasExpired: (job: Job) => boolean;
-};
-
-/** An operator who shortens the cluster's period wants it to apply to the last runs too. */
-export const retentionSettings = (jobsKeptMillis: number): RetentionSettings => ({
-  jobsKeptMillis,
-  keepsLastRuns: jobsKeptMillis >= LIMITS.jobsKeptMillis,
-});
-
-const scheduleOf = ({ view, edited }: RetentionInput, source: JobSource): Schedule | undefined =>
+const scheduleOf = ({ view, edited }: RuleInput, source: JobSource): Schedule | undefined =>
   keepingSchedule(view, source) && (edited ?? keepingSchedule(view, source));
 
 /** The rule for jobs without `keep`. */
-function clusterRule(input: RetentionInput, source: JobSource): RetentionRule {
+function clusterRule(input: RuleInput, source: JobSource): RetentionRule {
   return ageRule(input, source, input.settings.jobsKeptMillis);
 }
 
 /** With `keep`, nothing is deleted from a run that has not finished. */
-export function retentionRule(input: RetentionInput, source: JobSource): RetentionRule {
+export function retentionRule(input: RuleInput, source: JobSource): RetentionRule {
   if (isJustRemoved(input, source)) return { before: -Infinity, hasExpired: () => false };
   const schedule = scheduleOf(input, source);
   if (schedule === undefined || !hasKeep(schedule)) return clusterRule(input, source);
@@ -63,11 +46,7 @@ export function retentionRule(input: RetentionInput, source: JobSource): Retenti
 }
 
 /** `keep` can shorten the cluster's period for an empty run without files, but not extend it. */
-function withEmptyRuns(
-  input: RetentionInput,
-  schedule: Schedule,
-  rule: RetentionRule,
-): RetentionRule {
+function withEmptyRuns(input: RuleInput, schedule: Schedule, rule: RetentionRule): RetentionRule {
   const millis = Math.min(input.settings.jobsKeptMillis, schedule.keepMillis ?? Infinity);
   const ofEmpty = ageRule(input, schedule, millis);
   const isIdle = idleTest(input.view, schedule);
@@ -78,7 +57,7 @@ function withEmptyRuns(
 }
 
 /** Tests for the jobs of the runs that `keep` retains, and of the last and unfinished runs. */
-export function keptTest(input: RetentionInput, source: JobSource): (job: Job) => boolean {
+export function keptTest(input: RuleInput, source: JobSource): (job: Job) => boolean {
   const schedule = scheduleOf(input, source);
   if (schedule === undefined) return () => false;
   const isOfLastRuns = lastRunsTest(input.view, schedule);
@@ -91,12 +70,12 @@ export function keptTest(input: RetentionInput, source: JobSource): (job: Job) =
 }
 
 /** A removal or a rename can be a mistake, and the schedule may have kept runs for years. */
-function isJustRemoved({ view, now, settings }: RetentionInput, source: JobSource): boolean {
+function isJustRemoved({ view, now, settings }: RuleInput, source: JobSource): boolean {
   const removedAt = (source && historyOf(view, source)?.removedAt) ?? -Infinity;
   return now - removedAt < Math.min(LIMITS.removedJobsMillis, settings.jobsKeptMillis);
 }
 
-function ageRule(input: RetentionInput, source: JobSource, millis: number): RetentionRule {
+function ageRule(input: RuleInput, source: JobSource, millis: number): RetentionRule {
   const { view, now, settings } = input;
   const schedule = scheduleOf(input, source);
   const before = now - millis;
@@ -117,7 +96,7 @@ function ageRule(input: RetentionInput, source: JobSource, millis: number): Rete
  * A run expires when `count` runs for later times have started after it. The backfill or repair of
  * an old day can therefore be read, though for no longer than the cluster's period.
  */
-function countRule(input: RetentionInput, schedule: Schedule, count: number): RetentionRule {
+function countRule(input: RuleInput, schedule: Schedule, count: number): RetentionRule {
   const { view } = input;
   const { byTime } = view.scheduledJobs(schedule);
   const startFor = startOfKeptRuns(view, schedule, count);

@@ -1,8 +1,8 @@
 import type { UnixMillis } from "../../../model/ids.ts";
+import type { RunCause } from "../../../model/jobs/run-cause.ts";
 import type { Applying } from "../../../state/applying.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import type { Remark } from "../../model/run-remarks.ts";
-import type { RunCause } from "../../model/triggers.ts";
 import { noteDrop } from "../alerts/schedule-health.ts";
 import type { Firing, FiringOutcome, Schedule } from "../schedule.ts";
 import { putRun } from "./put-run.ts";

@@ -11,6 +11,7 @@ import {
   ZONE_RULES_LEVEL,
 } from "../../../model/feature-level.ts";
 import type { Index, JobId, UnixMillis } from "../../../model/ids.ts";
+import type { RunCause } from "../../../model/jobs/run-cause.ts";
 import type { FlowState } from "../../../state/flows/flow-state.ts";
 import type { RecordOf } from "../../../state/store/record-fields.ts";
 import {
@@ -28,7 +29,6 @@ import { indexedKind, recordKind } from "../../../state/store/record-kind.ts";
 import type { RunOutcome } from "../../model/run-outcome.ts";
 import type { Remark } from "../../model/run-remarks.ts";
 import type { Timing } from "../../model/schedule.ts";
-import type { RunCause } from "../../model/triggers.ts";
 import { type FiringOutcome, NEEDED_TIME, type Schedule, WHEN_FIELD } from "../schedule.ts";
 import { RunIndex } from "./run-index.ts";
 

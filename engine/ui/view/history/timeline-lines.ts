@@ -2,7 +2,7 @@ import type { GetTimelineResponse, TimelineRow, TimeSpan } from "../../../client
 import { cleanLine } from "../../../lib/text/clean-text.ts";
 import { formatDuration } from "../../../lib/time/format-duration.ts";
 import { compareNaturally } from "../../../model/node/compare-naturally.ts";
-import { qualifier } from "../../../schedules/model/schedule-state.ts";
+import { qualifier } from "../../../schedules/model-outcomes.ts";
 import { cellWidth, counted, fit, fitRight, type Tone } from "../format.ts";
 import { shortItem, stateTone } from "../job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, type Span, span } from "../line.ts";

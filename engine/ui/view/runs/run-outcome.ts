@@ -1,5 +1,5 @@
 import { cleanLine } from "../../../lib/text/clean-text.ts";
-import type { CompletedRun } from "../../../schedules/model/schedule-state.ts";
+import type { CompletedRun } from "../../../schedules/model-outcomes.ts";
 
 type RemarkText = { readonly kind: string; readonly message: string; readonly remedy: string };
 

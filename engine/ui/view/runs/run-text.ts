@@ -2,7 +2,7 @@ import type { Job, ScheduleFiring } from "../../../client/client.ts";
 import { cleanLine } from "../../../lib/text/clean-text.ts";
 import { formatDuration } from "../../../lib/time/format-duration.ts";
 import { localTime } from "../../../lib/time/local-time.ts";
-import { qualifier } from "../../../schedules/model/schedule-state.ts";
+import { qualifier } from "../../../schedules/model-outcomes.ts";
 import type { Mark } from "../format.ts";
 import { jobDisplayName, stateTone } from "../job-rows.ts";
 import type { Qualified } from "./run-outcome.ts";

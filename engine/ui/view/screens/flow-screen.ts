@@ -1,5 +1,5 @@
 import { cleanLine } from "../../../lib/text/clean-text.ts";
-import { qualifier } from "../../../schedules/model/schedule-state.ts";
+import { qualifier } from "../../../schedules/model-outcomes.ts";
 import { flowCounts, stepRows, stepTexts } from "../flow-steps.ts";
 import type { Scene } from "../frame.ts";
 import { selectableLines } from "../job-list.ts";

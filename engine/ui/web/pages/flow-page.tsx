@@ -4,7 +4,7 @@ import { awaitsApproval } from "../../../model/jobs/approval.ts";
 import { stepsToCancel } from "../../../model/jobs/steps-to-cancel.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import type { TimelineRecord } from "../../../records/history-schema.ts";
-import { qualifier } from "../../../schedules/model/schedule-state.ts";
+import { qualifier } from "../../../schedules/model-outcomes.ts";
 import { flowCounts, flowMark, stepRows } from "../../view/flow-steps.ts";
 import { jobDisplayName } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";

@@ -4,7 +4,7 @@ import type {
   OverviewRecord,
   ScheduleSummariesRecord,
 } from "../../../records/history-schema.ts";
-import { ANY_STATE } from "../../../schedules/model/schedule-state.ts";
+import { ANY_STATE } from "../../../schedules/model-outcomes.ts";
 import { approvalsText } from "../../view/attention.ts";
 import { formatCount } from "../../view/format.ts";
 import type { Model } from "../../view/model.ts";

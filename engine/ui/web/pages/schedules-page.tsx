@@ -6,7 +6,7 @@ import type {
   ScheduleSummaryRecord,
 } from "../../../records/history-schema.ts";
 import type { FiringRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
-import { ANY_STATE, isScheduleState } from "../../../schedules/model/schedule-state.ts";
+import { ANY_STATE, isScheduleState } from "../../../schedules/model-outcomes.ts";
 import { formatCount } from "../../view/format.ts";
 import { runDate } from "../../view/runs/run-text.ts";
 import {

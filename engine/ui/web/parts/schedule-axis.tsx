@@ -2,7 +2,7 @@ import type {
   ScheduleSummariesRecord,
   ScheduleSummaryRecord,
 } from "../../../records/history-schema.ts";
-import { qualifier } from "../../../schedules/model/schedule-state.ts";
+import { qualifier } from "../../../schedules/model-outcomes.ts";
 import { statusMark } from "../../view/schedule-text.ts";
 import { dayAndTime } from "../times.ts";
 import { Link } from "./link.tsx";

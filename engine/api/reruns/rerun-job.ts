@@ -7,10 +7,8 @@ import { renameItemsSource, withoutItems } from "../../model/job-fields/items-fr
 import { fieldChanges } from "../../model/job-fields/same-work.ts";
 import type { ArraySpec, JobSpec } from "../../model/job-spec.ts";
 import { removedInput } from "../../scheduler/inputs/removed-input.ts";
-import { asCaller, currentSpec } from "../../schedules/api/reruns/current-definition.ts";
-import { rejectEarlierJob } from "../../schedules/api/reruns/member-rerun.ts";
-import { beganWithPresentJobs, changesOfJob } from "../../schedules/state/runs/run-changes.ts";
-import { upgradedSpec } from "../../schedules/state/runs/upgraded-spec.ts";
+import { asCaller, currentSpec, rejectEarlierJob } from "../../schedules/api-reruns.ts";
+import { beganWithPresentJobs, changesOfJob, upgradedSpec } from "../../schedules/state-reads.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { NO_DEFAULTS } from "../../state/defaults/job-defaults.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
@@ -28,31 +26,26 @@ import {
   rejectMissingApproval,
   requiredJobs,
 } from "../approvals/missing-approval.ts";
+import { rejectDroppedField } from "../jobs/reject-dropped-field.ts";
+import { resolveJob } from "../jobs/resolve-job.ts";
+import { withEnvironment } from "../jobs/submit/admit-environment.ts";
+import { admitJob, submission } from "../jobs/submit/submit-job.ts";
 import { withView } from "../operations/handler.ts";
 import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
-import { rejectBothDefinitions, rejectChangedJob } from "../reruns/choose-definition.ts";
-import { rejectOlderInputs } from "../reruns/choose-repair.ts";
-import {
-  failedIndexes,
-  isRepaired,
-  remainderAfter,
-  unmetConditions,
-} from "../reruns/failed-work.ts";
-import { ownWork } from "../reruns/own-work.ts";
+import { rejectBothDefinitions, rejectChangedJob } from "./choose-definition.ts";
+import { rejectOlderInputs } from "./choose-repair.ts";
+import { failedIndexes, isRepaired, remainderAfter, unmetConditions } from "./failed-work.ts";
+import { ownWork } from "./own-work.ts";
 import {
   oldApproval,
   onlyOwnerChanges,
   withTakeOverHint,
   withVersionHint,
-} from "../reruns/rerun-errors.ts";
-import { rerunParameters } from "../reruns/rerun-parameters.ts";
-import { mixedInputs, rejectUncertainInputs } from "../reruns/uncertain-inputs.ts";
-import { rejectDroppedField } from "./reject-dropped-field.ts";
-import { resolveJob } from "./resolve-job.ts";
-import { withEnvironment } from "./submit/admit-environment.ts";
-import { admitJob, submission } from "./submit/submit-job.ts";
+} from "./rerun-errors.ts";
+import { rerunParameters } from "./rerun-parameters.ts";
+import { mixedInputs, rejectUncertainInputs } from "./uncertain-inputs.ts";
 
 /** The same job once more, for the same owner. Its new id is the idempotency key. */
 export const rerunJob = withView<"rerunJob">(async ({ context, caller, view, request }) => {

@@ -1,9 +1,9 @@
-import { keepsFiles } from "../../model/files/outputs.ts";
-import { hasKeep, newestMemberTest } from "../../schedules/state/retention/last-runs.ts";
-import { isOfEmptyRun, lastSuccess } from "../../schedules/state/runs/read-runs.ts";
-import { historyKey, presentSchedule } from "../../schedules/state/runs/run-history.ts";
-import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { specOf } from "../../state/jobs/spec-of.ts";
+import { keepsFiles } from "../../../model/files/outputs.ts";
+import type { ClusterView, Job } from "../../../state/cluster-state.ts";
+import { specOf } from "../../../state/jobs/spec-of.ts";
+import { isOfEmptyRun, lastSuccess } from "../runs/read-runs.ts";
+import { historyKey, presentSchedule } from "../runs/run-history.ts";
+import { hasKeep, newestMemberTest } from "./last-runs.ts";
 
 /**
  * The schedule whose `keep` covers a job, or whose last success or newest files it belongs to. A run
