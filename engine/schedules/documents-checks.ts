@@ -2,5 +2,5 @@
 
 export { emptySandbox } from "./documents/empty-sandbox.ts";
 export { dependsOnZone, hasOtherTimes, lacksZone, type Unzoned } from "./documents/omitted-zone.ts";
-export { type ReviewedSchedule } from "./documents/outcome-checks.ts";
+export type { ReviewedSchedule } from "./documents/outcome-checks.ts";
 export { type FindNeed, needsAmong, scheduleErrors } from "./documents/schedule-errors.ts";

@@ -26,6 +26,6 @@ export { beganWithPresentJobs, changesOfFlow, changesOfJob } from "./state/runs/
 export { historyKey } from "./state/runs/run-history.ts";
 export { allJobsOf } from "./state/runs/run-jobs.ts";
 export { hasDoneWork } from "./state/runs/run-state.ts";
-export { type ScheduledRun } from "./state/runs/scheduled-run.ts";
+export type { ScheduledRun } from "./state/runs/scheduled-run.ts";
 export { upgradedSpec } from "./state/runs/upgraded-spec.ts";
 export { SCHEDULE, type Schedule } from "./state/schedule.ts";
