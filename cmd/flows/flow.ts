@@ -89,7 +89,7 @@ export const flowShow = command({
     const data = versioned({
       ...flowRecord(flow),
       steps: steps.map(stepRecord),
-      ...changesRecord(changes),
+      ...changesRecord({ comparisons: [...changes] }),
     });
     printData(
       data,

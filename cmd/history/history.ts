@@ -52,7 +52,10 @@ export const history = command({
         printLines(lines, world);
         printChanges(changes, world);
       } else {
-        const data = versioned({ ...historyRecord(answer), ...changesRecord(changes) });
+        const data = versioned({
+          ...historyRecord(answer),
+          ...changesRecord({ comparisons: [...changes] }),
+        });
         printData(data, jobAndFlowNames(answer), { args, world });
       }
       reportOmissions(answer, name, world);

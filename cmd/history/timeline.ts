@@ -1,5 +1,5 @@
 import { localZone } from "../../engine/lib/time/local-time.ts";
-import { timelineRecord } from "../../engine/records/history-record.ts";
+import { timelineRecord } from "../../engine/records/timeline-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { chartWidth, timelineLines } from "../../engine/ui/view/history/timeline-lines.ts";
 import { type Args, givenFlag, integerFlag, valueFlag } from "../cli/args.ts";

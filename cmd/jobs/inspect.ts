@@ -1,6 +1,5 @@
 import type { Client, Job } from "../../engine/client/client.ts";
-import { jobDetail } from "../../engine/records/job-record.ts";
-import type { JobDetail } from "../../engine/records/job-schema.ts";
+import { type JobDetail, jobDetail } from "../../engine/records/job-record.ts";
 import { jobUsageRecord } from "../../engine/records/live-usage-record.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";

@@ -1,6 +1,6 @@
 import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
-import { firingRecord } from "../../engine/records/schedule-record.ts";
+import { firingRecord } from "../../engine/records/firing-record.ts";
 import { HISTORY_PAGE_MAX } from "../../engine/schedules/model-definition.ts";
 import { firingText } from "../../engine/ui/view/schedule-text.ts";
 import type { CommandContext } from "../cli/world.ts";

@@ -1,7 +1,10 @@
 import type { Backfill, Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
-import { backfillRecord, backfillTimeRecord } from "../../engine/records/schedule-record.ts";
-import type { BackfillTimeRecord } from "../../engine/records/schedule-schema.ts";
+import {
+  type BackfillTimeRecord,
+  backfillRecord,
+  backfillTimeRecord,
+} from "../../engine/records/firing-record.ts";
 import { BACKFILL_PARALLEL_MAX } from "../../engine/schedules/model-definition.ts";
 import { runDate } from "../../engine/ui/view/runs/run-text.ts";
 import { backfillText, runNotes } from "../../engine/ui/view/schedule-text.ts";

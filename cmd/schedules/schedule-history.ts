@@ -1,5 +1,5 @@
 import type { ScheduleFiring } from "../../engine/client/client.ts";
-import { firingRecord } from "../../engine/records/schedule-record.ts";
+import { firingRecord } from "../../engine/records/firing-record.ts";
 import { jobDisplayName } from "../../engine/ui/view/job-rows.ts";
 import { remarkMessages } from "../../engine/ui/view/runs/run-outcome.ts";
 import { runDuration } from "../../engine/ui/view/runs/run-text.ts";

@@ -19,7 +19,8 @@ import { TO_NONE } from "../model/notifications/receiver.ts";
  * A spec as a job file, which `nl submit -f` and `nl apply` accept. Default values are omitted. Values
  * that only the owner may see read `(hidden)`, which submission rejects.
  */
-export function definitionOf(spec: JobSpec): Values {
+export function definitionOf(spec: Readonly<JobSpec>): Values {
+  if (!spec.interactive && !spec.mayLackArtifacts) return printFields(JOB_FIELDS, spec);
   return printFields(JOB_FIELDS, {
     ...spec,
     // Streamed input implies `once`, so the user did not set it.

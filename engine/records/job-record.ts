@@ -1,118 +1,184 @@
-import type { Approval, Attempt, Job, MeasuredUse } from "../../proto/gen/nl/v1/jobs.ts";
+import type {
+  Approval,
+  ArrayProgress,
+  DataLocation,
+  FailedRun,
+  Job,
+  JobData,
+  JobOrigin,
+  MeasuredUse,
+  OutOfDate,
+  RunChanges,
+  TakeOver,
+} from "../../proto/gen/nl/v1/jobs.ts";
+import type { JobSpec } from "../../proto/gen/nl/v1/spec.ts";
+import type { Values } from "../model/job-fields/field.ts";
+import { JOB_STATES } from "../model/jobs/run-facts.ts";
+import { ATTEMPT, USED } from "./attempt-record.ts";
+import { builderOf } from "./build-record.ts";
 import { definitionOf } from "./definition.ts";
 import { elementSpec } from "./element-spec.ts";
-import type { AttemptRecord, JobDetail, JobRecord } from "./job-schema.ts";
+import { JOB_USAGE } from "./live-usage-record.ts";
+import {
+  boolean,
+  Column,
+  choiceOf,
+  type JsonOf,
+  listOf,
+  number,
+  recordOf,
+  text,
+  texts,
+  time,
+} from "./record-table.ts";
+import { RUN_CAUSE } from "./run-notes.ts";
+
+type Omitted =
+  | "name"
+  | "spec"
+  | "arrayIndex"
+  | "standing"
+  | "submittedIndex"
+  | "updatedIndex"
+  | "submittedOrder"
+  | "scheduleTimezone"
+  | "hadOutputs"
+  | "attemptNotes"
+  | "replacedJob";
+
+export const SPEC = new Column<JobSpec, JobSpec>({ shape: { kind: "spec" } });
+const DEFINITION = new Column<Values, Values>({ shape: { kind: "definition" } });
+
+const ELEMENTS = recordOf<ArrayProgress>()({
+  total: number,
+  created: number,
+  completed: number,
+  failed: number,
+  cancelled: number,
+});
+
+export const OUT_OF_DATE = recordOf<OutOfDate>()({
+  becauseOf: texts.describe("The dependencies that have run again, or are out of date themselves"),
+  wasForced: boolean.describe("It ran before they had completed, and must run again"),
+});
+
+export const RUN_CHANGES = recordOf<RunChanges>()({
+  schedule: text,
+  date: text.describe("Selects the scheduled time with --date"),
+  changedSteps: texts.describe("The steps that the schedule now defines differently"),
+  isReplaced: boolean.describe("A backfill has started another run for this time"),
+  flowId: text.describe("Empty for a run without a flow"),
+  step: text.describe("For a job of a flow, its step"),
+  takeOver: recordOf<TakeOver>()({
+    newOwner: text,
+    command: text.describe("Starts the run again as the new owner"),
+  })
+    .describe("Set if the schedule has another owner than the run")
+    .optional(),
+}).describe("What has happened to a scheduled run since it started; not in lists");
+
+const ORIGIN = recordOf<JobOrigin>()({
+  flowId: text.describe("The flow that the job's run began with, if any"),
+  name: text.describe("The name of the schedule or flow"),
+  timezone: text.describe("The time zone of the schedule, if any"),
+});
+
+const APPROVAL = recordOf<Approval>()({
+  requestedAt: time,
+  decision: text.describe("approved or rejected; empty until a user has decided"),
+  decidedBy: text.describe("The user who decided, such as user/alice"),
+  decidedAt: time.zeroAsNull(),
+});
+
+const JOB_FIELDS = {
+  id: text,
+  name: text.computed(displayName),
+  state: choiceOf(JOB_STATES),
+  reason: text,
+  exitCode: number.nullable(),
+  signal: text,
+  node: text.zeroAsNull().from("nodeId"),
+  by: text.from("principal").describe("The submitter, such as user/alice"),
+  submittedAt: time.zeroAsNull(),
+  startedAt: time.zeroAsNull(),
+  finishedAt: time.zeroAsNull(),
+  detail: text,
+  waitingFor: text.describe("Why a pending job is waiting"),
+  approval: APPROVAL.describe("For a job with approve, once its dependencies are met").optional(),
+  cancelledBy: text.describe("The user who cancelled it, such as user/alice").omitZero(),
+  flow: text.describe("The flow that the job belongs to").omitZero(),
+  rerunOf: text.describe("The job that this job reruns").omitZero(),
+  newerRun: text.describe("The latest run of this job, if that is another job").optional(),
+  outOfDate: OUT_OF_DATE.describe("For one job whose step is out of date")
+    .optional()
+    .computed(({ standing }: Job) => standing?.outOfDate),
+  runChanges: RUN_CHANGES.optional().computed(({ standing }: Job) => standing?.runChanges),
+  failedRun: recordOf<FailedRun>()({
+    flowId: text.describe("The newest flow of the run"),
+    reason: text.describe("Such as: step load has not run"),
+  })
+    .describe("For one job, and in the list of what needs attention, while its flow has failed")
+    .optional(),
+  origin: ORIGIN.describe(
+    "Of a scheduled job, in an overview, and in events with latestRuns",
+  ).optional(),
+  schedule: text.describe("The schedule that started the job or its original").optional(),
+  stateThen: choiceOf(["pending", "running"]).optional().describe("In a list for a past time"),
+  nodeThen: text.optional().describe("Empty if it was pending, or is an array"),
+  runCause: RUN_CAUSE,
+  scheduledAt: time.describe("The time that the scheduled run stands for").optional(),
+  array: text.describe("The array that the job is an element of").omitZero(),
+  arrayIndex: number.optional().computed((job: Job) => (job.array ? job.arrayIndex : undefined)),
+  arrayItem: text.describe("The item of an element").optional(),
+  elements: ELEMENTS.describe("The progress of an array that has started").optional(),
+  used: recordOf<MeasuredUse>()(USED)
+    .describe("What the latest attempt used, once it has ended")
+    .optional(),
+  spec: SPEC.nullable().computed(printedSpec),
+  definition: DEFINITION.nullable().computed(printedDefinition),
+};
+
+export const JOB = recordOf<Job, Omitted | "attempts" | "data">()(JOB_FIELDS, "Job");
+
+const DATA_LOCATION = recordOf<DataLocation>()({
+  content: choiceOf(["upload", "output", "files", "excerpt"]),
+  attempt: number.describe("0 for an upload"),
+  sizeBytes: number,
+  holders: texts.describe("Nodes, and object-store; empty if it is no longer available"),
+  trimmed: boolean.describe("A copy was deleted to free disk space"),
+});
+
+export const JOB_WITH_ATTEMPTS = recordOf<Job, Omitted>()(
+  {
+    ...JOB_FIELDS,
+    attempts: listOf(ATTEMPT),
+    data: listOf(DATA_LOCATION)
+      .orElse([])
+      .via(({ locations }: JobData) => locations)
+      .describe("Where the job's upload, output and artifacts are stored"),
+    live: JOB_USAGE.describe("What a running job uses now; only from nl inspect")
+      .optional()
+      .computed((_: Job) => undefined),
+  },
+  "JobWithAttempts",
+);
+
+export type JobRecord = JsonOf<typeof JOB>;
+export type JobDetail = JsonOf<typeof JOB_WITH_ATTEMPTS>;
 
 /** A job as lists show it, without attempts. */
-export function jobRecord(job: Job): JobRecord {
-  const spec = job.spec && job.array !== "" ? elementSpec(job.spec) : job.spec;
-  return {
-    id: job.id,
-    name: jobDisplayName(job),
-    state: job.state,
-    reason: job.reason,
-    exitCode: job.exitCode ?? null,
-    signal: job.signal,
-    node: job.nodeId === "" ? null : job.nodeId,
-    by: job.principal,
-    submittedAt: timeOrNull(job.submittedAt),
-    startedAt: timeOrNull(job.startedAt),
-    finishedAt: timeOrNull(job.finishedAt),
-    detail: job.detail,
-    waitingFor: job.waitingFor,
-    ...linksOf(job),
-    ...(job.newerRun === undefined ? {} : { newerRun: job.newerRun }),
-    ...standingOf(job),
-    ...(job.failedRun && { failedRun: job.failedRun }),
-    ...(job.origin === undefined ? {} : { origin: job.origin }),
-    ...(job.runCause && { runCause: job.runCause }),
-    ...(job.approval === undefined ? {} : { approval: approvalRecord(job.approval) }),
-    ...cancellerOf(job),
-    ...scheduleOf(job),
-    ...(job.used === undefined ? {} : { used: usedRecord(job.used) }),
-    ...pastStateOf(job),
-    spec: spec ?? null,
-    definition: spec === undefined ? null : definitionOf(spec),
-  };
+export const jobRecord = builderOf(JOB);
+export const jobDetail = builderOf(JOB_WITH_ATTEMPTS);
+
+function displayName({ spec }: Job): string {
+  return spec === undefined || spec.name === "" ? (spec?.command ?? []).join(" ") : spec.name;
 }
 
-const cancellerOf = ({ cancelledBy }: Job) => (cancelledBy ? { cancelledBy } : {});
+function printedSpec({ spec, array }: Job): JobSpec | undefined {
+  return spec && array !== "" ? elementSpec(spec) : spec;
+}
 
-/** Links to other jobs, present only where they apply. */
-const linksOf = ({ flow, rerunOf, array, arrayIndex, arrayItem, elements }: Job) => ({
-  ...(flow === "" ? {} : { flow }),
-  ...(rerunOf === "" ? {} : { rerunOf }),
-  ...(array === "" ? {} : { array, arrayIndex }),
-  ...(arrayItem === undefined ? {} : { arrayItem }),
-  ...(elements === undefined ? {} : { elements }),
-});
-
-const approvalRecord = ({ requestedAt, decidedAt, ...approval }: Approval) => ({
-  ...approval,
-  requestedAt: new Date(requestedAt).toISOString(),
-  decidedAt: timeOrNull(decidedAt),
-});
-
-const scheduleOf = ({ schedule, scheduledAt = 0 }: Job) =>
-  schedule === undefined ? {} : { schedule, scheduledAt: new Date(scheduledAt).toISOString() };
-
-const pastStateOf = ({ stateThen, nodeThen }: Job) =>
-  stateThen === undefined ? {} : { stateThen, nodeThen };
-
-/** A single job, with all its attempts. */
-export const jobDetail = (job: Job): JobDetail => ({
-  ...jobRecord(job),
-  attempts: job.attempts.map(attemptRecord),
-  data: job.data?.locations ?? [],
-});
-
-const jobDisplayName = ({ spec }: Job): string =>
-  spec === undefined || spec.name === "" ? (spec?.command ?? []).join(" ") : spec.name;
-
-const attemptRecord = ({
-  receivedInput: _,
-  files,
-  limits,
-  ...attempt
-}: Attempt): AttemptRecord => ({
-  ...attempt,
-  ...(limits && { limits }),
-  ...(files && { files: filesRecord(files) }),
-  ...usedRecord(attempt),
-  memoryBytes: attempt.memoryBytes ?? null,
-  imageDigest: attempt.imageDigest ?? null,
-  reserved: Object.fromEntries(attempt.reserved?.units.map(({ name, ids }) => [name, ids]) ?? []),
-  exitCode: attempt.exitCode ?? null,
-  assignedAt: timeOrNull(attempt.assignedAt),
-  startedAt: timeOrNull(attempt.startedAt),
-  finishedAt: timeOrNull(attempt.finishedAt),
-});
-
-const filesRecord = ({ patterns, counts, notWritten }: NonNullable<Attempt["files"]>) => ({
-  patterns: counts.map((one, position) => ({ pattern: patterns[position] ?? "", ...one })),
-  notWritten,
-});
-
-const usedRecord = (used: MeasuredUse) => ({
-  peakMemoryBytes: used.peakMemoryBytes || null,
-  cpuTimeMillis: used.cpuTimeMillis ?? null,
-  throttledMillis: used.throttledMillis ?? null,
-});
-
-/** The times that are known, in ISO 8601. */
-export const knownTimes = <Key extends string>(
-  times: Readonly<Record<Key, number | undefined>>,
-): { [One in Key]?: string } =>
-  Object.fromEntries(
-    Object.entries<number | undefined>(times).flatMap(([key, millis]) =>
-      millis === undefined ? [] : [[key, new Date(millis).toISOString()]],
-    ),
-  ) as { [One in Key]?: string };
-
-export const timeOrNull = (millis: number): string | null =>
-  millis === 0 ? null : new Date(millis).toISOString();
-
-const standingOf = ({ standing }: Job): Pick<JobRecord, "outOfDate" | "runChanges"> => ({
-  ...(standing?.outOfDate && { outOfDate: standing.outOfDate }),
-  ...(standing?.runChanges && { runChanges: standing.runChanges }),
-});
+function printedDefinition(job: Job): Values | undefined {
+  const spec = printedSpec(job);
+  return spec && definitionOf(spec);
+}

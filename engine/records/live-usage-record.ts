@@ -1,25 +1,40 @@
 import type { GetLiveUsageResponse, JobUsage, NodeUsage } from "../../proto/gen/nl/v1/usage.ts";
-import type { LiveUsageRecord } from "./live-usage-schema.ts";
+import { builderOf } from "./build-record.ts";
+import { type JsonOf, listOf, measured, number, recordOf, text, time } from "./record-table.ts";
 
-export const liveUsageRecord = (usage: GetLiveUsageResponse): LiveUsageRecord => ({
-  nodes: usage.nodes.map(nodeUsageRecord),
-  jobs: usage.jobs.map(jobUsageRecord),
-  measuredAt: new Date(usage.measuredAt).toISOString(),
+const RESERVED_AND_USED = {
+  cpuReservedMillis: number.describe("Thousandths of a core"),
+  memoryReservedBytes: number,
+  cpuUsedMillis: measured,
+  memoryUsedBytes: measured,
+};
+
+const NODE_USAGE = recordOf<NodeUsage>()({
+  nodeId: text,
+  cpuMillis: number,
+  memoryBytes: number,
+  ...RESERVED_AND_USED,
+  diskFreeBytes: measured,
+  storeLimitBytes: measured,
 });
 
-export const nodeUsageRecord = (node: NodeUsage): LiveUsageRecord["nodes"][number] => ({
-  ...node,
-  cpuUsedMillis: node.cpuUsedMillis ?? null,
-  memoryUsedBytes: node.memoryUsedBytes ?? null,
-  diskFreeBytes: node.diskFreeBytes ?? null,
-  storeLimitBytes: node.storeLimitBytes ?? null,
+export const JOB_USAGE = recordOf<JobUsage>()({
+  jobId: text,
+  attemptId: text,
+  nodeId: text,
+  ...RESERVED_AND_USED,
+  peakMemoryBytes: measured,
+  cpuTimeMillis: measured,
+  throttledMillis: measured,
 });
 
-export const jobUsageRecord = (job: JobUsage): LiveUsageRecord["jobs"][number] => ({
-  ...job,
-  cpuUsedMillis: job.cpuUsedMillis ?? null,
-  memoryUsedBytes: job.memoryUsedBytes ?? null,
-  peakMemoryBytes: job.peakMemoryBytes ?? null,
-  cpuTimeMillis: job.cpuTimeMillis ?? null,
-  throttledMillis: job.throttledMillis ?? null,
-});
+export const LIVE_USAGE = recordOf<GetLiveUsageResponse>()(
+  { nodes: listOf(NODE_USAGE), jobs: listOf(JOB_USAGE), measuredAt: time },
+  "LiveUsage",
+);
+
+export type LiveUsageRecord = JsonOf<typeof LIVE_USAGE>;
+
+export const liveUsageRecord = builderOf(LIVE_USAGE);
+export const nodeUsageRecord = builderOf(NODE_USAGE);
+export const jobUsageRecord = builderOf(JOB_USAGE);

@@ -11,7 +11,7 @@ import {
   whenFromWire,
 } from "../schedules/model-definition.ts";
 import { definitionOf, withoutEmpty } from "./definition.ts";
-import type { ScheduleSettings, SourceRecord } from "./schedule-schema.ts";
+import type { ScheduleSettings, SourceRecord } from "./schedule-record.ts";
 
 /** A schedule in the fields of a schedule file, without default values. Null in a list. */
 export function scheduleDefinition(schedule: ScheduleSettings): Values | null {

@@ -1,4 +1,4 @@
-import type { ScheduleRecord } from "../../engine/records/schedule-schema.ts";
+import type { ScheduleRecord } from "../../engine/records/schedule-record.ts";
 import { until } from "../cluster/harness/until.ts";
 import { type Fields, TASK_RESOURCES } from "./task-spec.ts";
 import { RECOVERY_MILLIS, type TestCluster } from "./test-cluster.ts";

@@ -1,4 +1,4 @@
-import type { FlowDetail } from "../../engine/records/flow-schema.ts";
+import type { FlowDetail } from "../../engine/records/flow-record.ts";
 import {
   type Content,
   type History,

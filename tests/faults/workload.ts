@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
-import type { JobRecord } from "../../engine/records/job-schema.ts";
+import type { JobRecord } from "../../engine/records/job-record.ts";
 import { until } from "../cluster/harness/until.ts";
 import type { Draw } from "../support/seeded.ts";
 import { COUNTER, COUNTER_NAME, recordCount } from "./carried-count.ts";

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
-import { flowRecord, stepRecord } from "../../records/flow-record.ts";
-import { type FlowDetail, flow, flowWithSteps } from "../../records/flow-schema.ts";
+import { FLOW, FLOW_WITH_STEPS, flowDetail, flowRecord } from "../../records/flow-record.ts";
+import { schemaOf } from "../../records/record-schema.ts";
 import { BATCH_BYTES, idempotentWrite, type Operation, read } from "../operations/declare.ts";
 import { OWNERS, SUBMITTERS, USERS } from "../operations/grants.ts";
 import { cancelRoute, rerunRoute, submitRoute } from "./flow-routes.ts";
@@ -30,7 +30,7 @@ export const FLOW_OPERATIONS: readonly Operation[] = [
         ),
     }),
     request: ({ query }) => ({ ...query, stale: false }),
-    response: z.looseObject({ flows: z.array(flow), nextCursor: z.string().optional() }),
+    response: z.looseObject({ flows: z.array(schemaOf(FLOW)), nextCursor: z.string().optional() }),
     toJson: ({ flows, index, nextCursor }) => ({ flows: flows.map(flowRecord), index, nextCursor }),
   }),
   read(FlowsService.getFlow, getFlow, {
@@ -39,12 +39,8 @@ export const FLOW_OPERATIONS: readonly Operation[] = [
     route: "GET /v1/flows/{id}",
     summary: "Get a flow and its jobs, by id or name",
     request: ({ id }) => ({ flow: id, stale: false }),
-    response: flowWithSteps,
-    toJson: ({ flow: found, steps, index }): FlowDetail => ({
-      flow: found === undefined ? null : flowRecord(found),
-      steps: steps.map(stepRecord),
-      index,
-    }),
+    response: schemaOf(FLOW_WITH_STEPS),
+    toJson: flowDetail,
   }),
   idempotentWrite(FlowsService.rerunFlow, rerunFlow, {
     roles: OWNERS,

@@ -1,24 +1,21 @@
 import { z } from "zod";
 import { HistoryService } from "../../../proto/gen/nl/v1/history.ts";
 import { LIMITS } from "../../model/limits.ts";
+import { CHANGES, changesRecord, HISTORY, historyRecord } from "../../records/history-record.ts";
 import {
+  ATTENTION,
   attentionRecord,
-  changesRecord,
-  historyRecord,
+  OVERVIEW,
   overviewRecord,
+} from "../../records/overview-record.ts";
+import { schemaOf } from "../../records/record-schema.ts";
+import {
+  SCHEDULE_RUNS,
+  SCHEDULE_SUMMARIES,
   scheduleRunsRecord,
   scheduleSummariesRecord,
-  timelineRecord,
-} from "../../records/history-record.ts";
-import {
-  attention,
-  changes,
-  history,
-  overview,
-  scheduleRuns,
-  scheduleSummaries,
-  timeline,
-} from "../../records/history-schema.ts";
+} from "../../records/schedule-runs-record.ts";
+import { TIMELINE, timelineRecord } from "../../records/timeline-record.ts";
 import { SCHEDULE_RUNS_MAX } from "../../schedules/api-reports.ts";
 import { getChanges } from "../changes/get-changes.ts";
 import { count, flag, since } from "../http/input.ts";
@@ -54,7 +51,7 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
       until: time.describe("submitted before this time"),
       limit: count(HISTORY_LIMIT_MAX).default(0).describe("the length of each list"),
     }),
-    response: history,
+    response: schemaOf(HISTORY),
     toJson: historyRecord,
   }),
   read(HistoryService.getChanges, getChanges, {
@@ -66,8 +63,8 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
       flow: text.describe("instead of a job: a flow id or name"),
     }),
     request: ({ query: { job, flow } }) => ({ jobIds: job === "" ? [] : [job], flow }),
-    response: changes,
-    toJson: ({ comparisons }) => changesRecord(comparisons),
+    response: schemaOf(CHANGES),
+    toJson: changesRecord,
   }),
   read(HistoryService.getTimeline, inSlices(getTimeline), {
     roles: USERS,
@@ -84,7 +81,7 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
       buckets,
     }),
     request: ({ query: { node, ...query } }) => ({ ...query, nodeId: node }),
-    response: timeline,
+    response: schemaOf(TIMELINE),
     toJson: timelineRecord,
   }),
   read(HistoryService.getOverview, inSlices(getOverview), {
@@ -96,7 +93,7 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
       limit: count(OVERVIEW_LIMIT_MAX).default(0).describe("the length of each list"),
       buckets,
     }),
-    response: overview,
+    response: schemaOf(OVERVIEW),
     toJson: overviewRecord,
   }),
   read(HistoryService.getAttention, inSlices(getAttention), {
@@ -107,7 +104,7 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
       limit: count(OVERVIEW_LIMIT_MAX).default(0).describe("the length of each list"),
     }),
     request: ({ query }) => ({ ...query, stale: false }),
-    response: attention,
+    response: schemaOf(ATTENTION),
     toJson: attentionRecord,
   }),
   read(HistoryService.listScheduleRuns, listScheduleRuns, {
@@ -119,7 +116,7 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
       before: time.describe("only scheduled times before this one"),
     }),
     request: ({ id, query }) => ({ ...query, name: id }),
-    response: scheduleRuns,
+    response: schemaOf(SCHEDULE_RUNS),
     toJson: scheduleRunsRecord,
   }),
   read(HistoryService.listScheduleSummaries, inSlices(listScheduleSummaries), {
@@ -139,7 +136,7 @@ export const HISTORY_OPERATIONS: readonly Operation[] = [
         .optional()
         .describe("only schedules in this state, or any; orders and counts them by state"),
     }),
-    response: scheduleSummaries,
+    response: schemaOf(SCHEDULE_SUMMARIES),
     toJson: scheduleSummariesRecord,
   }),
 ];

@@ -6,8 +6,8 @@ import { QueueService } from "../../../proto/gen/nl/v1/queue.ts";
 import { JOB_STATES } from "../../model/jobs/run-facts.ts";
 import { TASK_SIGNALS } from "../../model/jobs/task-signals.ts";
 import { done } from "../../records/cluster-schema.ts";
-import { jobDetail, jobRecord } from "../../records/job-record.ts";
-import { job, jobWithAttempts } from "../../records/job-schema.ts";
+import { JOB, JOB_WITH_ATTEMPTS, jobDetail, jobRecord } from "../../records/job-record.ts";
+import { schemaOf } from "../../records/record-schema.ts";
 import { debugJob } from "../debug/debug-job.ts";
 import { count, flag, since } from "../http/input.ts";
 import {
@@ -46,7 +46,11 @@ const EXEC_BYTES = 1024 * 1024 + 64 * 1024;
 const stale = flag
   .default(false)
   .describe("read this node's local state, without a quorum; the result may be stale");
-const whole = z.looseObject({ job: jobWithAttempts, index: z.number(), ageMillis: z.number() });
+const whole = z.looseObject({
+  job: schemaOf(JOB_WITH_ATTEMPTS),
+  index: z.number(),
+  ageMillis: z.number(),
+});
 
 type Found = ReturnType<typeof JobsService.getJob.responseDeserialize>;
 const showJob = ({ job: found, index, ageMillis }: Found) => ({
@@ -120,7 +124,7 @@ export const JOB_OPERATIONS: readonly Operation[] = [
       activeAt: at,
     }),
     response: z.looseObject({
-      jobs: z.array(job),
+      jobs: z.array(schemaOf(JOB)),
       nextCursor: z.string().describe("empty on the last page"),
       total: z
         .number()

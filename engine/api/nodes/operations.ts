@@ -5,8 +5,8 @@ import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { ok } from "../../lib/result.ts";
 import { done, node } from "../../records/cluster-schema.ts";
-import { liveUsageRecord } from "../../records/live-usage-record.ts";
-import { liveUsage } from "../../records/live-usage-schema.ts";
+import { LIVE_USAGE, liveUsageRecord } from "../../records/live-usage-record.ts";
+import { schemaOf } from "../../records/record-schema.ts";
 import { duration, flag } from "../http/input.ts";
 import { mailHere } from "../notifications/mail-on-node.ts";
 import {
@@ -54,7 +54,7 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     roles: USERS,
     route: "GET /v1/usage/live",
     summary: "Get the used and reserved CPU and memory of nodes and running jobs",
-    response: liveUsage,
+    response: schemaOf(LIVE_USAGE),
     toJson: liveUsageRecord,
   }),
   read(NodesService.readLocalUsage, readLocalUsage, { roles: SERVERS }),

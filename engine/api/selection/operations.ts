@@ -2,10 +2,9 @@ import { z } from "zod";
 import { SelectionService, SelectJobsRequest } from "../../../proto/gen/nl/v1/selection.ts";
 import { WORDS_MAX } from "../../model/jobs/id-words.ts";
 import { JOB_STATES } from "../../model/jobs/run-facts.ts";
-import { flowRecord, stepRecord } from "../../records/flow-record.ts";
-import { flowWithSteps } from "../../records/flow-schema.ts";
-import { jobRecord } from "../../records/job-record.ts";
-import { job } from "../../records/job-schema.ts";
+import { FLOW_WITH_STEPS, flowRecord, stepRecord } from "../../records/flow-record.ts";
+import { JOB, jobRecord } from "../../records/job-record.ts";
+import { schemaOf } from "../../records/record-schema.ts";
 import { problemResponse } from "../http/problem.ts";
 import { callApi, json, type RouteDeclaration, withQuery } from "../http/route.ts";
 import { type Operation, read } from "../operations/declare.ts";
@@ -30,8 +29,8 @@ const selection = z.looseObject({
   state: z.string().describe("completed only if the latest attempt at all of it has completed"),
   hasFlow: z.boolean().describe("id is that of a flow"),
   hasFailedRun: z.boolean().describe("for a job: the latest attempt at its run has failed"),
-  run: flowWithSteps.nullable().describe("null for a job"),
-  jobs: z.array(job).describe("the job, or the latest job of each step, newest first"),
+  run: schemaOf(FLOW_WITH_STEPS).nullable().describe("null for a job"),
+  jobs: z.array(schemaOf(JOB)).describe("the job, or the latest job of each step, newest first"),
   nextCursor: z.string().describe("empty on the last page"),
 });
 

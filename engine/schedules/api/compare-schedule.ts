@@ -6,7 +6,7 @@ import { joinCron } from "../../lib/time/cron-list.ts";
 import { withoutRestriction } from "../../model/jobs/restricted.ts";
 import { definitionOf } from "../../records/definition.ts";
 import { sourceFields } from "../../records/schedule-definition.ts";
-import type { SourceRecord } from "../../records/schedule-schema.ts";
+import type { SourceRecord } from "../../records/schedule-record.ts";
 import { isSameWork } from "../../state/access/is-same-work.ts";
 import { type Mark, markOf, strongestMark } from "../../state/access/restricted-spec.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";

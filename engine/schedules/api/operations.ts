@@ -3,6 +3,7 @@ import {
   type CancelBackfillResponse,
   type PauseScheduleResponse,
   type RunScheduleRequest,
+  Schedule,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
@@ -32,18 +33,19 @@ import type { NlError } from "../../model/error-code.ts";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
 import { done } from "../../records/cluster-schema.ts";
 import {
+  BACKFILL,
+  BACKFILL_TIME,
   backfillRecord,
   backfillTimeRecord,
-  effectsField,
-  scheduleRecord,
-  waitingRunRecord,
-} from "../../records/schedule-record.ts";
+} from "../../records/firing-record.ts";
+import { schemaOf } from "../../records/record-schema.ts";
 import {
-  backfill,
-  backfillTime,
-  schedule,
+  effectsField,
+  SCHEDULE,
+  SCHEDULE_WITH_NEXT_RUNS,
+  scheduleRecord,
   scheduleWithNextRuns,
-} from "../../records/schedule-schema.ts";
+} from "../../records/schedule-record.ts";
 import { time } from "../../records/schema-parts.ts";
 import { BACKFILL_PARALLEL_MAX, HISTORY_PAGE_MAX } from "../model/schedule.ts";
 import { scheduleToMessage } from "../model/schedule-message.ts";
@@ -98,7 +100,10 @@ const runBody = z.strictObject({
     .optional(),
 });
 
-const backfillAnswer = z.looseObject({ index: z.number(), backfill: backfill.nullable() });
+const backfillAnswer = z.looseObject({
+  index: z.number(),
+  backfill: schemaOf(BACKFILL).nullable(),
+});
 
 const showBackfill = (response: CancelBackfillResponse) => ({
   index: response.index,
@@ -160,7 +165,7 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
     roles: USERS,
     route: "GET /v1/schedules",
     summary: "List schedules and their next runs",
-    response: z.looseObject({ schedules: z.array(schedule), index: z.number() }),
+    response: z.looseObject({ schedules: z.array(schemaOf(SCHEDULE)), index: z.number() }),
     toJson: ({ schedules, index }) => ({ schedules: schedules.map(scheduleRecord), index }),
   }),
   read(SchedulesService.getSchedule, getSchedule, {
@@ -181,14 +186,9 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
       historyLimit: query.history,
       historyBefore: query.before === undefined ? undefined : Math.max(1, query.before),
     }),
-    response: scheduleWithNextRuns,
-    toJson: ({ schedule: found, next, waitingRuns, incompleteUntil, startsOnResume }) => ({
-      ...(found === undefined ? {} : scheduleRecord(found)),
-      next: next.map((at) => new Date(at).toISOString()),
-      waitingRuns: waitingRuns.map(waitingRunRecord),
-      ...(incompleteUntil && { incompleteUntil: new Date(incompleteUntil).toISOString() }),
-      ...(startsOnResume && { startsOnResume: new Date(startsOnResume).toISOString() }),
-    }),
+    response: schemaOf(SCHEDULE_WITH_NEXT_RUNS),
+    toJson: ({ schedule = Schedule.create(), ...runs }) =>
+      scheduleWithNextRuns({ ...runs, schedule }),
   }),
   // An administrator may change the times of another user's schedule, but not its jobs.
   idempotentWrite(SchedulesService.putSchedule, putSchedule, {
@@ -237,7 +237,7 @@ export const SCHEDULE_OPERATIONS: readonly Operation[] = [
     response: backfillAnswer.extend({
       effects: runEffects,
       notes: z.array(z.string()).describe("what else the range does not show, one sentence each"),
-      times: z.array(backfillTime),
+      times: z.array(schemaOf(BACKFILL_TIME)),
     }),
     toJson: (response) => ({
       ...showBackfill(response),

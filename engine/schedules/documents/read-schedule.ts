@@ -1,4 +1,3 @@
-import type { z } from "zod";
 import type { Fields, Written } from "../../documents/document-error.ts";
 import { STEP_PARTS } from "../../documents/flows/each-job.ts";
 import { expandFlow, type FlowReading, invalid, pick } from "../../documents/flows/expand-flow.ts";
@@ -20,7 +19,8 @@ import {
 import { isMapping } from "../../lib/collections/is-mapping.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { tryParseJson } from "../../lib/text/try-parse-json.ts";
-import { scheduleSource } from "../../records/schedule-schema.ts";
+import { schemaOf } from "../../records/record-schema.ts";
+import { type SourceRecord, STORED_SOURCE } from "../../records/schedule-record.ts";
 import type { ScheduleDefinition } from "../model/schedule.ts";
 import { returnedScheduleFile } from "./returned-schedule.ts";
 import { parseSchedule } from "./schedule-document.ts";
@@ -31,7 +31,7 @@ type Read<T> = Promise<Result<T, TemplateTypeError>>;
 /** The fields that the jobs of a run are rendered from. */
 const RUN_FIELDS = ["parameters", "defaults", "notify", "timeout", ...STEP_PARTS];
 
-type Source = z.infer<typeof scheduleSource>;
+type Source = Omit<SourceRecord, "digest">;
 
 /** Reads one schedule of a file, with its parameters, defaults and templates. */
 export async function readSchedule(
@@ -99,7 +99,7 @@ export async function renderSource(
   { name, source }: { readonly name: string; readonly source: string },
   given: FlowReading["given"],
 ): Read<Rendered> {
-  const stored = scheduleSource.safeParse(tryParseJson(source)).data;
+  const stored = schemaOf(STORED_SOURCE).safeParse(tryParseJson(source)).data;
   if (stored === undefined) return invalid(specError("source", "is not the source of a schedule"));
   const { fields, templates, numbers } = stored;
   const find = storedTemplates(templates);

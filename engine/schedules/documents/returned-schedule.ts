@@ -1,3 +1,4 @@
+import { z } from "zod";
 import type { Written } from "../../documents/document-error.ts";
 import { mapping } from "../../documents/flows/each-job.ts";
 import { firstIssue } from "../../documents/jobs/parse-job-spec.ts";
@@ -5,6 +6,7 @@ import { definitionDiffers, parseReturnedSpec } from "../../documents/jobs/retur
 import { type SpecError, specError } from "../../documents/jobs/spec-error.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { Values } from "../../model/job-fields/field.ts";
+import { fieldSchemas } from "../../records/record-schema.ts";
 import {
   renderedDigest,
   scheduleDefinition,
@@ -13,11 +15,11 @@ import {
   zoneField,
 } from "../../records/schedule-definition.ts";
 import {
+  NEXT_RUN_FIELDS,
   type ScheduleSettings,
+  SETTING_FIELDS,
   type SourceRecord,
-  scheduleSettings,
-  scheduleWithNextRuns,
-} from "../../records/schedule-schema.ts";
+} from "../../records/schedule-record.ts";
 
 type ScheduleFile = {
   readonly fields: Values;
@@ -25,6 +27,9 @@ type ScheduleFile = {
   /** The templates as they were when the schedule was applied. */
   readonly templates: SourceRecord["templates"];
 };
+
+/** Drops the fields that report a state. */
+const scheduleSettings = z.object(fieldSchemas(SETTING_FIELDS));
 
 /** The fields that earlier versions do not return. */
 const LATER_FIELDS = { description: "", needs: [], except: [], alertFailing: false };
@@ -54,10 +59,10 @@ export function returnedScheduleFile(record: Values): Result<ScheduleFile, SpecE
 }
 
 function parseSettings(record: Values): Result<ScheduleSettings, SpecError> {
-  const known = ["api", ...Object.keys(scheduleWithNextRuns.shape)];
+  const known = ["api", ...Object.keys(NEXT_RUN_FIELDS)];
   const unknown = Object.keys(record).find((field) => !known.includes(field));
   if (unknown !== undefined) {
-    const hint = `fields: ${Object.keys(scheduleSettings.shape).join(", ")}`;
+    const hint = `fields: ${Object.keys(SETTING_FIELDS).join(", ")}`;
     return err(specError(unknown, "is not a field of a printed schedule", hint));
   }
   const jobs: Values[] = [];
@@ -71,7 +76,9 @@ function parseSettings(record: Values): Result<ScheduleSettings, SpecError> {
   }
   const whole = { ...LATER_FIELDS, ...record, jobs };
   const parsed = scheduleSettings.safeParse(whole, { reportInput: true });
-  return parsed.success ? ok(parsed.data) : err(firstIssue(parsed.error.issues, () => null));
+  return parsed.success
+    ? ok(parsed.data as ScheduleSettings)
+    : err(firstIssue(parsed.error.issues, () => null));
 }
 
 /** With parameters, `jobs` only shows what the source gives with the default values. */

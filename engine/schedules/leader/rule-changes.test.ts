@@ -9,7 +9,7 @@ import { localTime } from "../../lib/time/local-time.ts";
 import { runtimeOffset, setZoneRules } from "../../lib/time/zone-rules.ts";
 import type { UnixMillis } from "../../model/ids.ts";
 import { dayOf } from "../../notifications/report.ts";
-import { firingRecord } from "../../records/schedule-record.ts";
+import { firingRecord } from "../../records/firing-record.ts";
 import { endedJob } from "../../state/flows/ended-job.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import type { NotificationContent } from "../../state/notifications/notification.ts";

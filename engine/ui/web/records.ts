@@ -1,76 +1,58 @@
-import type { Attempt, Job } from "../../client/client.ts";
-import type { FlowRecord } from "../../records/flow-schema.ts";
-import type { AttentionRecord } from "../../records/history-schema.ts";
-import type { AttemptRecord, JobDetail, JobRecord } from "../../records/job-schema.ts";
+import type { Job } from "../../client/client.ts";
+import type { Values } from "../../model/job-fields/field.ts";
+import type { FlowRecord } from "../../records/flow-record.ts";
+import type { JobDetail, JobRecord } from "../../records/job-record.ts";
+import type { AttentionRecord } from "../../records/overview-record.ts";
 import type { Attention } from "../view/problems.ts";
 import { runDate, runDuration } from "../view/runs/run-text.ts";
+import { ATTENTION_PLAN, JOB_PLAN, type Plan, type Step } from "./record-plans.ts";
 
 /** Events add the position in the order of submission. */
 export type JobRow = JobRecord & Partial<Pick<Job, "submittedOrder">>;
 
-/** A job's links to other jobs, present only where they apply. */
-type Links = Pick<Job, "flow" | "rerunOf" | "array" | "arrayIndex" | "elements">;
-
-const ALONE: Links = { flow: "", rerunOf: "", array: "", arrayIndex: 0, elements: undefined };
+/** What a record omits if it does not apply. */
+const UNSET = {
+  flow: "",
+  rerunOf: "",
+  array: "",
+  arrayIndex: 0,
+  submittedOrder: 0,
+  updatedIndex: 0,
+};
 
 /** Converts a job from the REST API or from an event to the type that the screens use. */
 export function jobFromRecord(record: JobRow & Partial<JobDetail>): Job {
-  const submittedAt = parseMillis(record.submittedAt);
-  return {
-    ...ALONE,
-    ...record,
-    spec: record.spec ?? undefined,
-    data: record.data && { locations: record.data },
-    approval: record.approval && {
-      ...record.approval,
-      requestedAt: parseMillis(record.approval.requestedAt),
-      decidedAt: parseMillis(record.approval.decidedAt),
-    },
-    used: record.used && usageFromRecord(record.used),
-    submittedOrder: record.submittedOrder ?? 0,
-    nodeId: record.node ?? "",
-    principal: record.by,
-    exitCode: record.exitCode ?? undefined,
-    submittedAt,
-    scheduledAt: record.scheduledAt === undefined ? undefined : parseMillis(record.scheduledAt),
-    startedAt: parseMillis(record.startedAt),
-    finishedAt: parseMillis(record.finishedAt),
-    // Records have timestamps instead of log indexes, and both sort the same way.
-    submittedIndex: submittedAt,
-    updatedIndex: 0,
-    attempts: (record.attempts ?? []).map(attemptFromRecord),
-  };
+  const attempts = (record.attempts ?? []).map(({ files: _, reserved, ...attempt }) => ({
+    ...attempt,
+    reserved: { units: Object.entries(reserved).map(([name, ids]) => ({ name, ids })) },
+  }));
+  const data = record.data && { locations: record.data };
+  const fields = { ...UNSET, ...record, attempts, data, spec: record.spec ?? undefined };
+  const job = convert(JOB_PLAN, fields) as Job;
+  // Records have timestamps instead of log indexes, and both sort the same way.
+  job.submittedIndex = job.submittedAt;
+  return job;
 }
 
-const attemptFromRecord = ({ files: _, ...record }: AttemptRecord): Attempt => ({
-  ...record,
-  ...usageFromRecord(record),
-  memoryBytes: record.memoryBytes ?? undefined,
-  imageDigest: record.imageDigest ?? undefined,
-  reserved: { units: Object.entries(record.reserved).map(([name, ids]) => ({ name, ids })) },
-  exitCode: record.exitCode ?? undefined,
-  assignedAt: parseMillis(record.assignedAt),
-  startedAt: parseMillis(record.startedAt),
-  finishedAt: parseMillis(record.finishedAt),
-});
+export const attentionFromRecord = (record: AttentionRecord) =>
+  follow(ATTENTION_PLAN, record) as Attention;
 
-const usageFromRecord = (used: NonNullable<JobRecord["used"]>) => ({
-  peakMemoryBytes: used.peakMemoryBytes ?? 0,
-  cpuTimeMillis: used.cpuTimeMillis ?? undefined,
-  throttledMillis: used.throttledMillis ?? undefined,
-});
+function follow(plan: Plan | undefined, json: unknown): unknown {
+  if (plan === undefined) return json;
+  if (Array.isArray(json)) return json.map((item) => follow(plan, item));
+  if (plan === "time") return Date.parse(json as string);
+  if (plan === "job") return jobFromRecord(json as JobRow);
+  return convert(plan, { ...(json as Values) });
+}
 
-export const attentionFromRecord = (record: AttentionRecord): Attention => ({
-  ...record,
-  schedules: record.schedules.map((schedule) => ({
-    ...schedule,
-    since: parseMillis(schedule.since),
-    job: schedule.job === null ? undefined : jobFromRecord(schedule.job),
-    alerts: schedule.alerts.map((alert) => ({ ...alert, since: parseMillis(alert.since) })),
-    pausedUntil: parseMillis(schedule.pausedUntil),
-  })),
-  jobs: record.jobs.map(jobFromRecord),
-});
+/** Changes `fields` in place, because a list can have 50,000 jobs. */
+function convert(steps: readonly Step[], fields: Record<string, unknown>): unknown {
+  for (const { key, source = key, zero, plan } of steps) {
+    const json = fields[key];
+    if (json !== undefined) fields[source] = json === null ? zero : follow(plan, json);
+  }
+  return fields;
+}
 
 /** The scheduled time and the duration of a flow. */
 export function flowTimeTexts(flow: FlowRecord, now: number): { date: string; took: string } {
@@ -79,5 +61,3 @@ export function flowTimeTexts(flow: FlowRecord, now: number): { date: string; to
   const times = { startedAt: millis(flow.startedAt), finishedAt: millis(flow.finishedAt) };
   return { date: runDate(millis(flow.scheduledAt), flow.timezone), took: runDuration(times, now) };
 }
-
-const parseMillis = (time: string | null): number => (time === null ? 0 : Date.parse(time));

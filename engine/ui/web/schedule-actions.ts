@@ -1,4 +1,4 @@
-import type { BackfillTimeRecord } from "../../records/schedule-schema.ts";
+import type { BackfillTimeRecord } from "../../records/firing-record.ts";
 import { counted } from "../view/format.ts";
 import { runDate } from "../view/runs/run-text.ts";
 import { openQuestion, type Question } from "./parts/confirm.tsx";

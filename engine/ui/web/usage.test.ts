@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { Job } from "../../client/client.ts";
-import type { LiveUsageRecord } from "../../records/live-usage-schema.ts";
+import type { LiveUsageRecord } from "../../records/live-usage-record.ts";
 import { usageTexts } from "./usage.ts";
 
 const MIB = 1024 * 1024;

@@ -1,6 +1,6 @@
 import { createContext } from "react";
 import type { Job } from "../../client/client.ts";
-import type { LiveUsageRecord } from "../../records/live-usage-schema.ts";
+import type { LiveUsageRecord } from "../../records/live-usage-record.ts";
 import { formatBytes } from "../view/format.ts";
 import { formatCores, reservationOf } from "../view/usage/usage-lines.ts";
 import { every, useRequest } from "./use-request.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { OverviewRecord } from "../../../engine/records/history-schema.ts";
+import type { OverviewRecord } from "../../../engine/records/overview-record.ts";
 import { until } from "../harness/until.ts";
 import { button, LAPTOP, nl, PHONE, page, visit } from "./morning.ts";
 

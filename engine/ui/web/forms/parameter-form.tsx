@@ -8,7 +8,7 @@ import {
   useState,
 } from "react";
 import { shellWord } from "../../../lib/text/shell-word.ts";
-import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
+import type { ScheduleRecord } from "../../../records/schedule-record.ts";
 
 export type Parameter = ScheduleRecord["parameters"][number];
 export type Values = Readonly<Record<string, string>>;

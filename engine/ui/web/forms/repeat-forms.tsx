@@ -1,7 +1,7 @@
 import { shellWord } from "../../../lib/text/shell-word.ts";
 import { hasOtherDefinition } from "../../../model/notes/run-changes.ts";
-import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
-import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
+import type { FlowDetail, FlowRecord } from "../../../records/flow-record.ts";
+import type { ScheduleRecord } from "../../../records/schedule-record.ts";
 import { runChangeFacts, startFlow } from "../actions.ts";
 import { previewBackfill } from "../schedule-actions.ts";
 import { useRequest } from "../use-request.ts";

@@ -1,4 +1,4 @@
-import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
+import type { ScheduleRecord } from "../../../records/schedule-record.ts";
 import { problemMessage, request } from "../request.ts";
 import { toasts } from "../toasts.ts";
 import { useRequest } from "../use-request.ts";

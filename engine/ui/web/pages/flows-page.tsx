@@ -1,5 +1,5 @@
 import { useId, useMemo, useState } from "react";
-import type { FlowRecord } from "../../../records/flow-schema.ts";
+import type { FlowRecord } from "../../../records/flow-record.ts";
 import { flowCounts, flowState } from "../../view/flow-steps.ts";
 import { formatCount } from "../../view/format.ts";
 import type { Model } from "../../view/model.ts";

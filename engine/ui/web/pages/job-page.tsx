@@ -4,7 +4,7 @@ import { shellWord } from "../../../lib/text/shell-word.ts";
 import { toYaml } from "../../../lib/text/to-yaml.ts";
 import { formatDuration } from "../../../lib/time/format-duration.ts";
 import { awaitsApproval } from "../../../model/jobs/approval.ts";
-import type { JobDetail } from "../../../records/job-schema.ts";
+import type { JobDetail } from "../../../records/job-record.ts";
 import { formatClock } from "../../view/format.ts";
 import { formatLabels } from "../../view/job-columns.ts";
 import { approvalText, jobTimeText, jobTitle } from "../../view/job-rows.ts";

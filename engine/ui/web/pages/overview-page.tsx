@@ -1,9 +1,6 @@
 import { awaitsApproval } from "../../../model/jobs/approval.ts";
-import type {
-  AttentionRecord,
-  OverviewRecord,
-  ScheduleSummariesRecord,
-} from "../../../records/history-schema.ts";
+import type { AttentionRecord, OverviewRecord } from "../../../records/overview-record.ts";
+import type { ScheduleSummariesRecord } from "../../../records/schedule-runs-record.ts";
 import { ANY_STATE } from "../../../schedules/model-outcomes.ts";
 import { approvalsText } from "../../view/attention.ts";
 import { formatCount } from "../../view/format.ts";

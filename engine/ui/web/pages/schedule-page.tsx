@@ -1,8 +1,8 @@
 import { useContext, useState } from "react";
 import { toYaml } from "../../../lib/text/to-yaml.ts";
 import { mayOffer } from "../../../model/users/may-offer.ts";
-import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
-import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
+import type { ScheduleRecord } from "../../../records/schedule-record.ts";
+import type { ScheduleRunsRecord } from "../../../records/schedule-runs-record.ts";
 import type { Model } from "../../view/model.ts";
 import { lastRun, sharedText } from "../../view/schedule-text.ts";
 import { Allowed, CurrentUser } from "../allowed.tsx";

@@ -1,11 +1,12 @@
 import { memo, useCallback, useContext, useState } from "react";
 import { rejectionText } from "../../../model/notes/rejection-text.ts";
 import { mayOffer, type Viewer } from "../../../model/users/may-offer.ts";
+import type { FiringRecord } from "../../../records/firing-record.ts";
+import type { ScheduleRecord } from "../../../records/schedule-record.ts";
 import type {
   ScheduleSummariesRecord,
   ScheduleSummaryRecord,
-} from "../../../records/history-schema.ts";
-import type { FiringRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
+} from "../../../records/schedule-runs-record.ts";
 import { ANY_STATE, isScheduleState } from "../../../schedules/model-outcomes.ts";
 import { formatCount } from "../../view/format.ts";
 import { runDate } from "../../view/runs/run-text.ts";

@@ -1,5 +1,5 @@
 import type { FormEvent } from "react";
-import type { TimelineRecord } from "../../../records/history-schema.ts";
+import type { TimelineRecord } from "../../../records/timeline-record.ts";
 import { formatCount } from "../../view/format.ts";
 import { Gantt } from "../parts/gantt.tsx";
 import { go, queryString, type TimelineQuery } from "../route.ts";

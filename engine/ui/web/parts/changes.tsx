@@ -1,5 +1,5 @@
 import { changeText } from "../../../model/notes/change-text.ts";
-import type { ChangesRecord } from "../../../records/history-schema.ts";
+import type { ChangesRecord } from "../../../records/history-record.ts";
 import { relativeTime } from "../times.ts";
 import { useRequest } from "../use-request.ts";
 import { Link } from "./link.tsx";

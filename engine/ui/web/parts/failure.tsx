@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import type { Job } from "../../../client/client.ts";
-import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
-import type { JobDetail } from "../../../records/job-schema.ts";
+import type { JobDetail } from "../../../records/job-record.ts";
+import type { ScheduleRunsRecord } from "../../../records/schedule-runs-record.ts";
 import { hasFailed, jobDisplayName } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { failingStep, standingFailure } from "../../view/runs/run-outcome.ts";

@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { formatDuration } from "../../../lib/time/format-duration.ts";
-import type { TimelineRecord } from "../../../records/history-schema.ts";
+import type { TimelineRecord } from "../../../records/timeline-record.ts";
 import { axisPosition, axisTicks, periodText, type Scale } from "../../view/history/time-axis.ts";
 import { slowestText } from "../../view/history/timeline-lines.ts";
 import { stateTone } from "../../view/job-rows.ts";

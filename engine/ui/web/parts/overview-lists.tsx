@@ -1,7 +1,8 @@
 import { type ReactNode, useContext } from "react";
 import type { Job } from "../../../client/client.ts";
 import { formatDuration } from "../../../lib/time/format-duration.ts";
-import type { OverviewRecord, ScheduleSummariesRecord } from "../../../records/history-schema.ts";
+import type { OverviewRecord } from "../../../records/overview-record.ts";
+import type { ScheduleSummariesRecord } from "../../../records/schedule-runs-record.ts";
 import { formatAge, formatCount } from "../../view/format.ts";
 import { wholeJobs } from "../../view/job-counts.ts";
 import { jobTitle, stateText } from "../../view/job-rows.ts";

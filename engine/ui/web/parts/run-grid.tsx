@@ -1,7 +1,7 @@
 import { useEffect, useRef } from "react";
 import { formatDuration } from "../../../lib/time/format-duration.ts";
 import { localTime } from "../../../lib/time/local-time.ts";
-import type { ScheduleRunsRecord } from "../../../records/history-schema.ts";
+import type { ScheduleRunsRecord } from "../../../records/schedule-runs-record.ts";
 import { stateTone } from "../../view/job-rows.ts";
 import { runDate, runTone, runWord } from "../../view/runs/run-text.ts";
 import { firingText, runDetails } from "../../view/schedule-text.ts";

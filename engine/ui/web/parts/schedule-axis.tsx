@@ -1,7 +1,7 @@
 import type {
   ScheduleSummariesRecord,
   ScheduleSummaryRecord,
-} from "../../../records/history-schema.ts";
+} from "../../../records/schedule-runs-record.ts";
 import { qualifier } from "../../../schedules/model-outcomes.ts";
 import { statusMark } from "../../view/schedule-text.ts";
 import { dayAndTime } from "../times.ts";

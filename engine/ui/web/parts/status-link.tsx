@@ -1,7 +1,7 @@
 import type {
   ScheduleSummariesRecord,
   ScheduleSummaryRecord,
-} from "../../../records/history-schema.ts";
+} from "../../../records/schedule-runs-record.ts";
 import { formatCount } from "../../view/format.ts";
 import { statusMark } from "../../view/schedule-text.ts";
 import type { Route } from "../route.ts";
