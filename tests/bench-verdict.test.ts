@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { verdictOf } from "../scripts/bench/lab/verdict.ts";
+import { judgeRow } from "../scripts/bench/width/judge-row.ts";
 
 test.each([
   ["a steady loss of a tenth", [1.1, 1.12, 1.08, 1.11, 1.09, 1.1], true],
@@ -10,4 +11,20 @@ test.each([
   ["a gain", [0.5, 0.52, 0.49, 0.5, 0.51, 0.5], false],
 ])("the comparison with a release classifies %s", (_, ratios, isSlower) => {
   expect(verdictOf(ratios).isSlower).toBe(isSlower);
+});
+
+const rounds = (current: number, released: number) => [
+  { current, released },
+  { current, released },
+];
+
+test.each([
+  [[], { small: rounds(10, 10), large: rounds(100, 100) }],
+  [[], { small: [], large: rounds(30, 100), limit: 0.3 }],
+  [["over 0.3"], { small: [], large: rounds(31, 100), limit: 0.3 }],
+  [["slower"], { small: [], large: rounds(120, 100) }],
+  [["slower"], { small: rounds(20, 10), large: rounds(50, 100) }],
+  [["grows too fast"], { small: rounds(10, 10), large: rounds(120, 200) }],
+])("a row of bench width fails with %j", (failures, row) => {
+  expect(judgeRow(row)).toEqual(failures);
 });

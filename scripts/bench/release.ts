@@ -88,14 +88,20 @@ export async function leadFromFirstNode(cluster: UpCluster): Promise<void> {
 /** Both sides are binaries, because the source starts more slowly. */
 export async function buildBoth(
   lab: Lab,
-  { binary, baseline }: BenchOptions,
+  options: BenchOptions,
   release: Release = LAST_RELEASE,
 ): Promise<Pair<string>> {
-  const current = binary ?? join(lab.directory, "nl");
-  const script = join(import.meta.dir, "..", "build.ts");
-  if (binary === null) await timeScript(`'${process.execPath}' '${script}' '${current}'`);
-  const released = baseline ?? (await buildRelease(release, join(lab.directory, "released")));
+  const current = await buildCurrent(lab, options);
+  const released =
+    options.baseline ?? (await buildRelease(release, join(lab.directory, "released")));
   return { current, released };
+}
+
+export async function buildCurrent(lab: Lab, { binary }: BenchOptions): Promise<string> {
+  if (binary !== null) return binary;
+  const [built, script] = [join(lab.directory, "nl"), join(import.meta.dir, "..", "build.ts")];
+  await timeScript(`'${process.execPath}' '${script}' '${built}'`);
+  return built;
 }
 
 /** A row that may be slower gets twice the rounds, which narrows its noise. */

@@ -18,7 +18,8 @@ import { orNull } from "../../../engine/lib/result.ts";
 import { isHostDirectory } from "../../../engine/model/node/host-directories.ts";
 import { CERTIFICATE_FILES } from "../../../engine/security/certificates/certificate-files.ts";
 import { withDescendants } from "../../../tests/cluster/harness/processes.ts";
-import { childrenCpuMillis, processCpuMillis } from "./cpu-meter.ts";
+import { childrenCpuMillis } from "./cpu-meter.ts";
+import { processCpuMillis } from "./cpu-time.ts";
 import { DELAYED_HOST, delayPort } from "./delay-port.ts";
 import type { Lab } from "./lab.ts";
 import { need } from "./running-cluster.ts";
@@ -26,8 +27,6 @@ import { need } from "./running-cluster.ts";
 /** A cluster created by `nl up`, whose nodes are both servers and workers. */
 export type UpCluster = {
   readonly root: string;
-  /** From exec to the exit of `nl up`. */
-  readonly upMillis: number;
   readonly addresses: readonly string[];
   readonly nodes: readonly { readonly id: string; readonly agent: number; readonly host: number }[];
   down(): Promise<void>;
@@ -101,12 +100,11 @@ export async function up(
   if (options.nodes !== undefined) words.push("--nodes", `${options.nodes}`);
   const { roundTripMillis = 0, variables = [], wrapper = [] } = options;
   const isDelayed = roundTripMillis > 0;
-  const start = async (...settings: readonly string[]): Promise<number> => {
+  const start = async (...settings: readonly string[]): Promise<void> => {
     const ran = await run([...wrapper, "env", ...settings, ...nlCommand(options.binary, ...words)]);
     if (ran.exitCode !== 0) throw new Error(`nl up failed (${ran.exitCode}):\n${ran.output}`);
-    return ran.millis;
   };
-  const millis = await start(...variables);
+  await start(...variables);
   const cluster = need(readClusterFile(root));
   if (isDelayed && cluster !== null) {
     await stopCluster(root, { graceMillis: 0 });
@@ -119,7 +117,7 @@ export async function up(
   const addresses = (cluster?.nodes ?? []).map(
     ({ rpcPort }) => `${isDelayed ? DELAYED_HOST : "127.0.0.1"}:${rpcPort}`,
   );
-  return { root, upMillis: millis, addresses, nodes, down };
+  return { root, addresses, nodes, down };
 }
 
 /** nl's own client, as the CLI uses it. */
