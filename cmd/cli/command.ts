@@ -45,7 +45,6 @@ export type CommandOptions<D = Flags> = {
   readonly foreign?: Readonly<Record<string, string>>;
   /** Words after `--` (or after the first positional) are a command to run. */
   readonly takesCommand?: boolean;
-  readonly hidden?: boolean;
   /** The command acts on this machine or selects its own cluster, so contexts do not apply. */
   readonly ignoresContext?: boolean;
   readonly run: (args: Args<NoInfer<D>>, world: World) => Ending;
@@ -71,7 +70,7 @@ const NO_POSITIONALS: Positionals = { name: "", min: 0, max: 0 };
 export function command<D extends Flags = NoFlags>(options: CommandOptions<D>): NlCommand<D> {
   const args: Flags = { ...options.args, ...GLOBAL_ARGS };
   const definition = defineCommand<ArgsDef>({
-    meta: { name: options.name, description: options.summary, hidden: options.hidden ?? false },
+    meta: { name: options.name, description: options.summary },
     args,
   });
   const strict: Strictness = {
@@ -92,6 +91,17 @@ export const isLeaf = (definition: CommandDef): definition is NlCommand => "stri
 export async function resolve<T>(value: Resolvable<T>): Promise<T> {
   return typeof value === "function" ? (value as () => T | Promise<T>)() : value;
 }
+
+/** An entry of the tree that help and completion omit. Completion knows that without loading it. */
+export function hidden(load: () => CommandDef | Promise<CommandDef>): () => Promise<CommandDef> {
+  const entry = async (): Promise<CommandDef> => {
+    const loaded = await load();
+    return { ...loaded, meta: { ...(await resolve(loaded.meta)), hidden: true } };
+  };
+  return Object.assign(entry, { isHidden: true });
+}
+
+export const isHidden = (entry: Resolvable<CommandDef>): boolean => "isHidden" in entry;
 
 /** Other names for the subcommands of a group. */
 export type Synonyms = {

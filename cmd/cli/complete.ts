@@ -12,7 +12,6 @@ export const completeIn = (root: CommandNode): NlCommand =>
     operation: "local",
     examples: [],
     takesCommand: true,
-    hidden: true,
     async run(args, world) {
       const withShortTimeout = { ...args, "request-timeout": TIMEOUT };
       const words = await completions(root, args.jobCommand, (query) =>

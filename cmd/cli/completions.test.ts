@@ -1,8 +1,9 @@
-import { expect, test } from "bun:test";
+import { expect, mock, test } from "bun:test";
 import type { Client } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { tree } from "../tree.ts";
+import { hidden } from "./command.ts";
 import { completions } from "./completions.ts";
 
 const client = {
@@ -41,4 +42,12 @@ test("hidden commands and invalid lines give no candidates and no error", async 
   expect(await complete("task-")).toEqual([]);
   expect(await complete("nonsense", "")).toEqual([]);
   expect(await complete("ps", "--name", "")).toEqual([]);
+});
+
+test("completing the name of a command loads no command", async () => {
+  const load = mock(() => ({}));
+  const root = { subCommands: { run: load, rerun: load, repair: hidden(load) } };
+
+  expect(await completions(root, ["r"], async () => [])).toEqual(["run", "rerun"]);
+  expect(load).not.toHaveBeenCalled();
 });

@@ -3,7 +3,7 @@ import { JOB_STATES } from "../../engine/model/jobs/run-facts.ts";
 import { TASK_SIGNALS } from "../../engine/model/jobs/task-signals.ts";
 import { readContexts } from "../connection/contexts.ts";
 import { FORMATS } from "../print/print.ts";
-import { type CommandNode, type NlCommand, resolve } from "./command.ts";
+import { type CommandNode, isHidden, type NlCommand, resolve } from "./command.ts";
 import { findCommand } from "./find-command.ts";
 
 const IDS_MAX = 50;
@@ -39,14 +39,8 @@ export async function completions(
 }
 
 async function namesIn({ subCommands = {} }: CommandNode): Promise<readonly string[]> {
-  const table = await resolve(subCommands);
-  const names = await Promise.all(
-    Object.entries(table).map(async ([name, entry]) => {
-      const meta = await resolve((await resolve<CommandNode>(entry)).meta ?? {});
-      return meta.hidden === true ? [] : [name];
-    }),
-  );
-  return names.flat();
+  const entries = Object.entries(await resolve(subCommands));
+  return entries.flatMap(([name, entry]) => (isHidden(entry) ? [] : [name]));
 }
 
 type Cursor = {

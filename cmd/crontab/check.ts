@@ -17,7 +17,6 @@ export const check = command({
   summary: `Check that a schedule still has its line, or else exit with ${EXIT_SKIP}`,
   operation: "local",
   examples: [],
-  hidden: true,
   ignoresContext: true,
   positionals: { name: "SCHEDULE", min: 1, max: 1 },
   async run(args, world): Promise<number> {

@@ -27,7 +27,6 @@ export const installNode = command({
   operation: "local",
   examples: [],
   positionals: { name: "PROGRAM", min: 1, max: 1 },
-  hidden: true,
   async run(args, world) {
     const lines = world.inputLines()[Symbol.asyncIterator]();
     const next: NextRequest = async () => {

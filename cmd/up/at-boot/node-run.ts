@@ -22,7 +22,6 @@ export const nodeRun = command({
   operation: "local",
   examples: [],
   positionals: { name: "NODE", min: 1, max: 1 },
-  hidden: true,
   async run(args, world) {
     const root = dataRoot(args.data, world.env);
     const { cluster, ...node } = requireLocalNode(root, firstArgument(args));
