@@ -3,6 +3,7 @@ import { type Dispatch, dispatch, VERSION_FLAGS } from "./cli/dispatch.ts";
 import { requireUtf8Arguments } from "./cli/input/invalid-utf8.ts";
 import { prescanArgs } from "./cli/prescan-args.ts";
 import { handOverToCoreutils } from "./cli/process/coreutils-nl.ts";
+import { compileLate } from "./cli/process/jit-policy.ts";
 import { asTyped, impliedCommand, SLURM_COMMANDS } from "./cli/program-name.ts";
 import { report } from "./cli/report-error.ts";
 import { versionLine } from "./cli/version.ts";
@@ -39,6 +40,7 @@ async function main(words: readonly string[], world: World): Promise<number> {
     const found = await dispatch(tree, words);
     if (found.kind === "run") {
       const { command, args } = found;
+      await compileLate(command);
       // Reject an unknown output format before reading any configuration.
       outputFormat(args);
       requireUtf8Arguments(words);

@@ -1,0 +1,17 @@
+import type { CommandDef } from "citty";
+import { resolve } from "../command.ts";
+
+/** These run for long, and must respond quickly from the start. */
+const LONG_LIVED: ReadonlySet<string> = new Set(["agent", "task-host", "top"]);
+
+/** How many times more often than usual code must run before it is compiled. */
+const THRESHOLD_SCALE = 64;
+
+/**
+ * Most commands end before compiled code has repaid its compilation. With the runtime's thresholds,
+ * the compiler threads take a third of the CPU time of `nl apply`. A hot loop is still compiled.
+ */
+export async function compileLate({ meta = {} }: CommandDef): Promise<void> {
+  const { name = "" } = await resolve(meta);
+  if (!LONG_LIVED.has(name)) Bun.unsafe.setJITPolicy(THRESHOLD_SCALE);
+}
