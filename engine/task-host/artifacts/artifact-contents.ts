@@ -1,9 +1,14 @@
+import { readFileSync } from "node:fs";
 import { constants, type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
-import { PackReader } from "../../blobs/formats/pack.ts";
-import { ignoreMissing } from "../../lib/files/missing-file.ts";
+import { setImmediate } from "node:timers/promises";
+import { BLOCK_BYTES, PackReader } from "../../blobs/formats/pack.ts";
+import { ignoreMissing, unlessMissing } from "../../lib/files/missing-file.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { ARTIFACTS_PACK, type IndexedFile } from "./artifact-index.ts";
+
+/** Small files are read on this thread, so many of them would block the event loop. */
+const READS_PER_TURN = 128;
 
 /**
  * Reads the artifacts of one output directory before, while and after `packArtifacts` moves them:
@@ -13,6 +18,7 @@ export class ArtifactContents implements AsyncDisposable {
   readonly #directory: string;
   #handle: FileHandle | null;
   #pack: PackReader | null = null;
+  #smallReads = 0;
 
   private constructor(directory: string, handle: FileHandle | null) {
     this.#directory = directory;
@@ -27,7 +33,12 @@ export class ArtifactContents implements AsyncDisposable {
 
   /** Throws if the bytes are in neither the file nor the pack. */
   async read(artifact: IndexedFile, offset: number, length: number): Promise<Buffer> {
-    const left = await readLeft(join(this.#directory, artifact.file), offset, length);
+    const path = join(this.#directory, artifact.file);
+    const isSmall = artifact.sizeBytes <= BLOCK_BYTES;
+    if (isSmall && ++this.#smallReads % READS_PER_TURN === 0) await setImmediate();
+    const left = isSmall
+      ? readSmall(path).subarray(offset, offset + length)
+      : await readLeft(path, offset, length);
     if (left.length === length) return left;
     try {
       const pack = await this.#openPack();
@@ -77,3 +88,10 @@ async function readLeft(path: string, offset: number, length: number): Promise<B
   const { size } = await handle.stat();
   return bytes.subarray(0, Math.max(0, size - offset));
 }
+
+/**
+ * A file of one block is removed, and never truncated. Reading it on another thread would cost
+ * several times as much.
+ */
+const readSmall = (path: string): Buffer =>
+  unlessMissing(() => readFileSync(path)) ?? Buffer.alloc(0);

@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { constants, type FileHandle, open, rm, truncate } from "node:fs/promises";
+import { constants, type FileHandle, open, truncate, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { filesTrailer } from "../../blobs/formats/files-pack.ts";
 import {
@@ -9,6 +9,7 @@ import {
   withChecksums,
 } from "../../blobs/formats/pack.ts";
 import { joinBytes } from "../../lib/bytes/as-buffer.ts";
+import { ignoreMissing } from "../../lib/files/missing-file.ts";
 import { BadCopyError } from "../../model/blobs/bad-copy-error.ts";
 import { packBlob } from "../../model/blobs/blob-id.ts";
 import type { BlobFile } from "../../platform/artifact-reader.ts";
@@ -19,6 +20,9 @@ import { ARTIFACTS_PACK, type IndexedFile, readIndex } from "./artifact-index.ts
 
 /** How much content is on the disk twice at a time. Each step costs one sync. */
 export const STEP_BYTES = 64 * BLOCK_BYTES;
+
+/** The threads that remove files are woken once for all of them. */
+const CUTS_AT_ONCE = 128;
 
 /** A range of one file. */
 type Part = { readonly artifact: IndexedFile; readonly from: number; readonly to: number };
@@ -76,9 +80,7 @@ async function moveSteps(
     const { start, parts, stored } = next.value;
     requireSpareSpace(directory, stored.length);
     await writeAll(pack, stored, storedOffset(start));
-    const moving = pack.datasync().then(async () => {
-      for (const part of parts.toReversed()) await cutOff(directory, part);
-    });
+    const moving = pack.datasync().then(() => cutOffAll(directory, parts));
     const reading = steps.next();
     // After an error in one, the other must not outlive the call.
     await Promise.allSettled([moving, reading]);
@@ -105,10 +107,20 @@ function isMoved(directory: string, [first]: readonly Part[]): boolean {
 /** Whole blocks: a file system zeroes the rest of a partial one, perhaps before a crash undoes the cut. */
 const keptBytes = ({ from }: Part): number => Math.ceil(from / BLOCK_BYTES) * BLOCK_BYTES;
 
+async function cutOffAll(directory: string, [first, ...others]: readonly Part[]): Promise<void> {
+  for (let end = others.length; end > 0; end -= CUTS_AT_ONCE) {
+    const some = others.slice(Math.max(0, end - CUTS_AT_ONCE), end);
+    const cuts = some.map((part) => cutOff(directory, part));
+    await Promise.allSettled(cuts);
+    await Promise.all(cuts);
+  }
+  if (first !== undefined) await cutOff(directory, first);
+}
+
 async function cutOff(directory: string, part: Part): Promise<void> {
   const path = join(directory, part.artifact.file);
   const length = keptBytes(part);
-  if (length === 0) return rm(path, { force: true });
+  if (length === 0) return void (await unlink(path).catch(ignoreMissing));
   // Another artifact may be a hard link to the same file.
   if (length >= part.artifact.sizeBytes || statSync(path).nlink > 1) return;
   // If nl is not root, another user may own the file. It is then removed as a whole, later.

@@ -13,6 +13,7 @@ import {
   mkdirSync,
   openSync,
   readlinkSync,
+  renameSync,
   rmdirSync,
   type Stats,
   statSync,
@@ -397,12 +398,7 @@ async function moveFile(
   using _file = closing(fd);
   if (!isAsFound(fstatSync(fd))) return false;
   // Renaming fails if a container created the directory as another user.
-  const isCopy =
-    mustCopy ||
-    (await rename(entry, target).then(
-      () => false,
-      () => true,
-    ));
+  const isCopy = mustCopy || !succeeds(() => renameSync(entry, target));
   if (isCopy) await copyFile(`/proc/self/fd/${fd}`, target);
   const moved = lstatSync(target);
   if (!isCopy && !isAsFound(moved)) {
