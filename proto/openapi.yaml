@@ -3370,6 +3370,46 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  "/v1/jobs/{id}/elements":
+    get:
+      operationId: waitElements
+      tags:
+        - jobs
+      summary: "Follow the elements of an array as they finish, with their small outputs"
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema:
+            &schema7
+            type: string
+        - name: since
+          in: query
+          required: false
+          description: the id of the last event received
+          schema:
+            default: ""
+            type: string
+        - name: Last-Event-ID
+          description: "resume after this event id, which may come from any node"
+          in: header
+          required: false
+          schema:
+            *schema7
+      responses:
+        2XX:
+          description: done
+          content:
+            text/event-stream:
+              schema:
+                type: string
+                description: "events: elements {elements: [{job, notes, output}]}; end; or broken with a Problem. job has no spec, and an empty id if it was deleted. output is {stdout, stderr} in base64, or null if it must be read separately. After a reconnection, elements may be repeated"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:

@@ -1,10 +1,11 @@
 import type { Job, WaitElementsResponse } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
+import { finishedCount } from "../../engine/model/jobs/element-pace.ts";
 import type { Args } from "../cli/args.ts";
 import type { World } from "../cli/world.ts";
 import { withHint } from "../jobs/submit/report-waiting.ts";
 import { ProgressLine } from "../print/progress-line.ts";
-import { finishedCount, progressText } from "./array-report.ts";
+import { progressText } from "./array-report.ts";
 
 const REASONS_MAX = 8;
 

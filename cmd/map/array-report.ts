@@ -1,4 +1,5 @@
 import type { Job } from "../../engine/client/client.ts";
+import { finishedCount } from "../../engine/model/jobs/element-pace.ts";
 import { formatClock, formatCount } from "../../engine/ui/view/format.ts";
 import { jobLabel } from "../jobs/notes/note-printer.ts";
 import { displayLine } from "../print/display-line.ts";
@@ -33,9 +34,6 @@ export function describeFailure({ state, reason, exitCode, signal, detail }: Job
     reason === "exit-code" ? `exit code ${exitCode}` : reason === "signal" ? signal : reason;
   return [cause || state, detail].filter(Boolean).join(": ");
 }
-
-export const finishedCount = ({ elements }: Job): number =>
-  elements === undefined ? 0 : elements.completed + elements.failed + elements.cancelled;
 
 /** "120/300, 2 failed, 41/s, 0:05 left". The rate is that of the elements seen to finish. */
 export function progressText(array: Job, perSecond: number): string {

@@ -9,6 +9,7 @@ import { pause } from "../../engine/client/pause.ts";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import type { ArraySpec } from "../../engine/model/job-spec.ts";
+import { batchMillis } from "../../engine/model/jobs/element-pace.ts";
 import { formatCount } from "../../engine/ui/view/format.ts";
 import type { Args } from "../cli/args.ts";
 import { Interrupted, UNREAD } from "../cli/interrupted.ts";
@@ -25,19 +26,9 @@ import { cancelOnInterrupt } from "../jobs/cancel-on-interrupt.ts";
 import { endSentence } from "../jobs/job-exit-code.ts";
 import { NotePrinter } from "../jobs/notes/note-printer.ts";
 import { ArrayProgress } from "./array-progress.ts";
-import { describeFailure, ElementProblems, finishedCount } from "./array-report.ts";
+import { describeFailure, ElementProblems } from "./array-report.ts";
 import { ElementOutput } from "./element-output.ts";
 import { LiveLines } from "./live-lines.ts";
-
-/**
- * The least time between calls while the array runs, so that each returns many elements. It is
- * shortest near the start and near the expected end, which it would otherwise delay.
- */
-const BATCH_MILLIS_MIN = 25;
-const BATCH_MILLIS_MAX = 500;
-const BATCH_SHARE = 1 / 4;
-/** After a batch this large, waiting would only build a backlog. */
-const LARGE_BATCH = 500;
 
 type Following = {
   readonly client: Pick<Client, "waitElements" | "readOutput" | "getJob" | "cancelJob">;
@@ -147,21 +138,13 @@ async function* batches(
       const again = `the array was not cancelled; to follow it again: nl map --attach ${jobId}`;
       throw new NlFailure({ ...answer.error, hint: isFinal ? hint : again });
     }
-    const { next, open, array, elements } = answer.value;
+    const { next, open } = answer.value;
     position = { next, open };
     yield answer.value;
     const restMillis =
-      requestedAt + batchMillis(array, requestedAt - startedAt) - performance.now();
-    if (restMillis > 0 && elements.length < LARGE_BATCH) await pause(restMillis, signal);
+      requestedAt + batchMillis(answer.value, requestedAt - startedAt) - performance.now();
+    if (restMillis > 0) await pause(restMillis, signal);
   }
-}
-
-function batchMillis(array: Job | undefined, elapsedMillis: number): number {
-  if (array?.finishedAt !== 0) return 0;
-  const finished = finishedCount(array);
-  const leftMillis = (elapsedMillis * ((array.elements?.total ?? 0) - finished)) / (finished || 1);
-  const millis = Math.min(elapsedMillis, leftMillis) * BATCH_SHARE;
-  return Math.min(Math.max(millis, BATCH_MILLIS_MIN), BATCH_MILLIS_MAX);
 }
 
 function report(array: Job, { failures, gaps }: Problems, following: Following): number {

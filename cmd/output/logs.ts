@@ -27,6 +27,7 @@ import {
 } from "../jobs/select/selection.ts";
 import { outputFormat } from "../print/print.ts";
 import { DATE_ARGS, noteOutcome } from "../schedules/named-run.ts";
+import { batchedOutputs } from "./batched-outputs.ts";
 import { deletedElementsNote, deletedStepNotes } from "./deleted-notes.ts";
 import { eachAttempt } from "./each-attempt.ts";
 import { expandArrays, expandGroups, withLatestOutput } from "./expand-arrays.ts";
@@ -94,7 +95,11 @@ export const logs = command({
     if (parts.length === 0 && jobs.length > 0) world.err("no attempts match\n");
     const format = outputFormat(args);
     const reading = { options: { ...options, skipsDenied: schedule !== null }, format, world };
-    const code = await readLogs(client, withLabels(parts), reading);
+    const readOutput = batchedOutputs(
+      client,
+      parts.flatMap(({ job }) => job ?? []),
+    );
+    const code = await readLogs({ ...client, readOutput }, withLabels(parts), reading);
     const isPartial = options.failsAtGap && gaps.values().some(Boolean);
     return code === 0 && isPartial ? EXIT_PARTLY_FAILED : code;
   }),

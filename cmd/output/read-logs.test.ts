@@ -2,8 +2,10 @@ import { describe, expect, test } from "bun:test";
 import type { Client, OutputChunk } from "../../engine/client/client.ts";
 import { err, ok } from "../../engine/lib/result.ts";
 import { nlError } from "../../engine/model/error-code.ts";
-import { GetJobResponse } from "../../proto/gen/nl/v1/jobs.ts";
+import { WaitElementsResponse } from "../../proto/gen/nl/v1/calls.ts";
+import { GetJobResponse, Job } from "../../proto/gen/nl/v1/jobs.ts";
 import type { World } from "../cli/world.ts";
+import { batchedOutputs } from "./batched-outputs.ts";
 import { type LoggedJob, type LogOptions, readLogs } from "./read-logs.ts";
 
 const NOW = Date.UTC(2026, 11, 24, 10);
@@ -183,4 +185,73 @@ test.each([
   const seen = await printed({ a }, { failsAtGap: true, ...change });
 
   expect([seen.code, seen.out.at(-2)]).toEqual([code, "z"]);
+});
+
+describe("the elements of an array", () => {
+  /** A rerun of the even indexes. Element 2 is masked, and element 4 has been deleted. */
+  function evenElements(count: number, isBatchRejected = false) {
+    const only = Array.from({ length: count }, (_, position) => 2 * position);
+    const jobs = only.map((arrayIndex) =>
+      Job.fromPartial({
+        id: `e${arrayIndex}`,
+        array: "a",
+        arrayIndex,
+        finishedAt: 1,
+        spec: { array: { only } },
+      }),
+    );
+    const calls: string[] = [];
+    const readOutput = batchedOutputs(
+      {
+        async *readOutput({ jobId }) {
+          calls.push(`${jobId}`);
+          yield ok(chunkOf({ text: "" }, 0, Buffer.from("alone")));
+        },
+        async waitElements({ open = [] }) {
+          calls.push("batch");
+          if (isBatchRejected) return err(nlError("expired", "the array was deleted"));
+          const elements = open.map((position) => ({
+            job: { id: position === 2 ? "" : (jobs[position]?.id ?? ""), state: "completed" },
+            hasOutput: true,
+            output: [1, 2].includes(position)
+              ? undefined
+              : { chunks: [{ data: Buffer.from(`${only[position]}`) }] },
+          }));
+          return ok(WaitElementsResponse.fromPartial({ elements }));
+        },
+      },
+      jobs,
+    );
+    const read = async (request = {}): Promise<string[]> => {
+      const texts: string[] = [];
+      for (const { id: jobId } of jobs) {
+        for await (const chunk of readOutput({ jobId, ...request }, new AbortController().signal))
+          texts.push(chunk.ok ? `${chunk.value.data}` : chunk.error.message);
+      }
+      return texts;
+    };
+    return { only, calls, read };
+  }
+
+  test("are read in batches, and alone only if their batch lacks them", async () => {
+    const { only, calls, read } = evenElements(500);
+
+    expect(await read()).toEqual(["0", "alone", "alone", ...only.slice(3).map(String)]);
+    expect(calls).toEqual(["batch", "e2", "e4", "batch"]);
+  });
+
+  test("are read alone if their batch fails", async () => {
+    expect(await evenElements(2, true).read()).toEqual(["alone", "alone"]);
+  });
+
+  test.each([{ attempt: 1 }, { offset: 1 }, { tailBytes: 1 }])(
+    "are read alone with %j",
+    async (part) => {
+      const { calls, read } = evenElements(2);
+
+      await read(part);
+
+      expect(calls).toEqual(["e0", "e2"]);
+    },
+  );
 });

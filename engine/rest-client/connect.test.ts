@@ -157,6 +157,59 @@ test("run reports a lost node as the job's failure, without waiting for that nod
   expect(requests.at(-1)).toContain("follow=true");
 });
 
+const element = (arrayIndex: number, stdout: string | null) => ({
+  job: { id: `e${arrayIndex}`, array: "abcd", arrayIndex, state: "completed", detail: "" },
+  notes: [],
+  output: stdout === null ? null : { stdout: btoa(stdout), stderr: "" },
+});
+const batch = (id: number, elements: readonly object[]): string =>
+  `id: ${id}\nevent: elements\ndata: ${JSON.stringify({ elements })}\n\n`;
+const END = "event: end\n\n";
+
+/** The responses for an element that is read alone. */
+function alone(index: number, text: string): readonly string[] {
+  const data = { attempt: 1, stream: "stdout", skippedBytes: 0, data: btoa(text) };
+  const finished = json({ job: { ...element(index, null).job, attempts: [] } });
+  return [finished, `event: output\ndata: ${JSON.stringify(data)}\n\n${END}`];
+}
+
+test("map receives the outcomes of all items in one response", async () => {
+  const items = Array.from({ length: 300 }, (_, at) => `${at}`);
+  const all = items.map((item, at) => element(at, item));
+  responses = [
+    json({ id: "abcd" }),
+    batch(0, all.slice(100)) + batch(300, all.slice(0, 100)) + END,
+  ];
+
+  const outcomes = await nl.map(items, job);
+
+  expect(outcomes.map(({ stdout }) => stdout)).toEqual(items);
+  expect(requests).toEqual(["/v1/jobs", "/v1/jobs/abcd/elements"]);
+});
+
+test("map resumes its stream, reads a large output once, and reports what never started", async () => {
+  const large = element(2, null);
+  const [first, second] = [batch(1, [element(0, "a"), large]), batch(3, [element(1, "b"), large])];
+  responses = [json({ id: "abcd" }), first, ...alone(2, "large"), second + END];
+
+  const outcomes = await nl.map([0, 1, 2, 3], job, { check: false });
+
+  expect(outcomes.map(({ state, stdout }) => `${state} ${stdout}`)).toEqual([
+    "completed a",
+    "completed b",
+    "completed large",
+    "skipped ",
+  ]);
+  expect(requests.slice(4)).toEqual(["/v1/jobs/abcd/elements?since=1"]);
+});
+
+test("map reads each element from a server that lacks the stream", async () => {
+  const problem = { type: "urn:nl:error:not_found", code: "not_found", detail: "no such route" };
+  responses = [json({ id: "abcd" }), Response.json(problem, { status: 404 }), ...alone(0, "a")];
+
+  expect(await nl.map([0], job)).toMatchObject([{ state: "completed", stdout: "a" }]);
+});
+
 test("the note of a completed job is in its outcome, and is a warning unless unchecked", async () => {
   const noted = { id: "abcd", state: "completed", detail: "a child was killed", attempts: [] };
   const run = [json(noted), json({ job: noted }), "event: end\n\n"];

@@ -418,44 +418,27 @@ async function cancelFlow(servers, name, options) {
 }
 
 // engine/rest-client/logs.ts
+import { StringDecoder as StringDecoder2 } from "node:string_decoder";
+
+// engine/rest-client/events.ts
 import { StringDecoder } from "node:string_decoder";
 var BEAT_MILLIS = 1e4;
-var NO_GAP = { skippedBytes: 0, skippedCause: "" };
-async function* readLogs(servers, id, { follow = false, stream, attempt = 0, signal }) {
-  const query = new URLSearchParams({ follow: `${follow}`, attempt: `${attempt}` });
-  if (stream !== undefined)
-    query.set("stream", stream);
+async function* readEvents(servers, { path, query, name, follow, signal }) {
   const request = () => ({
     method: "GET",
-    path: jobPath(id, `/output?${query}`),
+    path: query.size === 0 ? path : `${path}?${query}`,
     headers: { accept: "text/event-stream" },
     pausesMillis: BEAT_MILLIS,
     signal
   });
-  const decoders = new Map;
   const events = servers.stream(request, (body) => eventsUntilEnd(body, follow));
   for await (const { id: position, event, data = "" } of events) {
-    if (event !== "output")
+    if (event !== name)
       continue;
     signal?.throwIfAborted();
     query.set("since", position ?? "");
-    yield toLogChunk(JSON.parse(data), decoders);
+    yield JSON.parse(data);
   }
-  for (const { decoder, ...source } of decoders.values()) {
-    const text = decoder.end();
-    if (text !== "")
-      yield { ...source, data: Buffer.alloc(0), text, ...NO_GAP };
-  }
-}
-function toLogChunk(output, decoders) {
-  const { element, attempt, skippedBytes, skippedCause } = output;
-  const stream = output.stream === "stderr" ? "stderr" : "stdout";
-  const data = Buffer.from(output.data, "base64");
-  const source = { ...element !== undefined && { element }, attempt, stream };
-  const key = `${element} ${attempt} ${stream}`;
-  const decoder = decoders.get(key)?.decoder ?? new StringDecoder("utf8");
-  decoders.set(key, { ...source, decoder });
-  return { ...source, data, text: decoder.write(data), skippedBytes, skippedCause };
 }
 async function* eventsUntilEnd(body, follow) {
   let hasEnded = false;
@@ -482,6 +465,33 @@ async function* eventsOf(body) {
       yield Object.fromEntries(fields.map(([, name, value]) => [name, value]));
     }
   }
+}
+
+// engine/rest-client/logs.ts
+var NO_GAP = { skippedBytes: 0, skippedCause: "" };
+async function* readLogs(servers, id, { follow = false, stream, attempt = 0, signal }) {
+  const query = new URLSearchParams({ follow: `${follow}`, attempt: `${attempt}` });
+  if (stream !== undefined)
+    query.set("stream", stream);
+  const decoders = new Map;
+  const source = { path: jobPath(id, "/output"), query, name: "output", follow, signal };
+  for await (const event of readEvents(servers, source))
+    yield toLogChunk(event, decoders);
+  for (const { decoder, ...origin } of decoders.values()) {
+    const text = decoder.end();
+    if (text !== "")
+      yield { ...origin, data: Buffer.alloc(0), text, ...NO_GAP };
+  }
+}
+function toLogChunk(output, decoders) {
+  const { element, attempt, skippedBytes, skippedCause } = output;
+  const stream = output.stream === "stderr" ? "stderr" : "stdout";
+  const data = Buffer.from(output.data, "base64");
+  const source = { ...element !== undefined && { element }, attempt, stream };
+  const key = `${element} ${attempt} ${stream}`;
+  const decoder = decoders.get(key)?.decoder ?? new StringDecoder2("utf8");
+  decoders.set(key, { ...source, decoder });
+  return { ...source, data, text: decoder.write(data), skippedBytes, skippedCause };
 }
 
 // engine/lib/text/clean-text.ts
@@ -735,10 +745,121 @@ function known(given, names) {
   throw new NlError("invalid_argument", `unknown option ${unknown}`, hint);
 }
 
-// engine/rest-client/run.ts
-var INLINE_ITEMS_BYTES_MAX = 32 * 1024;
+// engine/rest-client/outcome.ts
+async function fetchOutcome(servers, job, { signal, warnings }) {
+  const output = { stdout: [], stderr: [] };
+  let skippedBytes = 0;
+  const last = job.attempts.findLast(({ startedAt }) => startedAt !== null);
+  const follow = last?.state === "lost";
+  for await (const chunk of readLogs(servers, job.id, { follow, signal })) {
+    output[chunk.stream].push(chunk.data);
+    skippedBytes += chunk.skippedBytes;
+  }
+  const [stdout, stderr] = [Buffer.concat(output.stdout), Buffer.concat(output.stderr)];
+  const writtenBytes = (last?.stdoutBytes ?? 0) + (last?.stderrBytes ?? 0);
+  const missingBytes = Math.max(skippedBytes, writtenBytes - stdout.length - stderr.length);
+  return outcomeOf(job, { stdout, stderr, missingBytes }, warnings);
+}
+function outcomeOf(job, { stdout, stderr, missingBytes }, warnings) {
+  warnings?.add(job);
+  return {
+    id: job.id,
+    state: job.state,
+    exitCode: job.exitCode,
+    reason: job.state === "completed" ? "" : [job.reason, job.detail].filter(Boolean).join(": "),
+    stdout: stdout.toString(),
+    stderr: stderr.toString(),
+    missingBytes,
+    notes: noteSentences(job)
+  };
+}
+
+// engine/rest-client/elements.ts
 var ELEMENT_READERS = 8;
 var ELEMENT_POLL_MILLIS = 200;
+var SKIPPED = {
+  state: "skipped",
+  exitCode: null,
+  reason: "the array ended before this element started",
+  stdout: "",
+  stderr: "",
+  missingBytes: 0,
+  notes: []
+};
+async function readElements(servers, { id, count }, reading) {
+  const array = { id, outcomes: [], hasFinished: false };
+  const indexes = Array.from({ length: count }, (_, index) => index);
+  try {
+    await readBatches(servers, array, reading);
+  } catch (error) {
+    if (!hasCode(error, "not_found"))
+      throw error;
+    await readEach(servers, { array, indexes: indexes.filter((at) => !array.outcomes[at]) }, reading);
+  }
+  return indexes.map((index) => array.outcomes[index] ?? { ...SKIPPED, id: `${id}/${index}` });
+}
+async function readBatches(servers, array, reading) {
+  const { signal, warnings } = reading;
+  const path = jobPath(array.id, "/elements");
+  const source = { path, query: new URLSearchParams, name: "elements", follow: true, signal };
+  for await (const { elements } of readEvents(servers, source)) {
+    const indexes = [];
+    for (const { job, notes, output } of elements) {
+      if (array.outcomes[job.arrayIndex])
+        continue;
+      if (output === null) {
+        indexes.push(job.arrayIndex);
+        continue;
+      }
+      const stdout = Buffer.from(output.stdout, "base64");
+      const stderr = Buffer.from(output.stderr, "base64");
+      const noted = { ...job, attemptNotes: { notes } };
+      array.outcomes[job.arrayIndex] = outcomeOf(noted, { stdout, stderr, missingBytes: 0 }, warnings);
+    }
+    await readEach(servers, { array: { ...array, hasFinished: true }, indexes }, reading);
+  }
+}
+async function readEach(servers, { array, indexes }, { signal, warnings }) {
+  const failure = new AbortController;
+  const abort = () => failure.abort(signal?.reason);
+  const options = { signal: failure.signal, warnings };
+  const waiting = indexes.values();
+  const read = async () => {
+    for (const index of waiting) {
+      array.outcomes[index] = await readElement(servers, { array, index }, options);
+    }
+  };
+  signal?.throwIfAborted();
+  signal?.addEventListener("abort", abort);
+  try {
+    await Promise.all(Array.from({ length: ELEMENT_READERS }, read));
+  } finally {
+    abort();
+    signal?.removeEventListener("abort", abort);
+  }
+}
+async function readElement(servers, { array, index }, options) {
+  const id = `${array.id}/${index}`;
+  for (;; ) {
+    const isLastTry = array.hasFinished;
+    const job = await waitJob(servers, id, options).catch((error) => {
+      if (hasCode(error, "not_found"))
+        return null;
+      throw error;
+    });
+    if (job !== null)
+      return fetchOutcome(servers, job, options);
+    if (isLastTry)
+      return { ...SKIPPED, id };
+    if (isFinished(await getJob(servers, array.id, options)))
+      array.hasFinished = true;
+    else
+      await sleep(ELEMENT_POLL_MILLIS, options.signal);
+  }
+}
+
+// engine/rest-client/run.ts
+var INLINE_ITEMS_BYTES_MAX = 32 * 1024;
 var CANCEL_MILLIS = 5000;
 var STDERR_TAIL_LINES = 5;
 async function runJob(servers, job, options) {
@@ -799,79 +920,6 @@ async function supervised(servers, { job, options }, collect) {
   } finally {
     warnings?.end();
   }
-}
-async function readElements(servers, { id, count }, { signal, warnings }) {
-  const outcomes = [];
-  const failure = new AbortController;
-  const abort = () => failure.abort(signal?.reason);
-  const options = { signal: failure.signal, warnings };
-  const array = { id, hasFinished: false };
-  let next = 0;
-  const read = async () => {
-    for (let index = next++;index < count; index = next++) {
-      outcomes[index] = await readElement(servers, { array, index }, options);
-    }
-  };
-  signal?.throwIfAborted();
-  signal?.addEventListener("abort", abort);
-  try {
-    await Promise.all(Array.from({ length: ELEMENT_READERS }, read));
-    return outcomes;
-  } finally {
-    abort();
-    signal?.removeEventListener("abort", abort);
-  }
-}
-async function readElement(servers, { array, index }, options) {
-  const id = `${array.id}/${index}`;
-  for (;; ) {
-    const isLastTry = array.hasFinished;
-    const job = await waitJob(servers, id, options).catch((error) => {
-      if (hasCode(error, "not_found"))
-        return null;
-      throw error;
-    });
-    if (job !== null)
-      return fetchOutcome(servers, job, options);
-    if (isLastTry)
-      return { ...SKIPPED, id };
-    if (isFinished(await getJob(servers, array.id, options)))
-      array.hasFinished = true;
-    else
-      await sleep(ELEMENT_POLL_MILLIS, options.signal);
-  }
-}
-var SKIPPED = {
-  state: "skipped",
-  exitCode: null,
-  reason: "the array ended before this element started",
-  stdout: "",
-  stderr: "",
-  missingBytes: 0,
-  notes: []
-};
-async function fetchOutcome(servers, job, { signal, warnings }) {
-  warnings?.add(job);
-  const output = { stdout: [], stderr: [] };
-  let skippedBytes = 0;
-  const last = job.attempts.findLast(({ startedAt }) => startedAt !== null);
-  const follow = last?.state === "lost";
-  for await (const chunk of readLogs(servers, job.id, { follow, signal })) {
-    output[chunk.stream].push(chunk.data);
-    skippedBytes += chunk.skippedBytes;
-  }
-  const [stdout, stderr] = [Buffer.concat(output.stdout), Buffer.concat(output.stderr)];
-  const writtenBytes = (last?.stdoutBytes ?? 0) + (last?.stderrBytes ?? 0);
-  return {
-    id: job.id,
-    state: job.state,
-    exitCode: job.exitCode,
-    reason: job.state === "completed" ? "" : [job.reason, job.detail].filter(Boolean).join(": "),
-    stdout: stdout.toString(),
-    stderr: stderr.toString(),
-    missingBytes: Math.max(skippedBytes, writtenBytes - stdout.length - stderr.length),
-    notes: noteSentences(job)
-  };
 }
 function requireSuccess(outcomes) {
   const failed = outcomes.filter((one) => one.state !== "completed" || one.missingBytes > 0);

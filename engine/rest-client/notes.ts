@@ -1,13 +1,15 @@
 import { cleanLine } from "../lib/text/clean-text.ts";
-import { jobNotes, type Note, noteSentence } from "../model/notes/job-notes.ts";
+import { jobNotes, type Note, type NotedJob, noteSentence } from "../model/notes/job-notes.ts";
 import { NoteGroups } from "../model/notes/note-groups.ts";
 import type { CallOptions, FlowStatus, Job } from "./index.d.ts";
 import type { Servers } from "./servers.ts";
 
 const PAGE_LENGTH = 1_000;
 
-/** A job in a list or in a flow has no attempts. */
-type Finished = Omit<Job, "attempts" | "data"> & Partial<Pick<Job, "attempts">>;
+/** A job in a list or in a flow has no attempts. An element of a batch has their notes instead. */
+export type Finished = Omit<Job, "attempts" | "data"> &
+  Partial<Pick<Job, "attempts">> &
+  Pick<NotedJob, "attemptNotes">;
 type Page = { readonly jobs: readonly Finished[]; readonly nextCursor: string };
 
 export const noteSentences = (job: Finished): readonly string[] =>
@@ -53,7 +55,7 @@ export async function flowNotes(
 export class NoteWarnings {
   readonly #groups = new NoteGroups();
 
-  add(job: Job): void {
+  add(job: Finished): void {
     if (job.state !== "completed") return;
     // An outcome has only the last attempt's output, so a restart does not affect it.
     const notes = recordNotes(job).filter(({ kind }) => kind !== "restart");

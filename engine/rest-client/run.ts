@@ -1,19 +1,15 @@
-import { hasCode, JobError, NlError } from "./errors.ts";
-import type { CallOptions, Job, JobDocument, MapOptions, Outcome, RunOptions } from "./index.d.ts";
-import { cancelJob, getJob, isFinished, upload, waitJob } from "./jobs.ts";
-import { readLogs } from "./logs.ts";
-import { NoteWarnings, noteSentences } from "./notes.ts";
-import { type Servers, sleep } from "./servers.ts";
+import { readElements } from "./elements.ts";
+import { JobError, NlError } from "./errors.ts";
+import type { CallOptions, JobDocument, MapOptions, Outcome, RunOptions } from "./index.d.ts";
+import { cancelJob, upload, waitJob } from "./jobs.ts";
+import { NoteWarnings } from "./notes.ts";
+import { fetchOutcome, type Reading } from "./outcome.ts";
+import type { Servers } from "./servers.ts";
 
 /** A longer list is uploaded, because it would not fit in the job with its other fields. */
 const INLINE_ITEMS_BYTES_MAX = 32 * 1024;
-/** Each reader holds one connection, and one of the waits that a server allows a user. */
-const ELEMENT_READERS = 8;
-const ELEMENT_POLL_MILLIS = 200;
 const CANCEL_MILLIS = 5_000;
 const STDERR_TAIL_LINES = 5;
-
-type Reading = CallOptions & { readonly warnings: NoteWarnings | null };
 
 export async function runJob(servers: Servers, job: JobDocument, options: RunOptions) {
   if (job.array !== undefined) {
@@ -90,96 +86,6 @@ async function supervised<T>(
   } finally {
     warnings?.end();
   }
-}
-
-/** Reads elements as they finish, because the cluster keeps a limited number of finished jobs. */
-async function readElements(
-  servers: Servers,
-  { id, count }: { readonly id: string; readonly count: number },
-  { signal, warnings }: Reading,
-): Promise<Outcome[]> {
-  const outcomes: Outcome[] = [];
-  const failure = new AbortController();
-  const abort = (): void => failure.abort(signal?.reason);
-  const options = { signal: failure.signal, warnings };
-  const array = { id, hasFinished: false };
-  let next = 0;
-  const read = async (): Promise<void> => {
-    for (let index = next++; index < count; index = next++) {
-      outcomes[index] = await readElement(servers, { array, index }, options);
-    }
-  };
-  signal?.throwIfAborted();
-  signal?.addEventListener("abort", abort);
-  try {
-    await Promise.all(Array.from({ length: ELEMENT_READERS }, read));
-    return outcomes;
-  } finally {
-    // Stops the other readers if one has failed.
-    abort();
-    signal?.removeEventListener("abort", abort);
-  }
-}
-
-type Element = {
-  readonly array: { readonly id: string; hasFinished: boolean };
-  readonly index: number;
-};
-
-/** An element exists only once earlier ones have finished, and never if its array ends first. */
-async function readElement(servers: Servers, { array, index }: Element, options: Reading) {
-  const id = `${array.id}/${index}`;
-  for (;;) {
-    const isLastTry = array.hasFinished;
-    const job = await waitJob(servers, id, options).catch((error: unknown) => {
-      if (hasCode(error, "not_found")) return null;
-      throw error;
-    });
-    if (job !== null) return fetchOutcome(servers, job, options);
-    if (isLastTry) return { ...SKIPPED, id };
-    if (isFinished(await getJob(servers, array.id, options))) array.hasFinished = true;
-    else await sleep(ELEMENT_POLL_MILLIS, options.signal);
-  }
-}
-
-const SKIPPED: Omit<Outcome, "id"> = {
-  state: "skipped",
-  exitCode: null,
-  reason: "the array ended before this element started",
-  stdout: "",
-  stderr: "",
-  missingBytes: 0,
-  notes: [],
-};
-
-async function fetchOutcome(
-  servers: Servers,
-  job: Job,
-  { signal, warnings }: Reading,
-): Promise<Outcome> {
-  warnings?.add(job);
-  const output: Record<"stdout" | "stderr", Uint8Array[]> = { stdout: [], stderr: [] };
-  let skippedBytes = 0;
-  const last = job.attempts.findLast(({ startedAt }) => startedAt !== null);
-  // Only a following read ends without an error if the attempt's node stays away.
-  const follow = last?.state === "lost";
-  for await (const chunk of readLogs(servers, job.id, { follow, signal })) {
-    output[chunk.stream].push(chunk.data);
-    skippedBytes += chunk.skippedBytes;
-  }
-  const [stdout, stderr] = [Buffer.concat(output.stdout), Buffer.concat(output.stderr)];
-  const writtenBytes = (last?.stdoutBytes ?? 0) + (last?.stderrBytes ?? 0);
-  return {
-    id: job.id,
-    // `job` has finished.
-    state: job.state as Outcome["state"],
-    exitCode: job.exitCode,
-    reason: job.state === "completed" ? "" : [job.reason, job.detail].filter(Boolean).join(": "),
-    stdout: stdout.toString(),
-    stderr: stderr.toString(),
-    missingBytes: Math.max(skippedBytes, writtenBytes - stdout.length - stderr.length),
-    notes: noteSentences(job),
-  };
 }
 
 function requireSuccess(outcomes: readonly Outcome[]): void {

@@ -2,6 +2,9 @@
 export const sentEvent = (name: string, data: object, id = ""): string =>
   `${id === "" ? "" : `id: ${id}\n`}event: ${name}\ndata: ${JSON.stringify(data)}\n\n`;
 
+/** The event id that a browser sends after the end. The response stops it from reconnecting. */
+export const ENDED = "end";
+
 export const EVENTS_TYPE = "text/event-stream";
 
 export const EVENT_HEADERS = {

@@ -20,6 +20,7 @@ import {
   write,
 } from "../operations/declare.ts";
 import { OWNERS, OWNERS_ONLY, OWNERS_OR_ADMINS, SUBMITTERS, USERS } from "../operations/grants.ts";
+import { elementsRoute } from "../output/elements-route.ts";
 import { rerunRoute } from "../reruns/job-rerun-route.ts";
 import { rerunJob } from "../reruns/rerun-job.ts";
 import { cancelJob } from "./cancel-job.ts";
@@ -215,9 +216,13 @@ export const JOB_OPERATIONS: readonly Operation[] = [
     waits: true,
     routes: [execRoute],
   }),
+  read(CallsService.waitElements, waitElements, {
+    roles: USERS,
+    waits: true,
+    routes: [elementsRoute],
+  }),
   // REST clients use the event stream instead.
   read(CallsService.waitAny, waitAny, { roles: USERS, waits: true }),
-  read(CallsService.waitElements, waitElements, { roles: USERS, waits: true }),
   read(QueueService.listQueue, listQueue, {
     roles: USERS,
     route: "GET /v1/queue",

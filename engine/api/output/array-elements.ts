@@ -1,10 +1,17 @@
-import { CallsService, type FinishedElement } from "../../../proto/gen/nl/v1/calls.ts";
-import { type Job, JobsService, ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
+import type { FinishedElement } from "../../../proto/gen/nl/v1/calls.ts";
+import {
+  type Job,
+  JobsService,
+  ListJobsRequest,
+  type OutputChunk,
+} from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { failWith, type NlError, nlError } from "../../model/error-code.ts";
+import { includedOutput } from "../../model/jobs/included-output.ts";
 import { indexesOf } from "../../state/jobs/element-id.ts";
 import { type Call, callApi } from "../http/route.ts";
 import { isDenial } from "../pipeline/admit-caller.ts";
+import { elementBatches } from "./element-batches.ts";
 
 export type Element = {
   /** `ARRAY/INDEX` */
@@ -15,7 +22,11 @@ export type Element = {
   /** `not-started` for an element that never ran; empty if nothing is known about it. */
   readonly outcome: string;
   readonly mayHaveOutput: boolean;
+  /** Its whole output, if that came with it. */
+  readonly chunks?: readonly OutputChunk[] | undefined;
 };
+
+type Range = { readonly follow: boolean; readonly from: number; readonly withOutput?: boolean };
 
 export type MissingElement = { readonly element: number; readonly reason: string };
 
@@ -42,13 +53,14 @@ export async function findJob(call: Call): Promise<Result<Job, NlError>> {
 export async function* arrayElements(
   call: Call,
   array: Job,
-  { follow, from }: { readonly follow: boolean; readonly from: number },
+  range: Range,
 ): AsyncGenerator<Result<Element, NlError>> {
+  const { follow, from } = range;
   const mayFollow = follow && !isAmended(call, array);
   const rejection =
     (await rejectReader(call, array)) ?? (mayFollow ? null : rejectUnfinished(array));
   if (rejection !== null) return yield err(rejection);
-  if (!isAmended(call, array)) return yield* ownElements(call, array, from);
+  if (!isAmended(call, array)) return yield* ownElements(call, array, range);
   const latest = await latestElements(call, array);
   yield* latest.ok ? latest.value.slice(from).map(ok) : [latest];
 }
@@ -82,17 +94,15 @@ export async function latestElements(call: Call, array: Job): Promise<Result<Ele
 async function* ownElements(
   call: Call,
   array: Job,
-  from: number,
+  { from, withOutput }: Range,
 ): AsyncGenerator<Result<Element, NlError>> {
   let position = from;
-  for (let isDone = false; !isDone;) {
-    if (call.caller.signal.aborted) return;
-    const request = { jobId: array.id, next: position, open: [], inOrder: true };
-    const batch = await callApi(call, CallsService.waitElements, request);
+  const request = { jobId: array.id, next: from, inOrder: true, withOutput };
+  for await (const batch of elementBatches(call, request)) {
     if (!batch.ok) return yield batch;
     for (const one of batch.value.elements) yield ok(finishedElement(array, one, position++));
-    isDone = batch.value.done;
   }
+  if (call.caller.signal.aborted) return;
   yield* uncreatedElements({ ...call, id: array.id }, position);
 }
 
@@ -117,7 +127,8 @@ function finishedElement(array: Job, finished: FinishedElement, position: number
   const { arrayIndex: index = 0, state = "", startedAt = 0 } = finished.job ?? {};
   const outcome = startedAt === 0 && !finished.hasOutput ? NOT_STARTED : state;
   const mayHaveOutput = finished.hasOutput || outcome !== "completed";
-  return { id: `${array.id}/${index}`, index, position, outcome, mayHaveOutput };
+  const chunks = includedOutput(finished);
+  return { id: `${array.id}/${index}`, index, position, outcome, mayHaveOutput, chunks };
 }
 
 /** The array is read again, because it may have received its items while it was followed. */

@@ -13,7 +13,7 @@ import {
   type RouteDeclaration,
   withQuery,
 } from "../http/route.ts";
-import { EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
+import { ENDED, EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
 import { orAbort, streamOf } from "../http/stream-of.ts";
 import { withBeats } from "../http/with-beats.ts";
 import {
@@ -106,18 +106,25 @@ async function* elementSources(
   array: Job,
   { query, at }: { readonly query: Query; readonly at: Position },
 ): AsyncGenerator<Result<Source, NlError>> {
-  for await (const one of arrayElements(call, array, { follow: query.follow, from: at.element })) {
+  const withOutput = query.attempt === 0 && query.tail === 0;
+  const range = { follow: query.follow, from: at.element, withOutput };
+  for await (const one of arrayElements(call, array, range)) {
     if (!one.ok) return yield one;
     const element = one.value;
-    const { id, position, outcome } = element;
     if (!element.mayHaveOutput) continue;
-    const from = position === at.element ? at : START;
-    const chunks =
-      outcome === NOT_STARTED
-        ? [ok(gapChunk(NOT_STARTED))]
-        : withLossAsGap(readJob({ ...call, id }, { ...query, follow: false }, from));
-    yield ok({ id, element, chunks });
+    const from = element.position === at.element ? at : START;
+    yield ok({ id: element.id, element, chunks: elementChunks(call, element, { query, from }) });
   }
+}
+
+function elementChunks(
+  call: Call,
+  { id, outcome, chunks }: Element,
+  { query, from }: { readonly query: Query; readonly from: Position },
+): Results<OutputChunk> {
+  if (outcome === NOT_STARTED) return [ok(gapChunk(NOT_STARTED))];
+  if (chunks !== undefined && from === START) return chunks.map(ok);
+  return withLossAsGap(readJob({ ...call, id }, { ...query, follow: false }, from));
 }
 
 async function* withLossAsGap(
@@ -179,9 +186,6 @@ async function isStreamComplete(call: Call, query: Query, sent: Sent): Promise<b
   const attempt = got.ok ? got.value.job?.attempts[sent.attempt - 1] : undefined;
   return sent.bytes === (query.stream === "stdout" ? attempt?.stdoutBytes : attempt?.stderrBytes);
 }
-
-/** The event id that a browser sends after the end. The response stops it from reconnecting. */
-const ENDED = "end";
 
 async function events(call: Call, query: Query): Promise<Response> {
   const since = resumePoint(call.request, query.since);

@@ -18,7 +18,7 @@ import { fromStore, fromTaskHost, isHeld } from "./output-holders.ts";
 
 /** Larger chunks are cut, so that one reader cannot hold the connection for long. */
 const CHUNK_BYTES_MAX = 256 * 1024;
-const STREAMS = { none: 0, stdout: 1, stderr: 2 } as const;
+export const STREAMS = { none: 0, stdout: 1, stderr: 2 } as const;
 
 type AttemptRead = OutputRead & { readonly attempt: Attempt };
 

@@ -120,7 +120,7 @@ async function readPacks(
   return read.ok ? read.value.map((slice) => slice?.data) : null;
 }
 
-/** Null if the copy is missing or damaged. */
+/** Null if the copy is missing or damaged, or lacks bytes that the attempt has reported. */
 async function unpack(
   context: ApiContext,
   { attempt, blob, holder }: Located,
@@ -136,7 +136,8 @@ async function unpack(
       chunks.push(
         ...messages(context, chunk, attempt).flatMap((one) => (one.ok ? [one.value] : [])),
       );
-    return chunks;
+    const keptBytes = chunks.reduce((sum, one) => sum + one.data.length + one.skippedBytes, 0);
+    return keptBytes < attempt.stdoutBytes + attempt.stderrBytes ? null : chunks;
   } catch {
     if (blob !== undefined) context.data.onBadCopy(blob.id, holder);
     return null;
