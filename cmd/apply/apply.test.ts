@@ -1,7 +1,8 @@
-import { afterAll, beforeAll, expect, test } from "bun:test";
+import { afterAll, beforeAll, expect, spyOn, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Client as Channel } from "@grpc/grpc-js";
 import { LiveCluster, value } from "../../engine/api/testing/live-cluster.ts";
 import type { UnixMillis } from "../../engine/model/ids.ts";
 import { saveIdentity } from "../../engine/security/certificates/certificate-files.ts";
@@ -101,4 +102,22 @@ test("after a schedule is cut to one job, its name means that job and not the ea
   const id = (await nl("schedule", "run", "etl")).out.trim();
 
   expect((await nl("flow", "show", "etl", "-q")).out).toBe(`${id}\n`);
+});
+
+/** The calls that changed or removed schedules, or planned to. */
+async function countWrites(work: () => Promise<unknown>): Promise<number> {
+  using calls = spyOn(Channel.prototype, "makeUnaryRequest");
+  await work();
+  return calls.mock.calls.filter(([path]) => /Many|PutSchedule|RemoveSchedule/.test(path)).length;
+}
+
+test("independent schedules are planned in one call, and changed or removed in another", async () => {
+  const nightly = { cron: "0 3 * * *", timezone: "UTC", driver: "auto", run: "true" };
+  const many = Object.fromEntries(Array.from({ length: 30 }, (_, at) => [`n${at}`, nightly]));
+  await apply({}, "--prune");
+
+  expect(await countWrites(() => apply(many))).toBe(2);
+  expect(await countWrites(() => apply(many))).toBe(1);
+  expect(await countWrites(() => apply({}, "--prune"))).toBe(1);
+  expect((await nl("schedule", "ls", "-q")).out).not.toMatch(/^n\d/m);
 });

@@ -3,7 +3,6 @@ import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { type Args, listFlag, switchFlag, valueFlag } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { promptYesNo } from "../cli/input/prompt-yes-no.ts";
-import { Interrupted } from "../cli/interrupted.ts";
 import { EXIT_DIFFERENT, EXIT_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { CommandContext } from "../cli/world.ts";
@@ -16,6 +15,7 @@ import { type DesiredFiles, readDesiredFiles } from "./desired-set.ts";
 import { plan, type Step } from "./plan.ts";
 import { printSteps } from "./print-steps.ts";
 import { effectLines, withNetEffects } from "./run-effects.ts";
+import { takeSteps } from "./take-steps.ts";
 import { withShells } from "./with-shells.ts";
 import { withZones } from "./with-zones.ts";
 
@@ -89,7 +89,7 @@ export const apply = command({
       if (!files.isSingleFile && !(await confirmRemovals(steps, context))) return EXIT_FAILED;
       // Send uploads even if nothing changes: the nodes that stored them may be gone.
       await files.uploads.send(client);
-      await takeAll(steps, context);
+      await takeSteps(steps, context);
       await printReceivers(
         client,
         steps.filter(({ kind }) => kind === "schedule"),
@@ -113,8 +113,11 @@ async function planFiles(
   const { args, world } = context;
   const { files, unanswered } = await withShells(client, read, context);
   const options = { takeOver: args["take-over"] === true, prune: args.prune ?? null };
-  const zoned = await withZones(client, files, world);
-  const steps = await plan(client, zoned, { ...options, shell: world.env });
+  // Nothing changes between the two steps that need the list.
+  let listed: ReturnType<Client["listSchedules"]> | undefined;
+  const reader = { ...client, listSchedules: () => (listed ??= client.listSchedules()) };
+  const zoned = await withZones(reader, files, world);
+  const steps = await plan(reader, zoned, { ...options, shell: world.env });
   // The variables of a schedule that belongs to another file are no question.
   if (unanswered !== null) throw unanswered;
   return steps;
@@ -138,20 +141,4 @@ async function confirmRemovals(steps: readonly Step[], context: CommandContext):
   if (await promptYesNo(`remove ${removals.length === 1 ? "it" : "them"}?`, world)) return true;
   world.err("nothing was changed\n");
   return false;
-}
-
-/** Prints only what has happened: the cluster may still reject a step that it accepted in the plan. */
-async function takeAll(steps: readonly Step[], context: CommandContext<ApplyArgs>): Promise<void> {
-  const taken: Step[] = [];
-  try {
-    for (const step of steps) {
-      if (context.world.interrupted.aborted) throw new Interrupted("apply again to continue");
-      if (step.hasNewOrigin) await step.take();
-      taken.push(isChange(step) ? { ...step, effects: await step.take() } : step);
-    }
-  } catch (failure) {
-    if (taken.length > 0) printSteps(taken, context);
-    throw failure;
-  }
-  printSteps(taken, context);
 }

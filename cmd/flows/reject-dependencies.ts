@@ -7,6 +7,7 @@ export async function rejectDependencies(
   flow: Pick<FlowDocument, "jobs"> | null,
 ): Promise<Result<never, TemplateTypeError> | null> {
   if (flow === null) return null;
+  if (flow.jobs.length === 1 && flow.jobs[0]?.spec.after.length === 0) return null;
   const { dependencyError } = await import("../../engine/api/flows/dependency-error.ts");
   const error = dependencyError(flow);
   if (error === null) return null;

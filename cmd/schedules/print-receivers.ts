@@ -10,6 +10,7 @@ type Changed = {
 };
 
 const NAMED_MAX = 5;
+const READS_AT_ONCE = 50;
 const DECIDING_FIELD = /^owner$|\.(?:notify|mailto|here|machine)$/;
 const NOBODY = "nobody; to set a receiver: nl notify default RECEIVER";
 
@@ -21,11 +22,20 @@ export async function printReceivers(
 ): Promise<void> {
   if (!isForPeople(outputFormat(args))) return;
   const names = new Map<string, string[]>();
-  for (const { name } of schedules.filter(mayHaveNewReceivers)) {
+  const wanted = schedules.filter(mayHaveNewReceivers);
+  const read = async ({ name }: Changed) => {
     // The change has succeeded, even if this read does not.
-    const read = await client.getScheduleHistory(name, { limit: 1, before: 0 });
-    const receivers = read.ok ? read.value.schedule?.failureReceivers?.names : undefined;
-    if (receivers) names.getOrInsert(receivers.join(", ") || NOBODY, []).push(name);
+    const found = await client.getScheduleHistory(name, { limit: 1, before: 0 });
+    return {
+      name,
+      receivers: found.ok ? found.value.schedule?.failureReceivers?.names : undefined,
+    };
+  };
+  for (let at = 0; at < wanted.length; at += READS_AT_ONCE) {
+    for (const { name, receivers } of await Promise.all(
+      wanted.slice(at, at + READS_AT_ONCE).map(read),
+    ))
+      if (receivers) names.getOrInsert(receivers.join(", ") || NOBODY, []).push(name);
   }
   for (const [receivers, some] of names) {
     const more = some.length > NAMED_MAX ? ` and ${some.length - NAMED_MAX} more` : "";

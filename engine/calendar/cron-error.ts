@@ -1,6 +1,7 @@
-import { Cron } from "croner";
+import { succeeds } from "../lib/result.ts";
 import { CRON_EXPRESSIONS_MAX, cronExpressions, joinCron } from "../lib/time/cron-list.ts";
 import { CRON_FIELDS, correctCron, NICKNAMES } from "./correct-cron.ts";
+import { cronOf } from "./cron-times.ts";
 
 /** The error, and a correction or an example. */
 export type CronError = { readonly message: string; readonly suggestion: string };
@@ -59,8 +60,7 @@ function ownField(cron: string): string | null {
 }
 
 /** croner parses any text with a colon as a date. */
-const isRight = (cron: string): boolean =>
-  !cron.includes(":") && Cron.validate(cron, { mode: "5-part" }).valid;
+const isRight = (cron: string): boolean => !cron.includes(":") && succeeds(() => cronOf(cron));
 
 /** Checks one field by combining it with fields that are known to be valid. */
 const only = (fields: readonly string[], at: number): string =>

@@ -81,7 +81,8 @@ const lastWallTime = (expression: string, until: number): number | null =>
     .previousRuns(1, new Date(until - (until % 1_000) + 1_000))[0]
     ?.getTime() ?? null;
 
-function cronOf(expression: string): Cron {
+/** Throws if the expression is invalid. */
+export function cronOf(expression: string): Cron {
   if (read.size >= READ_MAX && !read.has(expression)) read.clear();
   return read.getOrInsertComputed(
     expression,

@@ -14,9 +14,16 @@ export function timezoneError(name: string): CronError | null {
   };
 }
 
+/** Zones that have been found valid. Their letter case is free, so there is a limit. */
+const known = new Set<string>();
+const KNOWN_MAX = 1_024;
+
 function isKnown(timeZone: string): boolean {
+  if (timeZone === "UTC" || known.has(timeZone)) return true;
   // Constructing a formatter is the only way to validate a zone.
-  return succeeds(() => new Intl.DateTimeFormat("en", { timeZone }));
+  if (!succeeds(() => new Intl.DateTimeFormat("en", { timeZone }))) return false;
+  if (known.size < KNOWN_MAX) known.add(timeZone);
+  return true;
 }
 
 /** Names such as `US/Eastern` and `Etc/GMT+1` name no city, and resemble what means something else. */

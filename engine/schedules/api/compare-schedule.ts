@@ -76,15 +76,17 @@ const timingText = (when: Schedule["when"]): string =>
 function differences(known: Schedule, body: PutSchedule): readonly string[] {
   const { order, paused } = body;
   const { when, timezone } = declaredTiming(known);
+  // Most of an applied set is unchanged, and is compared without decoding its jobs.
+  const hasSameJobs = areSameJobs(known.jobs, order.jobs);
   const isOther: Readonly<Record<string, boolean>> = {
     [order.when.kind === "none" ? when.kind : order.when.kind]:
       timingText(when) !== timingText(order.when),
     timezone: timezone !== order.timezone,
     ...Object.fromEntries(changedOptions(known, optionsOf(body)).map(({ path }) => [path, true])),
     paused: paused !== null && known.paused !== paused,
-    timeout: timeoutOf(known.jobs) !== timeoutOf(order.jobs),
+    timeout: !hasSameJobs && timeoutOf(known.jobs) !== timeoutOf(order.jobs),
   };
-  const names = new Set([...known.jobs, ...order.jobs].map(({ name }) => name));
+  const names = new Set(hasSameJobs ? [] : [...known.jobs, ...order.jobs].map(({ name }) => name));
   const specOf = (jobs: readonly ScheduledJob[], name: string): SpecMessage | undefined => {
     const spec = jobs.find((job) => job.name === name)?.spec;
     return spec && { ...SpecMessage.decode(spec), flowTimeoutMillis: 0 };
@@ -99,6 +101,10 @@ function differences(known: Schedule, body: PutSchedule): readonly string[] {
     }),
   ];
 }
+
+const areSameJobs = (one: readonly ScheduledJob[], other: readonly ScheduledJob[]): boolean =>
+  one.length === other.length &&
+  one.every(({ name, spec }, at) => name === other[at]?.name && isSameWork(spec, other[at].spec));
 
 /** Each job has the timeout of the whole run. */
 const timeoutOf = ([job]: readonly ScheduledJob[]): number =>

@@ -35,9 +35,9 @@ export function parseTriggers(
   fields: Readonly<Partial<Record<keyof Triggers, unknown>>>,
 ): Result<Triggers, SpecError> {
   for (const [field, [schema, expected, example]] of Object.entries(FIELDS)) {
-    const parsed = schema
-      .optional()
-      .safeParse(fields[field as keyof Triggers], { reportInput: true });
+    const value = fields[field as keyof Triggers];
+    if (value === undefined) continue;
+    const parsed = schema.safeParse(value, { reportInput: true });
     if (parsed.success) continue;
     const input = parsed.error.issues[0]?.input;
     const found = typeof input === "string" ? `; found ${JSON.stringify(input.slice(0, 80))}` : "";

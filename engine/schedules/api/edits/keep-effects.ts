@@ -23,8 +23,10 @@ const WITHOUT_KEEP =
 /** What retention does differently with the new definition. It asks the rule that deletes. */
 export function keepEffects(edit: Edit): RunEffect[] {
   const { view, now, before, after } = edit;
-  const [had, has] = [patternsOf(before), patternsOf(after)];
-  const ended = had.difference(has);
+  const ended =
+    after.jobs === before.jobs
+      ? new Set<never>()
+      : patternsOf(before).difference(patternsOf(after));
   const isSame = after.keepRuns === before.keepRuns && after.keepMillis === before.keepMillis;
   if (isSame && ended.size === 0) return [];
   const input = retentionInput(view, now);
