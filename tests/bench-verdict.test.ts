@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { verdictOf } from "../scripts/bench/lab/verdict.ts";
-import { judgeRow } from "../scripts/bench/width/judge-row.ts";
+import { rowFailures } from "../scripts/bench/width/row-failures.ts";
 
 test.each([
   ["a steady loss of a tenth", [1.1, 1.12, 1.08, 1.11, 1.09, 1.1], true],
@@ -26,5 +26,5 @@ test.each([
   [["slower"], { small: rounds(20, 10), large: rounds(50, 100) }],
   [["grows too fast"], { small: rounds(10, 10), large: rounds(120, 200) }],
 ])("a row of bench width fails with %j", (failures, row) => {
-  expect(judgeRow(row)).toEqual(failures);
+  expect(rowFailures(row)).toEqual(failures);
 });

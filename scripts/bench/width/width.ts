@@ -7,7 +7,7 @@ import { run } from "../lab/up-cluster.ts";
 import { type BenchOptions, isSelected } from "../options.ts";
 import { buildBoth, type Pair } from "../release.ts";
 import { FEATURES, type Feature, type Row } from "./features.ts";
-import { GROWTH, judgeRow, medianRatio, type Sample } from "./judge-row.ts";
+import { GROWTH, medianRatio, rowFailures, type Sample } from "./row-failures.ts";
 import { type Cost, measureUp, type WideBuild, Workbench } from "./workbench.ts";
 
 type Size = "small" | "large";
@@ -135,11 +135,11 @@ function report(results: readonly Result[]): void {
       ratio(medianRatio(large)),
       ratio(medianRatio(small)),
       ratio(own(large) / own(small)),
-      judgeRow(result).join(", "),
+      rowFailures(result).join(", "),
     ];
   });
   const headings = ["peer", "release", "this build", "its client", "ratio", "at a tenth", "growth"];
   console.log(table([["CPU milliseconds", ...headings, "fails"], ...lines]));
-  const failed = results.filter((result) => judgeRow(result).length > 0);
+  const failed = results.filter((result) => rowFailures(result).length > 0);
   if (failed.length > 0) throw new Error(`failed: ${failed.map(({ title }) => title).join("; ")}`);
 }

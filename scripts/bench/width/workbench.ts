@@ -64,12 +64,12 @@ export class Workbench {
     writeFileSync(join(home, "store.js"), STORE);
     const bench = new Workbench(cluster, home, build);
     bench.reset(1);
-    const ask = async (...words: string[]): Promise<string> => {
+    const printed = async (...words: string[]): Promise<string> => {
       await bench.shell(`nl ${words.join(" ")} >out`);
       return readFileSync(join(bench.#directory, "out"), "utf8").trim();
     };
-    bench.#env["NL_URL"] = JSON.parse(await ask("status", "-o", "json")).webAddress;
-    bench.#env["NL_TOKEN"] = await ask("token", "create");
+    bench.#env["NL_URL"] = JSON.parse(await printed("status", "-o", "json")).webAddress;
+    bench.#env["NL_TOKEN"] = await printed("token", "create");
     return bench;
   }
 

@@ -19,7 +19,7 @@ export const medianRatio = (samples: readonly Sample[]): number =>
   median(samples.map(({ current, released }) => current / released));
 
 /** Why a row fails; empty if it passes. It needs at least two rounds. */
-export function judgeRow({ small, large, limit = Infinity }: MeasuredRow): readonly string[] {
+export function rowFailures({ small, large, limit = Infinity }: MeasuredRow): readonly string[] {
   const exceedsOne = (ratios: readonly number[]): boolean =>
     ratios.length > 0 && verdictOf(ratios).isSlower;
   const isSlower = (samples: readonly Sample[]): boolean =>
