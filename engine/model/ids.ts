@@ -42,8 +42,12 @@ const JOB_ID = /^[0-9a-hjkmnp-tv-z]{12}$/;
 export function mintJobId(below: (n: number) => number): JobId {
   let id = "";
   for (let i = 0; i < JOB_ID_LENGTH; i++) id += BASE32[below(BASE32.length)];
-  return id as JobId;
+  return outsideSlurmIds(id);
 }
+
+/** One random id in 115 million has the form that is reserved for `sbatch`. */
+export const outsideSlurmIds = (id: string): JobId =>
+  (hasSlurmForm(id) ? `t${id.slice(1)}` : id) as JobId;
 
 /** Jobs from `sbatch` have this prefix, followed by their Slurm id in ten digits. */
 export const SLURM_PREFIX = "sb";

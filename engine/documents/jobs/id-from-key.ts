@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { BASE32, JOB_ID_LENGTH, type JobId } from "../../model/ids.ts";
+import { BASE32, JOB_ID_LENGTH, type JobId, outsideSlurmIds } from "../../model/ids.ts";
 
 export const KEY_LENGTH_MAX = 255;
 
@@ -10,5 +10,5 @@ export const KEY_LENGTH_MAX = 255;
 export function idFromKey(author: string, key: string): JobId {
   const digest = createHash("sha256").update(`${author}\n${key}`).digest();
   const letters = [...digest.subarray(0, JOB_ID_LENGTH)].map((byte) => BASE32[byte % 32]);
-  return letters.join("") as JobId;
+  return outsideSlurmIds(letters.join(""));
 }
