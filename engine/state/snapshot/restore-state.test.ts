@@ -66,7 +66,7 @@ describe("a restored cluster", () => {
     expect(state.attempt(attemptId(job(1), 1))).toMatchObject({
       state: "lost",
       finishedAt: LATER,
-      detail: "node n1 is not in the restored cluster",
+      detail: "it was running when the backup was saved",
     });
     expect(state.jobs.get(job(1))).toMatchObject({
       state: "pending",
