@@ -140,7 +140,7 @@ describe("parseSpecDocument", () => {
   });
 
   test("quickly rejects input that is expensive to parse", async () => {
-    expect(await errorOf("}".repeat(200_000))).toMatch(/size limit for YAML.*at most 256 steps/);
+    expect(await errorOf("}".repeat(200_000))).toMatch(/size limit for YAML.*use JSON/);
   });
 
   test("rejects a document over 256 KiB before parsing it", async () => {

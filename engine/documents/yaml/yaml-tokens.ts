@@ -1,6 +1,5 @@
 import { CST, Lexer } from "yaml";
 import { ok, type Result } from "../../lib/result.ts";
-import { FLOW_JOBS_MAX } from "../../model/job-spec.ts";
 import { DEPTH_MAX, type DocumentError, errorAt, TOO_DEEP } from "../document-error.ts";
 import { quotedLine } from "../quoted-line.ts";
 
@@ -26,8 +25,8 @@ export function checkTokens(text: string): Result<null, DocumentError> {
 }
 
 /** Composing many tokens is slow, and would block the node that receives the document. */
-const TOKENS_MAX = 20_000;
-const TOO_LARGE = `exceeds the size limit for YAML: split it, or use JSON; in either format, a flow has at most ${FLOW_JOBS_MAX} steps`;
+const TOKENS_MAX = 40_000;
+const TOO_LARGE = `exceeds the size limit for YAML of ${TOKENS_MAX} tokens: split it, or use JSON`;
 
 type Token = { readonly type: TokenType; readonly token: string; readonly offset: number };
 
