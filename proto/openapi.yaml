@@ -3410,6 +3410,26 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/cluster/confirm-budget:
+    post:
+      operationId: confirmBudget
+      tags:
+        - cluster
+      summary: "Confirm the memory budget, so that finished jobs are deleted to stay within it"
+      parameters: []
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ConfirmBudgetResponse"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
 components:
   securitySchemes:
     token:
@@ -13644,4 +13664,16 @@ components:
             additionalProperties: {}
       required:
         - jobs
+      additionalProperties: {}
+    ConfirmBudgetResponse:
+      type: object
+      properties:
+        index:
+          type: number
+        existed:
+          type: boolean
+          description: it was already confirmed
+      required:
+        - index
+        - existed
       additionalProperties: {}

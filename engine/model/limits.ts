@@ -46,6 +46,18 @@ export const DISK_ROWS = {
  * feature level, so a released one never changes.
  */
 export const LIMIT_ROWS = {
+  // The memory budget.
+  reservedMemoryBytes: {
+    value: 192 * 1024 ** 2,
+    counts: "A server's memory for the runtime, the task host and readers",
+    atLimit: "The rest decides the memory budget",
+  },
+  smallestBudgetBytes: {
+    value: 16 * 1024 ** 2,
+    counts: "The smallest memory budget",
+    atLimit: "A smaller server gets this budget too",
+  },
+
   // Tables that reject additions.
   jobs: { value: 1_000_000, counts: "Jobs, finished or not", atLimit: REJECTS },
   schedules: { value: 1_000, counts: "Schedules", atLimit: REJECTS },

@@ -4,6 +4,7 @@ import type { Platform } from "../platform/ports.ts";
 import { recordedRaft } from "../raft/recorded-raft.ts";
 import type { RecordKeeper } from "../raft/recording.ts";
 import { createReplica } from "../replica/create-replica.ts";
+import { fitSpecCaches } from "../state/jobs/spec-cache.ts";
 import { LastInputs } from "../storage/recording/last-inputs.ts";
 import { RecordingFile } from "../storage/recording/recording-file.ts";
 import {
@@ -13,6 +14,7 @@ import {
 } from "../storage/small-files/recovery-files.ts";
 import { TlsSnapshotLink } from "../transport/snapshots/tls-snapshot-link.ts";
 import { TlsTransport } from "../transport/tls-transport.ts";
+import { memoryBytes } from "./machine-memory.ts";
 import type { NodeFailure } from "./node-failure.ts";
 import type { NodeParts } from "./server.ts";
 import { Succession } from "./succession.ts";
@@ -28,6 +30,7 @@ export function consensus(
   platform: Platform,
   fail: (failure: NodeFailure) => void,
 ) {
+  fitSpecCaches(memoryBytes());
   const { identity, tls, logger, config, logStore, snapshots, directory } = parts;
   const recoveries = readRecoveries(directory);
   const transport = new TlsTransport({

@@ -295,6 +295,7 @@ export interface ClusterView {
   readonly formerNodes: ReadonlyMap<NodeId, FormerNode>;
   /** The tombstone of a deleted job. */
   expired(id: JobId): ExpiredJob | undefined;
+  readonly expiredCount: number;
   readonly finishedJobs: Pick<FinishedJobs, "groups" | "of">;
   /** All of `finishedJobs`, one group after another. */
   finished(): IterableIterator<Job>;
@@ -304,8 +305,8 @@ export interface ClusterView {
   };
   readonly waits: Pick<JobWaits, "forNodes" | "forItems" | "forApproval" | "overdue">;
   readonly blobs: Omit<BlobIndex, "note" | "noteJob">;
-  /** The total size of the distinct specs of all stored jobs. */
-  readonly specBytes: number;
+  /** The heap that the state needs once its jobs have run. It differs between nodes, so apply must not read it. */
+  readonly storedBytes: number;
   attempt(id: AttemptId): Attempt | undefined;
   /** In order of their numbers; empty for a job never assigned. */
   attemptsOf(jobId: JobId): readonly Attempt[];

@@ -43,6 +43,7 @@ import { REMOVE_JOB } from "./jobs/remove-job.ts";
 import { SUBMIT_JOBS } from "./jobs/submit-jobs.ts";
 import { TIME_OUT_PENDING } from "./jobs/time-out-pending.ts";
 import type { LogCommand, WireCase } from "./log-command.ts";
+import { CONFIRM_BUDGET } from "./memory/confirm-budget.ts";
 import { DRAIN_NODE } from "./nodes/drain-node.ts";
 import { END_EXEMPTION } from "./nodes/lease-exemption.ts";
 import { LOSE_ATTEMPTS, MARK_NODE } from "./nodes/mark-node.ts";
@@ -128,6 +129,7 @@ export const COMMANDS = {
   setNodeReceiver: SET_NODE_RECEIVER,
   pauseCluster: PAUSE_CLUSTER,
   resumeCluster: RESUME_CLUSTER,
+  confirmBudget: CONFIRM_BUDGET,
   raiseFeatureLevel: RAISE_FEATURE_LEVEL,
   forceFeatureLevel: FORCE_FEATURE_LEVEL,
   createJoinToken: CREATE_JOIN_TOKEN,

@@ -30,6 +30,7 @@ import { NODE_HEALTH } from "./events/node-health.ts";
 import { NODE_RECEIVER } from "./events/node-receiver.ts";
 import { DELETED_FLOW, FLOW, RUNNING_FLOW } from "./flows/flow.ts";
 import { DEAD_LETTER } from "./jobs/dead-letter.ts";
+import { CONFIRMED_BUDGET } from "./memory/memory-budget.ts";
 import { LEASE_EXEMPTION } from "./nodes/lease-exemption.ts";
 import { NODE } from "./nodes/node.ts";
 import { DEFAULT_RECEIVERS } from "./notifications/default-receivers.ts";
@@ -100,6 +101,7 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   FORMER_ADMIN,
   REMOVED_USER,
   RETIRED_KEY,
+  CONFIRMED_BUDGET,
 ];
 
 /** The kinds that decide whether a credential is accepted, and which rights its user has. */

@@ -45,7 +45,7 @@ export type FlowCalls = {
   readonly flowsKeptBy: (view: ClusterView, jobs: readonly Job[]) => readonly string[];
   /** After the deletions of an entry, like the next. */
   readonly deleteEmptyFlows: (applying: Applying, flowIds: readonly string[]) => void;
-  readonly evictTombstones: (state: StateStore) => void;
+  readonly evictTombstones: (state: StateStore, countMax?: number) => void;
 };
 
 /** The rules of schedules, runs and alerts. They leave a job alone unless it belongs to a run. */

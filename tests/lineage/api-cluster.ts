@@ -1,6 +1,8 @@
 import type { Caller } from "../../engine/api/pipeline/caller.ts";
 import type { ApiContext } from "../../engine/api/pipeline/context.ts";
 import { KeyedQueue } from "../../engine/api/pipeline/keyed-queue.ts";
+import { MemoryAdmission } from "../../engine/api/pipeline/memory-admission.ts";
+import { readerTurns } from "../../engine/api/pipeline/reader-turns.ts";
 import { assert } from "../../engine/lib/assert.ts";
 import { ok } from "../../engine/lib/result.ts";
 import { FEATURE_LEVEL } from "../../engine/model/feature-level.ts";
@@ -57,6 +59,8 @@ export class ApiCluster {
       digests: { confirm: () => {}, contacts: () => new Map() },
       leadership: { version: 0, leads: true },
       turns: new KeyedQueue(),
+      readers: readerTurns(2 ** 33),
+      memory: new MemoryAdmission(),
       stopping: new AbortController().signal,
       diskShortage: () => null,
       notifications: () => NO_NOTIFICATIONS,

@@ -19,6 +19,7 @@ import {
   USERS,
   USERS_AND_NODES,
 } from "../operations/grants.ts";
+import { confirmBudget } from "./confirm-budget.ts";
 import { getLosses } from "./get-losses.ts";
 import { createJoinToken, join, revokeJoinToken, USES_MAX } from "./joining.ts";
 import { listLog } from "./list-log.ts";
@@ -87,6 +88,12 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
     route: "POST /v1/cluster/resume",
     summary: "Resume a paused cluster",
     response: done.extend({ existed: z.boolean().describe("it was not paused") }),
+  }),
+  idempotentWrite(ClusterService.confirmBudget, confirmBudget, {
+    roles: OPERATORS,
+    route: "POST /v1/cluster/confirm-budget",
+    summary: "Confirm the memory budget, so that finished jobs are deleted to stay within it",
+    response: done.extend({ existed: z.boolean().describe("it was already confirmed") }),
   }),
   read(ClusterService.listMembers, listMembers, {
     roles: USERS,

@@ -39,6 +39,8 @@ export const listJobs: Handler<"listJobs"> = async (context, caller, request) =>
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const { view, ageMillis } = reading.value;
+  // The turn lasts until the page has been encoded and sent.
+  context.platform.timers.soon(await context.readers.list.take());
   const page = listPage({ context, caller, view }, request);
   if (!page.ok) return page;
   const { owner, withElements, activeAt } = request;

@@ -17,6 +17,8 @@ import { barrier } from "../pipeline/read.ts";
  */
 const SLOW_TRIES_MAX = 30;
 const SLOW_PAUSE_MILLIS = 250;
+/** The reader of larger data holds buffers of megabytes, and so waits for its turn. */
+const SMALL_BYTES_MAX = 64 * 1024;
 
 export type Results<T> = Iterable<Result<T, NlError>> | AsyncIterable<Result<T, NlError>>;
 
@@ -44,6 +46,7 @@ export async function* fromStore<T>(
     isSlow = left.length > 0 && !mayRetry(context, round);
     return isSlow ? [] : left;
   };
+  const endTurn = await turnFor(context, blob);
   try {
     const pack = openPack(context.data, locationOf(replica.view, blob), nextSources);
     for await (const item of read(pack)) yield ok(item);
@@ -53,8 +56,13 @@ export async function* fromStore<T>(
     const sentence = `cannot read ${what}: ${(error as Error).message}; no other reachable node has a copy`;
     const retryAfterMillis = error instanceof DamagedPackError && !isSlow ? 0 : 1_000;
     yield failWith(isSlow ? "overloaded" : "unreachable", sentence, COPY_HINT, retryAfterMillis);
+  } finally {
+    endTurn();
   }
 }
+
+const turnFor = async ({ readers }: ApiContext, blob: BlobRecord): Promise<() => void> =>
+  blob.sizeBytes > SMALL_BYTES_MAX ? readers.download.take() : () => {};
 
 const mayRetry = ({ stopping }: ApiContext, tries: number): boolean =>
   tries < SLOW_TRIES_MAX && !stopping.aborted;

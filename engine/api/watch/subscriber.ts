@@ -1,5 +1,4 @@
 import type { NlError } from "../../model/error-code.ts";
-import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import { deltaFrames, type RowSource, SharedFrame } from "./frames.ts";
 import { PendingChanges, type WatchFilter } from "./pending-changes.ts";
@@ -21,9 +20,6 @@ export type Subscription = {
   readonly finishedLimit: number;
 };
 
-/** Maximum rows queued for a slow reader; beyond this it gets a new snapshot. */
-const BACKLOG_MAX = 10_000;
-
 /** One reader: first a snapshot or the changes since its revision, then deltas as it takes them. */
 export class Subscriber {
   readonly caller: Caller;
@@ -33,7 +29,8 @@ export class Subscriber {
   readonly #finishedLimit: number;
   readonly #backlog = new PendingChanges();
   #walk: SnapshotWalk | null = null;
-  #resync = "";
+  /** A snapshot that has not begun. Its reason is empty for the first one. */
+  #dueSnapshot: { readonly reason: string } | null = null;
   /** When the reader stopped reading; null while it keeps up. */
   #blockedAtMillis: number | null = null;
 
@@ -47,36 +44,39 @@ export class Subscriber {
 
   /** True if the reader is up to date, so it can be sent the group's shared frames. */
   get isCurrent(): boolean {
-    return (
-      this.#blockedAtMillis === null &&
-      this.#walk === null &&
-      this.#resync === "" &&
-      this.#backlog.revision === null
-    );
+    return this.#blockedAtMillis === null && !this.needsOwnFrames;
+  }
+
+  get needsOwnFrames(): boolean {
+    return this.#walk !== null || this.#dueSnapshot !== null || this.#backlog.revision !== null;
   }
 
   get blockedAtMillis(): number | null {
     return this.#blockedAtMillis;
   }
 
-  startSnapshot(view: ClusterView, revision: Revision): void {
-    const { filter } = this;
-    this.#backlog.clear();
-    this.#walk = new SnapshotWalk({ view, filter, finishedLimit: this.#finishedLimit, revision });
+  requireSnapshot(): void {
+    this.#dueSnapshot = { reason: "" };
   }
 
   /** The next thing this reader gets is `resync`, then a new snapshot. */
   requireResync(reason: string): void {
-    this.#walk = null;
-    this.#backlog.clear();
-    this.#resync = reason;
+    this.forget();
+    this.#dueSnapshot = { reason };
   }
 
-  /** Keeps changes for later; too many of them cost a resync. */
-  keep(changes: PendingChanges): void {
-    if (this.#resync !== "") return;
+  /** Drops everything that has not been sent. */
+  forget(): void {
+    this.#walk = null;
+    this.#backlog.clear();
+    this.#dueSnapshot = null;
+  }
+
+  /** Keeps changes for later; more than `rowsMax` cost a resync. */
+  keep(changes: PendingChanges, rowsMax: number): void {
+    if (this.#dueSnapshot !== null) return;
     this.#backlog.merge(changes);
-    if (this.#backlog.size > BACKLOG_MAX) this.requireResync("the reader was too slow");
+    if (this.#backlog.size > rowsMax) this.requireResync("the reader was too slow");
   }
 
   /** Sends one frame; `now` is monotonic. */
@@ -94,11 +94,12 @@ export class Subscriber {
 
   /** Sends what is due until the reader is behind or nothing is left. */
   pump(source: RowSource, at: { readonly now: number; readonly revision: Revision }): void {
-    if (this.#resync !== "" && this.#blockedAtMillis === null) {
-      const reason = this.#resync;
-      this.#resync = "";
-      this.send(new SharedFrame({ $case: "resync", value: { reason } }), at.now);
-      this.startSnapshot(source.view, at.revision);
+    const value = this.#dueSnapshot;
+    if (value !== null && this.#blockedAtMillis === null) {
+      this.#dueSnapshot = null;
+      if (value.reason !== "") this.send(new SharedFrame({ $case: "resync", value }), at.now);
+      const wanted = { filter: this.filter, finishedLimit: this.#finishedLimit };
+      this.#walk = new SnapshotWalk({ ...wanted, view: source.view, revision: at.revision });
     }
     while (this.#walk !== null && this.#blockedAtMillis === null) {
       this.send(this.#walk.next(source), at.now);

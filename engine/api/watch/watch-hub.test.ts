@@ -4,6 +4,7 @@ import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import { elementId } from "../../state/jobs/element-id.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { readerTurns } from "../pipeline/reader-turns.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { specOf } from "../testing/live-cluster.ts";
 import type { SharedFrame } from "./frames.ts";
@@ -95,6 +96,47 @@ function watch(
 }
 
 const id = (n: number): JobId => `job${String(n).padStart(9, "0")}`.replace("o", "0") as JobId;
+
+describe("on a small server", () => {
+  /** Four readers have taken their hello, and then stalled in their snapshots. */
+  function busy() {
+    const node = new FakeNode();
+    const hub = new WatchHub({ ...node.context, readers: readerTurns(0) });
+    node.context.replica.listen({ onFacts: (facts, view) => hub.onFacts(facts, view) });
+    node.submit(id(1));
+    const stalled = Array.from({ length: 4 }, () => watch(hub, { isSlow: true }));
+    for (const reader of stalled) reader.session?.drained();
+    return { node, hub, stalled };
+  }
+
+  test.each(["drained", "close"] as const)("a snapshot waits until another is %s", (step) => {
+    const { node, hub, stalled } = busy();
+    const next = watch(hub, { isSlow: true });
+    next.session?.drained();
+    const last = watch(hub);
+    node.submit(id(2));
+    expect(next.kinds()).toEqual(["hello"]);
+
+    stalled[0]?.session?.[step]();
+    node.cluster.world.advance(1);
+
+    expect(next.snapshot().jobs.map((job) => job.id)).toEqual([id(1), id(2)]);
+    expect(last.kinds()).toEqual(["hello"]);
+  });
+
+  test("stalled readers lose their turns, and the reader of one job needs none", () => {
+    const { node, hub } = busy();
+    const [ofAll, ofOne] = [watch(hub), watch(hub, { filter: { ...ALL, jobId: id(1) } })];
+    expect([ofAll, ofOne].map((reader) => reader.kinds().includes("snapshot"))).toEqual([
+      false,
+      true,
+    ]);
+
+    node.cluster.world.advance(12_000);
+
+    expect(ofAll.snapshot().done).toBe(true);
+  });
+});
 
 describe("a watch", () => {
   test("sends a hello and everything in one snapshot", () => {

@@ -28,6 +28,10 @@ const RING_CAPACITY = 10_000;
 const COMPACT_REMOVALS = 1_000;
 const COMPACT_AFTER_MILLIS = 2_000;
 const SUBSCRIBERS_MAX = 1_000;
+/** Maximum rows queued for a slow reader; beyond this it gets a new snapshot. */
+const BACKLOG_MAX = 10_000;
+/** The server's memory for each row that is queued for any reader. */
+const BYTES_PER_QUEUED_ROW = 2_048;
 /** Changes within this window form one frame, with the latest state of each row. */
 const WINDOW_MILLIS = 100;
 const BEAT_MILLIS = 1_000;
@@ -166,7 +170,7 @@ export class WatchHub {
       if (subscriber.isCurrent) {
         for (const frame of frames) subscriber.send(frame, now);
       } else {
-        subscriber.keep(group.window);
+        subscriber.keep(group.window, this.#backlogMax());
         this.#pump(subscriber);
       }
     }
@@ -176,7 +180,7 @@ export class WatchHub {
   #begin(subscriber: Subscriber, since: Revision | null): void {
     const { view } = this.#context.replica;
     if (since === null) {
-      subscriber.startSnapshot(view, this.#ring.newest);
+      subscriber.requireSnapshot();
       return;
     }
     const isAhead = isAfter(since, this.#ring.newest) && since.index > view.appliedIndex;
@@ -190,12 +194,26 @@ export class WatchHub {
     const changes = new PendingChanges();
     for (const change of missed) changes.add(change, subscriber.filter);
     changes.addNodes(view.nodes.keys(), subscriber.filter, this.#ring.newest);
-    if (changes.revision !== null) subscriber.keep(changes);
+    if (changes.revision !== null) subscriber.keep(changes, this.#backlogMax());
   }
 
+  #backlogMax(): number {
+    return Math.min(BACKLOG_MAX, this.#context.memoryBytes / BYTES_PER_QUEUED_ROW / this.#count);
+  }
+
+  /**
+   * Frames for one reader cost a megabyte or more until it has taken them, so it waits for a turn.
+   * A reader of one job needs none.
+   */
   #pump(subscriber: Subscriber): void {
-    const source = this.#source(subscriber);
-    subscriber.pump(source, { now: this.#now(), revision: this.#ring.newest });
+    const { readers, platform } = this.#context;
+    if (subscriber.blockedAtMillis !== null) return;
+    if (subscriber.needsOwnFrames) {
+      const onTurn = (): void => platform.timers.soon(() => this.#pump(subscriber));
+      if (subscriber.filter.jobId === null && !readers.watch.request(subscriber, onTurn)) return;
+      subscriber.pump(this.#source(subscriber), { now: this.#now(), revision: this.#ring.newest });
+    }
+    if (subscriber.isCurrent) readers.watch.release(subscriber);
   }
 
   #join(subscriber: Subscriber): Group {
@@ -224,6 +242,8 @@ export class WatchHub {
 
   #leave(subscriber: Subscriber, group: Group): void {
     if (!group.subscribers.delete(subscriber)) return;
+    subscriber.forget();
+    this.#context.readers.watch.release(subscriber);
     this.#count -= 1;
     if (this.#count === 0) this.#cancelBeat?.();
     if (group.subscribers.size > 0) return;
@@ -280,6 +300,7 @@ export class WatchHub {
       );
     } else if (blockedMillis >= RESYNC_AFTER_MILLIS) {
       subscriber.requireResync("the reader was too slow");
+      this.#context.readers.watch.release(subscriber);
     }
   }
 

@@ -65,7 +65,6 @@ const WAITING_BYTES_MAX = 64 * 1024;
 class Reader implements WatchSink {
   readonly body: ReadableStream<Uint8Array>;
   readonly #isDetailed: boolean;
-  readonly #encoder = new TextEncoder();
   #controller: ReadableStreamDefaultController<Uint8Array> | null = null;
   #session: WatchSession | null = null;
   #isBehind = false;
@@ -95,13 +94,13 @@ class Reader implements WatchSink {
   send(frame: SharedFrame): boolean {
     const controller = this.#controller;
     if (controller === null) return false;
-    controller.enqueue(this.#encoder.encode(frameText(frame, this.#isDetailed)));
+    controller.enqueue(frameBytes(frame, this.#isDetailed));
     this.#isBehind = (controller.desiredSize ?? 0) <= 0;
     return !this.#isBehind;
   }
 
   end(error: NlError): void {
-    this.#controller?.enqueue(this.#encoder.encode(sentEvent("end", toProblem(error))));
+    this.#controller?.enqueue(Buffer.from(sentEvent("end", toProblem(error))));
     this.#controller?.close();
     this.#controller = null;
   }
@@ -116,12 +115,12 @@ class Reader implements WatchSink {
 }
 
 /** Each frame is serialized once for all its readers. */
-const written = new WeakMap<SharedFrame, string>();
+const written = new WeakMap<SharedFrame, Uint8Array>();
 
-function frameText(frame: SharedFrame, isDetailed: boolean): string {
+function frameBytes(frame: SharedFrame, isDetailed: boolean): Uint8Array {
   return written.getOrInsertComputed(frame, () => {
     const { kind, revision } = frame.message;
-    return kind === undefined ? "" : sentEvent(kind.$case, dataOf(kind, isDetailed), revision);
+    return Buffer.from(kind ? sentEvent(kind.$case, dataOf(kind, isDetailed), revision) : "");
   });
 }
 

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { FEATURE_LEVEL } from "../../model/feature-level.ts";
+import { nodeInfo } from "../../state/testing/test-cluster.ts";
 import { putNightly, TestSchedule } from "../../state/testing/test-schedule.ts";
 import { parseOptions } from "../documents/option-syntax.ts";
 import { rejectKeep } from "./reject-keep.ts";
@@ -24,4 +25,35 @@ test("rejects more runs than the cluster can store, whatever the quota", () => {
     undefined,
     "keep: the runs of nightly would have 500100 jobs, but the cluster's limit is 500000",
   ]);
+});
+
+const DAY = 86_400_000;
+
+function withMemory(mebibytes: number, keepMillis: number): TestSchedule {
+  const cluster = new TestSchedule({ keepMillis });
+  cluster.run({ kind: "register-node", node: nodeInfo(1, { memoryBytes: mebibytes * 2 ** 20 }) });
+  return cluster;
+}
+
+test.each([
+  { mebibytes: 512, days: 10, isRejected: false },
+  { mebibytes: 512, days: 20, isRejected: true },
+  { mebibytes: 8_192, days: 3_650, isRejected: false },
+  { mebibytes: 0, days: 3_650, isRejected: false },
+])("counts what all schedules keep against the memory budget: %o", (row) => {
+  const { state } = withMemory(row.mebibytes, 20 * DAY);
+
+  const error = rejectKeep(state, { ...putNightly({ keepMillis: row.days * DAY }), name: "more" });
+
+  expect(error?.message.includes("75% of the memory budget") ?? false).toBe(row.isRejected);
+});
+
+test("a schedule that already keeps too much can be edited, unless it would keep more", () => {
+  const { state } = withMemory(512, 100 * DAY);
+
+  const codes = [99, 100, 101].map(
+    (days) => rejectKeep(state, putNightly({ keepMillis: days * DAY }))?.code,
+  );
+
+  expect(codes).toEqual([undefined, undefined, "invalid_spec"]);
 });

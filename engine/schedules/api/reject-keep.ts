@@ -1,11 +1,29 @@
+import { formatBytes } from "../../lib/text/format-bytes.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { LIMITS } from "../../model/limits.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { budgetText } from "../../state/memory/budget-text.ts";
+import { BUDGET_SHARES, memoryBudget } from "../../state/memory/memory-budget.ts";
+import { jobCost, RECORD_COSTS, RUN_RECORD_BYTES } from "../../state/store/record-costs.ts";
+import { timesPerYear } from "../calendar/times-per-year.ts";
 import type { PutSchedule } from "../state/put-schedule.ts";
-import { SCHEDULE } from "../state/schedule.ts";
+import { hasKeep } from "../state/retention/last-runs.ts";
+import { SCHEDULE, type ScheduleSpec } from "../state/schedule.ts";
+import { scheduledSpecs } from "../state/start-run.ts";
 
-/** Rejects a new number of runs that could not be kept. */
-export function rejectKeep(view: ClusterView, { name, order }: PutSchedule): NlError | null {
+/** Some jobs, and their memory. */
+type Amount = { readonly count: number; readonly bytes: number };
+
+const NOTHING: Amount = { count: 0, bytes: 0 };
+const YEAR_MILLIS = 365 * 86_400_000;
+
+const runs = new WeakMap<ScheduleSpec["jobs"], Amount>();
+
+/** Rejects a schedule whose runs could not be kept. An edit that keeps no more than before always passes. */
+export const rejectKeep = (view: ClusterView, put: PutSchedule): NlError | null =>
+  rejectCount(view, put) ?? rejectMemory(view, put);
+
+function rejectCount(view: ClusterView, { name, order }: PutSchedule): NlError | null {
   const { keepRuns, jobs } = order;
   if (keepRuns === undefined || keepRuns === view.records(SCHEDULE).get(name)?.keepRuns)
     return null;
@@ -18,3 +36,45 @@ export function rejectKeep(view: ClusterView, { name, order }: PutSchedule): NlE
     "keep fewer runs",
   );
 }
+
+function rejectMemory(view: ClusterView, { name, order }: PutSchedule): NlError | null {
+  const schedules = view.records(SCHEDULE);
+  const [budget, before, own] = [memoryBudget(view), schedules.get(name), keptBy(order)];
+  if (budget === null || (before && own.bytes <= keptBy(before).bytes)) return null;
+  let all = own;
+  for (const other of schedules.values())
+    if (hasKeep(other) && other !== before) all = sum(all, keptBy(other));
+  const recordBytes = (schedules.size + (before ? 0 : 1)) * LIMITS.runRecords * RUN_RECORD_BYTES;
+  // No more finished jobs are ever stored.
+  const bytes = recordBytes + all.bytes * Math.min(1, LIMITS.finishedJobs / all.count);
+  if (bytes <= BUDGET_SHARES.schedules * budget.bytes) return null;
+  return nlError(
+    "invalid_spec",
+    `with ${name}, the histories and kept runs of all schedules would need ${formatBytes(bytes)}, ` +
+      `but may use only ${100 * BUDGET_SHARES.schedules}% of the ${budgetText(budget)}`,
+    `lower keep, remove schedules, or give ${budget.nodeId} more memory (nl help limits)`,
+  );
+}
+
+/** A period counts as nothing for the runs that a trigger starts, whose frequency is unknown. */
+function keptBy({ keepRuns, keepMillis, when, jobs }: ScheduleSpec): Amount {
+  const times = keepRuns ?? (keepMillis ? (timesPerYear(when) * keepMillis) / YEAR_MILLIS : 0);
+  if (times === 0) return NOTHING;
+  const { count, bytes } = runs.getOrInsertComputed(jobs, oneRun);
+  return { count: times * count, bytes: times * bytes };
+}
+
+/** The runs of a single job share its spec. The steps of a flow name each other's ids. */
+const oneRun = (jobs: ScheduleSpec["jobs"]): Amount =>
+  scheduledSpecs(jobs)
+    .map(({ spec }, i) => {
+      const count = 1 + (spec.array?.count ?? 0);
+      const specBytes = jobs.length > 1 ? (jobs[i]?.spec.length ?? 0) : 0;
+      return { count, bytes: count * (jobCost(0) + RECORD_COSTS.scheduled) + specBytes };
+    })
+    .reduce(sum, NOTHING);
+
+const sum = (a: Amount, b: Amount): Amount => ({
+  count: a.count + b.count,
+  bytes: a.bytes + b.bytes,
+});

@@ -10,7 +10,7 @@ import { rejectOverlap } from "./overlap.ts";
 import { keptBy } from "./retention/kept-by.ts";
 import { keepingSchedule } from "./retention/last-runs.ts";
 import { updateSeries } from "./retention/newest-members.ts";
-import { keptTest, retentionRule } from "./retention/retention-rule.ts";
+import { keepsEveryJob, keptTest, retentionRule } from "./retention/retention-rule.ts";
 import { runStandings } from "./retention/run-standings.ts";
 import { scheduledOrder } from "./retention/scheduled-order.ts";
 import { isEmptyFlow } from "./runs/empty-flow.ts";
@@ -47,6 +47,7 @@ export const SCHEDULE_QUERIES: ScheduleQueries = {
 
   retentionRule,
   keptTest,
+  keepsEveryJob,
   keptBy,
   runStandings,
   scheduledOrder,

@@ -32,7 +32,7 @@ test("only the first fan-out of an array creates elements", () => {
   );
   expect(items).toEqual(["a", "b"]);
   expect(state.waits.forItems.size).toBe(0);
-  expect(state.specBytes).toBe(cluster.job(1).spec.bytes.length + cluster.job(2).spec.bytes.length);
+  expect([...state.pending()].every(({ spec }) => spec === cluster.job(2).spec)).toBe(true);
 });
 
 test("an empty list skips the array", () => {

@@ -10,8 +10,9 @@ import type {
 import { ATTEMPT_FIELDS, JOB_FIELDS } from "../jobs/job-fields.ts";
 import { RUN_RECORD } from "../jobs/rerun-fields.ts";
 import type { ExpiredJob, ExpiryRule, Outputs } from "../store/expired-jobs.ts";
+import { RECORD_COSTS } from "../store/record-costs.ts";
 import type { RecordKind, SmallRecord } from "../store/record-kind.ts";
-import { type HashLanes, RecordHasher } from "./record-hasher.ts";
+import { type HashLanes, type RecordHash, RecordHasher } from "./record-hasher.ts";
 
 const hasher = new RecordHasher();
 
@@ -74,7 +75,7 @@ export const OUTPUTS_NUMBERS: Readonly<Record<Outputs, number>> = { unknown: 0, 
 export const RULE_NUMBERS: Readonly<Record<ExpiryRule, number>> = { age: 1, room: 2, request: 3 };
 
 /** The returned lanes are overwritten by the next call. */
-export function hashJob(job: Job & { readonly spec: HashLanes }): HashLanes {
+export function hashJob(job: Job & { readonly spec: HashLanes }): RecordHash {
   hasher.begin(1);
   hasher.text(job.id);
   hasher.word(job.spec.low);
@@ -87,6 +88,7 @@ export function hashJob(job: Job & { readonly spec: HashLanes }): HashLanes {
   hasher.text(job.principal);
   if (job.run !== null) feedRun(job.run);
   JOB_FIELDS.feed(hasher, job);
+  if (job.scheduled !== null) hasher.valueBytes += RECORD_COSTS.scheduled;
   hasher.end();
   return hasher;
 }
@@ -107,7 +109,7 @@ function feedRun(run: JobRun): void {
 }
 
 /** The returned lanes are overwritten by the next call. */
-export function hashAttempt(attempt: Attempt): HashLanes {
+export function hashAttempt(attempt: Attempt): RecordHash {
   hasher.begin(2);
   hasher.text(attempt.id);
   hasher.text(attempt.nodeId);
@@ -132,7 +134,7 @@ export function hashAttempt(attempt: Attempt): HashLanes {
 }
 
 /** The returned lanes are overwritten by the next call. */
-export function hashExpired(job: ExpiredJob): HashLanes {
+export function hashExpired(job: ExpiredJob): RecordHash {
   hasher.begin(9);
   hasher.text(job.id);
   hasher.word(STATE_NUMBERS[job.state]);
@@ -149,12 +151,14 @@ export function hashExpired(job: ExpiredJob): HashLanes {
   if (job.link !== undefined) hasher.text(job.link.earlier);
   if (job.link?.isPartial) hasher.word(1);
   if (job.run !== undefined) RUN_RECORD.feed(hasher, job.run);
+  // Only a lineage is stored outside the columns.
+  if (job.link === undefined && job.run === undefined) hasher.valueBytes = 0;
   hasher.end();
   return hasher;
 }
 
 /** Hashes a record of any other kind. The returned lanes are overwritten by the next call. */
-export function hashRecord<R extends SmallRecord>(kind: RecordKind<R>, record: R): HashLanes {
+export function hashRecord<R extends SmallRecord>(kind: RecordKind<R>, record: R): RecordHash {
   hasher.begin(kind.hashTag);
   kind.feed(hasher, record);
   hasher.end();

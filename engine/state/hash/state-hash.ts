@@ -1,5 +1,5 @@
 import { hexOf } from "./record-hash.ts";
-import type { HashLanes } from "./record-hasher.ts";
+import type { HashLanes, RecordHash } from "./record-hasher.ts";
 
 /**
  * The sum of the hashes of all records, modulo 2^32 in each lane: independent of their order, so
@@ -11,14 +11,18 @@ export class StateHash {
   #high = 0;
   /** Grows with every change of a record. */
   changes = 0;
+  /** The sum over all records. */
+  valueBytes = 0;
 
-  add(record: HashLanes): void {
+  add(record: RecordHash): void {
+    this.valueBytes += record.valueBytes;
     this.changes += 1;
     this.#low = (this.#low + record.low) | 0;
     this.#high = (this.#high + record.high) | 0;
   }
 
-  subtract(record: HashLanes): void {
+  subtract(record: RecordHash): void {
+    this.valueBytes -= record.valueBytes;
     this.changes += 1;
     this.#low = (this.#low - record.low) | 0;
     this.#high = (this.#high - record.high) | 0;

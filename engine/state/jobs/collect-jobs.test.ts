@@ -4,6 +4,7 @@ import { runsTier } from "../../../tests/support/tier.ts";
 import { overrideLimits } from "../../model/limits.ts";
 import { decodeState } from "../snapshot/state-loader.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
+import { RECORD_COSTS } from "../store/record-costs.ts";
 import { job, node, specWith, TestCluster } from "../testing/test-cluster.ts";
 import { encodeSpec } from "./spec-codec.ts";
 
@@ -128,15 +129,17 @@ test("finished jobs are listed in order of completion", () => {
   expect([...cluster.state.finished()].map(({ id }) => id)).toEqual([job(2), job(1)]);
 });
 
-test("a spec counts towards the total size while a job has it", () => {
+test("a spec counts towards the stored size while a job has it", () => {
   const cluster = withJobs(1, 2);
-  const one = encodeSpec(specWith()).length;
-  expect(cluster.state.specBytes).toBe(one);
 
-  cluster.collect(1);
-  expect(cluster.state.specBytes).toBe(one);
-  cluster.collect(2);
-  expect(cluster.state.specBytes).toBe(0);
+  const freed = [1, 2].map((number) => {
+    const before = cluster.state.storedBytes;
+    cluster.collect(number);
+    return before - cluster.state.storedBytes;
+  });
+
+  const [first = 0, last = 0] = freed;
+  expect(last - first).toBe(RECORD_COSTS.spec + encodeSpec(specWith()).length);
 });
 
 /** Submits, runs and collects short jobs, and measures the heap after each quarter. */

@@ -4,6 +4,11 @@ import type { JobState } from "../cluster-state.ts";
 import { isJobFinished } from "./attempts/attempt-lifecycle.ts";
 
 type OnJob = { readonly jobId: JobId };
+type OverBudget = {
+  readonly budget: string;
+  readonly remedy: string;
+  readonly isTemporary: boolean;
+};
 type InState = OnJob & { readonly state: JobState };
 type Finished = OnJob & { readonly state: string; readonly exitCode: number | null };
 
@@ -79,6 +84,13 @@ export const JOB_REJECTIONS = {
       "wrong_state",
       `job ${by} has not finished and needs the files of job ${jobId}`,
       `nl wait ${by}, or nl cancel ${by}`,
+    ),
+  "over-budget": ({ budget, remedy, isTemporary }: OverBudget) =>
+    nlError(
+      isTemporary ? "overloaded" : "refused",
+      `the cluster has reached its ${budget}`,
+      remedy,
+      isTemporary ? 200 : 0,
     ),
   "queue-full": ({ limit }: { readonly limit: number }) =>
     nlError(

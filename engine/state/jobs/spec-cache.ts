@@ -5,7 +5,12 @@ import type { SpecRecord } from "../cluster-state.ts";
  * Of the encoded specs; a decoded one is up to ten times as large. The specs of a node's live
  * attempts should fit, because the executor reads them at every turn.
  */
-const BYTES_MAX = 64 * 1024 * 1024;
+let bytesMax = 64 * 1024 * 1024;
+
+/** Call it once, with the memory of the node. */
+export function fitSpecCaches(memoryBytes: number): void {
+  bytesMax = Math.min(bytesMax, memoryBytes / 128);
+}
 
 /** Values that are derived from specs. When it is full, the oldest is evicted. */
 export class SpecCache<T> {
@@ -21,7 +26,7 @@ export class SpecCache<T> {
     this.#values.set(record, value);
     this.#bytes += record.bytes.length;
     for (const oldest of this.#values.keys()) {
-      if (!isFull("decodedSpecs", this.#values.size - 1) && this.#bytes <= BYTES_MAX) break;
+      if (!isFull("decodedSpecs", this.#values.size - 1) && this.#bytes <= bytesMax) break;
       this.#values.delete(oldest);
       this.#bytes -= oldest.bytes.length;
     }

@@ -79,6 +79,7 @@ export const bytes = (): Field<Uint8Array> => ({
   feed(hasher, value) {
     hasher.word(value.length);
     for (const byte of value) hasher.word(byte);
+    hasher.valueBytes += value.length;
   },
   since: null,
 });

@@ -7,6 +7,7 @@ import { projectOf } from "../quotas/project-of.ts";
 import { blobsOf } from "../uploads/pinned-uploads.ts";
 import { type Demand, readDemand } from "./demand.ts";
 import { RecentMap } from "./recent-map.ts";
+import { RECORD_COSTS } from "./record-costs.ts";
 
 const TRAITS = {
   relates: 1,
@@ -104,15 +105,15 @@ export class SpecTable {
   #last: InternedSpec | null = null;
   #bytes = 0;
 
-  /** The total size of the specs that jobs use. */
+  /** The memory of the specs that jobs use. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Counts one job more or less that uses this spec, and its own item if it has one. */
-  count(spec: InternedSpec, by: 1 | -1, item = ""): void {
-    this.#bytes += by * item.length;
-    if (spec.users === 0 || spec.users + by === 0) this.#bytes += by * spec.bytes.length;
+  /** Counts one job more or less that uses this spec. */
+  count(spec: InternedSpec, by: 1 | -1): void {
+    if (spec.users === 0 || spec.users + by === 0)
+      this.#bytes += by * (RECORD_COSTS.spec + spec.bytes.length);
     spec.users += by;
     if (spec.users === 0 && this.#recent.get(keyOf(spec)) === spec)
       this.#recent.delete(keyOf(spec));

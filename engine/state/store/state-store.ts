@@ -34,6 +34,7 @@ import { type Held, LiveAttempts } from "./live-attempts.ts";
 import { newestBelow } from "./newest-below.ts";
 import { firstOrdinalOf, ordinalOf, PendingQueue, type ReadyKinds } from "./pending-queue.ts";
 import { PrefixIndex } from "./prefix-index.ts";
+import { RECORD_COSTS } from "./record-costs.ts";
 import type { IndexedKind, RecordKind, SmallRecord } from "./record-kind.ts";
 import { RecordTable } from "./record-table.ts";
 import type { SnapshotEnd } from "./record-walk.ts";
@@ -210,8 +211,20 @@ export class StateStore implements ClusterView {
     return attempts;
   }
 
-  get specBytes(): number {
-    return this.#specs.bytes;
+  get storedBytes(): number {
+    const { pending, assigned, running } = this.tally.all;
+    let records = 0;
+    for (const table of this.#tables.values()) records += table.size;
+    return (
+      this.#hash.valueBytes +
+      this.#specs.bytes +
+      RECORD_COSTS.job * this.#jobs.size +
+      RECORD_COSTS.firstRun * (pending + assigned + running) +
+      RECORD_COSTS.attempt * this.#attempts.size +
+      RECORD_COSTS.record * records +
+      RECORD_COSTS.worker * (this.commonNodes.size - this.servers.length) +
+      RECORD_COSTS.tombstone * this.#expired.size
+    );
   }
 
   expired(id: JobId): ExpiredJob | undefined {
@@ -370,7 +383,7 @@ export class StateStore implements ClusterView {
     const ordinal = Math.max(this.#nextOrdinal, firstOrdinalOf(job.submittedIndex));
     const stored = storedJob(job, this.#words.shared(job.principal), ordinal);
     this.#nextOrdinal = ordinal + 1;
-    this.#specs.count(job.spec, 1, job.item);
+    this.#specs.count(job.spec, 1);
     this.#prefixes.add(job.id, this.#writeJob(null, stored));
     this.relations.add(stored, this.#jobs);
     return stored;
@@ -417,7 +430,7 @@ export class StateStore implements ClusterView {
     }
     this.#hash.subtract(hashJob(job));
     this.tally.count(job, -1);
-    this.#specs.count(job.spec, -1, job.item);
+    this.#specs.count(job.spec, -1);
     const slot = this.#jobs.remove(id);
     this.finishedJobs.remove(job, slot);
     this.#prefixes.remove(id, slot);

@@ -34,6 +34,8 @@ export async function operateNodes(r: Runner): Promise<void> {
   const pause = async () => (await status()).pause ?? "none";
   await r.change("cluster pause --message migration", pause, "migration");
   await r.change("cluster resume", pause, "none");
+  const log = async () => orFail(await r.client.listLog({ startIndex: 0, limit: 100 })).entries;
+  await r.change("cluster confirm-budget", log, "confirm the memory budget");
 
   const { term } = await status();
   await r.change("transfer-leader", async () => (await status()).term > term, "true");

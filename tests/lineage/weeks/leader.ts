@@ -1,5 +1,6 @@
-import { CollectJobs } from "../../../engine/leader/collect-jobs.ts";
+import { startRetention } from "../../../engine/leader/collect-jobs.ts";
 import { type LeaderDutiesOptions, Leadership } from "../../../engine/leader/leadership.ts";
+import type { FreeMemory } from "../../../engine/leader/retention/free-memory.ts";
 import { LEADER_DEFAULTS, type LeaderSettings } from "../../../engine/leader/settings.ts";
 import { assert } from "../../../engine/lib/assert.ts";
 import type { NodeId, Term } from "../../../engine/model/ids.ts";
@@ -27,6 +28,8 @@ const TURNS_MAX = 100_000;
 export class Leader {
   /** The end of the machine's last sleep. */
   wokeAt = 0;
+  /** Null until the term has begun. */
+  memory: FreeMemory | null = null;
   readonly #nl: ApiCluster;
   readonly #timers = new Set<Timer>();
   #suspects = new Set<NodeId>();
@@ -75,7 +78,7 @@ export class Leader {
     ];
     after(0, () => {
       for (const duty of this.#duties) duty.start();
-      new CollectJobs(leadership).start();
+      this.memory = startRetention(leadership, () => {});
       maintainRunRecords(leadership);
     });
   }
@@ -92,6 +95,7 @@ export class Leader {
 
   onFacts(facts: readonly Fact[]): void {
     for (const duty of this.#duties) duty.onFacts(facts);
+    this.memory?.consider();
   }
 
   /** Runs the timers that are due, and those that they set for now. */

@@ -10,6 +10,8 @@ import type { SimRandom } from "../world/sim-random.ts";
 import { EditedSchedules } from "./edited-schedules.ts";
 
 const LIMITS = { ...SMALL_LIMITS, ...SMALL_QUEUES, removedScheduleMillis: 1_000 };
+/** The runs of a seed outgrow this budget. */
+const TINY_BUDGET = { reservedMemoryBytes: 2 ** 40, smallestBudgetBytes: 60_000 };
 
 /** The worlds of the `records` layer: tables of a few entries, and many retention periods. */
 export const createRecordsWorld: CreateWorld = (seed, trace, limits) => {
@@ -20,7 +22,7 @@ export const createRecordsWorld: CreateWorld = (seed, trace, limits) => {
       return world.now;
     },
     run() {
-      using _ = overrideLimits(LIMITS);
+      using _ = overrideLimits({ ...LIMITS, ...(seed % 3 === 0 && TINY_BUDGET) });
       using _frozen = frozenMachine().overrideLimits(LIMITS);
       return world.run();
     },

@@ -1,6 +1,6 @@
 import type { UnixMillis } from "../../../model/ids.ts";
 import { LIMITS } from "../../../model/limits.ts";
-import type { Job } from "../../../state/cluster-state.ts";
+import type { ClusterView, Job } from "../../../state/cluster-state.ts";
 import type { JobSource } from "../../../state/jobs/job-source.ts";
 import type { RetentionInput, RetentionRule } from "../../../state/jobs/retention.ts";
 import { finishTime, mayExpire } from "../../../state/lineage/retention.ts";
@@ -67,6 +67,12 @@ export function keptTest(input: RuleInput, source: JobSource): (job: Job) => boo
   return (job) =>
     isOfLastRuns(job) ||
     (!isIdle(timeOf(job)) && (rule?.hasExpired(job) === false || unfinished.has(timeOf(job))));
+}
+
+/** Empty runs have the cluster's period, also with `keep`. */
+export function keepsEveryJob(view: ClusterView, source: JobSource): boolean {
+  const schedule = keepingSchedule(view, source);
+  return schedule !== undefined && hasKeep(schedule) && !hasEmptyRuns(view, schedule);
 }
 
 /** A removal or a rename can be a mistake, and the schedule may have kept runs for years. */

@@ -415,6 +415,15 @@ export interface ResumeClusterResponse {
   existed: boolean;
 }
 
+export interface ConfirmBudgetRequest {
+}
+
+export interface ConfirmBudgetResponse {
+  index: number;
+  /** The budget was already confirmed. */
+  existed: boolean;
+}
+
 export interface ObjectStoreStatus {
   /** The cluster's directory, `s3://bucket/prefix/NAME`. */
   location: string;
@@ -4234,6 +4243,116 @@ export const ResumeClusterResponse: MessageFns<ResumeClusterResponse> = {
   },
 };
 
+function createBaseConfirmBudgetRequest(): ConfirmBudgetRequest {
+  return {};
+}
+
+export const ConfirmBudgetRequest: MessageFns<ConfirmBudgetRequest> = {
+  encode(_: ConfirmBudgetRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ConfirmBudgetRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseConfirmBudgetRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ConfirmBudgetRequest>): ConfirmBudgetRequest {
+    return ConfirmBudgetRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<ConfirmBudgetRequest>): ConfirmBudgetRequest {
+    const message = createBaseConfirmBudgetRequest();
+    return message;
+  },
+};
+
+function createBaseConfirmBudgetResponse(): ConfirmBudgetResponse {
+  return { index: 0, existed: false };
+}
+
+export const ConfirmBudgetResponse: MessageFns<ConfirmBudgetResponse> = {
+  encode(message: ConfirmBudgetResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    if (message.existed !== false) {
+      writer.uint32(16).bool(message.existed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ConfirmBudgetResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseConfirmBudgetResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.existed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ConfirmBudgetResponse>): ConfirmBudgetResponse {
+    return ConfirmBudgetResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ConfirmBudgetResponse>): ConfirmBudgetResponse {
+    const message = createBaseConfirmBudgetResponse();
+    message.index = object.index ?? 0;
+    message.existed = object.existed ?? false;
+    return message;
+  },
+};
+
 function createBaseObjectStoreStatus(): ObjectStoreStatus {
   return { location: "", available: false, backupAt: 0 };
 }
@@ -6063,6 +6182,17 @@ export const ClusterService = {
       Buffer.from(ResumeClusterResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ResumeClusterResponse => ResumeClusterResponse.decode(value),
   },
+  /** Lets the leader delete finished jobs to reach the present memory budget. Requires feature level 15. */
+  confirmBudget: {
+    path: "/nl.v1.Cluster/ConfirmBudget" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ConfirmBudgetRequest): Buffer => Buffer.from(ConfirmBudgetRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ConfirmBudgetRequest => ConfirmBudgetRequest.decode(value),
+    responseSerialize: (value: ConfirmBudgetResponse): Buffer =>
+      Buffer.from(ConfirmBudgetResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ConfirmBudgetResponse => ConfirmBudgetResponse.decode(value),
+  },
   listLog: {
     path: "/nl.v1.Cluster/ListLog" as const,
     requestStream: false as const,
@@ -6200,6 +6330,8 @@ export interface ClusterServer extends UntypedServiceImplementation {
   /** Lets running tasks finish and starts no attempt until ResumeCluster. Requires feature level 8. */
   pauseCluster: handleUnaryCall<PauseClusterRequest, PauseClusterResponse>;
   resumeCluster: handleUnaryCall<ResumeClusterRequest, ResumeClusterResponse>;
+  /** Lets the leader delete finished jobs to reach the present memory budget. Requires feature level 15. */
+  confirmBudget: handleUnaryCall<ConfirmBudgetRequest, ConfirmBudgetResponse>;
   listLog: handleUnaryCall<ListLogRequest, ListLogResponse>;
   /** Streams a snapshot of every write acknowledged before the call: metadata first, then the bytes. */
   saveSnapshot: handleServerStreamingCall<SaveSnapshotRequest, SavedPiece>;
@@ -6317,6 +6449,22 @@ export interface ClusterClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ResumeClusterResponse) => void,
+  ): ClientUnaryCall;
+  /** Lets the leader delete finished jobs to reach the present memory budget. Requires feature level 15. */
+  confirmBudget(
+    request: ConfirmBudgetRequest,
+    callback: (error: ServiceError | null, response: ConfirmBudgetResponse) => void,
+  ): ClientUnaryCall;
+  confirmBudget(
+    request: ConfirmBudgetRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ConfirmBudgetResponse) => void,
+  ): ClientUnaryCall;
+  confirmBudget(
+    request: ConfirmBudgetRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ConfirmBudgetResponse) => void,
   ): ClientUnaryCall;
   listLog(
     request: ListLogRequest,

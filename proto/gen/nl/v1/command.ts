@@ -69,6 +69,7 @@ export interface Command {
     | { $case: "undrainNode"; value: UndrainNode }
     | { $case: "pauseCluster"; value: PauseCluster }
     | { $case: "resumeCluster"; value: ResumeCluster }
+    | { $case: "confirmBudget"; value: ConfirmBudget }
     | { $case: "raiseFeatureLevel"; value: RaiseFeatureLevel }
     | { $case: "forceFeatureLevel"; value: ForceFeatureLevel }
     | { $case: "createJoinToken"; value: CreateJoinToken }
@@ -370,6 +371,13 @@ export interface CollectJobs {
   flowIds: string[];
   /** Feature level 10. */
   keepNotes: KeepNote[];
+  /** Replaces the limit on tombstones, if it is lower. Feature level 15. */
+  tombstonesMax?: number | undefined;
+}
+
+/** Lets the leader delete finished jobs to stay within this memory budget. Feature level 15. */
+export interface ConfirmBudget {
+  bytes: number;
 }
 
 /** A user removes a finished job. */
@@ -819,6 +827,9 @@ export const Command: MessageFns<Command> = {
       case "resumeCluster":
         ResumeCluster.encode(message.kind.value, writer.uint32(2194).fork()).join();
         break;
+      case "confirmBudget":
+        ConfirmBudget.encode(message.kind.value, writer.uint32(3522).fork()).join();
+        break;
       case "raiseFeatureLevel":
         RaiseFeatureLevel.encode(message.kind.value, writer.uint32(98).fork()).join();
         break;
@@ -1177,6 +1188,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.kind = { $case: "resumeCluster", value: ResumeCluster.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 440: {
+            if (tag !== 3522) {
+              break;
+            }
+
+            message.kind = { $case: "confirmBudget", value: ConfirmBudget.decode(reader, reader.uint32()) };
             continue;
           }
           case 12: {
@@ -1828,6 +1847,12 @@ export const Command: MessageFns<Command> = {
       case "resumeCluster": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "resumeCluster", value: ResumeCluster.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "confirmBudget": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "confirmBudget", value: ConfirmBudget.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -4535,7 +4560,7 @@ export const CancelJob: MessageFns<CancelJob> = {
 };
 
 function createBaseCollectJobs(): CollectJobs {
-  return { jobIds: [], rule: "", flowIds: [], keepNotes: [] };
+  return { jobIds: [], rule: "", flowIds: [], keepNotes: [], tombstonesMax: undefined };
 }
 
 export const CollectJobs: MessageFns<CollectJobs> = {
@@ -4551,6 +4576,9 @@ export const CollectJobs: MessageFns<CollectJobs> = {
     }
     for (const v of message.keepNotes) {
       KeepNote.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.tombstonesMax !== undefined) {
+      writer.uint32(40).uint32(message.tombstonesMax);
     }
     return writer;
   },
@@ -4600,6 +4628,14 @@ export const CollectJobs: MessageFns<CollectJobs> = {
             message.keepNotes.push(KeepNote.decode(reader, reader.uint32()));
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.tombstonesMax = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4621,6 +4657,62 @@ export const CollectJobs: MessageFns<CollectJobs> = {
     message.rule = object.rule ?? "";
     message.flowIds = object.flowIds?.map((e) => e) || [];
     message.keepNotes = object.keepNotes?.map((e) => KeepNote.fromPartial(e)) || [];
+    message.tombstonesMax = object.tombstonesMax ?? undefined;
+    return message;
+  },
+};
+
+function createBaseConfirmBudget(): ConfirmBudget {
+  return { bytes: 0 };
+}
+
+export const ConfirmBudget: MessageFns<ConfirmBudget> = {
+  encode(message: ConfirmBudget, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.bytes !== 0) {
+      writer.uint32(8).uint64(message.bytes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ConfirmBudget {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseConfirmBudget();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.bytes = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ConfirmBudget>): ConfirmBudget {
+    return ConfirmBudget.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ConfirmBudget>): ConfirmBudget {
+    const message = createBaseConfirmBudget();
+    message.bytes = object.bytes ?? 0;
     return message;
   },
 };
