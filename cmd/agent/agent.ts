@@ -10,7 +10,7 @@ import { isWorkerOnly, personalOwner } from "../../engine/node/known-servers.ts"
 import { LogCopy } from "../../engine/node/node-log.ts";
 import type { RunningNode } from "../../engine/node/server.ts";
 import { readSuperseded } from "../../engine/storage/small-files/recovery-files.ts";
-import { type Args, flagNames, givenFlag, switchFlag, valueFlag } from "../cli/args.ts";
+import { type Args, flagNames, givenFlag, inGroup, switchFlag } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { exemptLoopbackFromProxy } from "../cli/process/loopback-proxy.ts";
@@ -35,13 +35,17 @@ import { nodeSettings } from "./settings/node-settings.ts";
 import { withSealed } from "./settings/permission-flags.ts";
 import { personalSettings } from "./settings/personal-settings.ts";
 import { type ReloadSettings, runningSettings } from "./settings/running-settings.ts";
-import { SETTING_ARGS, settingArgs } from "./settings/settings.ts";
+import { CONFIG_ARG, SETTING_ARGS, settingArgs } from "./settings/settings.ts";
 import { rejectLimitsUnlessTemporary, runTemporaryWorker } from "./temporary-worker.ts";
 
 const FLAGS = {
   ...settingArgs(["dir"]),
-  config: valueFlag("FILE", "YAML configuration file (nl help config)"),
-  ephemeral: switchFlag("Keep all state in memory; it is lost when the node stops"),
+  config: CONFIG_ARG,
+  ephemeral: inGroup(
+    "raft",
+    switchFlag("Keep all state in memory; it is lost when the node stops"),
+    5,
+  ),
   ...JOIN_ARGS,
   ...SETTING_ARGS,
 };

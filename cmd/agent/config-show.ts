@@ -1,4 +1,4 @@
-import { type Args, switchFlag, valueFlag } from "../cli/args.ts";
+import { type Args, switchFlag } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
@@ -8,11 +8,11 @@ import { type Printing, printRows } from "../print/print.ts";
 import { ownerFlag } from "../up/owner-flag.ts";
 import { savedChoices } from "../up/saved-settings.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
-import { envVariableName, SETTING_ARGS, SETTINGS } from "./settings/settings.ts";
+import { CONFIG_ARG, envVariableName, SETTING_ARGS, SETTINGS } from "./settings/settings.ts";
 import { formatDefault } from "./settings/typed-settings.ts";
 
 const FLAGS = {
-  config: valueFlag("FILE", "YAML configuration file (nl help config)"),
+  config: CONFIG_ARG,
   origin: switchFlag("Also show where each value comes from"),
   ...SETTING_ARGS,
 };

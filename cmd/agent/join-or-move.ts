@@ -11,7 +11,7 @@ import {
   loadNodeIdentity,
 } from "../../engine/security/certificates/certificate-files.ts";
 import { caFingerprint, parseJoinToken } from "../../engine/security/tokens/join-token.ts";
-import { isAnyGiven, switchFlag, type Values, valueFlag } from "../cli/args.ts";
+import { inGroup, isAnyGiven, switchFlag, type Values, valueFlag } from "../cli/args.ts";
 import { parseAddresses } from "../cli/input/address-flag.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import { VERSION } from "../cli/version.ts";
@@ -25,12 +25,20 @@ import type { SettingValues } from "./settings/settings.ts";
 type JoinArgs = SettingValues & Values<typeof JOIN_ARGS>;
 
 export const JOIN_ARGS = {
-  join: valueFlag(
-    "TOKEN",
-    "Join a cluster with a token from nl cluster join; --addr lists the web addresses of members",
+  join: inGroup(
+    "common",
+    valueFlag(
+      "TOKEN",
+      "Join a cluster with a token from nl cluster join; --addr lists the web addresses of members",
+    ),
+    4,
   ),
-  name: valueFlag("NODE", "Node name to join with (default: assigned by the cluster)"),
-  learner: switchFlag("Join as a non-voting learner (see nl cluster promote)"),
+  name: inGroup(
+    "common",
+    valueFlag("NODE", "Node name to join with (default: assigned by the cluster)"),
+    3,
+  ),
+  learner: inGroup("raft", switchFlag("Join as a non-voting learner (see nl cluster promote)"), 1),
   ...LISTEN_ARGS,
 } as const;
 

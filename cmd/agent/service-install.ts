@@ -14,10 +14,16 @@ import { JOIN_ARGS, joinOrMove } from "./join-or-move.ts";
 import { type Manager, serviceUnit, unitDirectory } from "./service-unit.ts";
 import { findUser, ownUser } from "./settings/account-flags.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
-import { SETTING_ARGS, SETTINGS, type Setting, settingValue } from "./settings/settings.ts";
+import {
+  CONFIG_ARG,
+  SETTING_ARGS,
+  SETTINGS,
+  type Setting,
+  settingValue,
+} from "./settings/settings.ts";
 
 const FLAGS = {
-  config: valueFlag("FILE", "YAML configuration file of the node (nl help config)"),
+  config: { ...CONFIG_ARG, description: "YAML configuration file of the node (nl help config)" },
   user: valueFlag("NAME", "User that runs a system service (default root)"),
   "unit-dir": valueFlag(
     "DIR",

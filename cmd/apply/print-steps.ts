@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { cleanLine } from "../../engine/lib/text/clean-text.ts";
 import { effectsField } from "../../engine/records/schedule-record.ts";
-import type { Args } from "../cli/args.ts";
+import type { FormatArgs } from "../cli/args.ts";
 import type { CommandContext, World } from "../cli/world.ts";
 import { isForPeople, outputFormat, type Printing, printRows } from "../print/print.ts";
 import type { ApplyArgs } from "./apply.ts";
@@ -12,7 +12,7 @@ import { effectLines, withNetEffects } from "./run-effects.ts";
 /** Prints one row for each step. A preview also has the values, in the form of a diff. */
 export function printSteps(
   all: readonly PrintedStep[],
-  context: CommandContext<Pick<ApplyArgs, keyof Args | "dry-run">> & {
+  context: CommandContext<FormatArgs & Pick<ApplyArgs, "dry-run">> & {
     readonly withValues?: boolean;
   },
 ): void {

@@ -1,8 +1,17 @@
+import type { HELP_GROUPS } from "../../engine/model/job-fields/field.ts";
+import type { SETTING_GROUPS } from "../../engine/model/node/setting-row.ts";
 import { UsageError } from "./usage-error.ts";
 
 type Range = { readonly min: number; readonly max: number };
 
-type Common = {
+/** Where help lists a flag of a command that has many. */
+type HelpPosition = {
+  readonly helpGroup?: keyof typeof HELP_GROUPS | keyof typeof SETTING_GROUPS | undefined;
+  /** The position in that group. Flags without one follow, in the order of their declaration. */
+  readonly helpOrder?: number | undefined;
+};
+
+type Common = HelpPosition & {
   readonly description: string;
   /** The one-letter form, and other spellings. */
   readonly alias?: string[];
@@ -86,6 +95,12 @@ export function listFlag(valueHint: string, description: string, alias?: string)
 export function integerFlag(description: string, range: Range, alias?: string): IntegerFlag {
   return { ...valueFlag("N", description, alias), range };
 }
+
+export const inGroup = <F extends Flag>(
+  helpGroup: HelpPosition["helpGroup"],
+  flag: F,
+  helpOrder?: number,
+): F => ({ ...flag, helpGroup, helpOrder });
 
 /** The same flags, for a command that saves their values. */
 export const removable = <D extends Flags>(flags: D): D =>

@@ -37,13 +37,7 @@ export function usageLine(command: NlCommand, path: readonly string[]): string {
 }
 
 function leafHelp(command: NlCommand, options: HelpOptions): readonly string[] {
-  const own = Object.keys(command.args).filter((name) => !(name in GLOBAL_ARGS));
-  const flagsOf = (names: readonly string[]) =>
-    flagLines(
-      names.flatMap((name) => (command.args[name] ? [[name, command.args[name]] as const] : [])),
-      options,
-    );
-  const all = [...groupFlags(own)];
+  const all = [...groupFlags(command.args)];
   const isBrief = all.length > 1 && !options.isComplete;
   const groups = isBrief ? all.slice(0, 1) : all;
   const examples = command.strict.examples.slice(0, isBrief ? BRIEF_EXAMPLES_MAX : undefined);
@@ -56,7 +50,7 @@ function leafHelp(command: NlCommand, options: HelpOptions): readonly string[] {
     ...(examples.length > 0
       ? ["Examples", ...examples.map((line) => options.asTyped(`  ${line}`)), ""]
       : []),
-    ...groups.flatMap(([title, names]) => [title, ...flagsOf(names), ""]),
+    ...groups.flatMap(([title, flags]) => [title, ...flagLines(flags, options), ""]),
     ...(isBrief ? wrap(options.asTyped(more), options.columns) : []),
     options.asTyped("Global flags: -o FORMAT, -q, -y, --context NAME and others; see nl help"),
   ];

@@ -6,7 +6,7 @@ import { Interrupted } from "../cli/interrupted.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 
-type BackupKeyArgs = Args<typeof DECRYPT_ARGS> & Args<typeof ENCRYPT_ARGS>;
+type BackupKeyArgs = Args<typeof DECRYPT_ARGS & typeof ENCRYPT_ARGS>;
 
 /** No flag takes the passphrase itself: command lines are visible to other users. */
 export const ENCRYPT_ARGS = {

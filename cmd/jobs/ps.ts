@@ -105,7 +105,7 @@ export async function listJobs(
 
 const isPlainTable = (args: PsArgs): boolean =>
   isForPeople(outputFormat(args)) &&
-  !hasFilter({ ...args, all: undefined }) &&
+  !hasFilter(args, "all") &&
   !isAnyGiven(args, ["flow", "at", "stale", "watch"]);
 
 type Listing = {

@@ -1,5 +1,5 @@
 import { TO_RUN_LATER } from "../cli/alternatives.ts";
-import { type Args, switchFlag, valueFlag } from "../cli/args.ts";
+import { type Args, inGroup, switchFlag, valueFlag } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { TYPE_ARGS } from "../templates/type-flags.ts";
@@ -21,13 +21,14 @@ const FOREIGN = {
 
 const FLAGS = {
   ...SPEC_ARGS,
-  array: valueFlag(
-    "N",
-    "Submit an array of N elements; needs --detach (nl map streams the output)",
+  array: inGroup(
+    "arrays",
+    valueFlag("N", "Submit an array of N elements; needs --detach (nl map streams the output)"),
+    1,
   ),
   ...TYPE_ARGS,
   interactive: switchFlag("Forward standard input to the job", "i"),
-  rm: switchFlag("Has no effect: a job's container is always removed"),
+  rm: inGroup("sandbox", switchFlag("Has no effect: a job's container is always removed")),
   detach: switchFlag("Print the job id and return without waiting", "d"),
 };
 

@@ -195,8 +195,7 @@ async function rejectUnmatched(
   { filter, isWhole }: Selection,
   { args }: Waiting,
 ): Promise<void> {
-  const flags = { ...args, state: undefined, all: undefined };
-  if (isWhole || !(hasFilter(flags) || flags.flow !== undefined)) return;
+  if (isWhole || !(hasFilter(args, "state", "all") || args.flow !== undefined)) return;
   if (args.state !== undefined) {
     if ((await collectJobs(client, { ...filter, states: [] }, 1)).length > 0) return;
   }

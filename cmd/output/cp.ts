@@ -102,8 +102,8 @@ function isBatch(args: CpArgs): boolean {
   if (/^[^:]+:/.test(positionals[0] ?? "") && readsOneStep(args)) return false;
   const isOfRun = /^[^:/]+:/.test(positionals[0] ?? "") && args.flow === undefined;
   const isOneStep = isOfRun && !args.name?.includes("*");
-  const filter = isOneStep ? { ...args, name: undefined } : args;
-  return hasFilter(filter) || (args.flow !== undefined && !namesStep);
+  const isFiltered = isOneStep ? hasFilter(args, "name") : hasFilter(args);
+  return isFiltered || (args.flow !== undefined && !namesStep);
 }
 
 /** The arguments are `[[RUN]:PATH] DEST`, or `[[RUN]:PATH]` for a list. */

@@ -224,8 +224,7 @@ function defaultStates(args: LogsArgs, isRun: boolean): readonly string[] {
 }
 
 function readLogOptions(args: LogsArgs, world: World): LogOptions {
-  const lines = args.lines ?? null;
-  const tailBytes = args.tail;
+  const { lines = null, tail: tailBytes } = args;
   if (lines !== null && tailBytes !== undefined) {
     throw new UsageError("--lines and --tail cannot be used together", "--tail counts bytes");
   }

@@ -68,6 +68,6 @@ async function printResult(
 function isBatch(args: ResultArgs): boolean {
   const { name } = args;
   if (args.positionals.length > 0 && readsOneStep(args)) return false;
-  if (name?.includes("*") || hasFilter({ ...args, name: undefined })) return true;
+  if (name?.includes("*") || hasFilter(args, "name")) return true;
   return name === undefined && args.positionals.length === 0 && args.date === undefined;
 }

@@ -17,6 +17,7 @@ import { willBePaused } from "../apply/schedules.ts";
 import {
   type Args,
   firstArgument,
+  inGroup,
   isAnyGiven,
   switchFlag,
   type ValueFlag,
@@ -53,7 +54,7 @@ type TimingFlag<Rows = typeof SCHEDULE_FIELDS> = {
 }[keyof Rows];
 type Dashed<Name> = Name extends `${infer Head}_${infer Tail}` ? `${Head}-${Dashed<Tail>}` : Name;
 
-const TIMING_ARGS = Object.fromEntries(
+const { accept: ACCEPT_ARG, ...TIMING_ARGS } = Object.fromEntries(
   FLAG_FIELDS.map(([field, { flag = "", description }]) => [
     flagName(field),
     valueFlag(flag, description.replaceAll("`", "")),
@@ -65,6 +66,7 @@ const FLAGS = {
   replace: switchFlag("Replace the schedule if it already exists"),
   shell: switchFlag("Run the command as a script of sh, like run in a file"),
   ...FIELD_ARGS,
+  accept: inGroup("failures", ACCEPT_ARG),
   ...TYPE_ARGS,
 };
 

@@ -8,14 +8,14 @@ import type { Values } from "../../engine/model/job-fields/field.ts";
 import { REDACTED } from "../../engine/model/jobs/redacted.ts";
 import { fieldChanges } from "../apply/field-changes.ts";
 import { TO_PRINT_CRONTAB } from "../cli/alternatives.ts";
-import { type Args, switchFlag, valueFlag } from "../cli/args.ts";
+import { type Args, switchFlag } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { EXIT_PARTLY_FAILED, reportError } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { usingClient } from "../connection/with-client.ts";
 import { type Format, isJsonFormat, outputFormat } from "../print/print.ts";
-import { changeNumber, selectChange } from "./changes/earlier-definition.ts";
+import { changeFlag, selectChange } from "./changes/earlier-definition.ts";
 import { readableDefinition } from "./readable-definition.ts";
 import { shortForm } from "./short-form.ts";
 
@@ -28,7 +28,7 @@ const FILE_FLAG = /--[\w-]{1,40}-file(?![\w-])/g;
 
 const FLAGS = {
   all: switchFlag("Print every schedule"),
-  before: valueFlag("N", "Print the definition before change N of nl schedule changes"),
+  before: changeFlag("Print the definition before change N of nl schedule changes"),
 };
 
 type ScheduleExportArgs = Args<typeof FLAGS>;
@@ -50,7 +50,7 @@ export const scheduleExport = command({
     "--format": `use -o yaml or -o json; ${TO_PRINT_CRONTAB}`,
   },
   run: usingClient(async (client, { args, world }) => {
-    const number = changeNumber(args);
+    const number = args.before ?? null;
     const names = givenNames(args, number);
     const isAll = names === null;
     const format = outputFormat(args);

@@ -5,6 +5,7 @@ import { type JobSpec, SPEC_FILES_BYTES_MAX } from "../../engine/model/job-spec.
 import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
 import {
   givenFlag,
+  inGroup,
   listFlag,
   type SwitchFlag,
   type ValueFlag,
@@ -22,9 +23,18 @@ import type { UploadContext } from "../uploads/uploads.ts";
 
 /** Flags that create a job from a template. */
 export const TYPE_ARGS = {
-  type: valueFlag("NAME", "Create the job from this template (nl template ls)"),
-  param: listFlag("NAME=VALUE", "Set a template parameter; may be repeated", "p"),
-  payload: valueFlag("FILE|-|TEXT", "Data passed unchanged to the template's job"),
+  type: inGroup(
+    "templates",
+    valueFlag("NAME", "Create the job from this template (nl template ls)"),
+  ),
+  param: inGroup(
+    "templates",
+    listFlag("NAME=VALUE", "Set a template parameter; may be repeated", "p"),
+  ),
+  payload: inGroup(
+    "templates",
+    valueFlag("FILE|-|TEXT", "Data passed unchanged to the template's job"),
+  ),
 };
 
 type TypeArgs = SpecArgs & Values<{ file: ValueFlag; interactive: SwitchFlag }>;

@@ -1,4 +1,4 @@
-import { type Flags, GLOBAL_ARGS } from "../../cmd/cli/args.ts";
+import { type Flag, GLOBAL_ARGS } from "../../cmd/cli/args.ts";
 import { isLeaf, type NlCommand } from "../../cmd/cli/command.ts";
 import { groupFlags } from "../../cmd/cli/flag-groups.ts";
 import { describeFlag, usageLine } from "../../cmd/cli/render-help.ts";
@@ -53,7 +53,7 @@ const indexPage = (
   summary: "A terminal-first distributed job scheduler",
   body: [
     ...groupBody("nl", commands),
-    ...flagList("Global flags", Object.keys(GLOBAL_ARGS), GLOBAL_ARGS),
+    ...flagList("Global flags", Object.entries(GLOBAL_ARGS)),
     ...Object.entries(manual).flatMap(([part, pages]) => [heading(part), ...pages.map(reference)]),
   ],
 });
@@ -67,11 +67,10 @@ const commandPage = (entry: TreeEntry, commands: readonly TreeEntry[]): Page => 
 
 function leafBody(path: string, leaf: NlCommand): readonly string[] {
   const { examples } = leaf.strict;
-  const own = Object.keys(leaf.args).filter((name) => !(name in GLOBAL_ARGS));
   return [
     heading("Synopsis"),
     literal(usageLine(leaf, [path])),
-    ...[...groupFlags(own)].flatMap(([title, names]) => flagList(title, names, leaf.args)),
+    ...[...groupFlags(leaf.args)].flatMap(([title, flags]) => flagList(title, flags)),
     ...(examples.length === 0 ? [] : [heading("Examples"), example(examples.join("\n"))]),
   ];
 }
@@ -86,11 +85,13 @@ function groupBody(path: string, commands: readonly TreeEntry[]): readonly strin
   ];
 }
 
-const flagList = (title: string, names: readonly string[], args: Flags): readonly string[] => [
+const flagList = (
+  title: string,
+  flags: readonly (readonly [string, Flag])[],
+): readonly string[] => [
   heading(title),
-  ...names.flatMap((name) => {
-    if (args[name] === undefined) return [];
-    const [spelling, description] = describeFlag(name, args[name]);
+  ...flags.map((flag) => {
+    const [spelling, description] = describeFlag(...flag);
     return definition(spelling.trim(), description);
   }),
 ];

@@ -1,5 +1,5 @@
 import type { NodeAddresses } from "../../../engine/node/node-addresses.ts";
-import { valueFlag } from "../../cli/args.ts";
+import { inGroup, valueFlag } from "../../cli/args.ts";
 import { parseAddress } from "../../cli/input/address-flag.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { SettingValues } from "./settings.ts";
@@ -8,11 +8,19 @@ import type { SettingValues } from "./settings.ts";
 export const HTTP_OFFSET = 10;
 
 export const LISTEN_ARGS = {
-  listen: valueFlag(
-    "HOST:PORT",
-    "gRPC address of this node; a new value changes an existing node's address",
+  listen: inGroup(
+    "common",
+    valueFlag(
+      "HOST:PORT",
+      "gRPC address of this node; a new value changes an existing node's address",
+    ),
+    5,
   ),
-  http: valueFlag("HOST:PORT", "HTTPS address (default: the --listen port + 10)"),
+  http: inGroup(
+    "network",
+    valueFlag("HOST:PORT", "HTTPS address (default: the --listen port + 10)"),
+    2,
+  ),
 } as const;
 
 /** Null when `--listen` is not given. */

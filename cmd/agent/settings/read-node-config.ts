@@ -2,11 +2,8 @@ import { availableParallelism } from "node:os";
 import { defaultNodeConfig } from "../../../engine/model/node/default-node-config.ts";
 import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
 import type { PlainAccess } from "../../../engine/model/node/plain-access.ts";
-import {
-  SETTING_ROWS,
-  type SettingField,
-  type SettingRow,
-} from "../../../engine/model/node/setting-rows.ts";
+import type { SettingRow } from "../../../engine/model/node/setting-row.ts";
+import { SETTING_ROWS, type SettingField } from "../../../engine/model/node/setting-rows.ts";
 import { parseAddresses } from "../../cli/input/address-flag.ts";
 import { accountFlags } from "./account-flags.ts";
 import { CUSTOM_READERS } from "./custom-readers.ts";

@@ -1,11 +1,8 @@
-import {
-  SETTING_ROWS,
-  type SettingField,
-  type SettingFlag,
-  type SettingRow,
-} from "../../../engine/model/node/setting-rows.ts";
+import type { SettingFlag, SettingRow } from "../../../engine/model/node/setting-row.ts";
+import { SETTING_ROWS, type SettingField } from "../../../engine/model/node/setting-rows.ts";
 import {
   type FlagValue,
+  inGroup,
   type ListFlag,
   listFlag,
   type SwitchFlag,
@@ -57,11 +54,21 @@ export const SETTINGS: Readonly<Record<string, Setting>> = Object.fromEntries(
 );
 
 export const SETTING_ARGS = Object.fromEntries(
-  Object.entries(SETTINGS).map(([name, { valueHint, description, repeats }]) => {
-    if (valueHint === undefined) return [name, switchFlag(description)];
-    return [name, (repeats ? listFlag : valueFlag)(valueHint, description)];
-  }),
+  Object.entries(SETTINGS).map(
+    ([name, { valueHint, description, repeats, helpGroup, helpOrder }]) => {
+      const declare = repeats ? listFlag : valueFlag;
+      const flag =
+        valueHint === undefined ? switchFlag(description) : declare(valueHint, description);
+      return [name, inGroup(helpGroup, flag, helpOrder)];
+    },
+  ),
 ) as SettingArgs;
+
+export const CONFIG_ARG = inGroup(
+  "common",
+  valueFlag("FILE", "YAML configuration file (nl help config)"),
+  2,
+);
 
 /** The declarations of some settings, in the order of the manual. */
 export const settingArgs = <Name extends SettingName>(names: readonly Name[]) =>

@@ -1,11 +1,8 @@
 import { parseSize } from "../../../engine/documents/sizes.ts";
 import { unreachable } from "../../../engine/lib/assert.ts";
 import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
-import {
-  SETTING_ROWS,
-  type SettingRow,
-  type SettingType,
-} from "../../../engine/model/node/setting-rows.ts";
+import type { SettingRow, SettingType } from "../../../engine/model/node/setting-row.ts";
+import { SETTING_ROWS } from "../../../engine/model/node/setting-rows.ts";
 import { integerValue } from "../../cli/args.ts";
 import { durationFlag } from "../../cli/input/duration-flag.ts";
 import { UsageError } from "../../cli/usage-error.ts";

@@ -4,6 +4,7 @@ import {
   type Args,
   flagNames,
   givenFlag,
+  isAnyGiven,
   listFlag,
   switchFlag,
   valueFlag,
@@ -82,13 +83,16 @@ export const isSelection = ({ positionals }: Args): boolean => positionals.lengt
 export const isNamed = (args: SelectionArgs): boolean =>
   !isSelection(args) || args.date !== undefined;
 
-/** Whether flags select among the jobs of a run. */
-export const hasFilter = (args: SelectionArgs): boolean =>
-  flagNames(SELECT_ARGS).some((flag) => flag !== "flow" && args[flag] !== undefined);
+/** Whether flags other than those in `except` select among the jobs of a run. */
+export const hasFilter = (args: SelectionArgs, ...except: (keyof typeof SELECT_ARGS)[]): boolean =>
+  isAnyGiven(
+    args,
+    flagNames(SELECT_ARGS).filter((flag) => flag !== "flow" && !except.includes(flag)),
+  );
 
 /** For a command line that names a step of `--flow`: whether it reads that job, and no list. */
 export const readsOneStep = (args: SelectionArgs): boolean =>
-  args.flow !== undefined && !hasFilter({ ...args, state: undefined });
+  args.flow !== undefined && !hasFilter(args, "state");
 
 /** For words that are not one run, among whose jobs a filter could select. */
 export function rejectFilter(args: SelectionArgs): void {

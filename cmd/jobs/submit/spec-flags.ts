@@ -22,6 +22,7 @@ import {
   type Args,
   type Flag,
   type FlagValue,
+  inGroup,
   integerValue,
   type ListFlag,
   listFlag,
@@ -73,17 +74,20 @@ const VALUE_HINTS: Readonly<Partial<Record<Field["type"], string>>> = {
 };
 
 export const FIELD_ARGS = Object.fromEntries(
-  FIELD_FLAGS.map(({ field, flag }) => [flag.name, flagDefinition(field, flag)]),
+  FIELD_FLAGS.map(({ field, flag }) => [
+    flag.name,
+    inGroup(flag.helpGroup, flagDefinition(field, flag), flag.helpOrder),
+  ]),
 ) as FieldArgs;
 
 /** The flags of the table of job fields, and those of a submission. */
 export const SPEC_ARGS = {
   ...FIELD_ARGS,
-  accept: valueFlag("NAME,…", "Skip these checks (nl help warnings)"),
-  id: valueFlag("ID", "Job id; reuse it to retry the same submission safely"),
-  "idempotency-key": valueFlag(
-    "KEY",
-    "Submissions with the same key create only one job, from any machine",
+  accept: inGroup("failures", valueFlag("NAME,…", "Skip these checks (nl help warnings)")),
+  id: inGroup("identity", valueFlag("ID", "Job id; reuse it to retry the same submission safely")),
+  "idempotency-key": inGroup(
+    "identity",
+    valueFlag("KEY", "Submissions with the same key create only one job, from any machine"),
   ),
 };
 

@@ -1,8 +1,7 @@
 import type { Schedule, ScheduleChange } from "../../../engine/client/client.ts";
 import { ok, type Result } from "../../../engine/lib/result.ts";
 import { failWith, type NlError } from "../../../engine/model/error-code.ts";
-import { integerValue } from "../../cli/args.ts";
-import type { ScheduleUndoArgs } from "./schedule-undo.ts";
+import { integerFlag } from "../../cli/args.ts";
 
 /** A response of `getScheduleChanges`. */
 export type Recorded = {
@@ -28,8 +27,8 @@ export type Undo = {
   readonly reverted: readonly [ReadableChange, ...ScheduleChange[]];
 };
 
-export const changeNumber = (args: ScheduleUndoArgs): number | null =>
-  integerValue("before", args.before, { min: 1, max: 1_000_000_000 }) ?? null;
+export const changeFlag = (description: string) =>
+  integerFlag(description, { min: 1, max: 1_000_000_000 });
 
 export const userOf = (principal: string): string => principal.replace(/^user\//, "");
 

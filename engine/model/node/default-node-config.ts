@@ -1,5 +1,6 @@
 import type { NodeConfig } from "./node-config.ts";
-import { type Machine, SETTING_ROWS, type SettingField } from "./setting-rows.ts";
+import type { Machine } from "./setting-row.ts";
+import { SETTING_ROWS, type SettingField } from "./setting-rows.ts";
 
 /** The default of every setting, and the values that no setting changes. */
 export function defaultNodeConfig(machine: Machine): NodeConfig {

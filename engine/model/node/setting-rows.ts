@@ -2,44 +2,11 @@ import { defaultSizeLimit } from "../blobs/store-limits.ts";
 import { PLACEMENTS } from "../job-spec.ts";
 import { NO_NOTIFICATIONS } from "../notifications/notification-settings.ts";
 import { DRIVER_SETTING_ROWS } from "./driver-setting-rows.ts";
-import { LOG_LEVELS, type NodeConfig, PROFILES, type Profile, ROLE_SETS } from "./node-config.ts";
+import { ISSUER_SETTING_ROWS } from "./issuer-setting-rows.ts";
+import { LOG_LEVELS, type NodeConfig, PROFILES, ROLE_SETS } from "./node-config.ts";
 import { NO_PERMISSIONS } from "./permissions.ts";
+import type { SettingRow } from "./setting-row.ts";
 import { ROLES } from "./user-role.ts";
-
-/** What defaults may depend on. */
-export type Machine = { readonly cores: number; readonly profile: Profile };
-
-/** A flag of `nl agent`, which is also a field of its file and an environment variable. */
-export type SettingFlag = {
-  /** Absent for a boolean flag. */
-  readonly valueHint?: string;
-  readonly description: string;
-  readonly repeats?: true;
-  /** Placeholder values of the flags that this one requires, so it can be validated alone. */
-  readonly companions?: Readonly<Record<string, string | readonly string[]>>;
-  /** The default for `nl config show`, if it does not follow from the row's type. */
-  readonly format?: (config: NodeConfig) => string;
-};
-
-export type SettingType =
-  | { readonly kind: "text" | "size" | "duration" }
-  | { readonly kind: "integer"; readonly min: number; readonly max: number }
-  | {
-      readonly kind: "choice";
-      readonly values: readonly string[];
-      readonly noun?: string;
-      readonly hint?: string;
-    };
-
-/** One flag, or several that share a field. Without a `type`, the CLI has a custom reader. */
-export type SettingRow<T = unknown> = {
-  readonly default: T | ((machine: Machine) => T);
-  /** A running node applies a change, so code that uses the field must read it each time. */
-  readonly reloads?: true;
-} & (
-  | (SettingFlag & { readonly flag: string; readonly type?: SettingType })
-  | (Pick<SettingFlag, "companions"> & { readonly flags: Readonly<Record<string, SettingFlag>> })
-);
 
 export type SettingField = keyof typeof SETTING_ROWS;
 
@@ -55,6 +22,8 @@ export const SETTING_ROWS = {
     flag: "dir",
     valueHint: "DIR",
     description: "Data directory of the node",
+    helpGroup: "common",
+    helpOrder: 1,
     type: { kind: "text" },
     default: null,
   },
@@ -62,6 +31,8 @@ export const SETTING_ROWS = {
     flag: "profile",
     valueHint: "NAME",
     description: `Security profile: ${PROFILES.join(", ")} (nl help config)`,
+    helpGroup: "raft",
+    helpOrder: 4,
     type: { kind: "choice", values: PROFILES },
     default: ({ profile }) => profile,
   },
@@ -69,6 +40,7 @@ export const SETTING_ROWS = {
     flag: "roles",
     valueHint: "LIST",
     description: "Node roles: server,worker (default), server, or worker (no vote, no Raft log)",
+    helpGroup: "common",
     type: { kind: "choice", values: ROLE_SETS, hint: "server, or server,worker, or worker" },
     default: "server,worker",
   },
@@ -76,18 +48,23 @@ export const SETTING_ROWS = {
     flag: "bind",
     valueHint: "HOST",
     description: "Address to bind to, such as 0.0.0.0, when --listen is a NAT address",
+    helpGroup: "network",
+    helpOrder: 1,
     default: null,
   },
   webPort: {
     flag: "web",
     valueHint: "PORT|off",
     description: "Plain HTTP port, on loopback only (default: the --http port + 10)",
+    helpGroup: "network",
+    helpOrder: 3,
     default: "beside",
   },
   proxyUrl: {
     flag: "proxy-url",
     valueHint: "URL",
     description: "Public address of a reverse proxy for the dashboard (nl help dashboard)",
+    helpGroup: "network",
     default: null,
   },
   ownCertificate: {
@@ -95,12 +72,15 @@ export const SETTING_ROWS = {
       "https-cert": {
         valueHint: "FILE",
         description: "Browser-trusted HTTPS certificate, with its chain (nl help rest-api)",
+        helpOrder: 4,
       },
       "https-key": {
         valueHint: "FILE",
         description: "Private key for --https-cert; renewed files are reloaded within a minute",
+        helpOrder: 5,
       },
     },
+    helpGroup: "network",
     companions: { "https-cert": "/", "https-key": "/" },
     default: null,
     reloads: true,
@@ -110,6 +90,7 @@ export const SETTING_ROWS = {
     flag: "slots",
     valueHint: "N",
     description: "Maximum concurrent tasks (default 2 per core)",
+    helpGroup: "common",
     type: { kind: "integer", min: 1, max: 10_000 },
     default: ({ cores }) => 2 * cores,
     reloads: true,
@@ -118,6 +99,8 @@ export const SETTING_ROWS = {
     flag: "min-free",
     valueHint: "SIZE",
     description: "Minimum free disk space for accepting new jobs (default 512Mi)",
+    helpGroup: "data",
+    helpOrder: 2,
     default: ({ profile }) => (profile === "development" ? 512 : 2_048) * 2 ** 20,
     reloads: true,
     format: ({ minFreeBytes }) => `${minFreeBytes / 2 ** 20}Mi`,
@@ -126,6 +109,7 @@ export const SETTING_ROWS = {
     flag: "drain-on-exit",
     valueHint: "TIME",
     description: "On SIGTERM, drain for at most this time (default: no drain, tasks keep running)",
+    helpGroup: "temporary",
     default: null,
     reloads: true,
   },
@@ -133,18 +117,22 @@ export const SETTING_ROWS = {
     flag: "idle-exit",
     valueHint: "TIME",
     description: "Leave the cluster and exit after this time without a job (temporary workers)",
+    helpGroup: "temporary",
     default: null,
   },
   lifetimeMillis: {
     flag: "lifetime",
     valueHint: "TIME",
     description: "Leave the cluster and exit after this time (temporary workers)",
+    helpGroup: "temporary",
     default: null,
   },
   keepJobsMillis: {
     flag: "keep-jobs",
     valueHint: "TIME",
     description: "Retention of finished jobs and their output (default 7d); set on all nodes",
+    helpGroup: "data",
+    helpOrder: 1,
     type: { kind: "duration" },
     default: 7 * 24 * 3_600_000,
     reloads: true,
@@ -154,6 +142,8 @@ export const SETTING_ROWS = {
     valueHint: "SIZE",
     description:
       "Largest output or artifacts that get a second copy (default: all that fit); set on all servers",
+    helpGroup: "data",
+    helpOrder: 3,
     type: { kind: "size" },
     default: null,
     reloads: true,
@@ -162,6 +152,7 @@ export const SETTING_ROWS = {
     flag: "store-limit",
     valueHint: "SIZE",
     description: "Disk space for job data (default: half of the available space)",
+    helpGroup: "data",
     type: { kind: "size" },
     default: null,
     reloads: true,
@@ -170,6 +161,8 @@ export const SETTING_ROWS = {
     flag: "upload-limit",
     valueHint: "SIZE",
     description: "Largest upload (default: 10Gi, or half of a set store-limit, at least 1Gi)",
+    helpGroup: "data",
+    helpOrder: 4,
     type: { kind: "size" },
     default: null,
     reloads: true,
@@ -180,6 +173,8 @@ export const SETTING_ROWS = {
     valueHint: "SIZE",
     description:
       "Total size of the artifacts of a job (default: 10Gi, or half of a set store-limit, at least 1Gi)",
+    helpGroup: "data",
+    helpOrder: 5,
     type: { kind: "size" },
     default: null,
     reloads: true,
@@ -191,6 +186,7 @@ export const SETTING_ROWS = {
         valueHint: "URL|off",
         description:
           "Object storage for job data and backups, s3://bucket/prefix; set on all servers",
+        helpOrder: 6,
       },
       "store-endpoint": {
         valueHint: "URL",
@@ -208,17 +204,21 @@ export const SETTING_ROWS = {
         valueHint: "KEY",
         description:
           "Save backups to object storage, encrypted to this age public key; may be repeated",
+        helpGroup: "backups",
         repeats: true,
       },
       "backup-every": {
         valueHint: "TIME",
         description: "Interval between backups to object storage (default 1h)",
+        helpGroup: "backups",
       },
       "backup-keep": {
         valueHint: "N",
         description: "Number of backups to keep in object storage (default 24)",
+        helpGroup: "backups",
       },
     },
+    helpGroup: "data",
     companions: { store: "off" },
     default: null,
   },
@@ -226,6 +226,7 @@ export const SETTING_ROWS = {
     flag: "label",
     valueHint: "KEY=VALUE",
     description: "Node label that jobs can select (nl run --require); may be repeated",
+    helpGroup: "common",
     repeats: true,
     default: {},
     reloads: true,
@@ -234,6 +235,7 @@ export const SETTING_ROWS = {
     flag: "placement",
     valueHint: "POLICY",
     description: `Default placement policy: ${PLACEMENTS.join(", ")}; set on all nodes`,
+    helpGroup: "jobs",
     type: { kind: "choice", values: PLACEMENTS },
     default: "least-loaded",
     reloads: true,
@@ -242,6 +244,7 @@ export const SETTING_ROWS = {
     flag: "call-rate",
     valueHint: "N",
     description: "Maximum API calls per second for each user on this node (default 100000)",
+    helpGroup: "network",
     type: { kind: "integer", min: 1, max: 1_000_000 },
     // More than a node can serve. Until it is lowered, it limits only callers that are denied.
     default: 100_000,
@@ -251,12 +254,16 @@ export const SETTING_ROWS = {
     flag: "no-campaign",
     description:
       "Do not start elections, except for a leadership transfer or to help another node win",
+    helpGroup: "raft",
+    helpOrder: 2,
     default: true,
   },
   holdLevel: {
     flag: "hold-level",
     valueHint: "N",
     description: "Hold the cluster at this feature level (nl help upgrades)",
+    helpGroup: "raft",
+    helpOrder: 3,
     // A level above all known ones is accepted and has no effect.
     type: { kind: "integer", min: 1, max: 1_000 },
     default: null,
@@ -269,6 +276,7 @@ export const SETTING_ROWS = {
         description: "Maximum size of the recording; the newest data is kept (default 256Mi)",
       },
     },
+    helpGroup: "raft",
     companions: { record: "/" },
     default: null,
   },
@@ -278,46 +286,55 @@ export const SETTING_ROWS = {
         valueHint: "LIST",
         description:
           "Privileges that jobs may use: root-user, uid=ID, gid=ID, host-network, device=/dev/NAME, gpus, plain, none",
+        helpOrder: 6,
         repeats: true,
       },
       gpu: {
         valueHint: "ID",
         description:
           "Index or UUID of a GPU that jobs may use; may be repeated (default: all, with --allow gpus)",
+        helpOrder: 13,
         repeats: true,
       },
       volume: {
         valueHint: "NAME=DIR",
         description:
           "Named directory that jobs may mount, or one for each user with DIR:per-user; may be repeated",
+        helpOrder: 11,
         repeats: true,
       },
       folder: {
         valueHint: "DIR[:ro]",
         description: "Directory that jobs may mount; may be repeated",
+        helpOrder: 9,
         repeats: true,
       },
       "sandbox-etc": {
         valueHint: "PATH",
         description: "File or directory in /etc to add to every process sandbox; may be repeated",
+        helpOrder: 12,
         repeats: true,
       },
       owner: {
         valueHint: "USER",
         description:
           "Owner of this machine; with the admin role, their jobs may mount any directory as nl's user",
+        helpOrder: 7,
       },
       account: {
         valueHint: "USER=ACCOUNT",
         description: "Unix account that runs this user's --here jobs; may be repeated",
+        helpOrder: 8,
         repeats: true,
       },
       shared: {
         valueHint: "DIR",
         description: "Shared storage, for --here jobs from other machines; may be repeated",
+        helpOrder: 10,
         repeats: true,
       },
     },
+    helpGroup: "jobs",
     default: NO_PERMISSIONS,
   },
   notifications: {
@@ -371,8 +388,11 @@ export const SETTING_ROWS = {
       "dashboard-url": {
         valueHint: "URL",
         description: "Address of the dashboard for links in notifications; by default the leader's",
+        helpGroup: "network",
+        helpOrder: 6,
       },
     },
+    helpGroup: "receivers",
     default: NO_NOTIFICATIONS,
     reloads: true,
   },
@@ -381,65 +401,25 @@ export const SETTING_ROWS = {
       "snapshot-entries": {
         valueHint: "N",
         description: "Take a snapshot after this many log entries (default 100000)",
+        helpOrder: 6,
       },
       "snapshot-bytes": {
         valueHint: "SIZE",
         description:
           "Take a snapshot after this much log data (default 64Mi). With the defaults, the size of " +
           "the last snapshot and the time of a restart also count",
+        helpOrder: 7,
       },
       "snapshot-keep": {
         valueHint: "N",
         description: "Log entries to keep before a snapshot, up to 128Mi (default 10000)",
+        helpOrder: 8,
       },
     },
+    helpGroup: "raft",
     default: { entries: null, logBytes: null, keepEntries: 10_000 },
   },
-  issuers: {
-    flags: {
-      "oidc-issuer": {
-        valueHint: "URL",
-        description: "Accept tokens from this OpenID Connect issuer (nl help single-sign-on)",
-      },
-      "oidc-audience": { valueHint: "TEXT", description: "Audience that OIDC tokens must have" },
-      "oidc-user": {
-        valueHint: "CLAIM",
-        description: "OIDC claim that holds the user name (default preferred_username)",
-      },
-      "oidc-require": {
-        valueHint: "CLAIM=VALUE",
-        description:
-          "Admit only tokens with this claim, even without a user record; may be repeated",
-        repeats: true,
-      },
-      "oidc-groups": {
-        valueHint: "CLAIM",
-        description: "OIDC claim that lists the user's groups (default groups)",
-      },
-      "oidc-role": {
-        valueHint: "GROUP=ROLE",
-        description: "Admit the members of this group with this role; may be repeated",
-        repeats: true,
-      },
-      "oidc-max-role": {
-        valueHint: "ROLE",
-        description: "Highest role for the issuer's users, even with a user record (default admin)",
-      },
-      "oidc-prefix": { valueHint: "WORD", description: "Name the issuer's users WORD:NAME" },
-      "oidc-web-client": {
-        valueHint: "FILE",
-        description: "File with the dashboard's OIDC client id and secret (default: the audience)",
-      },
-      "oidc-issuers": {
-        valueHint: "JSON",
-        description: "List of further OIDC issuers (nl help single-sign-on)",
-        companions: {},
-      },
-    },
-    companions: { "oidc-issuer": "https://-", "oidc-audience": "-" },
-    default: [],
-    reloads: true,
-  },
+  ...ISSUER_SETTING_ROWS,
   compat: {
     flags: {
       compat: {
@@ -456,6 +436,7 @@ export const SETTING_ROWS = {
         description: `Role of clients on --compat-port: ${ROLES.join(", ")} (default submitter)`,
       },
     },
+    helpGroup: "compat",
     companions: { compat: "nomad-lite" },
     default: null,
   },
@@ -463,6 +444,8 @@ export const SETTING_ROWS = {
     flag: "log-level",
     valueHint: "LEVEL",
     description: "Log level: debug, info, warn or error",
+    helpGroup: "raft",
+    helpOrder: 9,
     type: { kind: "choice", values: LOG_LEVELS, noun: "log level" },
     default: "info",
     reloads: true,
