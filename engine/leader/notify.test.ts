@@ -2,12 +2,11 @@ import { expect, test } from "bun:test";
 import type { JobSpec } from "../model/job-spec.ts";
 import { type DeliveryError, type Message, temporaryError } from "../platform/notifier.ts";
 import { FakeCluster } from "../replica/testing/fake-cluster.ts";
-import type { SpecRecord } from "../state/cluster-state.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { FAILING_RECEIVER } from "../state/notifications/failing-receiver.ts";
 import { NOTIFICATION } from "../state/notifications/notification.ts";
-import { readDemand } from "../state/store/demand.ts";
+import { SpecTable } from "../state/store/spec-table.ts";
 import { job, nodeInfo, specWith } from "../state/testing/test-cluster.ts";
 import { createLeaderDuties } from "./leader-duties.ts";
 import { LEADER_DEFAULTS } from "./settings.ts";
@@ -151,19 +150,9 @@ test("notifications in backoff are not decoded again for each new one", () => {
 
 /** Fills the cache of decoded specs with others, as when thousands of jobs have finished. */
 function forgetDecoded(): void {
-  for (let i = 0; i < 2_048; i++) specOf({ ...SPEC, hash: `${i}` });
+  const specs = new SpecTable();
+  for (let i = 0; i < 2_048; i++) specOf(specs.intern(encodeSpec(specWith({ name: `${i}` }))));
 }
-
-const SPEC: SpecRecord = {
-  bytes: encodeSpec(specWith()),
-  hash: "",
-  hasMemoryMax: false,
-  hasCallerEnv: false,
-  project: "",
-  relates: false,
-  hasUploads: false,
-  demandOf: () => readDemand(new Uint8Array(), ""),
-};
 
 test("a notification waits while its owner may not use its secret, and is never unsigned", () => {
   const cluster = new NotifyingCluster();

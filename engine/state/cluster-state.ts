@@ -7,8 +7,10 @@ import type { StateMark } from "./hash/state-marks.ts";
 import type { JobLinks } from "./jobs/job-fields.ts";
 import type { JobRelations } from "./jobs/job-relations.ts";
 import type { JobWaits } from "./jobs/job-waits.ts";
+import type { Placement } from "./jobs/placement.ts";
 import type { RerunCause } from "./jobs/rerun-fields.ts";
 import type { ScheduleKey, ScheduleLink } from "./jobs/schedule-link.ts";
+import type { SpecField } from "./jobs/spec-wire-fields.ts";
 import type { Demand } from "./store/demand.ts";
 import type { ExpiredJob } from "./store/expired-jobs.ts";
 import type { FinishedJobs } from "./store/finished-jobs.ts";
@@ -151,7 +153,10 @@ export type Attempt = RunFacts & {
   readonly isBound?: boolean | undefined;
 };
 
-/** A spec as its canonical bytes, interned: equal specs share one record. */
+/**
+ * A spec as its canonical bytes, interned: equal specs share one record. Its accessors scan the
+ * bytes, for code that reads a few fields of many jobs. `specOf` decodes all fields.
+ */
 export type SpecRecord = {
   readonly hash: string;
   readonly bytes: Uint8Array;
@@ -163,6 +168,14 @@ export type SpecRecord = {
   /** The job has dependencies or a concurrency key, or is an array. */
   readonly relates: boolean;
   readonly hasUploads: boolean;
+  readonly name: string;
+  /** The jobs in `after`. */
+  readonly dependencyIds: readonly JobId[];
+  readonly placement: Placement;
+  /** A number, or 1 for true; 0 if it is not set. */
+  numberOf(field: SpecField): number;
+  /** Copies of the field's texts or messages; none if it is not set. */
+  valuesOf(field: SpecField): readonly Uint8Array[];
   /** The resources and node requirements of a job with this spec and owner. */
   demandOf(principal: string): Demand;
 };

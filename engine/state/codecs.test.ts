@@ -7,7 +7,8 @@ import type { When } from "../schedules/model/schedule.ts";
 import type { CommandBody } from "./command.ts";
 import { decodeCommand, encodeCommand } from "./command-codec.ts";
 import { describeCommand } from "./describe-command.ts";
-import { decodeSpec, encodeSpec, specPriority } from "./jobs/spec-codec.ts";
+import { decodeSpec, encodeSpec } from "./jobs/spec-codec.ts";
+import { numberIn } from "./jobs/spec-wire-fields.ts";
 import { job, node, nodeInfo, START, specWith } from "./testing/test-cluster.ts";
 
 const count = fc.nat({ max: 2 ** 40 });
@@ -96,7 +97,7 @@ describe("spec-codec", () => {
         const bytes = encodeSpec(one);
 
         expect(decodeSpec(bytes)).toEqual({ ok: true, value: one });
-        expect(specPriority(bytes)).toBe(one.priority);
+        expect(numberIn(bytes, "priority")).toBe(one.priority);
       }),
     );
   });
@@ -112,7 +113,7 @@ describe("spec-codec", () => {
     await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         expect(typeof decodeSpec(bytes).ok).toBe("boolean");
-        expect(specPriority(bytes)).toBeGreaterThanOrEqual(0);
+        expect(numberIn(bytes, "priority")).toBeGreaterThanOrEqual(0);
       }),
     );
   });

@@ -11,7 +11,6 @@ import { familyOf, lineageOf, memberOf } from "../../state/lineage/find-lineage.
 import { newerRun, originalFlow } from "../../state/lineage/latest-runs.ts";
 import { newerDependency } from "../../state/lineage/out-of-date.ts";
 import { isRerun } from "../../state/lineage/run.ts";
-import { jobName } from "../history/spec-texts.ts";
 
 export const needsSuccess = ({ when }: Dependency): boolean =>
   when === "success" || when === "not_failed";
@@ -51,7 +50,7 @@ function rejectOutOfDate(view: ClusterView, job: Job): NlError | null {
   if (newer === undefined) return null;
   return nlError(
     "wrong_state",
-    `the rerun comes after ${jobName(job)} (${job.id}), whose approval is out of date: ${jobName(newer)} has run again since`,
+    `the rerun comes after ${job.spec.name} (${job.id}), whose approval is out of date: ${newer.spec.name} has run again since`,
     `request a new approval: nl rerun ${job.id}`,
   );
 }
@@ -95,7 +94,7 @@ function stepJob(view: ClusterView, job: Job): Job {
 }
 
 function notApproved(view: ClusterView, job: Job): NlError {
-  const name = jobName(job);
+  const name = job.spec.name;
   const outcome = job.approval?.decision === "rejected" ? "was rejected" : "has not been approved";
   const message = `the rerun comes after ${name} (${job.id}), which ${outcome}`;
   if (!isJobFinished(job)) {

@@ -9,7 +9,6 @@ import { isElement } from "../../state/jobs/job-kinds.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { originalFlow } from "../../state/lineage/latest-runs.ts";
 import { runInSlices, type SliceCaller, type Sliced, scanJobs } from "../history/slices.ts";
-import { dependencyIds, jobName } from "../history/spec-texts.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { compareJobs, countedChange, type JobPair } from "./compare-jobs.ts";
 import { compareUploads, UNCOUNTED } from "./compare-uploads.ts";
@@ -50,7 +49,7 @@ export async function findChanges(
     const changes = await allChanges(view, { before, after }, uploads);
     comparisons.set(after, {
       jobId: after.id,
-      name: jobName(after),
+      name: after.spec.name,
       successId: before.id,
       successAt: before.run?.finishedAt ?? before.submittedAt,
       changes: changes.map((change) => ({ ...change, names: [...change.names] })),
@@ -81,14 +80,14 @@ async function allChanges(
     (change.kind !== "node" && !own.some((known) => Bun.deepEquals(known, change)));
   const changed: string[] = [];
   for (const earlier of dependencyPairs(view, pair)) {
-    if ((await compare(earlier)).some(isNew)) changed.push(jobName(earlier.after));
+    if ((await compare(earlier)).some(isNew)) changed.push(earlier.after.spec.name);
   }
   return [...own, ...countedChange("dependencies", changed)];
 }
 
 /** The direct and indirect dependencies of both jobs, matched by name. */
 function dependencyPairs(view: ClusterView, pair: JobPair): readonly JobPair[] {
-  const pairs = new Map([[jobName(pair.after), pair]]);
+  const pairs = new Map([[pair.after.spec.name, pair]]);
   for (const { before, after } of pairs.values()) {
     const earlier = namedDependencies(view, before);
     for (const [name, job] of namedDependencies(view, after)) {
@@ -101,9 +100,9 @@ function dependencyPairs(view: ClusterView, pair: JobPair): readonly JobPair[] {
 }
 
 function namedDependencies(view: ClusterView, job: Job): ReadonlyMap<string, Job> {
-  const stored = dependencyIds(job).flatMap((id) => view.jobs.get(id) ?? []);
-  const own = stored.filter((one) => mayAccess(job, one) && jobName(one) !== "");
-  return new Map(own.map((one) => [jobName(one), one]));
+  const stored = job.spec.dependencyIds.flatMap((id) => view.jobs.get(id) ?? []);
+  const own = stored.filter((one) => mayAccess(job, one) && one.spec.name !== "");
+  return new Map(own.map((one) => [one.spec.name, one]));
 }
 
 /**
@@ -112,11 +111,11 @@ function namedDependencies(view: ClusterView, job: Job): ReadonlyMap<string, Job
  */
 function* lastSuccesses(view: ClusterView, jobs: readonly Job[]): Sliced<Map<Job, Job>> {
   const found = new Map<Job, Job>();
-  const named = jobs.filter((job) => jobName(job) !== "");
-  const byName = Map.groupBy(named, jobName);
+  const named = jobs.filter((job) => job.spec.name !== "");
+  const byName = Map.groupBy(named, ({ spec }) => spec.name);
   yield* scanJobs(view, (earlier) => {
     if (earlier.state !== "completed" || isElement(earlier)) return found.size < named.length;
-    for (const job of byName.get(jobName(earlier)) ?? []) {
+    for (const job of byName.get(earlier.spec.name) ?? []) {
       if (!found.has(job) && isEarlierRun(view, earlier, job)) found.set(job, earlier);
     }
     return found.size < named.length;

@@ -1,8 +1,6 @@
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { DEAD_LETTER } from "../../state/jobs/dead-letter.ts";
 import { isElement } from "../../state/jobs/job-kinds.ts";
-import { numberIn } from "../../state/jobs/spec-codec.ts";
-import { SPEC_FIELD } from "../../state/jobs/spec-wire-fields.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { laterLineages } from "../../state/lineage/latest-runs.ts";
 import type { Lineage, Member } from "../../state/lineage/lineage.ts";
@@ -25,7 +23,7 @@ export const wasOwnFailure = (view: ClusterView, job: Job): boolean =>
 /** A job that failed because of a dependency would only repeat that failure. */
 const isReportable = (view: ClusterView, job: Job): boolean =>
   !wasLeftOut(job) &&
-  numberIn(job.spec.bytes, SPEC_FIELD.allowFailure) === 0 &&
+  job.spec.numberOf("allowFailure") === 0 &&
   view.records(DEAD_LETTER).get(job.id)?.isAcknowledged !== true;
 
 /** Whether reruns have completed all of the job's work since. */

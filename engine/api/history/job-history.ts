@@ -20,7 +20,6 @@ import { isArray, wasLeftOut } from "./job-times.ts";
 import type { Period } from "./period.ts";
 import { jobHistory, RunGroup } from "./run-group.ts";
 import { filterInSlices, mapInSlices, type Sliced, scanJobs } from "./slices.ts";
-import { jobName } from "./spec-texts.ts";
 import { TopList } from "./top-list.ts";
 
 export const HISTORY_LIMIT_MAX = 50;
@@ -67,7 +66,7 @@ export function* history(view: ClusterView, request: Request): Sliced<GetHistory
     if (job.submittedAt < since) return false;
     if (job.submittedAt >= until || isArray(job) || wasLeftOut(job)) return true;
     if (isCountedElsewhere(view, recorded, job)) return true;
-    const own = jobName(job);
+    const own = job.spec.name;
     if (name === "" || fits(own) || isOfNamedRun(job)) {
       groups.of(own, job.principal)?.addJob(view, job);
     }

@@ -4,9 +4,6 @@ import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { flowById } from "../../state/flows/flow.ts";
 import { isFinished, isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { isElement, isSkipped } from "../../state/jobs/job-kinds.ts";
-import { numberIn } from "../../state/jobs/spec-codec.ts";
-import { SPEC_FIELD } from "../../state/jobs/spec-wire-fields.ts";
-import { dependencyIds } from "./spec-texts.ts";
 
 /**
  * When jobs waited and ran. These functions are called for every stored job, so they never decode
@@ -42,8 +39,8 @@ export function readyAt(view: ClusterView, job: Job, now: number): number {
 /** Includes the steps that a `finally` step waits for without naming them. */
 function directDependencies(view: ClusterView, job: Job): readonly JobId[] {
   const { spec, links } = job;
-  const named = dependencyIds(job);
-  if (links === null || numberIn(spec.bytes, SPEC_FIELD.isFinally) === 0) return named;
+  const named = job.spec.dependencyIds;
+  if (links === null || spec.numberOf("isFinally") === 0) return named;
   const flow = flowById(view, links.flow);
   const others = flow?.jobs.filter((_, at) => flow.progress?.steps[at]?.isFinally === false) ?? [];
   return [...named, ...others.map(({ jobId }) => jobId)];

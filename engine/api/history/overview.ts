@@ -24,7 +24,6 @@ import { median } from "./median.ts";
 import { Buckets, type Period } from "./period.ts";
 import { isRepairedFailure } from "./repairs.ts";
 import { mapInSlices, type Sliced, scanJobs } from "./slices.ts";
-import { jobName } from "./spec-texts.ts";
 import { TopList } from "./top-list.ts";
 
 export const OVERVIEW_LIMIT_MAX = 100;
@@ -199,13 +198,13 @@ class LongRuns {
 
   add(job: Job, since: number): void {
     const byName = this.#durations.get(job.principal) ?? new Map<string, number[]>();
-    const durations = byName.get(jobName(job)) ?? [];
-    this.#durations.set(job.principal, byName.set(jobName(job), durations));
+    const durations = byName.get(job.spec.name) ?? [];
+    this.#durations.set(job.principal, byName.set(job.spec.name, durations));
     this.#runs.push({ job, since, durations });
   }
 
   noteCompleted(job: Job): void {
-    const durations = this.#durations.get(job.principal)?.get(jobName(job));
+    const durations = this.#durations.get(job.principal)?.get(job.spec.name);
     if (durations === undefined || durations.length === USUAL_RUNS.max || isArray(job)) return;
     durations.push(durationOf(job, 0) ?? 0);
   }

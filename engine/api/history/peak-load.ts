@@ -1,6 +1,5 @@
 import type { Peaks, TimeSpan } from "../../../proto/gen/nl/v1/history.ts";
 import type { Job } from "../../state/cluster-state.ts";
-import { placementOf } from "../../state/jobs/placement.ts";
 import { Buckets, type Period } from "./period.ts";
 
 /** The minutes of a week, which is the default retention. Exact peaks would need a sort of all spans. */
@@ -22,7 +21,7 @@ export class PeakLoad {
 
   add({ spec }: Job, spans: readonly TimeSpan[]): void {
     const { waiting, running, cpuMillis, memoryBytes } = this.#loads;
-    const reserved = placementOf(spec.bytes);
+    const reserved = spec.placement;
     for (const { kind, from, to } of spans) {
       if (kind === "waiting") {
         waiting.cover(from, to);

@@ -1,9 +1,8 @@
 import type { JobHistory } from "../../../proto/gen/nl/v1/history.ts";
 import { enforcedLimit } from "../../model/jobs/here.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
-import { numberIn } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import { SPEC_FIELD } from "../../state/jobs/spec-wire-fields.ts";
+import type { SpecField } from "../../state/jobs/spec-wire-fields.ts";
 import { median, percentile } from "./median.ts";
 
 type Run = { readonly job: Job; readonly attempts: readonly Attempt[] };
@@ -56,7 +55,7 @@ function limitThatKills(runs: readonly Run[]): number {
 
 /** With `memory_max`, the limit is that of the last attempt. */
 const memoryLimitOf = (run: Run | undefined): number | undefined =>
-  run?.attempts.at(-1)?.memoryBytes ?? reserved(run, SPEC_FIELD.memoryBytes);
+  run?.attempts.at(-1)?.memoryBytes ?? reserved(run, "memoryBytes");
 
 /** For a job with `here` and no limit, a suggested flag would not lower a limit but impose one. */
 function hasLimit(run: Run | undefined, limit: "memoryBytes" | "cpuMillis"): boolean {
@@ -73,7 +72,7 @@ function roundedMemory(bytes: number): number {
 }
 
 function cpuFit(runs: readonly Run[]): Partial<JobHistory> {
-  const limit = reserved(runs[0], SPEC_FIELD.cpuMillis);
+  const limit = reserved(runs[0], "cpuMillis");
   const uses = runs.flatMap(cpuUseOf);
   const cores = uses.map(({ cpuMillis }) => cpuMillis);
   // Throttling under an earlier limit does not call for raising the current one.
@@ -101,12 +100,12 @@ function cpuUseOf(run: Run) {
   const millis = last.finishedAt - last.startedAt;
   if (cpuTimeMillis === null || millis < CPU_RUN_MILLIS_MIN) return [];
   return {
-    limit: reserved(run, SPEC_FIELD.cpuMillis),
+    limit: reserved(run, "cpuMillis"),
     cpuMillis: Math.round((1_000 * cpuTimeMillis) / millis),
     throttledPercent:
       throttledMillis === null ? null : Math.min(100, Math.round((100 * throttledMillis) / millis)),
   };
 }
 
-const reserved = (run: Run | undefined, field: number): number | undefined =>
-  run && numberIn(run.job.spec.bytes, field);
+const reserved = (run: Run | undefined, field: SpecField): number | undefined =>
+  run && run.job.spec.numberOf(field);

@@ -20,7 +20,6 @@ import { displayState, isArray, spansOf } from "./job-times.ts";
 import { PeakLoad } from "./peak-load.ts";
 import { Buckets, type Period } from "./period.ts";
 import { mapInSlices, recordCount, SLICE_RECORDS, type Sliced, scanJobs } from "./slices.ts";
-import { jobName } from "./spec-texts.ts";
 import { TopList } from "./top-list.ts";
 
 export const TIMELINE_ROWS_MAX = 1_000;
@@ -48,7 +47,7 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
   const arrays = new Map<JobId, ArrayRow>();
   // A job of any age may have run in the period, so the scan cannot stop early.
   yield* scanJobs(view, (job) => {
-    if (!overlaps(job, request) || isArray(job) || (name !== "" && !fits(jobName(job))))
+    if (!overlaps(job, request) || isArray(job) || (name !== "" && !fits(job.spec.name)))
       return true;
     const spans = spansOf(view, job, now).filter(isVisible);
     if (spans.length === 0) return true;
@@ -72,7 +71,7 @@ export function* periodTimeline(view: ClusterView, request: Request): Sliced<Get
     const spans = array?.spans(job.state === "failed") ?? spansOf(view, job, now).filter(isVisible);
     return {
       jobId: job.id,
-      name: isElement(job) ? `${jobName(job)}/${job.links?.index}` : jobName(job),
+      name: isElement(job) ? `${job.spec.name}/${job.links?.index}` : job.spec.name,
       state: displayState(job),
       spans: spans.slice(-SPANS_MAX),
       slowest: array?.slowest(),

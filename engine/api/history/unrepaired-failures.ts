@@ -6,7 +6,7 @@ import { type Flow, flowById } from "../../state/flows/flow.ts";
 import { isElement } from "../../state/jobs/job-kinds.ts";
 import { TRIAL_RUN_INDEX } from "../../state/jobs/schedule-link.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
-import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
+import type { SpecField } from "../../state/jobs/spec-wire-fields.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
 import { flowOutcome, flowState } from "../../state/lineage/flow-outcome.ts";
 import { currentFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
@@ -21,7 +21,6 @@ import {
   wasRedone,
 } from "./failed-jobs.ts";
 import { filterInSlices, mapInSlices, type Sliced, scanJobs } from "./slices.ts";
-import { jobName } from "./spec-texts.ts";
 
 /** The cost of `workOf`, and that of reading a job's reruns, in records. */
 const WORK_RECORDS = 4;
@@ -133,17 +132,17 @@ function* latestSubmissions(
     failures,
     () => WORK_RECORDS,
     (job) => {
-      wanted.getOrInsertComputed(jobName(job), () => new Set()).add(workOf(view, job));
+      wanted.getOrInsertComputed(job.spec.name, () => new Set()).add(workOf(view, job));
       earliest = Math.min(earliest, job.run?.finishedAt ?? 0);
     },
   );
   const submittedAt = new Map<string, number>();
   yield* scanJobs(view, (job) => {
-    const works = wanted.get(jobName(job));
+    const works = wanted.get(job.spec.name);
     if (works !== undefined && decidesWork(view, job)) {
       const work = workOf(view, job);
       if (works.delete(work)) submittedAt.set(work, job.submittedAt);
-      if (works.size === 0) wanted.delete(jobName(job));
+      if (works.size === 0) wanted.delete(job.spec.name);
     }
     return wanted.size > 0 && job.submittedAt > earliest;
   });
@@ -175,17 +174,17 @@ function isLeftToSchedule(view: ClusterView, job: Job): boolean {
 }
 
 /** What a loop over files or customers varies. A repair may change the other fields. */
-const STEP_FIELDS = [
-  SPEC_FIELD.name,
-  SPEC_FIELD.env,
-  SPEC_FIELD.stdin,
-  SPEC_FIELD.here,
-  SPEC_FIELD.array,
-  SPEC_FIELD.upload,
-  SPEC_FIELD.secrets,
-  SPEC_FIELD.image,
+const STEP_FIELDS: readonly SpecField[] = [
+  "name",
+  "env",
+  "stdin",
+  "here",
+  "array",
+  "upload",
+  "secrets",
+  "image",
 ];
-const JOB_FIELDS = [...STEP_FIELDS, SPEC_FIELD.command, SPEC_FIELD.files, SPEC_FIELD.volumes];
+const JOB_FIELDS: readonly SpecField[] = [...STEP_FIELDS, "command", "files", "volumes"];
 
 /**
  * Equal for the runs of the same work. A name is not enough: the success of `convert b.png` does
@@ -196,7 +195,7 @@ function workOf(view: ClusterView, job: Job): string {
   const { principal, spec } = job;
   const [origin, run] = [jobOrigin(view, job), runForJob(view, job)];
   const values = (origin === undefined ? JOB_FIELDS : STEP_FIELDS).map((field) =>
-    wireFields(spec.bytes, field).map((value) => Buffer.from(value).toString("latin1")),
+    spec.valuesOf(field).map((value) => Buffer.from(value).toString("latin1")),
   );
   const day = run?.cause === "backfill" && run.at;
   // Streamed input is not in the spec. Such a job has only one attempt, which has its checksum.

@@ -8,11 +8,9 @@ import { flowById } from "../../state/flows/flow.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { DEAD_LETTER } from "../../state/jobs/dead-letter.ts";
 import { isElement } from "../../state/jobs/job-kinds.ts";
-import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
 import { newerRun, ownRuns, stepRuns } from "../../state/lineage/latest-runs.ts";
 import { isRerun } from "../../state/lineage/run.ts";
 import { stateAt } from "../history/job-times.ts";
-import { jobName } from "../history/spec-texts.ts";
 import { jobOrigin, mergedProgress } from "../reruns/latest-row.ts";
 import { latestRunFilter } from "../reruns/latest-run-filter.ts";
 import { jobSummaryMessage } from "./job-message.ts";
@@ -37,8 +35,7 @@ export function jobMatcher(view: ClusterView, request: ListJobsRequest, maySee: 
   if (request.schedule) tests.push(view.upward.scheduleTest(view, request.schedule));
   if (name !== "") tests.push(nameTest(name));
   if (submittedBefore > 0) tests.push(({ submittedAt }) => submittedAt < submittedBefore);
-  if (command !== "")
-    tests.push((job) => commandLine(job.spec.bytes).includes(command) && maySee(job));
+  if (command !== "") tests.push((job) => commandLine(job).includes(command) && maySee(job));
   for (const label of labels) tests.push(labelTest(label));
   if (isLatest) tests.push(latestRunFilter(view, request));
   if (request.deadLetters && request.withElements) tests.push((job) => awaitsRerun(view, job));
@@ -100,7 +97,7 @@ export function searchTest(view: ClusterView, filter: JobFilter | null, maySee: 
   const hasLabels = [filter, ...filter.excluded].some(({ labels }) => labels.length > 0);
   return (job) => {
     const { id, principal, spec, run } = job;
-    const fields = hasLabels ? wireFields(spec.bytes, SPEC_FIELD.labels) : [];
+    const fields = hasLabels ? spec.valuesOf("labels") : [];
     const entries = fields.map((bytes) => LabelMessage.decode(bytes));
     const labels = Object.fromEntries(entries.map(({ key, value }) => [key, value]));
     const row = {
@@ -127,7 +124,7 @@ function rowFacts(
   job: Job,
   maySee: Test,
 ): Pick<Filterable, "name" | "origin" | "state" | "hasFailedElements"> {
-  const name = jobName(job) || (maySee(job) ? commandLine(job.spec.bytes) : "");
+  const name = job.spec.name || (maySee(job) ? commandLine(job) : "");
   if (isElement(job)) {
     const { arrayIndex, arrayItem = "", schedule = "", state } = jobSummaryMessage(job, view);
     const item = maySee(job) ? arrayItem : "";
@@ -145,18 +142,17 @@ function rowFacts(
 
 function nameTest(name: string): Test {
   const fits = patternTest(name);
-  return (job) => fits(jobName(job));
+  return (job) => fits(job.spec.name);
 }
 
-const commandLine = (bytes: Uint8Array): string =>
-  wireFields(bytes, SPEC_FIELD.command).map(decodeText).join(" ");
+const commandLine = ({ spec }: Job): string => spec.valuesOf("command").map(decodeText).join(" ");
 
 function labelTest(label: string): Test {
   const equals = label.indexOf("=");
   const key = equals < 0 ? label : label.slice(0, equals);
   const wanted = equals < 0 ? null : label.slice(equals + 1);
   return ({ spec }) =>
-    wireFields(spec.bytes, SPEC_FIELD.labels).some((bytes) => {
+    spec.valuesOf("labels").some((bytes) => {
       const entry = LabelMessage.decode(bytes);
       return entry.key === key && (wanted === null || entry.value === wanted);
     });

@@ -6,7 +6,6 @@ import type { JobId } from "../../model/ids.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
-import { jobName } from "../history/spec-texts.ts";
 import type { Handler } from "../operations/handler.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -45,7 +44,7 @@ function ended(
     const expired = job === undefined ? view.expired(id as JobId) : undefined;
     if (expired !== undefined) jobs.push(endMessage(expired));
     else if (job === undefined) return err(unknownJob(id));
-    else if (isJobFinished(job)) jobs.push({ ...briefJob(caller, job, view), name: jobName(job) });
+    else if (isJobFinished(job)) jobs.push({ ...briefJob(caller, job, view), name: job.spec.name });
   }
   return ok({ jobs });
 }

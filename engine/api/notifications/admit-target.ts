@@ -8,7 +8,7 @@ import { allowedSecretUrl, mayNotify } from "../../model/notifications/notificat
 import { TO_NONE, urlSecretOf } from "../../model/notifications/receiver.ts";
 import type { SealedSecret, TargetSecrets } from "../../platform/notifier.ts";
 import type { SubmittedJob } from "../../state/command.ts";
-import { SPEC_FIELD, wireFields } from "../../state/jobs/spec-wire-fields.ts";
+import { wireFields } from "../../state/jobs/spec-wire-fields.ts";
 import { rejectionError } from "../../state/rejection-table.ts";
 import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
@@ -68,7 +68,7 @@ export async function rejectSecretUrls(
 export const targetsWithSecrets = ({ spec, secrets = [] }: SubmittedJob): NotifyMessage[] =>
   secrets.length === 0
     ? []
-    : wireFields(spec, SPEC_FIELD.notify).map((bytes) => NotifyMessage.decode(bytes));
+    : wireFields(spec, "notify").map((bytes) => NotifyMessage.decode(bytes));
 
 async function openUrl(context: ApiContext, secret: SealedSecret): Promise<Result<string, string>> {
   const value = await context.vault.open(secret.name, secret);

@@ -7,7 +7,6 @@ import { isElement } from "../../state/jobs/job-kinds.ts";
 import { lineageOf } from "../../state/lineage/find-lineage.ts";
 import type { Generation } from "../../state/lineage/generation.ts";
 import { latestAlike, stepRuns } from "../../state/lineage/latest-runs.ts";
-import { jobName } from "../history/spec-texts.ts";
 
 type Selection = Pick<ListJobsRequest, "flow" | "array" | "states" | "withElements">;
 
@@ -45,9 +44,9 @@ function runFinder(view: ClusterView, flowId: string): (job: Job) => Generation 
   const known = new Map<string, Generation>();
   return (job) => {
     // A rerun under another name is listed apart.
-    const name = jobName(job);
+    const name = job.spec.name;
     const key = `${lineageOf(view, job.id).first.id} ${name}`;
-    const runs = known.get(key) ?? latestAlike(view, job, (run) => jobName(run) === name);
+    const runs = known.get(key) ?? latestAlike(view, job, (run) => run.spec.name === name);
     known.set(key, runs);
     return runs;
   };

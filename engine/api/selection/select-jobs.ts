@@ -12,7 +12,6 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isElement } from "../../state/jobs/job-kinds.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { runInSlices, type Sliced, scanJobs } from "../history/slices.ts";
-import { jobName } from "../history/spec-texts.ts";
 import type { Handler } from "../operations/handler.ts";
 import { readView } from "../pipeline/read.ts";
 import { byJobName, type Found, findTarget, isKnownId, type Selecting } from "./find-target.ts";
@@ -66,13 +65,13 @@ function possibleNames(
 function* jobsNamed(view: ClusterView, names: ReadonlySet<string>): Sliced<Selecting["named"]> {
   const found: Job[] = [];
   yield* scanJobs(view, (job) => {
-    if (!isElement(job) && names.has(jobName(job))) found.push(job);
+    if (!isElement(job) && names.has(job.spec.name)) found.push(job);
     return true;
   });
   // The state may have changed between two slices.
   return Map.groupBy(
     found.flatMap(({ id }) => view.jobs.get(id) ?? []),
-    jobName,
+    ({ spec }) => spec.name,
   );
 }
 

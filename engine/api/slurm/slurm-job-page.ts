@@ -11,7 +11,7 @@ import { demandOf } from "../../scheduler/capacity.ts";
 import { idleNodes, type UnmetDemand } from "../../scheduler/unmet-demands.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
-import { SPEC_FIELD, withoutFields } from "../../state/jobs/spec-wire-fields.ts";
+import { withoutFields } from "../../state/jobs/spec-wire-fields.ts";
 import { expiredElement } from "../../state/store/displaced-elements.ts";
 import type { ExpiredJob } from "../../state/store/expired-jobs.ts";
 
@@ -103,9 +103,7 @@ function jobRows(
       rowAt: () => (expired && !tasks ? deletedRow(EMPTY_ROW, expired, id) : null),
     };
   }
-  const spec = SpecMessage.decode(
-    withoutFields(job.spec.bytes, SPEC_FIELD.command, SPEC_FIELD.env),
-  );
+  const spec = SpecMessage.decode(withoutFields(job.spec.bytes, "command", "env"));
   const lacking = isJobFinished(job) ? "" : unmet(demandOf(job));
   const common = { ...commonFields(job, spec), unmet: lacking || undefined };
   const { array } = spec;

@@ -6,7 +6,7 @@ import {
   restricted,
 } from "../../model/jobs/restricted.ts";
 import { decodeSpec, encodeSpec } from "../jobs/spec-codec.ts";
-import { labelOf } from "../quotas/project-of.ts";
+import { labelOf } from "../jobs/spec-texts.ts";
 
 /** Each includes the one before it. */
 const MARKS = ["none", "restricted", "lesser"] as const;

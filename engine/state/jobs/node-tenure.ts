@@ -1,5 +1,6 @@
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
-import { isWordAt, SPEC_FIELD, VARINT, varintAt } from "./spec-wire-fields.ts";
+import { SPEC_FIELD } from "./spec-field-numbers.ts";
+import { isWordAt, VARINT, varintAt } from "./spec-wire-fields.ts";
 
 /**
  * How long a job needs its node to stay in the cluster. `timeout` may be the cluster's default,

@@ -1,5 +1,6 @@
 import { DRIVERS, type DriverChoice } from "../../model/job-spec.ts";
-import { isWordAt, SPEC_FIELD, VARINT, varintAt } from "./spec-wire-fields.ts";
+import { SPEC_FIELD } from "./spec-field-numbers.ts";
+import { isWordAt, VARINT, varintAt } from "./spec-wire-fields.ts";
 
 /** The fields of a spec that the scheduler needs. */
 export type Placement = {

@@ -3,8 +3,9 @@ import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { readDemand } from "../store/demand.ts";
 import { specWith } from "../testing/test-cluster.ts";
-import { encodeSpec, relatesToOthers } from "./spec-codec.ts";
-import { SPEC_FIELD } from "./spec-wire-fields.ts";
+import { encodeSpec } from "./spec-codec.ts";
+import { SPEC_FIELD } from "./spec-field-numbers.ts";
+import { relatesToOthers } from "./spec-wire-fields.ts";
 
 /** A value for each field of the generated message, in the order in which the codec writes them. */
 const SAMPLES = Object.entries(SpecMessage.create()).map(([key, zero]): [string, unknown] => {
@@ -28,10 +29,10 @@ function numbersIn(bytes: Uint8Array): readonly number[] {
 }
 
 describe("reading spec bytes without decoding them", () => {
-  test("uses the field numbers of the generated codec", () => {
+  test("uses the field numbers of the generated codec (bun run generate rewrites them)", () => {
     const generated = SAMPLES.map((sample) => [sample[0], numbersIn(bytesOf([sample]))[0]]);
 
-    expect(Object.fromEntries(generated)).toMatchObject(SPEC_FIELD);
+    expect(Object.fromEntries(generated)).toEqual(SPEC_FIELD);
   });
 
   test("can stop early, because spec.proto declares its fields in numerical order", () => {

@@ -1,59 +1,59 @@
+import { SPEC_FIELD } from "./spec-field-numbers.ts";
+
 /**
- * The field numbers of the `JobSpec` message, for code that reads spec bytes without decoding them. A test
- * compares them with the generated codec.
+ * Reads single fields of canonical spec bytes, which is much faster than decoding them. Code that has
+ * a job uses the accessors of its `SpecRecord` instead.
  */
-export const SPEC_FIELD = {
-  name: 1,
-  command: 2,
-  image: 3,
-  driver: 4,
-  env: 5,
-  cpuMillis: 6,
-  memoryBytes: 7,
-  timeoutMillis: 9,
-  onLost: 13,
-  priority: 15,
-  labels: 16,
-  user: 20,
-  network: 21,
-  tmpBytes: 22,
-  stdin: 24,
-  files: 27,
-  upload: 28,
-  volumes: 29,
-  secrets: 30,
-  devices: 32,
-  gpus: 33,
-  require: 34,
-  prefer: 35,
-  placement: 36,
-  pendingTimeoutMillis: 37,
-  memoryMaxBytes: 38,
-  shmBytes: 39,
-  here: 40,
-  givenLimits: 42,
-  reserve: 43,
-  explicit: 46,
-  submittedMemoryBytes: 47,
-  notify: 49,
-  after: 50,
-  artifacts: 31,
-  array: 51,
-  allowFailure: 60,
-  isFinally: 61,
-  carry: 64,
-  emptyOnExit: 65,
-  lostAfterMillis: 100,
-  outputs: 113,
-  lacksInput: 212,
-  callerEnv: 225,
-} as const;
+
+export type SpecField = keyof typeof SPEC_FIELD;
+
+/**
+ * Reads only one numeric field, because decoding the whole spec would cost more than the rest of apply.
+ * Scans the bytes in place: a reader object would attach an ArrayBuffer to them, which costs 100 B for
+ * as long as the job is kept. Returns 0 if the bytes are not a spec.
+ */
+export function numberIn(bytes: Uint8Array, field: SpecField): number {
+  const wanted = SPEC_FIELD[field] << 3;
+  let position = 0;
+  while (position < bytes.length) {
+    const tag = varintAt(bytes, position);
+    const value = varintAt(bytes, tag.end);
+    if (tag.value === wanted) return value.value;
+    const wireType = tag.value & 7;
+    if (wireType === VARINT) position = value.end;
+    else if (wireType === BYTES) position = value.end + value.value;
+    else return 0;
+  }
+  return 0;
+}
+
+/** The field numbers from `after` up to this one are for relations to other jobs. */
+const RELATION_FIELD_MAX = 99;
+
+/**
+ * Whether a spec has a field such as `after`, `array` or `concurrency`. Scans the bytes in place, like
+ * `numberIn`.
+ */
+export function relatesToOthers(bytes: Uint8Array): boolean {
+  let position = 0;
+  while (position < bytes.length) {
+    const tag = varintAt(bytes, position);
+    if (tag.value >>> 3 >= SPEC_FIELD.after) return tag.value >>> 3 <= RELATION_FIELD_MAX;
+    const value = varintAt(bytes, tag.end);
+    const wireType = tag.value & 7;
+    if (wireType === VARINT) position = value.end;
+    else if (wireType === BYTES) position = value.end + value.value;
+    else return false;
+  }
+  return false;
+}
 
 /**
  * Returns copies of the strings or messages in one field of canonical spec bytes, whose fields are sorted
  * by number. For callers that read one field of thousands of specs.
  */
-export function wireFields(bytes: Uint8Array, number: number): readonly Uint8Array[] {
+export function wireFields(bytes: Uint8Array, field: SpecField): readonly Uint8Array[] {
+  const number = SPEC_FIELD[field];
   const found: Uint8Array[] = [];
   let position = 0;
   while (position < bytes.length) {
@@ -68,8 +68,12 @@ export function wireFields(bytes: Uint8Array, number: number): readonly Uint8Arr
   return found;
 }
 
-/** Spec bytes without the fields numbered from `first` to `last`, for decoding the others. */
-export function withoutFields(bytes: Uint8Array, first: number, last: number): Uint8Array {
+export const hasField = (bytes: Uint8Array, field: SpecField): boolean =>
+  wireFields(bytes, field).length > 0;
+
+/** Spec bytes without the fields between `from` and `to`, inclusive, for decoding the others. */
+export function withoutFields(bytes: Uint8Array, from: SpecField, to = from): Uint8Array {
+  const [first, last] = [SPEC_FIELD[from], SPEC_FIELD[to]];
   let start = 0;
   let position = 0;
   while (position < bytes.length) {

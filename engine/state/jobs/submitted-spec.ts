@@ -1,16 +1,16 @@
 import { isListedAtStart, withoutItems } from "../../model/job-fields/items-from.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { SpecRecord } from "../cluster-state.ts";
-import { encodeSpec, numberIn } from "./spec-codec.ts";
+import { encodeSpec } from "./spec-codec.ts";
 import { specOf } from "./spec-of.ts";
-import { SPEC_FIELD, wireFields, withoutFields } from "./spec-wire-fields.ts";
+import { hasField, numberIn, withoutFields } from "./spec-wire-fields.ts";
 
 /**
  * The bytes that were submitted, by which a repeated submission is recognized. They differ from the
  * stored spec once `fan-out` has added items or the memory has grown, and lack the facts of the caller.
  */
 export function submittedSpec(record: SpecRecord): Uint8Array {
-  const isArray = wireFields(record.bytes, SPEC_FIELD.array).length > 0;
+  const isArray = record.valuesOf("array").length > 0;
   if (!isArray && !record.hasMemoryMax) return withoutCaller(record.bytes);
   const stored = specOf(record);
   const submitted = beforeFanOut(beforeGrowth(stored));
@@ -19,17 +19,13 @@ export function submittedSpec(record: SpecRecord): Uint8Array {
 
 /** A submission can be repeated from another shell, with another environment and input. */
 export function withoutCaller(bytes: Uint8Array): Uint8Array {
-  const { lacksInput } = SPEC_FIELD;
   const rest = withoutCallerEnv(bytes);
-  return numberIn(rest, lacksInput) === 0 ? rest : withoutFields(rest, lacksInput, lacksInput);
+  return numberIn(rest, "lacksInput") === 0 ? rest : withoutFields(rest, "lacksInput");
 }
 
 /** Returns the same bytes if they have none. */
-export function withoutCallerEnv(bytes: Uint8Array): Uint8Array {
-  const { callerEnv } = SPEC_FIELD;
-  const hasField = wireFields(bytes, callerEnv).length > 0;
-  return hasField ? withoutFields(bytes, callerEnv, callerEnv) : bytes;
-}
+export const withoutCallerEnv = (bytes: Uint8Array): Uint8Array =>
+  hasField(bytes, "callerEnv") ? withoutFields(bytes, "callerEnv") : bytes;
 
 /** A partial rerun was submitted with its items. */
 function beforeFanOut(spec: JobSpec): JobSpec {

@@ -9,7 +9,6 @@ import type { ClusterView, Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { ScheduleKey } from "../jobs/schedule-link.ts";
 import { TRIAL_RUN_INDEX } from "../jobs/schedule-link.ts";
-import { SPEC_FIELD, wireFields } from "../jobs/spec-wire-fields.ts";
 import { SeriesIndex } from "./series-index.ts";
 import { SortedChunks } from "./sorted-chunks.ts";
 
@@ -116,6 +115,4 @@ export class ScheduledJobs {
 
 const hasFiles = ({ state, spec }: Job): boolean =>
   state === "completed" &&
-  [SPEC_FIELD.artifacts, SPEC_FIELD.outputs].some(
-    (field) => wireFields(spec.bytes, field).length > 0,
-  );
+  (spec.valuesOf("artifacts").length > 0 || spec.valuesOf("outputs").length > 0);

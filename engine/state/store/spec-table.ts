@@ -1,8 +1,16 @@
+import type { JobId } from "../../model/ids.ts";
 import type { SpecRecord } from "../cluster-state.ts";
 import { hashBytes, hexOf } from "../hash/record-hash.ts";
 import type { HashLanes } from "../hash/record-hasher.ts";
-import { numberIn, relatesToOthers, specPriority } from "../jobs/spec-codec.ts";
-import { SPEC_FIELD, wireFields } from "../jobs/spec-wire-fields.ts";
+import { type Placement, placementOf } from "../jobs/placement.ts";
+import { dependenciesIn, nameIn } from "../jobs/spec-texts.ts";
+import {
+  hasField,
+  numberIn,
+  relatesToOthers,
+  type SpecField,
+  wireFields,
+} from "../jobs/spec-wire-fields.ts";
 import { projectOf } from "../quotas/project-of.ts";
 import { blobsOf } from "../uploads/pinned-uploads.ts";
 import { type Demand, readDemand } from "./demand.ts";
@@ -34,13 +42,13 @@ export class InternedSpec implements SpecRecord {
     this.bytes = bytes;
     this.low = low;
     this.high = high;
-    this.priority = specPriority(bytes);
+    this.priority = numberIn(bytes, "priority");
     this.#traits =
       (relatesToOthers(bytes) ? TRAITS.relates : 0) +
-      (wireFields(bytes, SPEC_FIELD.notify).length > 0 ? TRAITS.notifies : 0) +
-      (numberIn(bytes, SPEC_FIELD.pendingTimeoutMillis) > 0 ? TRAITS.hasPendingTimeout : 0) +
-      (numberIn(bytes, SPEC_FIELD.memoryMaxBytes) > 0 ? TRAITS.hasMemoryMax : 0) +
-      (wireFields(bytes, SPEC_FIELD.callerEnv).length > 0 ? TRAITS.hasCallerEnv : 0) +
+      (hasField(bytes, "notify") ? TRAITS.notifies : 0) +
+      (numberIn(bytes, "pendingTimeoutMillis") > 0 ? TRAITS.hasPendingTimeout : 0) +
+      (numberIn(bytes, "memoryMaxBytes") > 0 ? TRAITS.hasMemoryMax : 0) +
+      (hasField(bytes, "callerEnv") ? TRAITS.hasCallerEnv : 0) +
       (blobsOf(bytes).length > 0 ? TRAITS.hasUploads : 0) +
       (projectOf(bytes) !== "" ? TRAITS.hasProject : 0);
   }
@@ -70,7 +78,7 @@ export class InternedSpec implements SpecRecord {
   /** 0 = no limit. */
   get pendingTimeoutMillis(): number {
     if ((this.#traits & TRAITS.hasPendingTimeout) === 0) return 0;
-    return numberIn(this.bytes, SPEC_FIELD.pendingTimeoutMillis);
+    return numberIn(this.bytes, "pendingTimeoutMillis");
   }
 
   /** `project=NAME` if the spec has that label; otherwise empty. */
@@ -80,6 +88,26 @@ export class InternedSpec implements SpecRecord {
 
   get hash(): string {
     return hexOf(this);
+  }
+
+  get name(): string {
+    return nameIn(this.bytes);
+  }
+
+  get dependencyIds(): readonly JobId[] {
+    return dependenciesIn(this.bytes);
+  }
+
+  get placement(): Placement {
+    return placementOf(this.bytes);
+  }
+
+  numberOf(field: SpecField): number {
+    return numberIn(this.bytes, field);
+  }
+
+  valuesOf(field: SpecField): readonly Uint8Array[] {
+    return wireFields(this.bytes, field);
   }
 
   demandOf(principal: string): Demand {

@@ -3,7 +3,7 @@ import { specBlobs } from "../../model/job-fields/spec-blobs.ts";
 import type { ClusterView, SpecRecord } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
-import { SPEC_FIELD, wireFields } from "../jobs/spec-wire-fields.ts";
+import { hasField } from "../jobs/spec-wire-fields.ts";
 import type { ScheduleOutline } from "../schedule-queries.ts";
 import { TEMPLATE } from "../templates/template.ts";
 
@@ -13,8 +13,7 @@ const NONE: readonly string[] = [];
 
 /** `specBlobs` of canonical spec bytes. Most specs have no blob, and are not decoded. */
 export function blobsOf(spec: Uint8Array): readonly string[] {
-  const has = (field: number): boolean => wireFields(spec, field).length > 0;
-  if (!has(SPEC_FIELD.upload) && !has(SPEC_FIELD.array)) return NONE;
+  if (!hasField(spec, "upload") && !hasField(spec, "array")) return NONE;
   // Copied, because decoding attaches an ArrayBuffer to the bytes that would outlive the result.
   const decoded = decodeSpec(new Uint8Array(spec));
   return decoded.ok ? specBlobs(decoded.value) : NONE;

@@ -15,7 +15,7 @@ import type { ClusterView } from "../../../state/cluster-state.ts";
 import type { SubmittedJob } from "../../../state/command.ts";
 import { hashBytes } from "../../../state/hash/record-hash.ts";
 import { decodeSpec, encodeSpec } from "../../../state/jobs/spec-codec.ts";
-import { SPEC_FIELD, wireFields } from "../../../state/jobs/spec-wire-fields.ts";
+import { wireFields } from "../../../state/jobs/spec-wire-fields.ts";
 import { submittedSpec } from "../../../state/jobs/submitted-spec.ts";
 import { authorOf, type Caller } from "../../pipeline/caller.ts";
 import type { ApiContext } from "../../pipeline/context.ts";
@@ -27,7 +27,7 @@ type Variables = JobSpec["env"];
 
 /** The `callerEnv` of a submission, which is admitted separately from the rest of its spec. */
 export function sentEnvironment(spec: Uint8Array): string | undefined {
-  const [field] = wireFields(spec, SPEC_FIELD.callerEnv);
+  const [field] = wireFields(spec, "callerEnv");
   return field && Buffer.from(field).toString();
 }
 

@@ -6,7 +6,6 @@ import type {
 import type { ScheduleFiring } from "../../../../proto/gen/nl/v1/schedules.ts";
 import { displayState, durationOf, isArray } from "../../../api/history/job-times.ts";
 import { mapInSlices, type Sliced } from "../../../api/history/slices.ts";
-import { jobName } from "../../../api/history/spec-texts.ts";
 import { keepsFiles } from "../../../model/files/outputs.ts";
 import type { JobId } from "../../../model/ids.ts";
 import type { ClusterView, Job } from "../../../state/cluster-state.ts";
@@ -82,5 +81,5 @@ function stepName(view: ClusterView, schedule: Schedule, job: Job): string {
   const flow = flowById(view, original.links?.flow ?? "");
   const member = flow?.jobs.find(({ jobId }) => jobId === original.id);
   const only = schedule.jobs.length === 1 && job.scheduled?.jobCount === 1;
-  return member?.name ?? (only ? schedule.jobs[0]?.name : undefined) ?? jobName(job);
+  return member?.name ?? (only ? schedule.jobs[0]?.name : undefined) ?? job.spec.name;
 }

@@ -3,8 +3,7 @@ import type { JobId, UnixMillis } from "../../../model/ids.ts";
 import type { Applying } from "../../../state/applying.ts";
 import type { ClusterView, Job } from "../../../state/cluster-state.ts";
 import type { StartingRun } from "../../../state/jobs/schedule-link.ts";
-import { numberIn } from "../../../state/jobs/spec-codec.ts";
-import { SPEC_FIELD } from "../../../state/jobs/spec-wire-fields.ts";
+import { numberIn } from "../../../state/jobs/spec-wire-fields.ts";
 import type { Schedule } from "../schedule.ts";
 import { type BackfillCursor, backfillCursor } from "./backfill-cursor.ts";
 import { CARRIED_VALUE, releaseValues, valueId, valueText } from "./carried-value.ts";
@@ -29,7 +28,7 @@ export type Start = {
 };
 
 export const carries = ({ jobs }: Pick<Schedule, "jobs">): boolean =>
-  jobs.some(({ spec }) => numberIn(spec, SPEC_FIELD.carry) > 0);
+  jobs.some(({ spec }) => numberIn(spec, "carry") > 0);
 
 /** What a starting run receives, as fields of its record. Stores the value that its user has set. */
 export function startCarrying(applying: Applying, start: Start): Partial<ScheduledRun> {

@@ -1,13 +1,12 @@
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import type { Flow } from "../../../state/flows/flow.ts";
-import { numberIn } from "../../../state/jobs/spec-codec.ts";
-import { SPEC_FIELD } from "../../../state/jobs/spec-wire-fields.ts";
+import { numberIn } from "../../../state/jobs/spec-wire-fields.ts";
 import type { StepOutcome } from "../../../state/lineage/flow-outcome.ts";
 import { SCHEDULE } from "../schedule.ts";
 import { isEmptyPoll, partialInput } from "./flow-work.ts";
 
 export const mayExitEmpty = (spec: Uint8Array | undefined): boolean =>
-  spec !== undefined && numberIn(spec, SPEC_FIELD.emptyOnExit) > 0;
+  spec !== undefined && numberIn(spec, "emptyOnExit") > 0;
 
 /** The steps with `empty_on_exit`. */
 export function pollsOf(

@@ -1,7 +1,7 @@
 import { EXIT_SKIP, hasCrontabCheck } from "../../../model/jobs/crontab-check.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
-import { decodeSpec, numberIn } from "../../../state/jobs/spec-codec.ts";
-import { SPEC_FIELD } from "../../../state/jobs/spec-wire-fields.ts";
+import { decodeSpec } from "../../../state/jobs/spec-codec.ts";
+import { numberIn } from "../../../state/jobs/spec-wire-fields.ts";
 import type { Schedule } from "../schedule.ts";
 import { mayExitEmpty } from "./empty-flow.ts";
 import { hasEmptyRuns, notEmptyRunsBefore } from "./read-runs.ts";
@@ -16,7 +16,7 @@ export const isPolling = (view: ClusterView, schedule: Schedule): boolean =>
 
 const isCrontabLine = ({ jobs }: Schedule): boolean =>
   jobs.some((job) => {
-    if (numberIn(job.spec, SPEC_FIELD.emptyOnExit) !== EXIT_SKIP) return false;
+    if (numberIn(job.spec, "emptyOnExit") !== EXIT_SKIP) return false;
     const spec = decodeSpec(job.spec);
     return spec.ok && hasCrontabCheck(spec.value);
   });

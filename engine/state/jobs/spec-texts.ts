@@ -1,6 +1,6 @@
 import type { JobId } from "../../model/ids.ts";
-import type { Job } from "../../state/cluster-state.ts";
-import { BYTES, SPEC_FIELD, varintAt } from "../../state/jobs/spec-wire-fields.ts";
+import { SPEC_FIELD } from "./spec-field-numbers.ts";
+import { BYTES, VARINT, varintAt } from "./spec-wire-fields.ts";
 
 /** Reads texts from the specs of all stored jobs. Copying and decoding each would triple a scan. */
 
@@ -15,7 +15,7 @@ const names = new Array<Cached | undefined>(CACHE_SLOTS);
 const decoder = new TextDecoder();
 
 /** The name is the first field of a spec. */
-export function jobName({ spec: { bytes } }: Job): string {
+export function nameIn(bytes: Uint8Array): string {
   if (bytes[0] !== NAME_TAG) return "";
   const { value: length, end: start } = varintAt(bytes, 1);
   let hash = 0;
@@ -35,7 +35,7 @@ function isAt(bytes: Uint8Array, start: number, part: Uint8Array): boolean {
 }
 
 /** The jobs in `after`. The id is the first field of a dependency, and is ASCII. */
-export function dependencyIds({ spec: { bytes } }: Job): JobId[] {
+export function dependenciesIn(bytes: Uint8Array): JobId[] {
   const ids: JobId[] = [];
   for (let position = 0; position < bytes.length;) {
     const tag = varintAt(bytes, position);
@@ -49,4 +49,37 @@ export function dependencyIds({ spec: { bytes } }: Job): JobId[] {
     ids.push(String.fromCharCode(...codes) as JobId);
   }
   return ids;
+}
+
+/**
+ * The value of a label in canonical spec bytes, or null. Reads in place: a subarray would attach an
+ * ArrayBuffer to the bytes for as long as the spec is stored.
+ */
+export function labelOf(spec: Uint8Array, key: Uint8Array): string | null {
+  let position = 0;
+  while (position < spec.length) {
+    const tag = varintAt(spec, position);
+    const value = varintAt(spec, tag.end);
+    const field = Math.floor(tag.value / 8);
+    const isBytes = (tag.value & 7) === BYTES;
+    if (field > SPEC_FIELD.labels || !(isBytes || (tag.value & 7) === VARINT)) return null;
+    position = isBytes ? value.end + value.value : value.end;
+    if (field !== SPEC_FIELD.labels) continue;
+    const found = valueIn(spec, key, value.end, position);
+    if (found !== null) return found;
+  }
+  return null;
+}
+
+/** A label is a name and a value, each after a tag and a length. Null if the name differs. */
+function valueIn(spec: Uint8Array, name: Uint8Array, start: number, end: number): string | null {
+  const key = varintAt(spec, start + 1);
+  if (key.value !== name.length || !name.every((byte, i) => spec[key.end + i] === byte))
+    return null;
+  const after = key.end + key.value;
+  if (after >= end) return "";
+  const value = varintAt(spec, after + 1);
+  return new TextDecoder().decode(
+    Uint8Array.from({ length: value.value }, (_, i) => spec[value.end + i] ?? 0),
+  );
 }
