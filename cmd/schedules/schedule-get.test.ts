@@ -1,7 +1,9 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { value } from "../../engine/api/testing/live-cluster.ts";
-import { SCHEDULE_FIELDS } from "../../engine/schedules/model/schedule-fields.ts";
-import { OPTION_ROWS } from "../../engine/schedules/model/schedule-options.ts";
+import {
+  SCHEDULE_FIELDS,
+  type ScheduleField,
+} from "../../engine/schedules/model/schedule-fields.ts";
 import { Repository } from "../apply/testing/repository.ts";
 
 const FILE = `schedules:
@@ -66,11 +68,34 @@ async function nl(line: string, stdin = ""): Promise<string> {
   return out;
 }
 
-test("each schedule field is either printed or listed as omitted", () => {
-  const fields = new Set([...Object.keys(SCHEDULE_FIELDS), ...OPTION_ROWS.map(({ path }) => path)]);
+const FIELDS = Object.entries<ScheduleField>(SCHEDULE_FIELDS).filter(
+  ([field]) => !OMITTED.includes(field),
+);
 
-  expect([...Object.keys(PRINTED), ...OMITTED].sort()).toEqual([...fields].sort());
+test("each field without examples is checked here", () => {
+  const unchecked = FIELDS.filter(([field, { examples }]) => !examples && !(field in PRINTED));
+
+  expect(unchecked).toEqual([]);
 });
+
+test.each(FIELDS.filter(([, { examples }]) => examples))(
+  "each example of %s changes the output",
+  async (field, { examples = [] }) => {
+    const outputs = new Set<string>();
+
+    for (const example of [undefined, ...examples]) {
+      const one = {
+        cron: "@yearly",
+        jobs: { a: { driver: "auto", run: "true" } },
+        [field]: example,
+      };
+      await nl("apply -f -", JSON.stringify({ schedules: { one } }));
+      outputs.add((await nl("schedule get one")).replace(/^next .*$/m, ""));
+    }
+
+    expect(outputs.size).toBe(examples.length + 1);
+  },
+);
 
 test("shows the value of each field", async () => {
   await repository.call(async (client) => {

@@ -20,6 +20,7 @@ import {
   keepFields,
   lastSuccessText,
   nextRunText,
+  plainFields,
   whenText,
 } from "./schedule-text.ts";
 
@@ -33,7 +34,7 @@ export const scheduleGet = command({
     const { schedule, waitingRuns } = orFail(await client.getSchedule(firstArgument(args)));
     if (schedule?.definition === undefined) return;
     const { definition, principal, history, waiting } = schedule;
-    const { name, description, timezone, overlap, jobs, accept } = definition;
+    const { name, description, timezone, overlap, jobs } = definition;
     const except = definition.triggers?.except ?? [];
     const last = lastRun(history);
     const fields = [
@@ -59,7 +60,7 @@ export const scheduleGet = command({
       ...(definition.team
         ? [["shared with", sharedText(definition.team, principal)] as const]
         : []),
-      ...acceptFields(accept),
+      ...plainFields(schedule),
       ...(schedule.origin ? [["source", schedule.origin] as const] : []),
       ...schedule.parameters.map((one) => ["parameter", `${one.name}=${one.default}`] as const),
       ...backfillFields(schedule),
@@ -92,9 +93,6 @@ function carriedFields({ carried, definition }: Schedule): readonly (readonly [s
 
 const remarkFields = (last: ScheduleFiring | undefined) =>
   remarkSentences(last ?? {}).map((text) => ["note", text] as const);
-
-const acceptFields = (accept: string | undefined) =>
-  accept ? [["accept", accept.replaceAll(",", ", ")] as const] : [];
 
 const backfillFields = ({ backfill }: Schedule) =>
   backfill === undefined ? [] : [["backfill", backfillText(backfill)] as const];

@@ -1,4 +1,5 @@
 import type { Schedule } from "../../engine/client/client.ts";
+import { changedOptions, optionFields } from "../../engine/schedules/model-definition.ts";
 import { shortestSpan, withTriggers } from "../../engine/ui/view/schedule-text.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 
@@ -15,19 +16,26 @@ export const lastSuccessText = ({ definition, lastSuccessAt }: Schedule): string
 
 /** `no_success_for 26h, running_for 2h`; empty without rules. */
 export function alertRulesText({ definition }: Schedule): string {
-  const rules = [
-    ["no_success_for", definition?.noSuccessForMillis ?? 0],
-    ["running_for", definition?.runningForMillis ?? 0],
-  ] as const;
-  return rules
-    .filter(([, millis]) => millis > 0)
-    .map(([field, millis]) => `${field} ${shortestSpan(millis)}`)
-    .concat(definition?.alertFailing ? [`failing ${definition.failingRuns ?? ""}`.trim()] : [])
-    .concat(definition?.doneBy ? [`done_by ${definition.doneBy}`] : [])
-    .concat(definition?.doneFrom ? [`done_from ${definition.doneFrom}`] : [])
-    .concat(definition?.remindMillis ? [`remind ${shortestSpan(definition.remindMillis)}`] : [])
+  const rules = changedOptions(definition ?? {}, {}).filter(({ field }) => field === "alert");
+  // Of the two options of `failing`, the later one has the number.
+  const byPart = new Map(rules.map((row) => [row.part, row]));
+  return [...byPart]
+    .map(([part, { key, type }]) => {
+      const value = definition?.[key];
+      if (type === "boolean") return part;
+      return `${part} ${type === "duration" ? shortestSpan(Number(value)) : value}`;
+    })
     .join(", ");
 }
+
+/** The fields that `nl schedule get` words itself. `-o yaml` alone has `catch_up` and `jitter`. */
+const NOT_PLAIN = ["description", "overlap", "catch_up", "jitter", "keep", "team", "alert"];
+
+/** The other fields with options, as a file has them. */
+export const plainFields = ({ definition }: Schedule): readonly (readonly [string, string])[] =>
+  Object.entries(optionFields(definition ?? {}))
+    .filter(([field]) => !NOT_PLAIN.includes(field))
+    .map(([field, value]) => [field, [value].flat().join(", ")]);
 
 export function keepFields({ definition }: Schedule): readonly (readonly [string, string])[] {
   const { keepRuns, keepMillis } = definition ?? {};

@@ -11,10 +11,13 @@ export {
   HISTORY_PAGE_MAX,
   SCHEDULE_DEFAULTS,
   type ScheduleDefinition,
-  type ScheduleOptions,
   type When,
 } from "./model/schedule.ts";
-export { SCHEDULE_FIELDS, type ScheduleField } from "./model/schedule-fields.ts";
+export {
+  SCHEDULE_FIELDS,
+  type ScheduleField,
+  type ScheduleOptions,
+} from "./model/schedule-fields.ts";
 export {
   scheduleToMessage,
   whenFromWire,

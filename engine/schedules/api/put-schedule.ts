@@ -40,7 +40,7 @@ import { storedAccept } from "../documents/empty-sandbox.ts";
 import { rejectOptions } from "../documents/option-syntax.ts";
 import { rejectSchedule } from "../documents/schedule-rules.ts";
 import { parseTriggers } from "../documents/trigger-fields.ts";
-import type { ScheduleOptions } from "../model/schedule.ts";
+import type { ScheduleOptions } from "../model/schedule-fields.ts";
 import { whenFromWire } from "../model/schedule-message.ts";
 import {
   changedOptions,

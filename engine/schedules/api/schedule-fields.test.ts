@@ -7,14 +7,18 @@ import { assert } from "../../lib/assert.ts";
 import { toYaml } from "../../lib/text/to-yaml.ts";
 import { scheduleRecord } from "../../records/schedule-record.ts";
 import { readSchedule } from "../documents/read-schedule.ts";
-import type { SCHEDULE_FIELDS } from "../model/schedule-fields.ts";
+import { SCHEDULE_FIELDS, type ScheduleField } from "../model/schedule-fields.ts";
 import { changedOptions, OPTION_ROWS } from "../model/schedule-options.ts";
 
 const BASE = { cron: "@yearly", jobs: { a: { run: "true", driver: "process" } } };
 
+type Fields = typeof SCHEDULE_FIELDS;
+type WithoutExamples = {
+  [Name in keyof Fields]: "examples" extends keyof Fields[Name] ? never : Name;
+}[keyof Fields];
+
 /** Values other than the default, as nl prints them. `defaults` is stored as part of the jobs. */
-const EXAMPLES: Record<Exclude<keyof typeof SCHEDULE_FIELDS, "defaults">, readonly unknown[]> = {
-  description: ["Loads the orders"],
+const OTHER_EXAMPLES: Record<Exclude<WithoutExamples, "defaults">, readonly unknown[]> = {
   cron: ["0 0 2 1 *", "0 0 2 1 *; 0 0 3 1 *"],
   every: ["365d"],
   at: ["2099-01-01T18:00:00Z"],
@@ -22,26 +26,16 @@ const EXAMPLES: Record<Exclude<keyof typeof SCHEDULE_FIELDS, "defaults">, readon
   needs: [["first"]],
   except: [["2099-01-01"]],
   webhook: [{ verify: "github", secret: "hook" }],
-  overlap: ["replace"],
-  catch_up: ["none", "all", 5],
-  keep: ["90d", 12],
-  team: ["data"],
-  jitter: ["90s"],
-  alert: [
-    { no_success_for: "26h" },
-    { running_for: "2h" },
-    { failing: true },
-    { failing: 3 },
-    { done_by: "07:00" },
-    { done_by: "07:00", done_from: "01:00" },
-    { remind: "12h" },
-  ],
-  accept: [["quiet-need"], ["empty-retry", "held-cursor"]],
   paused: [true],
   parameters: [[{ name: "region", default: "eu" }]],
   jobs: [{ b: { run: "false", driver: "process" } }],
   finally: [{ z: { run: "true" } }],
 };
+
+const EXAMPLES: Record<string, readonly unknown[]> = { ...OTHER_EXAMPLES };
+for (const [field, { examples }] of Object.entries<ScheduleField>(SCHEDULE_FIELDS)) {
+  if (examples) EXAMPLES[field] = examples;
+}
 
 const CASES = Object.entries(EXAMPLES).flatMap(([field, examples]) =>
   examples.map((example) => {

@@ -1,7 +1,10 @@
+import { z } from "zod";
 import { parseDuration } from "../../documents/durations.ts";
+import { NUMBER_SCHEMAS } from "../../documents/jobs/job-file-schema.ts";
 import { type SpecError, specError } from "../../documents/jobs/spec-error.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { NO_ALERT_RULES, type ScheduleOptions } from "../model/schedule.ts";
+import { NO_ALERT_RULES } from "../model/schedule.ts";
+import type { ScheduleOptions } from "../model/schedule-fields.ts";
 
 const DURATIONS = new Map<string, "noSuccessForMillis" | "runningForMillis">([
   ["no_success_for", "noSuccessForMillis"],
@@ -11,7 +14,20 @@ const DURATIONS = new Map<string, "noSuccessForMillis" | "runningForMillis">([
 const MILLIS_MIN = 1_000;
 const MILLIS_MAX = 400 * 86_400_000;
 const REMIND_MILLIS_MIN = 3_600_000;
-export const FAILING_RUNS_MAX = 100;
+const FAILING_RUNS_MAX = 100;
+
+const { duration } = NUMBER_SCHEMAS;
+
+export const ALERT_SCHEMA = z
+  .strictObject({
+    no_success_for: duration,
+    running_for: duration,
+    done_by: z.string(),
+    done_from: z.string(),
+    failing: z.union([z.boolean(), z.int().min(1).max(FAILING_RUNS_MAX)]),
+    remind: duration,
+  })
+  .partial();
 
 type Parsed = Result<Partial<ScheduleOptions>, SpecError>;
 
@@ -37,7 +53,7 @@ function parseRule(field: string, value: unknown): Parsed {
   if (field === "remind") return parseRemind(value);
   const key = DURATIONS.get(field);
   if (key === undefined) {
-    const hint = `fields: ${[...DURATIONS.keys(), "done_by", "done_from", "failing", "remind"].join(", ")}`;
+    const hint = `fields: ${Object.keys(ALERT_SCHEMA.shape).join(", ")}`;
     return err(specError(`alert.${field}`, "is not a field of alert", hint));
   }
   const millis = parseDuration(value);

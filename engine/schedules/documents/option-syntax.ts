@@ -4,12 +4,19 @@ import { parseDescription } from "../../documents/description.ts";
 import { PERIOD_TEXT, parseDuration, parsePeriod } from "../../documents/durations.ts";
 import { NUMBER_SCHEMAS } from "../../documents/jobs/job-file-schema.ts";
 import { notOneOf, type SpecError, specError } from "../../documents/jobs/spec-error.ts";
+import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isTeamName } from "../../model/users/team-name.ts";
-import { OVERLAPS, type ScheduleOptions } from "../model/schedule.ts";
+import type { ScheduleOptions } from "../model/schedule-fields.ts";
 import { CATCH_UPS, type SCHEDULE_FIELDS } from "../model/schedule-fields.ts";
-import { changedOptions, optionFields, pickOptions } from "../model/schedule-options.ts";
-import { FAILING_RUNS_MAX, parseAlertRules } from "./alert-rules.ts";
+import {
+  changedOptions,
+  OPTION_ROWS,
+  type OptionRow,
+  optionFields,
+  pickOptions,
+} from "../model/schedule-options.ts";
+import { ALERT_SCHEMA, parseAlertRules } from "./alert-rules.ts";
 
 type Fields = typeof SCHEDULE_FIELDS;
 
@@ -28,34 +35,33 @@ const { duration } = NUMBER_SCHEMAS;
 /** The leader counts this many runs in one turn of the event loop. */
 const KEEP_RUNS_MAX = 10_000;
 
-const SYNTAX: Readonly<Record<OptionField, Syntax>> = {
+const PLAIN_TYPES = {
+  text: { schema: z.string(), rule: "must be text" },
+  number: { schema: z.int().min(0), rule: "must be a whole number that is not negative" },
+  boolean: { schema: z.boolean(), rule: "must be true or false" },
+};
+
+/** The fields for which the type of their option does not say all that is valid. */
+const OWN_SYNTAX: Readonly<Partial<Record<OptionField, Syntax>>> = {
   description: { schema: z.string(), parse: parseDescription },
-  overlap: { schema: z.enum(OVERLAPS), parse: parseOverlap },
   catch_up: {
     schema: z.union([z.enum([...CATCH_UPS.keys()]), z.int().min(0)]),
     parse: parseCatchUp,
   },
-  jitter: { schema: duration, parse: parseJitter },
   keep: {
     schema: z.union([duration, z.string().regex(PERIOD_TEXT), z.int().min(1).max(KEEP_RUNS_MAX)]),
     parse: parseKeep,
   },
   team: { schema: z.string(), parse: parseTeam },
-  alert: {
-    schema: z
-      .strictObject({
-        no_success_for: duration,
-        running_for: duration,
-        done_by: z.string(),
-        done_from: z.string(),
-        failing: z.union([z.boolean(), z.int().min(1).max(FAILING_RUNS_MAX)]),
-        remind: duration,
-      })
-      .partial(),
-    parse: parseAlertRules,
-  },
+  alert: { schema: ALERT_SCHEMA, parse: parseAlertRules },
   accept: { schema: ACCEPT_SCHEMA, parse: parseAccept },
 };
+
+const SYNTAX: Readonly<Record<string, Syntax>> = Object.fromEntries(
+  Map.groupBy(OPTION_ROWS, ({ field }) => field as OptionField)
+    .entries()
+    .map(([field, rows]) => [field, OWN_SYNTAX[field] ?? plainSyntax(rows)]),
+);
 
 export const OPTION_SCHEMAS = Object.fromEntries(
   Object.entries(SYNTAX).map(([field, { schema }]) => [field, schema]),
@@ -84,9 +90,25 @@ export function rejectOptions(options: ScheduleOptions): SpecError | null {
   return lost ? specError(lost.path, "has conflicting values", `omit ${lost.key}`) : null;
 }
 
-function parseOverlap(value: unknown): Parsed {
-  const overlap = OVERLAPS.find((word) => word === value);
-  return overlap ? ok({ overlap }) : err(notOneOf("overlap", OVERLAPS, value));
+function plainSyntax([row, ...others]: readonly OptionRow[]): Syntax {
+  assert(row !== undefined && others.length === 0, "a field with one option");
+  const { key, field, type, choices } = row;
+  assert(row.path === field, "a field without parts");
+  if (type === "duration") {
+    const parse = (value: unknown): Parsed => {
+      const millis = parseDuration(value);
+      return millis.ok ? ok({ [key]: millis.value }) : err(specError(field, millis.error));
+    };
+    return { schema: duration, parse };
+  }
+  const schema = choices ? z.enum(choices) : PLAIN_TYPES[type].schema;
+  const parse = (value: unknown): Parsed => {
+    if (schema.safeParse(value).success) return ok({ [key]: value });
+    return err(
+      choices ? notOneOf(field, choices, value) : specError(field, PLAIN_TYPES[type].rule),
+    );
+  };
+  return { schema, parse };
 }
 
 function parseCatchUp(value: unknown): Parsed {
@@ -94,11 +116,6 @@ function parseCatchUp(value: unknown): Parsed {
   return typeof catchUpMax === "number"
     ? ok({ catchUpMax })
     : err(notOneOf("catch_up", [...CATCH_UPS.keys(), "a number"], value));
-}
-
-function parseJitter(value: unknown): Parsed {
-  const millis = parseDuration(value);
-  return millis.ok ? ok({ jitterMillis: millis.value }) : err(specError("jitter", millis.error));
 }
 
 function parseKeep(value: unknown): Parsed {

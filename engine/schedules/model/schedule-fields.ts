@@ -1,4 +1,4 @@
-import { CATCH_UP_ALL, SCHEDULE_DEFAULTS, type ScheduleOptions } from "./schedule.ts";
+import { CATCH_UP_ALL, OVERLAPS, SCHEDULE_DEFAULTS } from "./schedule.ts";
 
 export const CATCH_UPS: ReadonlyMap<string, number> = new Map([
   ["latest", 1],
@@ -6,10 +6,15 @@ export const CATCH_UPS: ReadonlyMap<string, number> = new Map([
   ["none", 0],
 ]);
 
-export type ScheduleOption<Value = ScheduleOptions[keyof ScheduleOptions]> = {
-  readonly type: "text" | "number" | "duration" | "boolean";
+type Values = { text: string; number: number; duration: number; boolean: boolean };
+
+/** `Key` is the key of an option. The table cannot name that type, which is derived from it. */
+export type ScheduleOption<Key extends string = string> = {
+  readonly type: keyof Values;
+  /** The only values of a text. */
+  readonly choices?: readonly string[];
   /** If it is undefined, JSON omits the option unless it is set. */
-  readonly default: Value;
+  readonly default: Values[keyof Values] | undefined;
   /**
    * The feature level that any other value requires, and that a client needs to remove it. Absent
    * up to `DEFAULT_CLIENT_LEVEL`.
@@ -18,24 +23,47 @@ export type ScheduleOption<Value = ScheduleOptions[keyof ScheduleOptions]> = {
   /** Its key within the field, if the field is a mapping. */
   readonly part?: string;
   /** An option that is set together with this one, and that every client knows. */
-  readonly refines?: keyof ScheduleOptions;
+  readonly refines?: Key;
   /** An option without which this one is invalid. */
-  readonly requires?: keyof ScheduleOptions;
+  readonly requires?: Key;
   /** JSON has null for the default. */
   readonly isNullable?: true;
   /** Its value in a file, if `type` does not give it. Undefined leaves it out. */
-  readonly print?: (options: ScheduleOptions) => unknown;
+  readonly print?: (options: Printed) => unknown;
 };
 
-export type ScheduleField = {
+type Printed = {
+  readonly overlap: string;
+  readonly catchUpMax: number;
+  readonly accept?: string | undefined;
+};
+
+export type ScheduleField<Key extends string = string> = {
   readonly description: string;
   /** Gives `nl schedule add` a flag, with this hint for its value. */
   readonly flag?: string;
   /** The options that it sets. The times, triggers and jobs have their own code instead. */
-  readonly options?: {
-    readonly [Key in keyof ScheduleOptions]?: ScheduleOption<ScheduleOptions[Key]>;
-  };
+  readonly options?: Readonly<Record<string, ScheduleOption<Key>>>;
+  /** Values in a file that together set each of its options. Tests apply them and read them back. */
+  readonly examples?: readonly unknown[];
 };
+
+/** The plain values of a schedule. Each has the same key in messages, in the state and in JSON. */
+export type ScheduleOptions = {
+  readonly [Key in Exclude<OptionKey, OmittableKey>]: ValueOf<RowOf<Key>>;
+} & { readonly [Key in OmittableKey]?: ValueOf<RowOf<Key>> | undefined };
+
+type Fields = typeof SCHEDULE_FIELDS;
+type Options = Extract<Fields[keyof Fields], { readonly options: object }>["options"];
+type KeyOf<Union> = Union extends unknown ? keyof Union : never;
+type OptionKey = KeyOf<Options>;
+type RowOf<Key extends OptionKey> = Extract<Options, Record<Key, unknown>>[Key];
+type OmittableKey = {
+  [Key in OptionKey]: RowOf<Key> extends { readonly default: undefined } ? Key : never;
+}[OptionKey];
+type ValueOf<Row> = Row extends { readonly choices: readonly (infer Choice)[] }
+  ? Choice
+  : Values[Extract<Row, ScheduleOption>["type"]];
 
 const ALERT_DURATION = {
   type: "duration",
@@ -48,6 +76,7 @@ export const SCHEDULE_FIELDS = {
   description: {
     description: "What the schedule does, for `nl schedule get`",
     options: { description: { type: "text", default: "" } },
+    examples: ["Loads the orders"],
   },
   cron: {
     description:
@@ -79,10 +108,12 @@ export const SCHEDULE_FIELDS = {
     options: {
       overlap: {
         type: "text",
+        choices: OVERLAPS,
         default: SCHEDULE_DEFAULTS.overlap,
         print: printOverlap,
       },
     },
+    examples: ["replace"],
   },
   catch_up: {
     description:
@@ -95,11 +126,14 @@ export const SCHEDULE_FIELDS = {
         print: printCatchUp,
       },
     },
+    examples: ["none", "all", 5],
   },
   jitter: {
     description: "Maximum delay added to each run, to spread out start times (default 0)",
     flag: "TIME",
+    // The delay is deterministic, so every leader computes the same one.
     options: { jitterMillis: { type: "duration", default: 0 } },
+    examples: ["90s"],
   },
   keep: {
     description:
@@ -107,14 +141,17 @@ export const SCHEDULE_FIELDS = {
     flag: "TIME|RUNS",
     options: {
       keepMillis: { type: "duration", default: undefined, level: 9 },
+      /** Excludes `keepMillis`. */
       keepRuns: { type: "number", default: undefined, level: 9 },
     },
+    examples: ["90d", 12],
   },
   team: {
     description:
       "Team whose members can read, rerun, backfill and pause it; it still runs as you (`nl help teams`)",
     flag: "TEAM",
     options: { team: { type: "text", default: undefined, level: 10 } },
+    examples: ["data"],
   },
   alert: {
     description:
@@ -130,6 +167,7 @@ export const SCHEDULE_FIELDS = {
         part: "failing",
         refines: "alertFailing",
       },
+      /** As `HH:MM` in the schedule's zone, like `doneFrom`. */
       doneBy: { type: "text", default: undefined, level: 10, part: "done_by" },
       doneFrom: {
         type: "text",
@@ -145,11 +183,21 @@ export const SCHEDULE_FIELDS = {
         part: "remind",
       },
     },
+    examples: [
+      { no_success_for: "26h" },
+      { running_for: "2h" },
+      { failing: true },
+      { failing: 3 },
+      { done_by: "07:00" },
+      { done_by: "07:00", done_from: "01:00" },
+      { remind: "12h" },
+    ],
   },
   accept: {
     description: "Names of checks to skip, such as `[quiet-need]` (`nl help warnings`)",
     flag: "NAME,…",
     options: {
+      /** Sorted, and separated by commas. */
       accept: {
         type: "text",
         default: undefined,
@@ -157,6 +205,7 @@ export const SCHEDULE_FIELDS = {
         print: ({ accept }) => accept?.split(","),
       },
     },
+    examples: [["quiet-need"], ["empty-retry", "held-cursor"]],
   },
   paused: { description: "`true` or `false`; if omitted, the schedule keeps its current state" },
   parameters: {
@@ -174,11 +223,11 @@ export const SCHEDULE_FIELDS = {
 } as const satisfies Readonly<Record<string, ScheduleField>>;
 
 /** With several missed runs, a file's default is `queue`. */
-function printOverlap({ overlap, catchUpMax }: ScheduleOptions): unknown {
+function printOverlap({ overlap, catchUpMax }: Printed): unknown {
   return overlap === SCHEDULE_DEFAULTS.overlap && catchUpMax <= 1 ? undefined : overlap;
 }
 
-function printCatchUp({ catchUpMax }: ScheduleOptions): unknown {
+function printCatchUp({ catchUpMax }: Printed): unknown {
   if (catchUpMax === SCHEDULE_DEFAULTS.catchUpMax) return undefined;
   return CATCH_UPS.keys().find((word) => CATCH_UPS.get(word) === catchUpMax) ?? catchUpMax;
 }

@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
-import { DEFAULT_CLIENT_LEVEL, KEEP_LEVEL } from "../../model/feature-level.ts";
+import { DEFAULT_CLIENT_LEVEL } from "../../model/feature-level.ts";
 import { preservedOptions } from "./schedule-options.ts";
 
 const STORED = { keepRuns: 30, jitterMillis: 5_000 };
 
 test.each([
   ["preserves only what the client cannot know", {}, DEFAULT_CLIENT_LEVEL, { keepRuns: 30 }],
-  ["removes what the client knows and omits", {}, KEEP_LEVEL, {}],
+  ["removes what the client knows and omits", {}, 9, {}],
   ["replaces all options of a field that it sets", { keepMillis: 1 }, DEFAULT_CLIENT_LEVEL, {}],
 ])("an edit %s", (_, sent, clientLevel, expected) => {
   expect(preservedOptions(STORED, sent, clientLevel)).toEqual(expected);

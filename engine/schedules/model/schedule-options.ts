@@ -1,8 +1,9 @@
 import { formatNumber } from "../../model/job-fields/format-value.ts";
-import { hasAlertRules, type ScheduleOptions } from "./schedule.ts";
+import { hasAlertRules } from "./schedule.ts";
+import type { ScheduleOptions } from "./schedule-fields.ts";
 import { SCHEDULE_FIELDS, type ScheduleField, type ScheduleOption } from "./schedule-fields.ts";
 
-export type OptionRow = ScheduleOption & {
+export type OptionRow = ScheduleOption<keyof ScheduleOptions> & {
   readonly key: keyof ScheduleOptions;
   readonly field: string;
   /** As in `alert.failing`. */
@@ -12,10 +13,10 @@ export type OptionRow = ScheduleOption & {
 /** A message, a command, a stored schedule or its JSON. */
 type WithOptions = { readonly [Key in keyof ScheduleOptions]?: unknown };
 
-export const OPTION_ROWS: readonly OptionRow[] = Object.entries<ScheduleField>(
-  SCHEDULE_FIELDS,
-).flatMap(([field, { options = {} }]) =>
-  Object.entries<ScheduleOption>(options).map(([key, option]) => ({
+export const OPTION_ROWS: readonly OptionRow[] = Object.entries<
+  ScheduleField<keyof ScheduleOptions>
+>(SCHEDULE_FIELDS).flatMap(([field, { options = {} }]) =>
+  Object.entries(options).map(([key, option]) => ({
     ...option,
     key: key as keyof ScheduleOptions,
     field,

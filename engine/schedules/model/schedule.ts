@@ -1,5 +1,6 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import type { ScheduleOptions } from "./schedule-fields.ts";
 import type { Triggers } from "./triggers.ts";
 
 /** When a schedule is due. */
@@ -34,33 +35,8 @@ export const LATE_MILLIS_MAX = 60_000;
 /** Limit on the runs that one backfill has in progress. */
 export const BACKFILL_PARALLEL_MAX = 100;
 
-/** How the runs of a schedule are treated. Each option has a row in `SCHEDULE_FIELDS`. */
-export type RunOptions = {
-  readonly overlap: Overlap;
-  /** How many of the most recent missed times are started late. */
-  readonly catchUpMax: number;
-  /** The maximum start delay. The delay is deterministic, so every leader computes the same one. */
-  readonly jitterMillis: number;
-  /** How long its finished jobs are kept, in place of the cluster's retention period. */
-  readonly keepMillis?: number | undefined;
-  /** How many of its last runs keep their jobs, at any age. Excludes `keepMillis`. */
-  readonly keepRuns?: number | undefined;
-  /** With `alertFailing`: how many runs in a row must fail before the alert begins. */
-  readonly failingRuns?: number | undefined;
-  /** The time of day, as `HH:MM` in the schedule's zone, by which its runs must have succeeded. */
-  readonly doneBy?: string | undefined;
-  /** The time of day from which a success counts for `doneBy`. */
-  readonly doneFrom?: string | undefined;
-  /** The interval at which its active alerts are sent again. */
-  readonly remindMillis?: number | undefined;
-  /** The team whose members may read and repair its runs. */
-  readonly team?: string | undefined;
-  /** The names of the warnings that its author has accepted, sorted and separated by commas. */
-  readonly accept?: string | undefined;
-};
-
-/** The plain values of a schedule. Each has the same key in messages, in the state and in JSON. */
-export type ScheduleOptions = RunOptions & Required<AlertRules> & { readonly description: string };
+/** How the runs of a schedule are treated: the options that a definition does not group. */
+export type RunOptions = Omit<ScheduleOptions, keyof AlertRules | "description">;
 
 /** A schedule as the user defines it. */
 export type ScheduleDefinition = Pick<Timing, "when" | "timezone"> &

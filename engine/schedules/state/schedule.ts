@@ -1,17 +1,13 @@
 import {
-  ACCEPT_LEVEL,
   CARRY_LEVEL,
   DEFERRAL_LEVEL,
-  KEEP_LEVEL,
   MAIL_LEVEL,
   MISS_CAUSE_LEVEL,
   NEEDS_LEVEL,
   ORIGIN_LEVEL,
-  OUTCOMES_LEVEL,
   OWED_TIMES_LEVEL,
   PAUSE_END_LEVEL,
   PIPELINES_LEVEL,
-  REMINDERS_LEVEL,
   SHARING_LEVEL,
   V1_LEVEL,
   ZONE_RULES_LEVEL,
@@ -38,6 +34,7 @@ import type { AlertRules, RunOptions, Timing, When } from "../model/schedule.ts"
 import type { Triggers, Webhook } from "../model/triggers.ts";
 import { FIRING_FIELD } from "./legacy/firing-field.ts";
 import { NeedsIndex } from "./needs-index.ts";
+import { withOptions } from "./stored-options.ts";
 
 /** A job that a schedule submits. Its id is chosen at each firing. */
 export type ScheduledJob = {
@@ -134,6 +131,7 @@ const ABSENCE = {
   owedSince: optional<UnixMillis>(),
 };
 
+/** `withOptions` adds the options of `SCHEDULE_FIELDS` that are not listed here. */
 const FIELDS = {
   /** Its name. */
   id: text(),
@@ -184,8 +182,6 @@ const FIELDS = {
   /** Those times of `history` whose runs had their own parameter values. */
   withOwnValues: omittable(NEEDS_LEVEL, list(at)),
   project: PROJECT_FIELD,
-  keepMillis: omittable(KEEP_LEVEL, number()),
-  keepRuns: omittable(KEEP_LEVEL, number()),
   failingRuns: omittable(MAIL_LEVEL, number()),
   doneBy: omittable(CARRY_LEVEL, word()),
   team: omittable(SHARING_LEVEL, word()),
@@ -193,9 +189,6 @@ const FIELDS = {
   ownedSince: omittable(SHARING_LEVEL, number<Index>()),
   /** The wall time that `nextAt` stands for, if time zone rules decide it. */
   nextWall: omittable(ZONE_RULES_LEVEL, number()),
-  remindMillis: omittable(REMINDERS_LEVEL, number()),
-  accept: omittable(ACCEPT_LEVEL, word()),
-  doneFrom: omittable(OUTCOMES_LEVEL, word()),
   /** Read it with `deferredTimes`: it can include times that have left `waiting`. */
   deferred: omittable(DEFERRAL_LEVEL, list(at)),
   /** Noted only once it concerns a run. */
@@ -226,7 +219,7 @@ export const SCHEDULE = indexedKind(
     level: 3,
     deletion: "by-command",
     isRestored: true,
-    fields: FIELDS,
+    fields: withOptions(FIELDS),
   }),
   () => new NeedsIndex(),
 );
