@@ -62,8 +62,9 @@ test("a file runs later than its directory only if it has the need of that tier"
   expect(later.filter((path) => !NEEDS[tierOf(path)].test(read(path)))).toEqual([]);
 });
 
-test("the default tier has the tests that CONTRIBUTING.md names", () => {
-  const named = read("CONTRIBUTING.md").match(/(?<=`)[\w/-]+\.test\.ts(?=`)/g) ?? [];
+test("the default tier has the tests that the checklists name", () => {
+  const checklists = read("CONTRIBUTING.md") + read("RELEASING.md");
+  const named = checklists.match(/(?<=`)[\w/-]+\.test\.ts(?=`)/g) ?? [];
   const ofDefault = filesOfParts.get("default") ?? [];
 
   expect(named.length).toBeGreaterThan(3);
