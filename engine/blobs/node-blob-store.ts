@@ -139,11 +139,11 @@ export class NodeBlobStore implements BlobStore {
 
   /** Null if the task host had none to collect. */
   async #sealFiles(
-    { attemptId, hasArtifacts, detail }: TaskStatus,
+    { attemptId, hasArtifacts, smallOutput, detail }: TaskStatus,
     onProgress?: () => void,
   ): Promise<StoredBlob | null> {
     const { bytes, tasks } = this.#options;
-    const sizes = await tasks.artifactSizes(attemptId);
+    const sizes = smallOutput ? null : await tasks.artifactSizes(attemptId);
     if (sizes === null && hasArtifacts) {
       throw new BadCopyError("the index of the artifacts is missing");
     }

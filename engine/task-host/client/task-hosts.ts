@@ -223,8 +223,9 @@ export class TaskHosts implements TaskHost, TaskAccess {
   }
 
   async *readFinishedOutput(task: TaskStatus): AsyncGenerator<OutputChunk> {
-    // Without a directory, the whole output is one gap.
-    const output = new TaskOutput(this.#outputOf(task.attemptId) ?? "", { keepBytes: 0 });
+    // Without a directory, an output that is not small is one gap.
+    const directory = task.smallOutput ? undefined : this.#outputOf(task.attemptId);
+    const output = new TaskOutput(directory ?? "", { keepBytes: 0 });
     output.find(task);
     const { signal } = new AbortController();
     yield* output.read({ offset: 0, tailBytes: 0, follow: false, holds: false, signal });

@@ -45,7 +45,7 @@ async function syncedBy(action: () => Promise<unknown>): Promise<readonly string
 test("a small output costs no sync", async () => {
   finish("small");
 
-  expect(await syncedBy(() => makeDurable(directory, true))).toEqual([]);
+  expect(await syncedBy(() => makeDurable(new TaskOutput(directory, { keepBytes: 0 }), true))).toEqual([]);
 });
 
 test.each([
@@ -54,7 +54,7 @@ test.each([
 ])("%s is synced with every directory that leads to it", async (_, stdout, mayInline) => {
   finish(stdout);
 
-  const synced = await syncedBy(() => makeDurable(directory, mayInline));
+  const synced = await syncedBy(() => makeDurable(new TaskOutput(directory, { keepBytes: 0 }), mayInline));
 
   const output = "tasks/a.1/output";
   expect(synced).toEqual(["", "tasks", "tasks/a.1", output, `${output}/stdout.head`]);
@@ -68,7 +68,7 @@ const DAMAGES: readonly (readonly [string, () => void])[] = [
 
 test.each(DAMAGES)("a small output whose file %s is restored", async (_, damage) => {
   const task = finish("x".repeat(100));
-  const files = await makeDurable(directory, true);
+  const files = await makeDurable(new TaskOutput(directory, { keepBytes: 0 }), true);
   damage();
 
   restoreFiles(directory, files ?? {});

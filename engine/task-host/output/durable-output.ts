@@ -2,8 +2,10 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { orNull } from "../../lib/result.ts";
+import type { SmallOutput } from "../../platform/task-host.ts";
 import { notingFailure } from "../../storage/disk/failed-writes.ts";
 import { listOutput } from "./stream-files.ts";
+import type { TaskOutput } from "./task-output.ts";
 import { isTrimmed } from "./trim-output.ts";
 
 /** The files of an output directory by name, in base64. */
@@ -21,9 +23,11 @@ const NEW_PARENTS = 3;
  * for the exit record, whose sync many tasks share. Others are synced. Throws on a disk error.
  */
 export async function makeDurable(
-  directory: string,
+  output: TaskOutput,
   mayInline: boolean,
 ): Promise<InlineFiles | undefined> {
+  const { directory } = output;
+  output.writeOut();
   const names = listOutput(directory);
   if (names.length === 0) return undefined;
   const inline = mayInline ? orNull(() => readIfSmall(directory, names)) : null;
@@ -38,7 +42,14 @@ export async function makeDurable(
   return undefined;
 }
 
-/** Writes the files again that a power failure has damaged. The journal still has them afterwards. */
+/** The files that a small output would have on disk. */
+export function filesOf(small: SmallOutput): InlineFiles | undefined {
+  const files = Object.entries(small).filter(([, base64]) => base64 !== "");
+  if (files.length === 0) return undefined;
+  return Object.fromEntries(files.map(([stream, base64]) => [`${stream}.head`, base64]));
+}
+
+/** Writes the files that are missing, or that a power failure has damaged. The journal keeps them. */
 export function restoreFiles(directory: string, files: InlineFiles): void {
   if (isTrimmed(directory)) return;
   for (const [name, base64] of Object.entries(files)) {

@@ -32,6 +32,8 @@ export type Frame = {
 };
 
 export const FRAME_BYTES_MAX = 64 * 1024;
+/** A file in memory is written to the disk when it exceeds this size. */
+const MEMORY_BYTES_MAX = 1024;
 const CHECK_AT = 16;
 const HEADER_BYTES = CHECK_AT + 4;
 
@@ -54,12 +56,31 @@ export class FrameFile {
   /** The time in the file's last mark. */
   #markedAt = 0;
   #fd: number | null = null;
-  /** All of a small file that no longer changes. */
+  /** All of a small file that no longer changes, or that is only in memory. */
   #content: Uint8Array | null = null;
+  #isInMemory = false;
 
   constructor(path: string, fill: number) {
     this.#path = path;
     this.fill = fill;
+  }
+
+  /** Null if the file is on disk. */
+  get inMemory(): Uint8Array | null {
+    return this.#isInMemory ? this.#content : null;
+  }
+
+  /** The file has this content, and stays off the disk until `writeOut` or until it has grown. */
+  keepInMemory(content: Uint8Array = NO_DATA): void {
+    [this.#content, this.size, this.#isInMemory] = [content, content.length, true];
+  }
+
+  /** Throws on a disk error. The content then stays in memory. */
+  writeOut(): void {
+    const content = this.inMemory;
+    if (content === null) return;
+    if (content.length > 0) this.#write([content], content.length, 0);
+    [this.#content, this.#isInMemory] = [null, false];
   }
 
   /** Returns false if the write failed. The file is then unchanged. */
@@ -69,8 +90,10 @@ export class FrameFile {
     const parts = [...this.#markOf(frame), frameHeader, frame.data];
     const length = parts.reduce((sum, part) => sum + part.length, 0);
     try {
+      if (this.size + length > MEMORY_BYTES_MAX) this.writeOut();
+      if (this.inMemory !== null) this.#content = Buffer.concat([this.inMemory, ...parts]);
       // What a short write left behind lies beyond `size`, so the next frame overwrites it.
-      withReserve(this.#path, () => this.#write(parts, length));
+      else this.#write(parts, length, this.size);
     } catch {
       // A full or failing disk costs output, never the task.
       return false;
@@ -83,10 +106,12 @@ export class FrameFile {
   }
 
   /** A short write has no error. Writing the rest reveals it. */
-  #write(parts: readonly Uint8Array[], length: number): void {
-    const fd = this.#create();
-    for (let at = writevSync(fd, parts, this.size); at < length;)
-      at += writevSync(fd, [Buffer.concat(parts).subarray(at)], this.size + at);
+  #write(parts: readonly Uint8Array[], length: number, position: number): void {
+    withReserve(this.#path, () => {
+      const fd = this.#create();
+      for (let at = writevSync(fd, parts, position); at < length;)
+        at += writevSync(fd, [Buffer.concat(parts).subarray(at)], position + at);
+    });
   }
 
   /** Discards the content and sets the generation to `fill`. */

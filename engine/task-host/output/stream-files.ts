@@ -27,9 +27,9 @@ export class StreamFiles {
   totalBytes = 0;
   /** The disk could not take some of them. */
   hasLoss = false;
+  readonly head: FrameFile;
   readonly #directory: string;
   readonly #disk: OutputDisk;
-  readonly #head: FrameFile;
   /** Oldest first; the last one is being filled. */
   #tails: FrameFile[] = [];
   #lastFill = 0;
@@ -39,7 +39,7 @@ export class StreamFiles {
     this.stream = stream;
     this.#directory = directory;
     this.#disk = disk;
-    this.#head = new FrameFile(headPath(directory, stream), 0);
+    this.head = new FrameFile(headPath(directory, stream), 0);
   }
 
   /**
@@ -75,12 +75,12 @@ export class StreamFiles {
 
   /** The kept files in the order they were written. */
   files(): readonly FrameFile[] {
-    return [this.#head, ...this.#tails];
+    return [this.head, ...this.#tails];
   }
 
   /** Opens the files of a previous process for reading. `names` are those in the directory. */
   find(names = listOutput(this.#directory)): void {
-    if (names.includes(`${this.stream}.head`)) this.#head.find();
+    if (names.includes(`${this.stream}.head`)) this.head.find();
     const prefix = `${this.stream}.tail-`;
     const found: { readonly file: FrameFile; readonly offset: number }[] = [];
     for (const name of names) {
@@ -111,8 +111,8 @@ export class StreamFiles {
   #target(): { readonly file: FrameFile; readonly freeBytes: number } {
     const { keepBytes } = this.#disk;
     const newest = this.#tails.at(-1);
-    if (newest === undefined && this.#head.dataBytes < keepBytes) {
-      return { file: this.#head, freeBytes: keepBytes - this.#head.dataBytes };
+    if (newest === undefined && this.head.dataBytes < keepBytes) {
+      return { file: this.head, freeBytes: keepBytes - this.head.dataBytes };
     }
     if (newest !== undefined && newest.dataBytes < keepBytes) {
       return { file: newest, freeBytes: keepBytes - newest.dataBytes };
@@ -149,7 +149,7 @@ export class StreamFiles {
   }
 }
 
-export const headPath = (directory: string, stream: OutputStream): string =>
+const headPath = (directory: string, stream: OutputStream): string =>
   `${directory}/${stream}.head`;
 
 export const listOutput = (directory: string): readonly string[] =>

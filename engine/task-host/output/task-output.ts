@@ -1,12 +1,19 @@
+import { asBuffer } from "../../lib/bytes/as-buffer.ts";
 import { whenAborted } from "../../lib/first-of.ts";
+import { succeeds } from "../../lib/result.ts";
 import type { OutputChunk, OutputRead, SkipCause } from "../../platform/output-reader.ts";
-import type { TaskStatus } from "../../platform/task-host.ts";
+import type { SmallOutput, TaskStatus } from "../../platform/task-host.ts";
 import type { OutputStream } from "../drivers/task-driver.ts";
 import { Changes } from "../tasks/changes.ts";
 import { FrameReader } from "./read-frames.ts";
 import type { HeldPosition, ReaderHold } from "./reader-hold.ts";
 import { listOutput, type OutputDisk, StreamFiles } from "./stream-files.ts";
 import { TRIMMED_MARK } from "./trim-output.ts";
+
+/** The longest time for which output is only in memory while its task runs. */
+const MEMORY_MILLIS = 200;
+
+type Finished = Pick<TaskStatus, "stdoutBytes" | "stderrBytes" | "outputFileBytes" | "smallOutput">;
 
 export type OutputOptions = {
   /** Bytes kept at the head and at the tail of each stream. */
@@ -19,7 +26,7 @@ export type OutputOptions = {
   readonly now?: () => number;
 };
 
-/** The output of one attempt on this machine's disk, with one writer and any number of readers. */
+/** The output of one attempt on this machine, with one writer and any number of readers. */
 export class TaskOutput {
   readonly #streams: { readonly stdout: StreamFiles; readonly stderr: StreamFiles };
   readonly directory: string;
@@ -30,6 +37,7 @@ export class TaskOutput {
   #totalBytes = 0;
   #isComplete = false;
   #readers = 0;
+  #writingOut: Timer | undefined;
   readonly #changes = new Changes();
 
   constructor(directory: string, options: OutputOptions) {
@@ -69,6 +77,29 @@ export class TaskOutput {
     return files.reduce((sum, { size }) => sum + size, 0);
   }
 
+  /**
+   * Keeps a small output of a short task off the disk, where it would cost two directories and a
+   * file (ADR-0229). Call it before the first write.
+   */
+  startInMemory(): void {
+    for (const { head } of Object.values(this.#streams)) head.keepInMemory();
+  }
+
+  /** Null unless the first file of each stream is only in memory. */
+  get inMemory(): SmallOutput | null {
+    const [stdout, stderr] = [this.#streams.stdout.head.inMemory, this.#streams.stderr.head.inMemory];
+    return stdout && stderr && { stdout: base64Of(stdout), stderr: base64Of(stderr) };
+  }
+
+  /** From now on, all of it is on disk. Throws on a disk error, after which it may be repeated. */
+  writeOut(): void {
+    try {
+      for (const { head } of Object.values(this.#streams)) head.writeOut();
+    } finally {
+      this.#closeWhenUnused();
+    }
+  }
+
   /** Reopens the output of a previous host for writing. */
   recover(): void {
     const { stdout, stderr } = this.#streams;
@@ -78,13 +109,16 @@ export class TaskOutput {
   }
 
   /** Opens the output of a finished task. */
-  find(task: Pick<TaskStatus, "stdoutBytes" | "stderrBytes" | "outputFileBytes">): void {
+  find(task: Finished): void {
     const totalBytes = task.stdoutBytes + task.stderrBytes;
-    if (totalBytes > 0) {
+    if (task.smallOutput !== undefined) {
+      for (const { head, stream } of Object.values(this.#streams))
+        head.keepInMemory(Buffer.from(task.smallOutput[stream], "base64"));
+    } else if (totalBytes > 0) {
       const names = listOutput(this.directory);
       for (const stream of Object.values(this.#streams)) {
         stream.find(names);
-        stream.files()[0]?.preload();
+        stream.head.preload();
       }
       if (names.includes(TRIMMED_MARK)) this.#usualCause = "quota";
       else if (this.fileBytes < (task.outputFileBytes ?? 0)) this.#usualCause = "damaged";
@@ -97,6 +131,8 @@ export class TaskOutput {
   write(stream: OutputStream, bytes: Uint8Array): void | Promise<void> {
     if (bytes.length === 0) return;
     this.#streams[stream].write(this.#totalBytes, bytes, this.#now());
+    if (this.#streams[stream].head.inMemory !== null)
+      this.#writingOut ??= setTimeout(() => succeeds(() => this.writeOut()), MEMORY_MILLIS).unref();
     this.#totalBytes += bytes.length;
     this.#changes.notify();
     return this.#hold?.untilDrained(this.#totalBytes);
@@ -105,6 +141,7 @@ export class TaskOutput {
   /** Ends the output and notifies its followers. */
   complete(): void {
     this.#isComplete = true;
+    clearTimeout(this.#writingOut);
     this.#hold?.release();
     this.#changes.notify();
     this.#closeWhenUnused();
@@ -116,6 +153,8 @@ export class TaskOutput {
    */
   async *read(request: OutputRead): AsyncGenerator<OutputChunk> {
     this.#readers += 1;
+    // What a reader has seen must outlast a crash of the host.
+    if (!this.#isComplete) succeeds(() => this.writeOut());
     let held: HeldPosition | null = null;
     try {
       const { stdout, stderr } = this.#streams;
@@ -144,6 +183,8 @@ export class TaskOutput {
     this.#streams.stderr.close();
   }
 }
+
+const base64Of = (bytes: Uint8Array): string => asBuffer(bytes).toString("base64");
 
 function finalChunk(frames: FrameReader, totalBytes: number): OutputChunk {
   const { position } = frames;

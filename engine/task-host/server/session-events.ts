@@ -69,6 +69,7 @@ export class SessionEvents {
       this.#statuses.delete(status.attemptId);
       statuses.push(encodeStatus(status));
       length += status.detail.length + (status.carriedResult?.length ?? 0);
+      length += status.smallOutput ? 2 * (status.outputFileBytes ?? 0) : 0;
       length += fileReportBytes(status.fileReport) + (status.killedProcesses?.length ?? 0);
     }
     if (this.#isListEndDue) statuses.push(SNAPSHOT_DONE);
