@@ -33,6 +33,9 @@ export function currentSettings(
   started: Omit<HostSettings, "defaultImage">,
 ): HostSettings {
   const initial = { defaultImage: DEFAULT_IMAGE, ...started };
-  const now = (): HostSettings => ({ ...initial, ...readHandoff<HostSettings>(directory, FILE) });
-  return new Proxy(initial, { get: (_, name) => Reflect.get(now(), name) });
+  const get = (_: HostSettings, name: string | symbol): unknown => {
+    const latest = readHandoff<HostSettings>(directory, FILE) ?? {};
+    return Reflect.get(name in latest ? latest : initial, name);
+  };
+  return new Proxy(initial, { get });
 }

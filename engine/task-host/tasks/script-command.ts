@@ -8,6 +8,7 @@ import {
   runScriptFile,
 } from "../../model/jobs/script-file.ts";
 import type { TaskLaunch } from "../drivers/task-driver.ts";
+import type { PipedScript } from "./pipe-rules.ts";
 
 /** Every sandbox and container has its own, and unlike /tmp it is never kept or shared. */
 const SANDBOX_DIRECTORY = "/dev/shm/nl";
@@ -18,6 +19,10 @@ const BASH_AS_SH = "bash --norc -p +B -O xpg_echo -O inherit_errexit -O expand_a
 const NO_PIPEFAIL =
   "nl: the script has a pipe, but sh lacks the option pipefail and bash is not installed: " +
   "install bash, or start the script with #!/bin/sh to check only the last part of each pipe";
+
+/** Beyond this, all parsed scripts are forgotten. */
+const PIPED_SCRIPTS_MAX = 16;
+const pipedScripts = new Map<string, Promise<PipedScript | null>>();
 
 /**
  * Makes a script, which arrives as `sh -ec SCRIPT`, obey its `#!` line or else the rules for pipes.
@@ -37,9 +42,16 @@ export async function withInterpreter(
   const interpreter = readInterpreter(script);
   if (interpreter !== null) return running(runInterpreter(interpreter, hasSandbox), script);
   if (!script.includes("|")) return launch;
-  const { withPipeRules } = await import("./pipe-rules.ts");
-  const piped = withPipeRules(script);
+  const piped = await pipedScript(script);
   return piped === null ? launch : running(runWithPipefail(piped.needsPipefail), piped.text);
+}
+
+/** The elements of an array have one script, and parsing it costs as much as running one. */
+function pipedScript(script: string): Promise<PipedScript | null> {
+  if (pipedScripts.size >= PIPED_SCRIPTS_MAX) pipedScripts.clear();
+  return pipedScripts.getOrInsertComputed(script, async () =>
+    (await import("./pipe-rules.ts")).withPipeRules(script),
+  );
 }
 
 function runInterpreter({ words, shellIndex }: Interpreter, hasSandbox: boolean): string {
