@@ -22,6 +22,12 @@ const KINDS: Kind[] = runsTier("ci") ? ["servers", "worker nodes"] : ["worker no
 /** More elements than the slots and their queues hold. */
 const MANY = runsTier("ci") ? 200 : 80;
 
+/** Whose job it is, and how long it waits in this test with release 1.6.0. */
+const WAITS_OF_RELEASE: Record<Kind, [whose: string, millis: number][]> = {
+  servers: [["another user", 510], ["a higher priority", 100]],
+  "worker nodes": [["another user", 490], ["a higher priority", 140]],
+};
+
 const ELEMENTS = { count: 40, maxParallel: 0, items: [], only: [] };
 
 type Kind = "servers" | "worker nodes";
@@ -166,6 +172,21 @@ describe.each(KINDS)("attempts assigned ahead on %s", (kind) => {
     expect(again.length).toBeGreaterThan(0);
     for (const { run } of again) expect(run).toMatchObject({ failures: 0, losses: 0 });
   });
+
+  test.each(WAITS_OF_RELEASE[kind])(
+    "delay a job of %s by at most the %d ms of 1.6.0",
+    (whose, millisMax) => {
+      runMillisOf = () => 10;
+      submitArray(100_000);
+      cluster.world.advance(1_500);
+
+      if (whose === "another user") cluster.submit(OTHER, {}, "user/other:submitter");
+      else cluster.submit(OTHER, { priority: 100 });
+      const millis = runUntil(() => started.includes(`${OTHER}.1` as AttemptId));
+
+      expect(millis).toBeLessThanOrEqual(millisMax);
+    },
+  );
 
   test("do not show the recall as the reason why their jobs wait", () => {
     submitArray(MANY);

@@ -75,13 +75,13 @@ export class WorkCluster extends FakeCluster {
     return found;
   }
 
-  submit(jobId: string, spec: Partial<JobSpec> = {}): void {
+  submit(jobId: string, spec: Partial<JobSpec> = {}, principal?: string): void {
     const bytes = encodeSpec({ ...plainSpec, ...spec });
-    this.proposeSoon({ kind: "submit-jobs", jobs: [{ jobId: jobId as JobId, spec: bytes }] });
+    this.proposeSoon({ kind: "submit-jobs", jobs: [{ jobId: jobId as JobId, spec: bytes }] }, principal);
   }
 
-  proposeSoon(body: Parameters<Replica["propose"]>[0]["body"]): void {
-    this.leadingNode().replica.propose({ principal: "user/test:admin", body }, () => {});
+  proposeSoon(body: Parameters<Replica["propose"]>[0]["body"], principal = "user/test:admin"): void {
+    this.leadingNode().replica.propose({ principal, body }, () => {});
   }
 
   job(jobId: string): Job | undefined {
