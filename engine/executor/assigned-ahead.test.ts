@@ -24,8 +24,14 @@ const MANY = runsTier("ci") ? 200 : 80;
 
 /** Whose job it is, and how long it waits in this test with release 1.6.0. */
 const WAITS_OF_RELEASE: Record<Kind, [whose: string, millis: number][]> = {
-  servers: [["another user", 510], ["a higher priority", 100]],
-  "worker nodes": [["another user", 490], ["a higher priority", 140]],
+  servers: [
+    ["another user", 510],
+    ["a higher priority", 100],
+  ],
+  "worker nodes": [
+    ["another user", 490],
+    ["a higher priority", 140],
+  ],
 };
 
 const ELEMENTS = { count: 40, maxParallel: 0, items: [], only: [] };

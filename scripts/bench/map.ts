@@ -9,6 +9,7 @@ import {
   type MapCase,
   mapCases,
   OUTPUT_MAP,
+  OUTPUTS_MAP,
   type Runner,
   SEPARATE_JOBS,
   SILENT_MAP,
@@ -16,16 +17,17 @@ import {
 } from "./lab/map-cases.ts";
 import { gnuParallel, hyperQueue, isInstalled } from "./lab/map-peers.ts";
 import { median, millis, rate, ratio, table } from "./lab/statistics.ts";
-import { type TargetResult, targetTable } from "./lab/targets.ts";
+import { requireTargets, type TargetResult, targetTable } from "./lab/targets.ts";
 import type { UpCluster } from "./lab/up-cluster.ts";
 import { type BenchOptions, isSelected } from "./options.ts";
+import { checkWaits, NEXT_TO_MAP } from "./waits-next-to-map.ts";
 
 const PARTS = ["agents", "task hosts", "tasks", "client", "total"] as const;
 type Cpu = Readonly<Record<(typeof PARTS)[number], number>>;
 type Sample = { readonly perSecond: number; readonly cpuPerJob: Cpu };
 type Row = MapCase & Runner & { readonly samples: Sample[] };
 
-/** The least ratio of one row's rate to another's. */
+/** The least ratio of one row's rate to another's. Missing an aim does not fail the run. */
 type Target = {
   readonly name: string;
   readonly reference: string;
@@ -34,25 +36,25 @@ type Target = {
 };
 
 const TARGETS: readonly Target[] = [
-  { name: OUTPUT_MAP, reference: SILENT_MAP, least: 0.8 },
-  { name: OUTPUT_MAP, reference: gnuParallel("output").name, least: 1.1 },
-  { name: OUTPUT_MAP, reference: hyperQueue("output").name, least: 1, isAim: true },
-  { name: SEPARATE_JOBS, reference: gnuParallel("silent").name, least: 0.8, isAim: true },
+  { name: OUTPUT_MAP, reference: hyperQueue("output").name, least: 1.25 },
+  { name: OUTPUT_MAP, reference: hyperQueue("output").name, least: 2, isAim: true },
+  { name: OUTPUT_MAP, reference: SILENT_MAP, least: 0.8, isAim: true },
+  { name: SEPARATE_JOBS, reference: gnuParallel("silent").name, least: 1.5, isAim: true },
+  { name: OUTPUTS_MAP, reference: gnuParallel("silent").name, least: 1.5, isAim: true },
   { name: CHAIN, reference: hyperQueue("silent", "chain").name, least: 2.5, isAim: true },
   ...[OUTPUT_MAP, SEPARATE_JOBS, CHAIN].map((name) => ({
     name,
     reference: baselineOf(name),
     least: 1,
+    isAim: true as const,
   })),
 ];
-
-/** Of the CPU time of separate jobs to that of 1.3.0, which gives each a new sandbox. */
-const SEPARATE_CPU_RATIO_MAX = 0.8;
 
 /** Many short jobs on three nodes and with other tools, in interleaved rounds. */
 export async function benchMap(lab: Lab, options: BenchOptions): Promise<void> {
   const meter = new CpuMeter(lab);
-  const rows = await openRows(lab, options);
+  const { cases, openBuilds } = mapCases(lab, options);
+  const rows = await openRows(cases, options);
   const clusters = [...new Set(rows.flatMap(({ cluster }) => cluster ?? []))];
   const memory = [["at the start", ...clusters.map(agentMegabytes)]];
   for (let round = 1; round <= options.rounds; round++) {
@@ -66,23 +68,40 @@ export async function benchMap(lab: Lab, options: BenchOptions): Promise<void> {
   const names = clusters.map(({ root }) => basename(root));
   if (clusters.length > 0)
     console.log(`\n${table([["agents' anonymous memory in MB", ...names], ...memory])}`);
-  const targets = [...checkTargets(rows), ...checkSeparateCpu(rows)];
-  if (targets.length > 0) console.log(`\n${targetTable(targets)}`);
+  const aims = checkTargets(
+    rows,
+    TARGETS.filter(({ isAim }) => isAim),
+  );
+  const required = checkTargets(
+    rows,
+    TARGETS.filter(({ isAim }) => !isAim),
+  );
+  if (aims.length > 0) console.log(`\n${targetTable(aims)}`);
+  const isCompared = options.baseline !== null && isSelected(options, NEXT_TO_MAP);
+  const waits = isCompared ? await checkWaits(await openBuilds(), options.rounds) : [];
+  requireTargets([...required, ...waits]);
 }
 
-/** The selected cases that can run here, and GNU parallel with their workloads. */
-async function openRows(lab: Lab, options: BenchOptions): Promise<readonly Row[]> {
-  const all = mapCases(lab, options);
-  const unknown = options.only.find((text) => !all.some(({ name }) => name.includes(text)));
+/** The selected cases that can run here, with GNU parallel and the references that they must reach. */
+async function openRows(all: readonly MapCase[], options: BenchOptions): Promise<readonly Row[]> {
+  const known = [...all.map(({ name }) => name), NEXT_TO_MAP];
+  const unknown = options.only.find((text) => !known.some((name) => name.includes(text)));
   if (unknown !== undefined) {
-    throw new Error(`no row contains "${unknown}": ${all.map(({ name }) => name).join("; ")}`);
+    throw new Error(`no row contains "${unknown}": ${known.join("; ")}`);
   }
   const selected = all.filter(({ name }) => isSelected(options, name));
   const names = selected.flatMap(({ name, workload }) => [name, gnuParallel(workload).name]);
+  const needed = TARGETS.flatMap((one) =>
+    !one.isAim && names.includes(one.name) ? one.reference : [],
+  );
   const rows: Row[] = [];
-  for (const one of all.filter(({ name }) => names.includes(name))) {
+  for (const one of all.filter(({ name }) => names.includes(name) || needed.includes(name))) {
     const canRun = one.probe === undefined || (await isInstalled(one.probe));
     if (canRun) rows.push({ ...one, ...(await one.open()), samples: [] });
+    else if (needed.includes(one.name))
+      throw new Error(
+        `${one.name}: not installed, so a target cannot be checked: see scripts/bench/README.md`,
+      );
     else console.log(`! ${one.name}: not installed, skipped`);
   }
   return rows;
@@ -132,8 +151,8 @@ function rateTable(rows: readonly Row[]): string {
   return table([["", "jobs/s", "to parallel", ...PARTS], ...lines]);
 }
 
-function checkTargets(rows: readonly Row[]): readonly TargetResult[] {
-  return TARGETS.flatMap(({ name, reference, least, isAim }) => {
+function checkTargets(rows: readonly Row[], targets: readonly Target[]): readonly TargetResult[] {
+  return targets.flatMap(({ name, reference, least, isAim }) => {
     const ratios = roundRatios(rows, name, reference);
     if (ratios.length === 0) return [];
     return {
@@ -145,33 +164,13 @@ function checkTargets(rows: readonly Row[]): readonly TargetResult[] {
   });
 }
 
-function checkSeparateCpu(rows: readonly Row[]): readonly TargetResult[] {
-  const pairs = roundPairs(rows, SEPARATE_JOBS, baselineOf(SEPARATE_JOBS));
-  const ratios = pairs.map(([own, other]) => own.cpuPerJob.total / other.cpuPerJob.total);
-  if (!ratios.some(Number.isFinite)) return [];
-  const result = {
-    name: `CPU time of ${SEPARATE_JOBS} / baseline`,
-    value: `${ratio(median(ratios))} (${ratios.map(ratio).join(", ")})`,
-    target: `≤ ${SEPARATE_CPU_RATIO_MAX}`,
-    holds: median(ratios) <= SEPARATE_CPU_RATIO_MAX,
-  };
-  return [result];
-}
-
-const roundRatios = (rows: readonly Row[], name: string, reference: string): readonly number[] =>
-  roundPairs(rows, name, reference).map(([own, other]) => own.perSecond / other.perSecond);
-
-/** The samples of two rows in each round; empty unless both ran. */
-function roundPairs(
-  rows: readonly Row[],
-  name: string,
-  reference: string,
-): readonly (readonly [Sample, Sample])[] {
+/** The ratio of the rates of two rows in each round; empty unless both ran. */
+function roundRatios(rows: readonly Row[], name: string, reference: string): readonly number[] {
   const [own = [], other = []] = [name, reference].map(
     (wanted) => rows.find((row) => row.name === wanted)?.samples,
   );
   return own.flatMap((sample, round) => {
     const compared = other[round];
-    return compared === undefined ? [] : [[sample, compared] as const];
+    return compared === undefined ? [] : sample.perSecond / compared.perSecond;
   });
 }

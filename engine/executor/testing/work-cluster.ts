@@ -77,10 +77,16 @@ export class WorkCluster extends FakeCluster {
 
   submit(jobId: string, spec: Partial<JobSpec> = {}, principal?: string): void {
     const bytes = encodeSpec({ ...plainSpec, ...spec });
-    this.proposeSoon({ kind: "submit-jobs", jobs: [{ jobId: jobId as JobId, spec: bytes }] }, principal);
+    this.proposeSoon(
+      { kind: "submit-jobs", jobs: [{ jobId: jobId as JobId, spec: bytes }] },
+      principal,
+    );
   }
 
-  proposeSoon(body: Parameters<Replica["propose"]>[0]["body"], principal = "user/test:admin"): void {
+  proposeSoon(
+    body: Parameters<Replica["propose"]>[0]["body"],
+    principal = "user/test:admin",
+  ): void {
     this.leadingNode().replica.propose({ principal, body }, () => {});
   }
 

@@ -45,7 +45,9 @@ async function syncedBy(action: () => Promise<unknown>): Promise<readonly string
 test("a small output costs no sync", async () => {
   finish("small");
 
-  expect(await syncedBy(() => makeDurable(new TaskOutput(directory, { keepBytes: 0 }), true))).toEqual([]);
+  expect(
+    await syncedBy(() => makeDurable(new TaskOutput(directory, { keepBytes: 0 }), true)),
+  ).toEqual([]);
 });
 
 test.each([
@@ -54,7 +56,9 @@ test.each([
 ])("%s is synced with every directory that leads to it", async (_, stdout, mayInline) => {
   finish(stdout);
 
-  const synced = await syncedBy(() => makeDurable(new TaskOutput(directory, { keepBytes: 0 }), mayInline));
+  const synced = await syncedBy(() =>
+    makeDurable(new TaskOutput(directory, { keepBytes: 0 }), mayInline),
+  );
 
   const output = "tasks/a.1/output";
   expect(synced).toEqual(["", "tasks", "tasks/a.1", output, `${output}/stdout.head`]);

@@ -149,8 +149,7 @@ export class StreamFiles {
   }
 }
 
-const headPath = (directory: string, stream: OutputStream): string =>
-  `${directory}/${stream}.head`;
+const headPath = (directory: string, stream: OutputStream): string => `${directory}/${stream}.head`;
 
 export const listOutput = (directory: string): readonly string[] =>
   existsSync(directory) ? readdirSync(directory) : [];

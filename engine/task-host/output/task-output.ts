@@ -87,7 +87,10 @@ export class TaskOutput {
 
   /** Null unless the first file of each stream is only in memory. */
   get inMemory(): SmallOutput | null {
-    const [stdout, stderr] = [this.#streams.stdout.head.inMemory, this.#streams.stderr.head.inMemory];
+    const [stdout, stderr] = [
+      this.#streams.stdout.head.inMemory,
+      this.#streams.stderr.head.inMemory,
+    ];
     return stdout && stderr && { stdout: base64Of(stdout), stderr: base64Of(stderr) };
   }
 

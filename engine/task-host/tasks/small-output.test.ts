@@ -103,7 +103,8 @@ test.each([0, 3, 900, 1000, 20_000])("a completed task keeps %d bytes in a crash
   const write = await host.start();
   const parts = ["a".repeat(size), "error", "b".repeat(size)];
 
-  for (const [at, part] of parts.entries()) write(at === 1 ? "stderr" : "stdout", Buffer.from(part));
+  for (const [at, part] of parts.entries())
+    write(at === 1 ? "stderr" : "stdout", Buffer.from(part));
   const status = await host.finish();
 
   expect(hasDirectory()).toBe(size > 3);

@@ -46,6 +46,7 @@ const POLL_MILLIS = 50;
 
 export const SILENT_MAP = "nl map, silent";
 export const OUTPUT_MAP = "nl map, output";
+export const OUTPUTS_MAP = "nl map, a file in NL_OUTPUTS";
 export const SEPARATE_JOBS = "nl submit --jsonl";
 export const CHAIN = "nl flow run, a chain";
 
@@ -66,8 +67,14 @@ export const DOCKER_ROWS: readonly TimedRow[] = [
   { name: "Docker: nl run, 5 times", time: runFiveTimes },
 ];
 
-/** The rows of `bench map`, in the order in which a round runs them. */
-export function mapCases(lab: Lab, { binary, baseline }: BenchOptions): readonly MapCase[] {
+type MapCases = {
+  /** The rows of `bench map`, in the order in which a round runs them. */
+  readonly cases: readonly MapCase[];
+  /** The clusters of the rows in a sandbox. */
+  readonly openBuilds: () => Promise<{ readonly own: Nl; readonly baseline: Nl }>;
+};
+
+export function mapCases(lab: Lab, { binary, baseline }: BenchOptions): MapCases {
   const sandbox = lazyCluster(lab, { name: "sandbox", binary, driver: "process" });
   const docker = lazyCluster(lab, { name: "docker", binary, driver: "docker" });
   const silent = { workload: "silent", jobs: JOBS } as const;
@@ -75,19 +82,26 @@ export function mapCases(lab: Lab, { binary, baseline }: BenchOptions): readonly
   const sleep = `sleep ${SLEEP_MILLIS / 1000}`;
   const earlier = lazyCluster(lab, { name: "baseline", binary: baseline, driver: "process" });
   const compared = (row: Omit<MapCase, "open">, time: TimeJobs): readonly MapCase[] => [
-    { ...row, open: sandbox(time) },
-    ...(baseline === null ? [] : [{ ...row, name: baselineOf(row.name), open: earlier(time) }]),
+    { ...row, open: timedOn(sandbox, time) },
+    ...(baseline === null
+      ? []
+      : [{ ...row, name: baselineOf(row.name), open: timedOn(earlier, time) }]),
   ];
-  return [
+  const cases: readonly MapCase[] = [
     ...compared({ name: OUTPUT_MAP, ...output }, echoMap),
-    { name: SILENT_MAP, ...silent, open: sandbox(trueMap) },
+    { name: SILENT_MAP, ...silent, open: timedOn(sandbox, trueMap) },
     peerCase(gnuParallel("output"), JOBS),
     peerCase(gnuParallel("silent"), JOBS),
     peerCase(hyperQueue("output"), JOBS),
     peerCase(hyperQueue("silent"), JOBS),
     peerCase(BARE_BUBBLEWRAP, FEW_JOBS),
-    { name: "nl map --here", ...silent, open: sandbox(silentMap(`--here -- ${PROGRAMS.silent}`)) },
-    { name: "nl map, artifact", ...silent, jobs: FEW_JOBS, open: sandbox(artifactMap) },
+    {
+      name: "nl map --here",
+      ...silent,
+      open: timedOn(sandbox, silentMap(`--here -- ${PROGRAMS.silent}`)),
+    },
+    { name: "nl map, artifact", ...silent, jobs: FEW_JOBS, open: timedOn(sandbox, artifactMap) },
+    { name: OUTPUTS_MAP, ...silent, jobs: FEW_JOBS, open: timedOn(sandbox, outputsMap) },
     ...compared({ name: SEPARATE_JOBS, ...silent, jobs: FEW_JOBS }, separateJobs),
     ...compared({ name: CHAIN, ...silent, jobs: CHAIN_STEPS }, chain),
     peerCase(hyperQueue("silent", "chain"), CHAIN_STEPS),
@@ -95,26 +109,34 @@ export function mapCases(lab: Lab, { binary, baseline }: BenchOptions): readonly
       name: `nl map, ${sleep}`,
       ...silent,
       sleepMillis: SLEEP_MILLIS,
-      open: sandbox(silentMap(`-- ${sleep}`, "yes 0 | head -n")),
+      open: timedOn(sandbox, silentMap(`-- ${sleep}`, "yes 0 | head -n")),
     },
-    { ...peerCase(BARE_DOCKER, DOCKER_JOBS), name: "nl map, Docker", open: docker(echoMap) },
+    {
+      ...peerCase(BARE_DOCKER, DOCKER_JOBS),
+      name: "nl map, Docker",
+      open: timedOn(docker, echoMap),
+    },
     peerCase(BARE_DOCKER, DOCKER_JOBS),
   ];
+  return { cases, openBuilds: async () => ({ own: await sandbox(), baseline: await earlier() }) };
 }
 
 type TimeJobs = (nl: Nl, jobs: number) => Promise<number>;
 
-function lazyCluster(
-  lab: Lab,
-  options: Parameters<typeof startCluster>[1],
-): (time: TimeJobs) => MapCase["open"] {
+function lazyCluster(lab: Lab, options: Parameters<typeof startCluster>[1]): () => Promise<Nl> {
   let started: Promise<Nl> | undefined;
-  return (time) => async () => {
+  return () => {
     started ??= startCluster(lab, options);
-    const nl = await started;
-    return { cluster: nl.cluster, run: (jobs) => time(nl, jobs) };
+    return started;
   };
 }
+
+const timedOn =
+  (open: () => Promise<Nl>, time: TimeJobs): MapCase["open"] =>
+  async () => {
+    const nl = await open();
+    return { cluster: nl.cluster, run: (jobs) => time(nl, jobs) };
+  };
 
 const peerCase = ({ script, ...peer }: Peer, jobs: number): MapCase => ({
   ...peer,
@@ -130,6 +152,7 @@ const silentMap =
 
 const trueMap = silentMap(`-- ${PROGRAMS.silent}`);
 const artifactMap = silentMap("--artifact '*.txt' -- touch {}.txt");
+const outputsMap = silentMap(`--outputs required -- sh -c ': >"$NL_OUTPUTS/$1"' sh`);
 
 /** A rate counts only if the output is complete. */
 export async function echoMap(nl: Nl, jobs: number): Promise<number> {
