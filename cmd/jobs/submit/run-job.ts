@@ -125,16 +125,27 @@ async function reportExit(job: Job, client: Client, world: World): Promise<numbe
  * A script's commands all inherit its pipe, whichever it is meant for. So nl neither reads the
  * input nor rejects the job: only a job that reads it fails.
  */
-async function withLackingInput(
+export async function withLackingInput(
   spec: JobSpec,
   client: Pick<Client, "getStatus">,
-  { args, world }: CommandContext<RunArgs>,
+  { args, world }: CommandContext<Pick<RunArgs, "stdin" | "payload">>,
 ): Promise<JobSpec> {
   const isPassed = isAnyGiven(args, ["stdin", "payload"]);
   if (isPassed || spec.interactive || spec.stdin !== "" || !world.inIsUnread) return spec;
+  if (LOOP_OVER_INPUT.test(spec.command.join(" ")))
+    throw new UsageError(
+      "the command's `while read` would get no input, because nl does not pass on its own",
+      "to pass it, use nl run -i or --stdin FILE; for an empty one, add </dev/null",
+    );
   const { featureLevel } = orFail(await client.getStatus());
   return { ...spec, lacksInput: featureLevel >= LACKING_INPUT_LEVEL };
 }
+
+/**
+ * `read` takes an error for the end of its input, so such a loop would succeed without a round. It
+ * has no other input if no pipe precedes it, it is in no function, and nothing is redirected.
+ */
+const LOOP_OVER_INPUT = /^(?:(?!\(\s*\)|function\s)[^|<])*?\bwhile\s+(?:\w+=\S*\s+)?read\s[^<]*$/;
 
 function rejectArray({ array }: JobSpec): void {
   if (array === null || array.allNodes) return;
