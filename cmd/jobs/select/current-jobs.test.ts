@@ -195,6 +195,31 @@ test.each([true, false])(
   },
 );
 
+test.each([
+  ["--wait", true, true],
+  ["--wait", false, false],
+  ["--wait --stdin /dev/null", true, false],
+  ["-q", true, false],
+])("after submit %s with an unread input (%p), reads fail: %p", async (flags, inIsUnread, fail) => {
+  const { out } = await repository.nl(`submit ${flags} -- work`.split(" "), { inIsUnread });
+
+  await repository.call(async (client) => {
+    const found = await client.getJob(out.trim());
+    expect(found.ok && found.value.job?.spec?.lacksInput).toBe(fail);
+  });
+});
+
+test.each([
+  ["set -u; while read x; do echo $x; done", 2],
+  ["while IFS= read -r x; do echo $x | gzip; done", 2],
+  ["while read x; do echo $x; done <list", 0],
+  ["ls | while read x; do echo $x; done", 0],
+])("with an unread input, the script %j exits with %d", async (script, code) => {
+  const ran = await repository.nl(["run", "-d", "--", "sh", "-c", script], { inIsUnread: true });
+
+  expect([ran.code, ran.err.includes("while read")]).toEqual([code, code !== 0]);
+});
+
 test("following a filter includes the jobs that have finished", async () => {
   await submit("b=follow", line("a", {}));
 
@@ -215,6 +240,35 @@ test("a rerun of an unfinished job is rejected until it is cancelled", async () 
   expect(early).toMatchObject({ code: 4, lines: [], err: expect.stringContaining("nl cancel") });
   expect(called).toMatchObject({ error: { code: "wrong_state" } });
   expect(late.code).toBe(0);
+});
+
+test("an earlier job is not rerun while its rerun is unfinished, but that request can be repeated", async () => {
+  const [id = ""] = (await submit("b=old", line("old", { FAILS: "all" }))).lines;
+  const [first = ""] = (await nl(`rerun ${id} --set require.disk=none -q`)).lines;
+  const client = await repository.client("ci");
+
+  const early = [await nl(`rerun ${id}`), await nl(`rerun ${id} --failed`)];
+  const request = { jobId: id, newJobId: newJobId(), spec: null, onlyFailed: false };
+  await nl(`cancel ${first}`);
+  const late = [await client.rerunJob(request), await client.rerunJob(request)];
+
+  for (const one of early)
+    expect(one).toMatchObject({ code: 4, err: expect.stringContaining(`job ${first} has not`) });
+  expect(late.map((one) => one.ok && one.value.existed)).toEqual([false, true]);
+});
+
+test("a flow is not rerun while it or its rerun is unfinished", async () => {
+  const flow = { name: "slow", jobs: { x: { run: "work", require: { disk: "none" } } } };
+  const [id] = (await nl("flow run - -q", JSON.stringify(flow))).lines;
+
+  const own = await nl(`rerun ${id}`);
+  await nl(`cancel ${id} --yes`);
+  const first = await nl(`rerun ${id} -q`);
+  const second = await nl(`rerun ${id}`);
+  await nl("cancel slow --yes");
+
+  expect([own.code, first.code, second.code]).toEqual([4, 0, 4]);
+  expect(second.err).toContain(`nl cancel ${first.lines[0]}`);
 });
 
 test("an array is not rerun while the rerun of one of its elements is unfinished", async () => {

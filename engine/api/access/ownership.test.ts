@@ -33,6 +33,11 @@ async function finished(client: GrpcClient, spec: JobSpec = FAILS): Promise<JobI
   return jobId;
 }
 
+async function finishFlow(client: GrpcClient, flow: ReturnType<typeof flowOf>): Promise<void> {
+  for (const { jobId } of value(await client.submitFlow(flow)).jobs)
+    value(await client.waitJob(jobId, timeoutSignal()));
+}
+
 const rerun = (client: GrpcClient, jobId: string, spec: JobSpec | null = null) =>
   client.rerunJob({ jobId, newJobId: newJobId(), spec, onlyFailed: false });
 
@@ -92,7 +97,7 @@ describe("ownership", () => {
     test("keeps the owner of a flow, and can be requested twice under one id", async () => {
       const bob = await newUser();
       const flow = flowOf(newJobId());
-      value(await bob.client.submitFlow(flow));
+      await finishFlow(bob.client, flow);
       const request = { flow: flow.name, newFlowId: newJobId(), onlyFailed: false };
 
       const first = value(await root.rerunFlow(request));
@@ -116,7 +121,7 @@ describe("ownership", () => {
       await setSecret(root, bob.name, [bob.name, "root"]);
       const jobId = await finished(bob.client, withSecret(bob.name));
       const flow = flowOf(newJobId(), withSecret(bob.name));
-      value(await bob.client.submitFlow(flow));
+      await finishFlow(bob.client, flow);
       await setSecret(root, bob.name, ["root"]);
 
       const request = { flow: flow.flowId, newFlowId: newJobId(), onlyFailed: false };
@@ -130,7 +135,8 @@ describe("ownership", () => {
       await setSecret(root, ada.name);
       const jobId = await finished(ada.client, withSecret(ada.name));
 
-      expect(await rerun(olga.client, jobId)).toMatchObject({ ok: true });
+      const again = value(await rerun(olga.client, jobId));
+      value(await root.waitJob(again.jobId, timeoutSignal()));
       value(await root.setUser({ name: ada.name, role: "submitter" }));
 
       expect(await rerun(root, jobId)).toMatchObject(FORBIDDEN);

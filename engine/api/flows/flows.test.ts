@@ -187,11 +187,14 @@ describe("a rerun job waits for", () => {
     const merge = await submit(specWith(["echo"], after(shards)));
     await over(merge);
     const failed = await again(shards, { onlyFailed: true });
+    await over(failed);
     const element = await again(`${shards}/1`);
-    await Promise.all([over(failed), over(element)]);
+    await over(element);
     const all = [shards, failed, element].map((job) => ({ job, when: "any" as const }));
 
-    expect(await afterOf(await again(merge))).toEqual(all);
+    const same = await again(merge);
+    expect(await afterOf(same)).toEqual(all);
+    await over(same);
 
     const changed = await again(merge, { spec: specWith(["echo", "2"], after(shards)) });
     expect(await afterOf(changed)).toEqual(all);
@@ -204,11 +207,12 @@ describe("a rerun job waits for", () => {
     value(await client.cancelJob(build));
     await over(use);
 
-    const [second, third] = [await again(build), await again(build)];
+    value(await client.cancelJob(await again(build)));
+    const third = await again(build);
     const used = await again(use);
 
     expect(await afterOf(used)).toEqual([{ job: third, when: "success" }]);
-    for (const id of [second, third]) value(await client.cancelJob(id));
+    value(await client.cancelJob(third));
     expect((await over(used)).reason).toBe("dependency");
   });
 });

@@ -18,7 +18,7 @@ import { withoutCallerEnv } from "../../state/jobs/submitted-spec.ts";
 import { oldApprovalBefore } from "../../state/lineage/approvals.ts";
 import { dependenciesOfRerun } from "../../state/lineage/dependency-runs.ts";
 import { memberOf } from "../../state/lineage/find-lineage.ts";
-import { currentFlow, originalFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
+import { currentFlow, newerRun, originalFlow, ownRuns } from "../../state/lineage/latest-runs.ts";
 import { asOwner, isOwner, runsAs, type Submitter } from "../access/as-owner.ts";
 import { authorizeStart } from "../access/authorize-start.ts";
 import {
@@ -38,6 +38,7 @@ import { rejectBothDefinitions, rejectChangedJob } from "./choose-definition.ts"
 import { rejectOlderInputs } from "./choose-repair.ts";
 import { failedIndexes, isRepaired, remainderAfter, unmetConditions } from "./failed-work.ts";
 import { ownWork } from "./own-work.ts";
+import { wouldRunTwice } from "./live-work.ts";
 import {
   oldApproval,
   onlyOwnerChanges,
@@ -281,12 +282,18 @@ function rejectStreamed(job: Job, { spec }: RerunJobRequest): NlError | null {
 }
 
 /** An unfinished job has not failed. It would run twice, unless it is stopped for its rerun. */
-function rejectLive(view: ClusterView, job: Job, { onlyFailed }: RerunJobRequest): NlError | null {
+function rejectLive(view: ClusterView, job: Job, request: RerunJobRequest): NlError | null {
+  const { onlyFailed, newJobId } = request;
+  // A repeated request would find its own rerun.
+  if (view.jobs.has(newJobId as JobId)) return null;
   const runs = onlyFailed || isElement(job) ? null : ownRuns(view, job);
   const repeated = runs?.full.id === job.id ? runs.jobs : [job];
-  const isStopped = ({ reason, spec }: Job): boolean =>
-    reason === "cancelling" || specOf(spec).concurrency?.overlap === "replace";
-  const live = repeated.find((one) => !isJobFinished(one) && (onlyFailed || !isStopped(one)));
+  // The failed elements of an array are those that no rerun is repeating.
+  const isPart = onlyFailed && !isElement(job) && specOf(job.spec).array !== null;
+  const newer = isPart ? undefined : newerRun(view, job);
+  const live =
+    repeated.find((one) => (onlyFailed ? !isJobFinished(one) : wouldRunTwice(one))) ??
+    (newer && wouldRunTwice(newer) ? newer : undefined);
   if (live === undefined) return null;
   const { id } = live;
   return onlyFailed
