@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { runsTier } from "../../../tests/support/tier.ts";
+import { HOST_LABEL } from "../../model/jobs/constraints.ts";
 import { frame } from "./frame.ts";
 import { NEWEST_FIRST } from "./job-order.ts";
 import { BINDINGS } from "./keymap.ts";
@@ -53,6 +54,18 @@ test("the drain dialog takes more nodes, a deadline and a reason, and warns of t
   expect(effects).toMatchObject([
     { requests: ["n2", "n3"].map((nodeId) => ({ nodeId, ...change })) },
   ]);
+});
+
+test("in the drain dialog, a host name means all of its nodes", () => {
+  const model = sampleModel();
+  const nodes = new Map(model.nodes);
+  for (const [id, node] of nodes)
+    nodes.set(id, { ...node, labels: { [HOST_LABEL]: id === "n1" ? "desk" : "rack" } });
+  const keys = ["down", "d", "down", "backspace", "backspace", ..."rack", "return", "return"];
+
+  const { effects } = run({ ...model, nodes }, ...keys);
+
+  expect(effects).toMatchObject([{ requests: [{ nodeId: "n2" }, { nodeId: "n3" }] }]);
 });
 
 test.each([
