@@ -69,7 +69,6 @@ const EXAMPLES: Record<
   "stale-artifact": { ...UPLOAD, run: "true", artifacts: ["old.txt"] },
   "unexpanded-text": { ...JOB, env: { OUT: "~/out" } },
   "detached-command": { ...JOB, run: "setsid ./load.sh" },
-  "docker-timeout": { ...JOB, run: "docker exec app clean", timeout: "1m" },
   "ignored-data": { ...UPLOAD, run: "true" },
   "machine-copy": { here: "/srv", machine: ["desk", "spare"], needs: ["daily"], run: "true" },
   "undated-upload": { ...UPLOAD, run: "make" },

@@ -40,7 +40,6 @@ export const CHECKS = {
   "empty-retry": { kind: "failure", summary: "A poll has nothing to do after a failed attempt" },
   "null-cursor": { kind: "failure", summary: 'The result of a `carry` step is `null` or `""`' },
   "detached-command": { kind: "lint", summary: "`setsid` hides an exit code" },
-  "docker-timeout": { kind: "lint", summary: "`timeout` stops only Docker's client" },
   "ignored-data": { kind: "lint", summary: "The upload lacks ignored data" },
   "machine-copy": { kind: "lint", summary: "Listed machines can have different files" },
   "undated-upload": { kind: "lint", summary: "`make` sees no file times in an upload" },

@@ -4,12 +4,11 @@ import { fieldErrors } from "./field-checks.ts";
 
 type Job = Readonly<Record<string, unknown>>;
 
-const namesOf = (job: Job, outer: Job = {}): readonly string[] =>
-  [...fieldErrors({ parameters: [{ name: "day" }], ...job }), ...commandLints(job, outer)].map(
+const namesOf = (job: Job): readonly string[] =>
+  [...fieldErrors({ parameters: [{ name: "day" }], ...job }), ...commandLints(job)].map(
     ({ name, path }) => `${name} ${path.join(".")}`,
   );
 
-const LIMITED = { timeout: "1m" };
 const optional = (job: string): object => ({ job, when: "not_failed" });
 
 /** Each row is a job that fails the check, and the nearest correct jobs, which pass. */
@@ -48,16 +47,6 @@ test.each<[string, Job, readonly Job[]]>([
       { entrypoint: ["sh", "-c"], command: ["~/bin/load"] },
     ],
   ],
-  [
-    "docker-timeout command",
-    { ...LIMITED, command: ["podman", "run", "app"] },
-    [
-      { command: ["podman", "run", "app"] },
-      { ...LIMITED, run: "docker ps" },
-      { ...LIMITED, run: "npm run build" },
-      { ...LIMITED, run: "docker exec app timeout 60 clean" },
-    ],
-  ],
   ["detached-command run", { run: "setsid -f work" }, [{ run: "setsid -w work" }]],
 ])("%s is reported for a mistake, and not for its neighbours", (name, wrong, correct) => {
   expect(namesOf(wrong)).toEqual([name]);
@@ -80,10 +69,6 @@ test.each<Job>([
   { env: { A: "~/a" }, entrypoint: ["/bin/sh", "start"], empty_on_exit: 197 },
 ])("%j is meant as it is written", (job) => {
   expect(namesOf(job)).toEqual([]);
-});
-
-test("the timeout of a flow also stops only Docker's client", () => {
-  expect(namesOf({ run: "docker exec app clean" }, LIMITED)).toEqual(["docker-timeout run"]);
 });
 
 test("a name in lower case is not quoted, because it may be part of a password", () => {

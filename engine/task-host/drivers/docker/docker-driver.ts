@@ -22,6 +22,7 @@ import { unlessAborted } from "../unless-aborted.ts";
 import { findIdMapping } from "./access/id-mapping.ts";
 import { TaskFiles } from "./access/task-files.ts";
 import { dockerAddress } from "./address.ts";
+import { connectDocker } from "./connect.ts";
 import { adoptContainer } from "./adoption.ts";
 import { type DaemonCapabilities, dockerCapabilities } from "./capabilities.ts";
 import { containerName, type ImageDefaults, labelsOf } from "./container.ts";
@@ -451,19 +452,11 @@ export class DockerDriver implements TaskDriver {
     }
   }
 
-  /** Loads dockerode lazily, which saves 40 ms and 12 MB on machines without Docker. */
   async #connect(): Promise<Result<Dockerode, string>> {
     if (this.#docker !== null) return ok(this.#docker);
     const address = dockerAddress(process.env);
     if (!address.ok) return address;
-    const { default: Docker } = await import("dockerode");
-    // dockerode would prefer the environment to its options.
-    const { DOCKER_HOST: host } = process.env;
-    Reflect.deleteProperty(process.env, "DOCKER_HOST");
-    // Use one connection per call. A daemon that is shutting down still responds on open
-    // connections, and reports the containers that it stops as if they had exited by themselves.
-    this.#docker = new Docker({ ...address.value, headers: { Connection: "close" } });
-    if (host !== undefined) process.env["DOCKER_HOST"] = host;
+    this.#docker = await connectDocker(address.value);
     return ok(this.#docker);
   }
 

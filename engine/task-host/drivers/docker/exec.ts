@@ -16,7 +16,7 @@ const PAUSE_MILLIS = 20;
 export async function openInContainer(
   container: Dockerode.Container,
   program: ExecLaunch,
-  ofElement: Pick<Dockerode.ExecCreateOptions, "Env" | "WorkingDir"> = {},
+  ofElement: Pick<Dockerode.ExecCreateOptions, "Env" | "WorkingDir" | "User"> = {},
 ): Promise<Result<RunningExec, string>> {
   const { command, terminal, onOutput, stdin } = program;
   try {
@@ -91,7 +91,7 @@ async function end(
   stream: NodeJS.ReadWriteStream,
 ): Promise<void> {
   const pid = await pidOf(exec);
-  if (isIn(id, pid)) sendSignal(pid, "SIGKILL");
+  if (isInContainer(id, pid)) sendSignal(pid, "SIGKILL");
   stream.end();
 }
 
@@ -107,6 +107,6 @@ async function pidOf(exec: Dockerode.Exec): Promise<number> {
 }
 
 /** On this machine, the same pid may belong to an unrelated process. */
-function isIn(containerId: string, pid: number): boolean {
+export function isInContainer(containerId: string, pid: number): boolean {
   return tryReadFile(`/proc/${pid}/cgroup`, "latin1")?.includes(containerId) ?? false;
 }

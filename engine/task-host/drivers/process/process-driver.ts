@@ -5,6 +5,7 @@ import { enforcedLimit } from "../../../model/jobs/here.ts";
 import type { Capability } from "../../../model/node/driver-capabilities.ts";
 import { withGpuAccess } from "../../gpus/gpu-devices.ts";
 import { rejectIds } from "../allowed-ids.ts";
+import { stoppingClientWork } from "../docker/clients/stop-client-work.ts";
 import type {
   DriverProbe,
   ExecLaunch,
@@ -120,7 +121,8 @@ export class ProcessDriver implements TaskDriver {
     return unlessAborted(signal, searching).catch((error: unknown) => err(String(error)));
   }
 
-  #watch(task: RunningTask, launch: TaskLaunch): RunningTask {
+  #watch(started: RunningTask, launch: TaskLaunch): RunningTask {
+    const task = this.name === "plain" ? stoppingClientWork(started, launch) : started;
     this.#warm.backlogs.observe(launch, task);
     return {
       ...task,
