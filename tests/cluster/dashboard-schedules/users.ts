@@ -20,6 +20,11 @@ export function testUsers(): void {
     expect(await rerun.count()).toBe(1);
     await open(here);
     expect(await rerun.count()).toBe(0);
+    await operator.goto(new URL("/jobs", operator.url()).href);
+    await operator.getByText("otto (operator)").waitFor();
+    for (const id of [here, sandboxed]) await operator.getByLabel(`Select ${id}`).check();
+    await operator.getByText("2 selected").waitFor();
+    expect(await operator.getByRole("button", { name: /^Rerun \d/ }).textContent()).toBe("Rerun 1");
 
     const [session] = await operator.context().cookies();
     await operator.getByRole("button", { name: "Sign out" }).click();

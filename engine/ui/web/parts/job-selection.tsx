@@ -1,7 +1,7 @@
 import { useContext, useState } from "react";
 import type { Job } from "../../../client/client.ts";
 import type { OperationName } from "../../../model/operations.ts";
-import { mayOffer } from "../../../model/users/may-offer.ts";
+import { mayOffer, mayUseAccount } from "../../../model/users/may-offer.ts";
 import { formatCount } from "../../view/format.ts";
 import { CurrentUser } from "../allowed.tsx";
 import { cancelJobs, rerunJobs } from "../bulk-actions.ts";
@@ -44,7 +44,10 @@ export function SelectionBar({ jobs, selection: { ids, set } }: BarProps) {
   const allowed = (operation: OperationName): readonly Job[] =>
     chosen.filter(({ principal, schedule }) => mayOffer(viewer, operation, principal, schedule));
   const unfinished = allowed("Jobs.CancelJob").filter(({ finishedAt }) => finishedAt === 0);
-  const finished = allowed("Jobs.RerunJob").filter(({ finishedAt }) => finishedAt > 0);
+  const finished = allowed("Jobs.RerunJob").filter(
+    ({ finishedAt, spec, principal, schedule }) =>
+      finishedAt > 0 && (!spec?.here || mayUseAccount(viewer, principal, schedule)),
+  );
   const clearing = <Answer extends Pick<Question, "onYes">>(answer: Answer): Answer => ({
     ...answer,
     onYes() {
