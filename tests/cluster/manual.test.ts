@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { REFERENCE } from "../../cmd/help/topics.ts";
 import { run } from "../../cmd/jobs/run.ts";
@@ -9,7 +9,7 @@ import { isMissing } from "../support/requirements.ts";
 import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { MANUAL, runPage, SEQUELS, shellEnv, stepsOf } from "./harness/manual-page.ts";
+import { MANUAL, runPage, runSteps, SEQUELS, shellEnv, stepsIn, stepsOf } from "./harness/manual-page.ts";
 
 /** Runs the examples of each reference page in a shell, against a real cluster. See cmd/help/README.md. */
 
@@ -78,5 +78,20 @@ describe.skipIf(isMissing("sandbox"))("the manual", () => {
 
     expect(examples.length).toBeGreaterThan(10);
     expect(failures.flat()).toEqual([]);
+  });
+
+  // It kills a node, so it comes last.
+  test("the examples of the README run unchanged on a machine in UTC", async () => {
+    const readme = readFileSync(join(MANUAL, "../../README.md"), "utf8");
+    const [examples = ""] = /^## Examples$.*?^## /ms.exec(readme) ?? [];
+    const steps = stepsIn(examples).filter(({ user }) => !user);
+    const cwd = lab.path("readme");
+    mkdirSync(cwd);
+    writeFileSync(join(cwd, "a.csv"), "");
+    writeFileSync(join(cwd, "tidy.sh"), "#!/bin/sh\n", { mode: 0o755 });
+
+    const output = await runSteps(steps, { cwd, env: { ...env, TZ: "UTC" } });
+
+    expect(output).toContain("nl user invite");
   });
 });
