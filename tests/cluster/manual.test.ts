@@ -9,7 +9,15 @@ import { isMissing } from "../support/requirements.ts";
 import { runsTier } from "../support/tier.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { MANUAL, runPage, runSteps, SEQUELS, shellEnv, stepsIn, stepsOf } from "./harness/manual-page.ts";
+import {
+  MANUAL,
+  runPage,
+  runSteps,
+  SEQUELS,
+  shellEnv,
+  stepsIn,
+  stepsOf,
+} from "./harness/manual-page.ts";
 
 /** Runs the examples of each reference page in a shell, against a real cluster. See cmd/help/README.md. */
 

@@ -143,7 +143,9 @@ test("an operator cannot run a template, which operators can edit, as another us
   const definition = JSON.stringify({ jobs: { a: { run: "true" } } });
   value(await operator.putTemplate({ name: "shared", definition }));
   const jobs = [{ name: "a", spec: { ...FIXED, labels: { [TYPE_LABEL]: "shared" } } }];
-  const { flowId: flow, jobs: steps } = value(await owner.submitFlow({ flowId: newJobId(), name: "f", jobs }));
+  const { flowId: flow, jobs: steps } = value(
+    await owner.submitFlow({ flowId: newJobId(), name: "f", jobs }),
+  );
   value(await owner.waitJob(steps[0]?.jobId ?? "", AbortSignal.timeout(50_000)));
   const request = { flow, newFlowId: newJobId(), onlyFailed: false, current: true };
 

@@ -37,8 +37,8 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { rejectBothDefinitions, rejectChangedJob } from "./choose-definition.ts";
 import { rejectOlderInputs } from "./choose-repair.ts";
 import { failedIndexes, isRepaired, remainderAfter, unmetConditions } from "./failed-work.ts";
-import { ownWork } from "./own-work.ts";
 import { wouldRunTwice } from "./live-work.ts";
+import { ownWork } from "./own-work.ts";
 import {
   oldApproval,
   onlyOwnerChanges,

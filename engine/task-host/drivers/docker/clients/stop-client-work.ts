@@ -40,9 +40,10 @@ export function stoppingClientWork(task: RunningTask, launch: TaskLaunch): Runni
       isKilled = true;
       return stop(() => task.kill());
     },
-    exited: task.exited.finally(async () => {
+    exited: task.exited.then(async (exit) => {
       hasExited = true;
       if (stopping !== null && !(await stopping)) launch.onNote?.(MAY_CONTINUE);
+      return exit;
     }),
   };
 }
