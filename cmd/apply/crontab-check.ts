@@ -1,16 +1,16 @@
 import type { Client } from "../../engine/client/client.ts";
 import type { ScheduleDefinition } from "../../engine/schedules/model-definition.ts";
+import { hasCrontabScript } from "../../engine/model/jobs/spec-kinds.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { ApplyOptions } from "./desired-resource.ts";
 
-/** `nl crontab adopt` names its projects and its start scripts in this way. */
+/** `nl crontab adopt` names its projects in this way. */
 export const CRONTAB_PROJECT = /^crontab-/;
-const START_SCRIPT = /\/crontab\/[^/]+\/start$/;
 
 type Job = { readonly spec?: { readonly entrypoint: readonly string[] } | undefined };
 
 const hasCheck = (jobs: readonly Job[]): boolean =>
-  jobs.some(({ spec }) => START_SCRIPT.test(spec?.entrypoint[1] ?? ""));
+  jobs.some(({ spec }) => spec && hasCrontabScript(spec));
 
 /**
  * An export of an adopted line has the check of that line. Outside its crontab, the schedule would

@@ -1,4 +1,4 @@
-import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
+import { EXIT_SKIP } from "../../engine/model/jobs/spec-kinds.ts";
 import { firstArgument } from "../cli/args.ts";
 import { command } from "../cli/command.ts";
 import { nlFailure } from "../cli/nl-failure.ts";

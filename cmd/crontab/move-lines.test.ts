@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
+import { EXIT_SKIP } from "../../engine/model/jobs/spec-kinds.ts";
 import { runInProcess } from "../cli/testing/run-in-process.ts";
 import type { World } from "../cli/world.ts";
 import { Steps } from "../print/steps.ts";

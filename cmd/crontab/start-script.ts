@@ -1,7 +1,7 @@
 import { appendFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { succeeds } from "../../engine/lib/result.ts";
-import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
+import { crontabLineFields, EXIT_SKIP } from "../../engine/model/jobs/spec-kinds.ts";
 import { replaceFile } from "../../engine/storage/small-files/replace-file.ts";
 import { shellWord } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
@@ -19,10 +19,8 @@ const scriptPath = (directory: string): string => join(directory, "start");
 const syncedPath = (directory: string): string => join(directory, "synced");
 const cronTimesPath = (directory: string): string => join(directory, "cron-times");
 
-export const startFields = (directory: string, name: string): Fields => ({
-  entrypoint: ["/bin/sh", scriptPath(directory), name],
-  empty_on_exit: EXIT_SKIP,
-});
+export const startFields = (directory: string, name: string): Fields =>
+  crontabLineFields(scriptPath(directory), name);
 
 /**
  * Every run starts with this script, which ends by becoming the line's shell. It starts nl only if

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ERROR_CODES } from "../../engine/model/error-code.ts";
-import { EXIT_SKIP } from "../../engine/model/jobs/crontab-check.ts";
+import { EXIT_SKIP } from "../../engine/model/jobs/spec-kinds.ts";
 import { runInProcess } from "../cli/testing/run-in-process.ts";
 import { adoptionDirectory } from "./adoption.ts";
 import { planMove } from "./plan-move.ts";

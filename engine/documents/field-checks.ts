@@ -1,4 +1,4 @@
-import { EXIT_SKIP } from "../model/jobs/crontab-check.ts";
+import { describesCrontabLine } from "../model/jobs/spec-kinds.ts";
 import { acceptAt, type CheckName, errorsAmong, type FieldCheck } from "./checks.ts";
 import type { Fields } from "./document-error.ts";
 import { mapping, STEP_PARTS } from "./flows/each-job.ts";
@@ -58,7 +58,7 @@ function definitionChecks(outer: Fields): readonly FieldCheck[] {
 function jobChecks(own: Fields, whole: Fields, parameters: ReadonlySet<string>): FieldCheck[] {
   const { notify, empty_on_exit: code } = own;
   // An adopted line keeps cron's rules, in which a variable is plain text.
-  if (code === EXIT_SKIP && "entrypoint" in own) return [];
+  if (describesCrontabLine(own)) return [];
   const checks = unexpandedText({ entrypoint: whole["entrypoint"], ...own }, parameters);
   const isEmpty = notify === null || (Array.isArray(notify) && notify.length === 0);
   return [

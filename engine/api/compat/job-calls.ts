@@ -2,7 +2,7 @@ import { type Job, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { COMPAT_LABEL } from "../../model/jobs/foreign-job.ts";
+import { COMPAT_LABEL } from "../../model/jobs/spec-kinds.ts";
 import { parseTraceParent, TRACE_VARIABLE } from "../../model/jobs/trace-ids.ts";
 import { unknownJob } from "../../state/jobs/rejection.ts";
 import { type CompatCall, callNativeApi, withTimeout } from "./call-api.ts";

@@ -1,5 +1,4 @@
 import type { JobSpec } from "../job-spec.ts";
-import { BATCH_SCRIPT_PATH } from "../jobs/script-file.ts";
 
 /** A job with `outputs` gets an empty directory, and keeps exactly what it puts there. */
 
@@ -23,7 +22,3 @@ export const keptPatterns = ({ outputs, artifacts }: FileFields): readonly strin
 
 /** Whether the job keeps files other than its result. */
 export const keepsFiles = (spec: FileFields): boolean => keptPatterns(spec).length > 0;
-
-/** A batch script keeps its whole directory, unless its user has named artifacts. */
-export const keepsAllByDefault = ({ artifacts, files }: JobSpec): boolean =>
-  artifacts.join() === "**" && files.some(({ path }) => path === BATCH_SCRIPT_PATH);

@@ -1,6 +1,6 @@
 import { cleanLine } from "../../lib/text/clean-text.ts";
 import type { JobSpec } from "../job-spec.ts";
-import { isForeignJob } from "./foreign-job.ts";
+import { isForeignJob } from "./spec-kinds.ts";
 
 const NAMES_MAX = 5;
 

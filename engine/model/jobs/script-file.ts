@@ -65,6 +65,3 @@ mkdir -m 700 "$nl_directory" 2>/dev/null || { [ -O "$nl_directory" ] && [ ! -L "
 { ${script.print}; } >"$nl_script" && chmod 700 "$nl_script" || exit 126
 exec ${script.interpreter.map(shellQuote).join(" ")} "$nl_script" "$@"`;
 }
-
-/** Slurm's name for the copy of a batch script that it runs. */
-export const BATCH_SCRIPT_PATH = "/tmp/slurm_script";

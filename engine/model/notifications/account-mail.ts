@@ -1,5 +1,5 @@
 import type { JobSpec } from "../job-spec.ts";
-import { hasCrontabCheck } from "../jobs/crontab-check.ts";
+import { isCrontabLine } from "../jobs/spec-kinds.ts";
 
 /** The failure of a `here` schedule that no receiver takes is mailed to its Unix account, as by cron. */
 
@@ -18,4 +18,4 @@ export type AccountMail = {
 
 /** `mailto` reports as cron does, an empty `MAILTO` turns that off, and an adopted line has its own rules. */
 export const hasOwnMailRule = (spec: JobSpec): boolean =>
-  spec.mailto !== "" || spec.env["MAILTO"]?.trim() === "" || hasCrontabCheck(spec);
+  spec.mailto !== "" || spec.env["MAILTO"]?.trim() === "" || isCrontabLine(spec);

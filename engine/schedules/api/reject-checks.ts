@@ -1,7 +1,7 @@
 import type { PutScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
 import { checkError, errorsAmong } from "../../documents/checks.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import { hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
+import { isCrontabLine } from "../../model/jobs/spec-kinds.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { emptySandbox } from "../documents/empty-sandbox.ts";
 import {
@@ -39,7 +39,7 @@ export function rejectChecks(
   const { name } = body;
   const wanted = definitionIn(body);
   // The sync of a crontab has nobody to answer an error.
-  if (wanted.jobs.some(({ spec }) => hasCrontabCheck(spec))) return null;
+  if (wanted.jobs.some(({ spec }) => isCrontabLine(spec))) return null;
   const before: FindNeed = (id) => (planned.has(id) ? undefined : storedFacts(view, id));
   const facts = { ...wanted, ...stepFacts(wanted.jobs) };
   const after: FindNeed = (id) => (id === name ? facts : before(id));

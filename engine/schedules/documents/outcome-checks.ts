@@ -2,7 +2,7 @@ import type { FailedCheck } from "../../documents/checks.ts";
 import { type NamedStep, StepGraph } from "../../documents/flows/step-graph.ts";
 import { keepsFiles } from "../../model/files/outputs.ts";
 import type { Dependency } from "../../model/job-spec.ts";
-import { hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
+import { isCrontabLine } from "../../model/jobs/spec-kinds.ts";
 import { type Remark, remarkText } from "../model/run-remarks.ts";
 import type { When } from "../model/schedule.ts";
 
@@ -36,7 +36,7 @@ type Skip = {
 };
 
 export const isPoll = ({ spec }: NamedStep): boolean =>
-  spec.emptyOnExit > 0 && !hasCrontabCheck(spec);
+  spec.emptyOnExit > 0 && !isCrontabLine(spec);
 
 export const hasCursor = ({ jobs }: Pick<ReviewedSchedule, "jobs">): boolean =>
   jobs.some(({ spec }) => spec.carry);

@@ -1,6 +1,6 @@
 import { errorsAmong, type FailedCheck } from "../../documents/checks.ts";
 import { specChecks } from "../../documents/flows/step-checks.ts";
-import { hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
+import { isCrontabLine } from "../../model/jobs/spec-kinds.ts";
 import { timesPerYear } from "../calendar/times-per-year.ts";
 import type { When } from "../model/schedule.ts";
 import {
@@ -32,7 +32,7 @@ const SAME_RATE_FACTOR = 1.05;
  */
 export function scheduleErrors(schedule: ReviewedSchedule, find: FindNeed): readonly FailedCheck[] {
   const { jobs, accept } = schedule;
-  if (jobs.some(({ spec }) => hasCrontabCheck(spec))) return [];
+  if (jobs.some(({ spec }) => isCrontabLine(spec))) return [];
   const own = errorsAmong([...specChecks(jobs), ...outcomeChecks(schedule)], accept);
   return [...own, ...needErrors(schedule, find)];
 }

@@ -1,7 +1,7 @@
 import { DELIVERY_LEVEL } from "../../model/feature-level.ts";
 import { parseAttemptId } from "../../model/ids.ts";
 import { isNullCursor } from "../../model/jobs/carried-result.ts";
-import { hasCrontabCheck } from "../../model/jobs/crontab-check.ts";
+import { isCrontabLine } from "../../model/jobs/spec-kinds.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { AttemptReport } from "../../state/command.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
@@ -40,7 +40,7 @@ const EMPTY_RETRY =
 
 function isEmptyRetry(view: ClusterView, job: Job, report: AttemptReport): boolean {
   const spec = specOf(job.spec);
-  if (report.exitCode !== spec.emptyOnExit || hasCrontabCheck(spec)) return false;
+  if (report.exitCode !== spec.emptyOnExit || isCrontabLine(spec)) return false;
   // A lost attempt may have run without reporting its start.
   return view
     .attemptsOf(job.id)

@@ -1,6 +1,5 @@
-import { keepsAllByDefault } from "../../model/files/outputs.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { isForeignJob } from "../../model/jobs/foreign-job.ts";
+import { isForeignJob, keepsAllByDefault } from "../../model/jobs/spec-kinds.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 
 /** Whether the job fails unless it writes one of the `artifacts` that its user has declared. */

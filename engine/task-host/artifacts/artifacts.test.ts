@@ -14,7 +14,7 @@ import { dirname, join } from "node:path";
 import { omissionNote } from "../../model/blobs/omitted-artifacts.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { BATCH_SCRIPT_PATH } from "../../model/jobs/script-file.ts";
+import { BATCH_SCRIPT_PATH } from "../../model/jobs/spec-kinds.ts";
 import { DEPTH_MAX } from "../files/job-directory.ts";
 import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
 import { makeArtifactDirectories } from "./artifact-directories.ts";

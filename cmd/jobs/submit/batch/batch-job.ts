@@ -7,7 +7,7 @@ import { formatNumber } from "../../../../engine/model/job-fields/format-value.t
 import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../../../engine/model/job-spec.ts";
 import { enforcedLimit } from "../../../../engine/model/jobs/here.ts";
-import { BATCH_SCRIPT_PATH } from "../../../../engine/model/jobs/script-file.ts";
+import { BATCH_ARTIFACTS, BATCH_SCRIPT_PATH } from "../../../../engine/model/jobs/spec-kinds.ts";
 import type { World } from "../../../cli/world.ts";
 import { describeOutputFiles, outputCommand, STREAM_VARIABLES } from "./batch-output.ts";
 import { SLURM_ID_FUNCTION } from "./slurm-id.ts";
@@ -58,7 +58,7 @@ export function completeBatchJob(
     world.err("the files that it writes are deleted; keep them with --artifact GLOB\n");
   }
   const whole = withVariables({ ...spec, env: { TMPDIR: "/tmp", ...spec.env } }, world);
-  return { ...whole, artifacts: keepsAll ? ["**"] : spec.artifacts };
+  return { ...whole, artifacts: keepsAll ? BATCH_ARTIFACTS : spec.artifacts };
 }
 
 /** `prefix` is a command that runs its arguments, and sees the job's variables first. */

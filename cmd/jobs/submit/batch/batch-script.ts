@@ -2,7 +2,7 @@ import { type SpecError, specError } from "../../../../engine/documents/jobs/spe
 import { err, ok, type Result } from "../../../../engine/lib/result.ts";
 import { encodeLossless } from "../../../../engine/lib/text/escaped-bytes.ts";
 import { nearest } from "../../../../engine/lib/text/nearest.ts";
-import { BATCH_SCRIPT_PATH } from "../../../../engine/model/jobs/script-file.ts";
+import { BATCH_SCRIPT_PATH } from "../../../../engine/model/jobs/spec-kinds.ts";
 import { parseArrayIndexes } from "../array-indexes.ts";
 import { batchCommand } from "./batch-job.ts";
 import { STREAM_VARIABLES } from "./batch-output.ts";

@@ -1,7 +1,7 @@
-import { EXIT_SKIP, hasCrontabCheck } from "../../../model/jobs/crontab-check.ts";
+import { isCrontabLine } from "../../../model/jobs/spec-kinds.ts";
 import type { ClusterView } from "../../../state/cluster-state.ts";
 import { decodeSpec } from "../../../state/jobs/spec-codec.ts";
-import { numberIn } from "../../../state/jobs/spec-wire-fields.ts";
+import { numberIn, wireFields } from "../../../state/jobs/spec-wire-fields.ts";
 import type { Schedule } from "../schedule.ts";
 import { mayExitEmpty } from "./empty-flow.ts";
 import { hasEmptyRuns, notEmptyRunsBefore } from "./read-runs.ts";
@@ -12,14 +12,12 @@ import { SCHEDULED_RUN, type ScheduledRun } from "./scheduled-run.ts";
 /** Whether a schedule's runs can be empty, by their own steps or by those that they need. */
 export const isPolling = (view: ClusterView, schedule: Schedule): boolean =>
   (hasEmptyRuns(view, schedule) || schedule.jobs.some(({ spec }) => mayExitEmpty(spec))) &&
-  !isCrontabLine(schedule);
+  !runsCrontabLine(schedule);
 
-const isCrontabLine = ({ jobs }: Schedule): boolean =>
-  jobs.some((job) => {
-    if (numberIn(job.spec, "emptyOnExit") !== EXIT_SKIP) return false;
-    const spec = decodeSpec(job.spec);
-    return spec.ok && hasCrontabCheck(spec.value);
-  });
+const runsCrontabLine = ({ jobs }: Schedule): boolean =>
+  jobs.some(({ spec }) =>
+    isCrontabLine({ emptyOnExit: numberIn(spec, "emptyOnExit"), entrypoint: wireFields(spec, "entrypoint") }),
+  );
 
 /**
  * The times before `before` that stand for work, newest first. A poll that did not start stands for

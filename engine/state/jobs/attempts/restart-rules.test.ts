@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { INTERRUPTION_LEVEL } from "../../../model/feature-level.ts";
 import type { JobSpec } from "../../../model/job-spec.ts";
-import { COMPAT_LABEL } from "../../../model/jobs/foreign-job.ts";
+import { COMPAT_LABEL } from "../../../model/jobs/spec-kinds.ts";
 import { SHUTDOWN_DETAIL } from "../../../model/node/shutdown.ts";
 import { node, nodeInfo, specWith, TestCluster } from "../../testing/test-cluster.ts";
 import { outlastsDrain } from "./restart-rules.ts";

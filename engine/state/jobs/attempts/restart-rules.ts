@@ -1,5 +1,5 @@
 import type { JobSpec } from "../../../model/job-spec.ts";
-import { isForeignJob } from "../../../model/jobs/foreign-job.ts";
+import { isForeignJob } from "../../../model/jobs/spec-kinds.ts";
 import { hasSeveralMachines } from "../../../model/jobs/machine-list.ts";
 import type { Attempt, ClusterView } from "../../cluster-state.ts";
 import { specOf } from "../spec-of.ts";
