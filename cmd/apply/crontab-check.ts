@@ -1,6 +1,6 @@
 import type { Client } from "../../engine/client/client.ts";
-import type { ScheduleDefinition } from "../../engine/schedules/model-definition.ts";
 import { hasCrontabScript } from "../../engine/model/jobs/spec-kinds.ts";
+import type { ScheduleDefinition } from "../../engine/schedules/model-definition.ts";
 import { nlFailure, orFail } from "../cli/nl-failure.ts";
 import type { ApplyOptions } from "./desired-resource.ts";
 

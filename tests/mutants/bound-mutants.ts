@@ -11,8 +11,8 @@ const mutant = (id: string, what: string, edit: Edit): Mutant => ({
 export const BOUND_MUTANTS: readonly Mutant[] = [
   mutant("BO1", "the lease stops a bound task", {
     file: "engine/executor/task-request.ts",
-    find: "attempt.isBound ?",
-    replace: "false ?",
+    find: "attempt.isBound && (",
+    replace: "false && (",
   }),
   mutant("BO2", "a bound attempt is lost with its node", {
     file: "engine/state/nodes/mark-node.ts",

@@ -45,9 +45,9 @@ async function spawn(env: Record<string, string>): Promise<Bun.Subprocess> {
   return child;
 }
 
-async function task(spec: Partial<JobSpec> = {}): Promise<Bun.Subprocess> {
+async function task(spec: Partial<JobSpec> = {}, isBound?: true): Promise<Bun.Subprocess> {
   const jobId = crypto.randomUUID().slice(-12) as JobId;
-  const request = { attemptId: attemptId(jobId, 1), fence: 9, spec } as TaskRequest;
+  const request = { attemptId: attemptId(jobId, 1), fence: 9, spec, isBound } as TaskRequest;
   const journal = await Journal.open(join(directory, JOURNAL_FILE));
   if (!journal.ok) throw new Error(journal.error.detail);
   await journal.value.append({ kind: "intent", request, at: 0 as UnixMillis });
@@ -79,13 +79,17 @@ test("kills the tasks and their host by its stored lease, if the agent has none"
 
 test("spares the tasks that outlive the lease, and their host", async () => {
   const due = [await task(), await task({ lostAfterMillis: 500 })];
-  const spared = [await task({ onLost: "wait" }), await task({ lostAfterMillis: HOUR_MILLIS })];
+  const spared = [
+    await task({ onLost: "wait" }),
+    await task({ lostAfterMillis: HOUR_MILLIS }),
+    await task({}, true),
+  ];
   backstop.renew(expired());
 
   await backstop.check();
 
   expect(due.map(isAlive)).toEqual([false, false]);
-  expect([...spared, host].map(isAlive)).toEqual([true, true, true]);
+  expect([...spared, host].map(isAlive)).toEqual([true, true, true, true]);
 });
 
 test("a lease that arrives after a suspend does not save the tasks of the expired one", async () => {

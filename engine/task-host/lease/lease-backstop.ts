@@ -4,7 +4,7 @@ import { err } from "../../lib/result.ts";
 import { pollDelayMillis } from "../../lib/time/poll-delay.ts";
 import { type AttemptId, parseAttemptId } from "../../model/ids.ts";
 import type { Logger } from "../../platform/logger.ts";
-import type { Lease, TaskStatus } from "../../platform/task-host.ts";
+import { isFenced, type Lease, type TaskStatus } from "../../platform/task-host.ts";
 import { tryReadFile } from "../../storage/small-files/try-read-file.ts";
 import { descendantsOf, processName, sendSignal } from "../drivers/process/process-table.ts";
 import { STARTER_NAME } from "../drivers/warm/become-starter.ts";
@@ -169,8 +169,8 @@ function expiredTasks(
   const watch = watchLease(isNewer ? stored : lease);
   if (watch.lease === null) return [];
   return tasks.filter(
-    ({ request: { spec } }) =>
-      spec.onLost === "rerun" && watch.stateAt(atMillis, spec.lostAfterMillis).kind === "kill",
+    ({ request }) =>
+      isFenced(request) && watch.stateAt(atMillis, request.spec.lostAfterMillis).kind === "kill",
   );
 }
 

@@ -3,15 +3,16 @@ import type { AttemptId, NodeId } from "../../../engine/model/ids.ts";
 import { NOTHING_RAN } from "../../../engine/model/jobs/run-facts.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { HostLink } from "../../../engine/platform/host-link.ts";
-import type {
-  Declined,
-  DriverStatus,
-  Lease,
-  TaskHost,
-  TaskHostError,
-  TaskHostEvent,
-  TaskRequest,
-  TaskStatus,
+import {
+  type Declined,
+  type DriverStatus,
+  isFenced,
+  type Lease,
+  type TaskHost,
+  type TaskHostError,
+  type TaskHostEvent,
+  type TaskRequest,
+  type TaskStatus,
 } from "../../../engine/platform/task-host.ts";
 import { LeaseProxy } from "../../../engine/task-host/lease/lease-proxy.ts";
 import { LeaseWatch } from "../../../engine/task-host/lease/lease-watch.ts";
@@ -327,9 +328,7 @@ export class SimTaskHost {
 
   /** Only tasks that the cluster may rerun elsewhere are bound to the lease. */
   #fenced(): readonly SimTask[] {
-    return [...this.#tasks.values()].filter(
-      (task) => !task.hasEnded && task.request.spec.onLost === "rerun",
-    );
+    return [...this.#tasks.values()].filter((task) => !task.hasEnded && isFenced(task.request));
   }
 
   #taskWorld({ spec }: TaskRequest) {

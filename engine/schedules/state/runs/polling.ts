@@ -16,7 +16,10 @@ export const isPolling = (view: ClusterView, schedule: Schedule): boolean =>
 
 const runsCrontabLine = ({ jobs }: Schedule): boolean =>
   jobs.some(({ spec }) =>
-    isCrontabLine({ emptyOnExit: numberIn(spec, "emptyOnExit"), entrypoint: wireFields(spec, "entrypoint") }),
+    isCrontabLine({
+      emptyOnExit: numberIn(spec, "emptyOnExit"),
+      entrypoint: wireFields(spec, "entrypoint"),
+    }),
   );
 
 /**

@@ -1,6 +1,6 @@
 import type { JobSpec } from "../../../model/job-spec.ts";
-import { isForeignJob } from "../../../model/jobs/spec-kinds.ts";
 import { hasSeveralMachines } from "../../../model/jobs/machine-list.ts";
+import { isForeignJob } from "../../../model/jobs/spec-kinds.ts";
 import type { Attempt, ClusterView } from "../../cluster-state.ts";
 import { specOf } from "../spec-of.ts";
 
